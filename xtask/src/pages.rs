@@ -53,11 +53,9 @@ fn tables() -> String {
         rows.sort_by_key(|row| (!row.name.starts_with("headwater."), row.name));
         rows
     };
-    let (nodes, topics, groups) = (
-        public(node::definitions().collect()),
-        public(topic::definitions().collect()),
-        public(group::definitions().collect()),
-    );
+    let nodes = public(node::definitions().collect());
+    let topics = public(topic::definitions().collect());
+    let groups = public(group::definitions().collect());
     let mut out = String::new();
     section(
         &mut out,

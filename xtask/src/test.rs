@@ -104,8 +104,10 @@ pub fn run(arguments: &[String]) -> Outcome {
 }
 
 fn parse(arguments: &[String]) -> Result<TestCommand, String> {
-    let (mut quick, mut area, mut limit, mut names) =
-        (false, None, Duration::from_secs(30 * 60), Vec::new());
+    let mut quick = false;
+    let mut area = None;
+    let mut limit = Duration::from_secs(30 * 60);
+    let mut names = Vec::new();
     let mut changed = false;
     let mut words = arguments.iter();
     while let Some(word) = words.next() {

@@ -190,7 +190,8 @@ impl Results {
 
     /// The sums of all parts that ran, in this call or an earlier one.
     fn closing(&self, area: &str, parts: &[Part]) -> Outcome {
-        let (mut total, mut done) = (Sums::default(), 0);
+        let mut total = Sums::default();
+        let mut done = 0;
         for part in parts {
             if let Some(sums) = self.of(&part.key)? {
                 done += 1;

@@ -270,7 +270,8 @@ fn current_crate(log: &str) -> Option<&str> {
 
 /// The report line of a finished suite.
 fn line(suite: &Suite, ended: Ended, sums: Sums, repeated: bool) -> String {
-    let (took, processor) = (ended.took.as_secs(), ended.processor.as_secs());
+    let took = ended.took.as_secs();
+    let processor = ended.processor.as_secs();
     let mut line = format!(
         "{:<18} {:>6} passed {:>4} failed {took:>5} s {processor:>5} CPU s",
         suite.name, sums.passed, sums.failed

@@ -10,7 +10,8 @@ pub struct Sums {
 /// A suite's counts: from its last `N passed, N failed` line, else from cargo's test summaries,
 /// else from its exit code.
 pub fn sums(output: &str, code: i32) -> Sums {
-    let (mut own, mut cargo) = (None, None::<Sums>);
+    let mut own = None;
+    let mut cargo = None::<Sums>;
     for line in output.lines() {
         if let Some(found) = plain(line) {
             own = Some(found);

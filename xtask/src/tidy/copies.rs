@@ -96,7 +96,8 @@ mod tests {
 
     #[test]
     fn a_mechanism_is_reported_outside_of_its_home() {
-        let (product, test) = ("crates/core/a/src/a.rs", "crates/core/a/tests/it/a.rs");
+        let product = "crates/core/a/src/a.rs";
+        let test = "crates/core/a/tests/it/a.rs";
         for (path, text, count) in [
             (product, "let era = days / 146_097;", 1),
             (product, "// 146_097 days", 0),

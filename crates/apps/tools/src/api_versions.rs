@@ -174,7 +174,8 @@ fn apis(versions: &ApiVersionsResponse) -> Vec<Api> {
 
 impl Api {
     fn line(&self) -> String {
-        let (name, key) = (self.name.unwrap_or("UNKNOWN"), self.key);
+        let name = self.name.unwrap_or("UNKNOWN");
+        let key = self.key;
         let Some((min, max)) = self.range else { return format!("{name}({key}): UNSUPPORTED") };
         let range = if min == max { min.to_string() } else { format!("{min} to {max}") };
         let usable = match self.usable {
@@ -195,7 +196,8 @@ impl Api {
             UsableVersion::TooOld => Cell::bad("node too old"),
             UsableVersion::No => Cell::warn("-"),
         };
-        let (min, max) = (self.range.map(|(min, _)| min), self.range.map(|(_, max)| max));
+        let min = self.range.map(|(min, _)| min);
+        let max = self.range.map(|(_, max)| max);
         let name = self.name.unwrap_or("UNKNOWN");
         [name.into(), self.key.to_string().into(), version(min).into(), version(max).into(), usable]
     }

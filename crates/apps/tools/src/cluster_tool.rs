@@ -235,7 +235,8 @@ fn list_endpoints(nodes: Vec<DescribeClusterBroker>, controllers: bool, console:
     line("ID", "HOST", "PORT", "RACK", "STATE", "ENDPOINT_TYPE");
     for node in nodes {
         let state = if node.is_fenced { "fenced" } else { "unfenced" };
-        let (id, port) = (node.broker_id.to_string(), node.port.to_string());
+        let id = node.broker_id.to_string();
+        let port = node.port.to_string();
         line(
             &id,
             &node.host,

@@ -76,7 +76,8 @@ pub fn exclude(
     }
     match invalid.iter().find(|name| options.has(name)) {
         Some(name) => {
-            let (used, name) = (options.row(used).bracketed(), options.row(name).bracketed());
+            let used = options.row(used).bracketed();
+            let name = options.row(name).bracketed();
             let message = format!("Option \"{used}\" can't be used with option \"{name}\"");
             Err(usage(console, options.rows(), &message))
         }

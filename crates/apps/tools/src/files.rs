@@ -62,7 +62,8 @@ mod tests {
         let file = |folder: &str| format!("log.dirs={0}/plain, {0}/{folder}\n", root.display());
         let folder =
             |text: &str| parse_properties(text.as_bytes()).expect("entries")["log.dirs"].clone();
-        let (meant, kafkas) = (file("Größe"), file(&text::latin1("Größe".as_bytes())));
+        let meant = file("Größe");
+        let kafkas = file(&text::latin1("Größe".as_bytes()));
         let named = |text: &str| text.trim_end()["log.dirs=".len()..].to_owned();
         assert_eq!(folder(&meant), named(&meant), "nothing is there yet");
         std::fs::create_dir_all(root.join(text::latin1("Größe".as_bytes()))).expect("a folder");

@@ -154,7 +154,8 @@ async fn offsets(
     if questions.is_empty() {
         return Err(terse("Could not match any topic-partitions with the specified filters").into());
     }
-    let (mut found, mut has_failed) = (Vec::new(), false);
+    let mut found = Vec::new();
+    let mut has_failed = false;
     for (it, offset) in admin.list_offsets(questions, IsolationLevel::ReadUncommitted).await {
         match offset {
             Ok(offset) if offset.offset == -1 => {}

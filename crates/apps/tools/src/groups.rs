@@ -126,7 +126,9 @@ async fn list(
         Format::Json => {
             let all = groups.iter().map(|group| {
                 let [id, kind, protocol] = cells(group);
-                let (id, kind, protocol) = (Json::text(id), Json::text(kind), Json::text(protocol));
+                let id = Json::text(id);
+                let kind = Json::text(kind);
+                let protocol = Json::text(protocol);
                 Json::object([("group", id), ("type", kind), ("protocol", protocol)])
             });
             console.line(Json::Array(all.collect()).to_string());

@@ -167,7 +167,8 @@ fn partitions(options: &OptionSet<'_>) -> Result<Option<Vec<TopicPartition>>, St
     if let Some(path) = options.value("path-to-json-file")? {
         return Ok(Some(from_file(&path)?));
     }
-    let (topic, partition) = (options.value("topic")?, options.integer("partition")?);
+    let topic = options.value("topic")?;
+    let partition = options.integer("partition")?;
     Ok(topic.zip(partition).map(|(topic, partition)| {
         vec![TopicPartition { topic, partition: PartitionIndex(partition) }]
     }))

@@ -40,7 +40,8 @@ impl Output {
         if self.pending.is_empty() {
             return true;
         }
-        let (file, bytes) = (self.file.clone(), std::mem::take(&mut self.pending));
+        let file = self.file.clone();
+        let bytes = std::mem::take(&mut self.pending);
         self.pool.run(move || (&*file).write_all(&bytes).is_ok()).await
     }
 }

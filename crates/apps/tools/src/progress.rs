@@ -108,7 +108,8 @@ mod tests {
 
     #[test]
     fn nothing_is_written_without_a_terminal() {
-        let (out, err) = (Box::new(std::io::sink()), Box::new(FailingWriter));
+        let out = Box::new(std::io::sink());
+        let err = Box::new(FailingWriter);
         let mut console = Console::new(out, err);
         let mut progress = Progress::new("x", None, false);
         progress.next = progress.began;

@@ -115,7 +115,8 @@ pub fn metadata_version(text: &str) -> Result<i16, FeatureError> {
 pub fn name_and_level(text: &str) -> Result<(&str, i16), FeatureError> {
     let (name, level) =
         text.split_once('=').ok_or_else(|| FeatureError::MissingLevel { text: text.to_owned() })?;
-    let (name, level) = (name.trim(), level.trim());
+    let name = name.trim();
+    let level = level.trim();
     let parsed = level.parse().map_err(|_| FeatureError::MalformedLevel {
         text: text.to_owned(),
         name: name.to_owned(),

@@ -187,14 +187,15 @@ fn workers(runtime: &Runtime, options: &OptionSet<'_>) -> Result<Vec<Worker>, Th
     if count < 1 {
         return Err(Thrown::illegal_argument("The number of threads must be greater than 0."));
     }
-    let (properties, topic) = (properties(options)?, options.value("topic")?.unwrap_or_default());
+    let properties = properties(options)?;
+    let topic = options.value("topic")?.unwrap_or_default();
     let worker = |number| {
         let mut config = share_consumer_config(&properties)?;
         if count > 1 {
             config.client.client_id = format!("{}-{number}", config.client.client_id);
         }
-        let (client_id, consumer) =
-            (config.client.client_id.clone(), ShareConsumer::new(runtime, config));
+        let client_id = config.client.client_id.clone();
+        let consumer = ShareConsumer::new(runtime, config);
         consumer.subscribe([&topic]).map_err(|error| Thrown::illegal_argument(error.message()))?;
         Ok(Worker { consumer, client_id, consumed: Cell::default() })
     };
@@ -242,7 +243,8 @@ async fn measure(
 impl Run<'_> {
     async fn consume(&self, number: usize, worker: &Worker) -> Result<(), Thrown> {
         let mut now_ms = self.runtime.wall_clock_ms();
-        let (mut last_record_ms, mut last_report) = (now_ms, (now_ms, Consumed::default()));
+        let mut last_record_ms = now_ms;
+        let mut last_report = (now_ms, Consumed::default());
         while self.total.get().records < self.wanted_records
             && now_ms - last_record_ms <= self.timeout_ms
         {
@@ -298,7 +300,8 @@ impl Run<'_> {
                 "consumer-share-fetch-manager-metrics:records-consumed-total:{{client-id={}}}",
                 worker.client_id
             );
-            let (width, records) = (name.len(), worker.consumed.get().records);
+            let width = name.len();
+            let records = worker.consumed.get().records;
             self.print(format!("\n{:width$}   Value\n{name} : {records}.000", "Metric Name"));
         }
     }

@@ -238,7 +238,9 @@ async fn send(
     told: &Rc<RefCell<SendResults>>,
 ) {
     let topic = record.topic.clone();
-    let (clock, kept, named) = (runtime.clone(), told.clone(), (topic.clone(), shown.clone()));
+    let clock = runtime.clone();
+    let kept = told.clone();
+    let named = (topic.clone(), shown.clone());
     let callback = move |outcome: Result<RecordMetadata, Error>| {
         let (topic, (key, value)) = named;
         let told = &mut *kept.borrow_mut();

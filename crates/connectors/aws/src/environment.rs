@@ -91,10 +91,12 @@ impl Environment {
 /// Parses the properties in the selected sections of an AWS config file, and lowercases their
 /// names. Nested properties, which are indented below another, are skipped.
 fn section(text: &str, is_selected: impl Fn(&str) -> bool) -> Option<Properties> {
-    let (mut properties, mut is_inside, mut last_indent) = (None, false, usize::MAX);
+    let mut properties = None;
+    let mut is_inside = false;
+    let mut last_indent = usize::MAX;
     for line in text.trim_start_matches('\u{feff}').lines() {
-        let (content, indent) =
-            (without_comment(line).trim(), line.len() - line.trim_start().len());
+        let content = without_comment(line).trim();
+        let indent = line.len() - line.trim_start().len();
         if let Some((name, _)) = content.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
             (is_inside, last_indent) = (is_selected(name.trim()), usize::MAX);
             if is_inside {

@@ -91,17 +91,16 @@ impl Fixture {
     }
 
     fn aws(&self, settings: Pairs<'_>, variables: Pairs<'_>) -> Result<Aws> {
-        let (url, home) = (self.server.url(), self.home.display().to_string());
+        let url = self.server.url();
+        let home = self.home.display().to_string();
         let mocked = [
             ("HOME", &*home),
             ("AWS_ENDPOINT_URL", url),
             ("AWS_EC2_METADATA_SERVICE_ENDPOINT", url),
             ("AWS_REGION", "eu-west-1"),
         ];
-        let (context, environment) = (
-            Context::new("test", 0, FileAccess::Unrestricted),
-            environment(&[&mocked, variables].concat()),
-        );
+        let context = Context::new("test", 0, FileAccess::Unrestricted);
+        let environment = environment(&[&mocked, variables].concat());
         Aws::with_environment(
             &SERVICE,
             &config(settings),

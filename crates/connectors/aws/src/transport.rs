@@ -95,8 +95,8 @@ pub fn connect_error(error: &object_store::Error) -> ConnectError {
         return refusal.clone();
     }
     // Append the root cause, because the outer error messages do not say why a connection failed.
-    let (mut message, cause) =
-        (error.to_string(), chain().last().map(ToString::to_string).unwrap_or_default());
+    let mut message = error.to_string();
+    let cause = chain().last().map(ToString::to_string).unwrap_or_default();
     if !message.contains(&cause) {
         message = format!("{message}: {cause}");
     }

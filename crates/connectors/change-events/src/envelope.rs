@@ -172,7 +172,8 @@ impl Envelopes {
     /// Creates a task's change event builder. `connector` is Debezium's short connector name, such
     /// as `postgresql`.
     pub fn new(connector: &str, settings: &CommonSettings, context: &Context) -> Self {
-        let (config, prefix) = (&settings.events, settings.prefix.as_str());
+        let config = &settings.events;
+        let prefix = settings.prefix.as_str();
         let named = |name: &str| settings.connector_struct(name);
         let transactions = Topic {
             name: settings.topic(&[prefix, &config.transaction_topic]).into(),
@@ -307,8 +308,8 @@ impl Envelopes {
             Struct::from_values(TABLE_COUNT.clone(), vec![table.as_str().into(), (*count).into()])
                 .into()
         };
-        let (total, counts) =
-            (counts.values().sum::<i64>(), Value::Array(counts.iter().map(count).collect()));
+        let total = counts.values().sum::<i64>();
+        let counts = Value::Array(counts.iter().map(count).collect());
         self.transactions.record(
             id.clone(),
             vec!["END".into(), id, total.into(), counts, (time_us / 1000).into()],

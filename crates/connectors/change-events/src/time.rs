@@ -160,7 +160,8 @@ fn iso_date(days: i64) -> String {
 /// Appends `13:14:15.123Z`, with `digits` decimals, or with as many as the value needs if that
 /// is 0.
 fn with_iso_time(mut text: String, us: i64, digits: usize) -> String {
-    let (seconds, fraction) = (us / SECOND_US, us % SECOND_US);
+    let seconds = us / SECOND_US;
+    let fraction = us % SECOND_US;
     let _ = write!(
         text,
         "{:02}:{:02}:{:02}.{fraction:06}",

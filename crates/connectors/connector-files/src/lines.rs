@@ -125,7 +125,8 @@ mod tests {
                 .map(|line| encode(line, units))
                 .collect();
             let bytes = encode(&text, units);
-            let (mut found, mut position) = (Vec::new(), 0);
+            let mut found = Vec::new();
+            let mut position = 0;
             for (end, is_complete) in [(random.below(bytes.len() + 1), false), (bytes.len(), true)]
             {
                 let input = BufReader::with_capacity(

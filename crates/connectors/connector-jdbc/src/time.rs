@@ -39,9 +39,11 @@ fn with_era(day: DateTime, time: &str) -> String {
 /// are dropped, because no supported database stores them.
 pub(crate) fn time_text(nanos: Nanos) -> String {
     let sign = if nanos < 0 { "-" } else { "" };
-    let (seconds, micros) =
-        ((nanos.abs() / SECOND) as u64, (nanos.abs() % SECOND / MICROSECOND) as u32);
-    let (hour, minute, second) = (seconds / 3600, seconds / 60 % 60, seconds % 60);
+    let seconds = (nanos.abs() / SECOND) as u64;
+    let micros = (nanos.abs() % SECOND / MICROSECOND) as u32;
+    let hour = seconds / 3600;
+    let minute = seconds / 60 % 60;
+    let second = seconds % 60;
     match micros {
         0 => format!("{sign}{hour:02}:{minute:02}:{second:02}"),
         _ => format!("{sign}{hour:02}:{minute:02}:{second:02}.{micros:06}"),

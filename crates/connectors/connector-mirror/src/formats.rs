@@ -83,7 +83,8 @@ impl Checkpoint {
     }
 
     pub(crate) fn decode(key: &[u8], value: &[u8]) -> Option<Self> {
-        let (mut key, mut value) = (Reader(key), Reader(value.strip_prefix(&VERSION)?));
+        let mut key = Reader(key);
+        let mut value = Reader(value.strip_prefix(&VERSION)?);
         Some(Self {
             group: key.string()?,
             target: key.partition()?,
@@ -153,7 +154,8 @@ mod tests {
             run: Run { upstream: 5, downstream: 1, length: 3 },
         };
         let record = sync.to_record("syncs");
-        let (key, value) = (record.key.expect("a key"), record.value.expect("a value"));
+        let key = record.key.expect("a key");
+        let value = record.value.expect("a value");
         assert_eq!(
             (&key[..], &value[..]),
             (&b"\0\x01t\0\0\0\x02"[..], &b"\0\0\0\0\0\0\0\x07\0\0\0\0\0\0\0\x03"[..])

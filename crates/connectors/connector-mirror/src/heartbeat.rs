@@ -91,8 +91,9 @@ impl SourceTask for HeartbeatTask {
         let mut batch = SourceBatch::default();
         self.timer.wait().await;
         if self.timer.take() {
-            let (source, target, now_ms) =
-                (self.naming.source_alias.as_str(), self.naming.target_alias.as_str(), now_ms());
+            let source = self.naming.source_alias.as_str();
+            let target = self.naming.target_alias.as_str();
+            let now_ms = now_ms();
             let (key, value) = formats::heartbeat(source, target, now_ms);
             batch.records.push(internal_record(HEARTBEATS_TOPIC, key, value, now_ms));
             let partition =

@@ -139,7 +139,8 @@ mod tests {
     /// Simulates mirroring a log that has offset gaps, using transactions that commit or abort.
     /// Returns the resulting offset map, and the source and target offset of each committed record.
     fn copy(random: &mut Random, runs: usize, loses_syncs: bool) -> (OffsetMap, Vec<(i64, i64)>) {
-        let (mut map, mut copied) = (OffsetMap::default(), Vec::new());
+        let mut map = OffsetMap::default();
+        let mut copied = Vec::new();
         let (mut upstream, mut downstream) = (0, 0);
         for _ in 0..runs {
             upstream += random.below(3) as i64;

@@ -150,7 +150,8 @@ async fn a_snapshot_continues_after_each_batch_across_types_of_id() {
         )
         .await;
     for connector in [&DebeziumSource as &dyn SourceConnector, &MongoSource] {
-        let (mut offsets, mut found) = (SourceOffsets::new(), Vec::new());
+        let mut offsets = SourceOffsets::new();
+        let mut found = Vec::new();
         while found.len() < 6 {
             let records =
                 next_records(&mut *items.start(connector, &offsets).await, &mut offsets).await;
@@ -168,7 +169,8 @@ async fn an_event_over_16_mib_arrives_whole() {
         ("capture.mode", "change_streams_update_full_with_pre_image"),
         ("capture.mode.full.update.type", "post_image"),
     ];
-    let (items, mut offsets) = (Items::new("large", &settings).await, SourceOffsets::new());
+    let items = Items::new("large", &settings).await;
+    let mut offsets = SourceOffsets::new();
     items
         .run(doc! { "create": "items", "changeStreamPreAndPostImages": { "enabled": true } })
         .await;
@@ -195,7 +197,8 @@ async fn an_event_over_16_mib_arrives_whole() {
 #[tokio::test]
 #[ignore = "needs a server"]
 async fn a_stream_continues_after_its_collection_was_dropped() {
-    let (mut items, mut offsets) = (Items::new("dropped", &[]).await, SourceOffsets::new());
+    let mut items = Items::new("dropped", &[]).await;
+    let mut offsets = SourceOffsets::new();
     items.append(1..2).await;
     let mut task = items.start(&MongoSource, &offsets).await;
     next_records(&mut *task, &mut offsets).await;

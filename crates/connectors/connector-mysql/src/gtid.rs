@@ -111,7 +111,8 @@ impl Intervals {
                 continue;
             }
             let (first, last) = part.split_once('-').unwrap_or((part, part));
-            let (first, last) = (first.parse::<i64>().ok()?, last.parse::<i64>().ok()?);
+            let first = first.parse::<i64>().ok()?;
+            let last = last.parse::<i64>().ok()?;
             (1..=last)
                 .contains(&first)
                 .then(|| self.add(source.clone(), first.cast_unsigned(), last.cast_unsigned()))?;
@@ -192,8 +193,9 @@ mod tests {
     #[test]
     fn a_set_has_exactly_the_numbers_that_were_added_in_any_order() {
         for seed in seeds(100) {
-            let (mut random, mut set, mut numbers) =
-                (Random::new(seed), GtidSet::MySql(Intervals::default()), BTreeSet::new());
+            let mut random = Random::new(seed);
+            let mut set = GtidSet::MySql(Intervals::default());
+            let mut numbers = BTreeSet::new();
             for _ in 0..30 {
                 let number = 1 + random.below(40) as u64;
                 set.add(Gtid::mysql([1; 16], None, number));

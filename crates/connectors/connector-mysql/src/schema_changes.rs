@@ -22,13 +22,13 @@ pub struct SchemaChanges {
 impl SchemaChanges {
     /// Creates the builder of schema change records; `None` without `include.schema.changes`.
     pub fn new(settings: &Settings, events: &Events) -> Option<Self> {
-        let (common, connector) = (&settings.common, settings.class.short_name());
-        let (text, number, flag) =
-            (|| Schema::optional(Text), || Schema::optional(Int32), || Schema::optional(Boolean));
-        let (texts, array) = (
-            || SchemaBuilder::array(Schema::string()).optional().build(),
-            |it: &Schema| SchemaBuilder::array(it.clone()).build(),
-        );
+        let common = &settings.common;
+        let connector = settings.class.short_name();
+        let text = || Schema::optional(Text);
+        let number = || Schema::optional(Int32);
+        let flag = || Schema::optional(Boolean);
+        let texts = || SchemaBuilder::array(Schema::string()).optional().build();
+        let array = |it: &Schema| SchemaBuilder::array(it.clone()).build();
         let column = common
             .connector_struct("schema.Column")
             .field("name", Schema::string())
@@ -111,8 +111,8 @@ impl SchemaChanges {
             &id.database,
             (!id.is_database()).then(|| id.name.clone()).into(),
         );
-        let (database, changes) =
-            (Value::from(id.database.clone()), Value::Array(changes.into_iter().collect()));
+        let database = Value::from(id.database.clone());
+        let changes = Value::Array(changes.into_iter().collect());
         let values = vec![
             source,
             (now_us() / 1000).into(),

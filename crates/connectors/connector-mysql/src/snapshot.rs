@@ -71,7 +71,8 @@ impl Snapshot {
             .map(|(index, entry)| Scan::new(index, entry, cursor.as_ref(), &session))
             .collect::<Result<_>>()?;
 
-        let (file, snapshot) = (offset.position.file.as_str().into(), Some(SnapshotMarker::Middle));
+        let file = offset.position.file.as_str().into();
+        let snapshot = Some(SnapshotMarker::Middle);
         let source = Source {
             time_us: now_us() / SECOND_US * SECOND_US,
             snapshot,
@@ -159,7 +160,8 @@ impl Scan {
             );
             sql = format!("{sql} ORDER BY {name}");
         }
-        let (sql, is_custom) = (custom.cloned().unwrap_or(sql), custom.is_some());
+        let sql = custom.cloned().unwrap_or(sql);
+        let is_custom = custom.is_some();
         Ok(Arc::new(Self { index, table, sql, is_custom, order, estimated_rows: *estimated_rows }))
     }
 
@@ -311,7 +313,8 @@ impl Reader {
             true => SnapshotMarker::FirstInTable,
             false => SnapshotMarker::Middle,
         };
-        let (scan, key) = (previous.scan.clone(), previous.key);
+        let scan = previous.scan.clone();
+        let key = previous.key;
         self.push(previous, marker);
         self.batch.is_full().then(|| Cursor {
             index: scan.index,

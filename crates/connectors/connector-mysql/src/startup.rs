@@ -195,7 +195,8 @@ async fn begin_transaction(
     session: &Session,
 ) -> Result<(Position, Option<Connection>)> {
     const BEGIN: &str = "START TRANSACTION WITH CONSISTENT SNAPSHOT";
-    let (server, mode) = (&session.server, session.settings.config.locking_mode);
+    let server = &session.server;
+    let mode = session.settings.config.locking_mode;
     let needs_lock = mode == LockingMode::Extended
         || (mode != LockingMode::None && !server.is_mariadb && session.settings.reads_rows());
     connection.run("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ").await?;

@@ -140,10 +140,8 @@ impl Table {
         transaction: Value,
         records: &mut Vec<Record>,
     ) {
-        let (operation, source) = (
-            change.operation,
-            events.source(source, &self.id.database, self.id.name.clone().into()),
-        );
+        let operation = change.operation;
+        let source = events.source(source, &self.id.database, self.id.name.clone().into());
         let record =
             events.envelopes.change(&self.topic, &self.envelope, change, source, transaction);
         events.envelopes.push(record, operation, records);
@@ -170,8 +168,8 @@ impl Builder<'_> {
     fn project(&self, indexes: &[usize], is_value: bool) -> Result<Projection> {
         let (Session { settings, context, .. }, id) = (self.session, self.id);
         let name = self.schema_name(if is_value { "Value" } else { "Key" });
-        let (mut structure, mut fields) =
-            (SchemaBuilder::structure().name(name).optional_if(is_value), Vec::new());
+        let mut structure = SchemaBuilder::structure().name(name).optional_if(is_value);
+        let mut fields = Vec::new();
         for &index in indexes {
             let column @ Column { name, type_name, .. } = &self.columns[index];
             let Some(kind) = Kind::of(column, &settings.modes) else {
@@ -190,7 +188,8 @@ impl Builder<'_> {
     }
 
     fn field(&self, index: usize, kind: Kind, is_value: bool) -> (Schema, Field) {
-        let (column, common) = (&self.columns[index], &self.session.settings.common);
+        let column = &self.columns[index];
+        let common = &self.session.settings.common;
         let comment = column.comment.as_deref().filter(|_| common.events.has_comments);
         let Column { name, type_name, length, scale, .. } = column;
         let description =

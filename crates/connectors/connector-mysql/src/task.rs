@@ -114,10 +114,9 @@ impl Task {
                 let mut batch = Batch::start();
                 let is_offset_due = stream.poll(&mut self.schemas, &mut batch).await?;
                 self.next_poll = batch.next_poll();
-                let (offset, boundary) = (
-                    stream.offset(),
-                    if stream.is_in_transaction() { Boundary::Continue } else { Boundary::Commit },
-                );
+                let offset = stream.offset();
+                let boundary =
+                    if stream.is_in_transaction() { Boundary::Continue } else { Boundary::Commit };
                 // If Kafka transactions follow database transactions, emit even an empty batch at a
                 // commit, so that the Kafka transaction does not stay open until the next record.
                 let ends_transaction = boundary == Boundary::Commit
@@ -203,8 +202,8 @@ impl SourceTask for Task {
         // Kill the snapshot's connection on the server, because the driver would read the whole
         // result set before closing it.
         if let Phase::Snapshot(snapshot, _) = &self.phase {
-            let (sql, settings) =
-                (format!("KILL {}", snapshot.connection_id), &self.session.settings);
+            let sql = format!("KILL {}", snapshot.connection_id);
+            let settings = &self.session.settings;
             let _ =
                 timeout(STOP_TIMEOUT, async { Connection::open(settings).await?.run(&sql).await })
                     .await;

@@ -18,8 +18,8 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let customer = std::env::args().nth(1).ok_or("usage: place_order CUSTOMER")?;
     let database =
         Database::parse(&std::env::var("DATABASE_URL")?, &|path: &Path| Ok(path.to_owned()))?;
-    let (mut connection, dialect) =
-        (Connection::open_or_create(&database).await?, database.dialect());
+    let mut connection = Connection::open_or_create(&database).await?;
+    let dialect = database.dialect();
 
     let outbox = TableName::parse("outbox", dialect)?;
     if connection.table(&outbox).await?.is_none() {

@@ -19,7 +19,8 @@ const FIRST_BACKOFF: Duration = Duration::from_secs(1);
 /// The JSON notification about a failing outbox row, without the row's payload. Chat services
 /// display its `text` field.
 pub(crate) fn body(table: &TableName, event: &Event, error: &str) -> String {
-    let (sequence, failures) = (event.sequence, event.failures + 1);
+    let sequence = event.sequence;
+    let failures = event.failures + 1;
     let body = serde_json::json!({
         "text": format!(
             "Row {sequence} of the outbox {table} has failed {failures} times: {error}"

@@ -135,7 +135,8 @@ impl Relay {
     /// Converts outbox rows to a source batch. If some are invalid, postpones those and returns
     /// `None`, because later rows of the same aggregates must not be sent before them.
     async fn batch(&mut self, events: Vec<Event>) -> Result<Option<SourceBatch>> {
-        let (mut records, mut failures) = (Vec::with_capacity(events.len()), Vec::new());
+        let mut records = Vec::with_capacity(events.len());
+        let mut failures = Vec::new();
         for (index, event) in events.iter().enumerate() {
             match event.to_record(&self.settings) {
                 Ok(record) => records.push(record),

@@ -106,7 +106,8 @@ pub(crate) struct Outbox {
 
 impl Outbox {
     pub(crate) async fn describe(connection: &mut Connection, settings: &Settings) -> Result<Self> {
-        let (dialect, name) = (connection.dialect(), &settings.table);
+        let dialect = connection.dialect();
+        let name = &settings.table;
         let missing = || {
             ConnectError::config(format!(
                 "The table {name} does not exist. `headwater outbox --print-table` prints its \
@@ -129,8 +130,9 @@ impl Outbox {
         let named = |setting: &Named<String>| column(setting, &setting.name);
         let quoted =
             |setting: &Named<String>| named(setting).map(|column| dialect.quote(&column.name));
-        let (sequence, route, key) =
-            (quoted(&columns.sequence)?, quoted(&columns.route)?, quoted(&columns.key)?);
+        let sequence = quoted(&columns.sequence)?;
+        let route = quoted(&columns.route)?;
+        let key = quoted(&columns.key)?;
         if !matches!(named(&columns.sequence)?.column_type, ColumnType::Integer(_)) {
             return Err(ConnectError::config(format!(
                 "The column {sequence} (table.field.sequence) must be an integer."
@@ -199,7 +201,8 @@ impl Outbox {
         let mut cursor = connection
             .cursor(&format!("{select_unsent} AND {condition} ORDER BY o.{sequence} LIMIT {limit}"))
             .await?;
-        let (mut events, mut bytes) = (Vec::new(), 0);
+        let mut events = Vec::new();
+        let mut bytes = 0;
         while let Some(row) = cursor.next().await? {
             if bytes < BATCH_BYTES {
                 bytes += row.iter().map(Cell::size).sum::<usize>();
@@ -282,8 +285,9 @@ impl Outbox {
             let retry_at = self.time_after(settings.backoff_ms(failures));
             let message =
                 self.dialect.literal(&Cell::Text(format!("{message:.1000}").replace('\0', " ")));
-            let (table, hint, row) =
-                (&self.table, self.index_hint, self.is_among(&[event.sequence]));
+            let table = &self.table;
+            let hint = self.index_hint;
+            let row = self.is_among(&[event.sequence]);
             format!(
                 "UPDATE {table}{hint} SET failures = {failures}, retry_at = {retry_at}, last_error \
                  = {message} WHERE {row}"

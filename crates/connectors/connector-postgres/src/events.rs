@@ -36,7 +36,8 @@ pub struct Events {
 impl Events {
     pub fn new(settings: &Settings, context: &Context) -> Self {
         let named = |name: &str| settings.common.connector_struct(name);
-        let (prefix, binary) = (&settings.common.prefix, settings.modes.binary);
+        let prefix = &settings.common.prefix;
+        let binary = settings.modes.binary;
         let message = named("postgresql.Message").field("prefix", Schema::optional(Text));
         let messages = Topic {
             name: format!("{prefix}.message").into(),
@@ -105,9 +106,13 @@ impl Events {
             table.map_or_else(Default::default, |id| (id.schema.clone(), id.name.clone()));
         let (origin, origin_lsn) = source.origin.clone().unzip();
         let sequence = self.sequence([source.last_commit, source.lsn]);
-        let (xid, lsn, xmin) = (source.xid.into(), source.lsn.map(Lsn::signed).into(), Value::Null);
-        let (schema, table, origin, origin_lsn) =
-            (schema.into(), table.into(), origin.into(), origin_lsn.map(Lsn::signed).into());
+        let xid = source.xid.into();
+        let lsn = source.lsn.map(Lsn::signed).into();
+        let xmin = Value::Null;
+        let schema = schema.into();
+        let table = table.into();
+        let origin = origin.into();
+        let origin_lsn = origin_lsn.map(Lsn::signed).into();
         let mut values = self.envelopes.source(
             &SOURCE,
             source.time_us,

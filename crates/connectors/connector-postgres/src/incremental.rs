@@ -120,7 +120,8 @@ impl Incremental {
             Some(current) => current,
             empty => empty.insert(open(request, session).await?),
         };
-        let (table, size) = (&current.table, session.settings.common.incremental.chunk_rows);
+        let table = &current.table;
+        let size = session.settings.common.incremental.chunk_rows;
         let order = table.quoted_columns(current.order.iter().copied());
         let after = self.queue.last_key().map(|key| {
             format!(
@@ -166,10 +167,9 @@ impl Incremental {
         old: Option<&[Cell<'_>]>,
         new: Option<&[Cell<'_>]>,
     ) -> Option<ColumnValues> {
-        let (current, chunk) = (
-            self.current.as_ref().filter(|current| current.table.id.oid == table.id.oid)?,
-            self.chunk.as_mut()?,
-        );
+        let current =
+            self.current.as_ref().filter(|current| current.table.id.oid == table.id.oid)?;
+        let chunk = self.chunk.as_mut()?;
         let mut take = |row: Option<&[Cell<'_>]>| {
             let text = |index: &usize| {
                 Some(row?[table.column(&current.table.columns[*index].name)?].text()?.to_owned())
@@ -211,7 +211,8 @@ impl Incremental {
             ..Source::default()
         };
         for row in chunk.rows.iter().flatten() {
-            let (table, cells) = (&current.table, row.cells());
+            let table = &current.table;
+            let cells = row.cells();
             let change = Change {
                 operation: Operation::Read,
                 header: None,

@@ -252,8 +252,8 @@ mod tests {
         );
         assert_eq!(Offset::parse(&stored.to_fields(1)), Ok(Offset::Stream(stored.clone())));
         assert_eq!(stored.end(), Lsn(90));
-        let (mut transaction, mut step) =
-            (stored.transaction.expect("a transaction"), Step::default());
+        let mut transaction = stored.transaction.expect("a transaction");
+        let mut step = Step::default();
         let is_sent = [40, 50, 50, 50, 60].map(|lsn| {
             step = step.next_row(Lsn(lsn));
             transaction.advance(step, "INSERT")

@@ -210,7 +210,8 @@ impl Snapshot {
             && filter == "true"
             && own_query.is_none()
             && !table.columns.is_empty();
-        let (columns, name) = (table.quoted_columns(0..table.columns.len()), entry.id.quoted());
+        let columns = table.quoted_columns(0..table.columns.len());
+        let name = entry.id.quoted();
         let sql = match (own_query, self.cursor.row) {
             (Some(query), _) => query.clone(),
             _ if !has_addresses => format!("SELECT {columns} FROM {name} WHERE {filter}"),
@@ -284,7 +285,8 @@ impl Snapshot {
         self.rows += 1;
         let address =
             result.last().and_then(|cell| row_address(cell.text()?)).filter(|_| *has_addresses);
-        let (file, is_same_table) = (self.tables[*index].file, self.cursor.table == *index);
+        let file = self.tables[*index].file;
+        let is_same_table = self.cursor.table == *index;
         let previous =
             self.cursor.row.filter(|(previous_file, _)| is_same_table && *previous_file == file);
         (self.cursor.table, self.cursor.row) = match ends_table {

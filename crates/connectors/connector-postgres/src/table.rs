@@ -89,8 +89,8 @@ impl Table {
         let builder = Builder { id: &id, topic: &topic, columns: &columns, settings, context };
         let included: Vec<_> =
             (0..columns.len()).filter(|index| is_included(&columns[*index])).collect();
-        let (key_fields, value) =
-            (builder.project(&indexes(&record_key), false)?, builder.project(&included, true)?);
+        let key_fields = builder.project(&indexes(&record_key), false)?;
+        let value = builder.project(&included, true)?;
         Ok(Self {
             envelope: envelope_schema(builder.schema_name("Envelope"), &value.schema, &SOURCE),
             key: Some(key_fields).filter(|key| !key.fields.is_empty()),
@@ -189,8 +189,8 @@ impl Builder<'_> {
 
     fn project(&self, indexes: &[usize], is_value: bool) -> Result<Projection> {
         let name = self.schema_name(if is_value { "Value" } else { "Key" });
-        let (mut structure, mut fields) =
-            (SchemaBuilder::structure().name(name).optional_if(is_value), Vec::new());
+        let mut structure = SchemaBuilder::structure().name(name).optional_if(is_value);
+        let mut fields = Vec::new();
         for &index in indexes {
             let column = &self.columns[index];
             match Kind::of(&column.pg_type, &self.settings.modes) {

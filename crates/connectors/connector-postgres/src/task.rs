@@ -63,7 +63,8 @@ impl Task {
         offsets: &SourceOffsets,
         context: Context,
     ) -> Result<Self> {
-        let (partition, settings) = (partition(&settings.common.prefix), Arc::new(settings));
+        let partition = partition(&settings.common.prefix);
+        let settings = Arc::new(settings);
         let stored = offsets.get(&partition);
         let mut catalog = Catalog::new(settings.connect(false).await?);
         let slot = catalog.slot(&settings.config.slot).await?;

@@ -35,7 +35,8 @@ impl Mapping {
     /// Converts a record to Redis commands. An error always means that the record is invalid. When
     /// writing to a Redis stream, a tombstone produces no command.
     pub fn commands(&self, record: &Record) -> Result<Vec<Cmd>> {
-        let (key, value) = (self.key(record)?, &record.value.value);
+        let key = self.key(record)?;
+        let value = &record.value.value;
         let command = |name| {
             let mut command = cmd(name);
             command.arg(&key[..]);
@@ -154,7 +155,8 @@ fn bytes(value: &Value) -> Result<Cow<'_, [u8]>> {
         Value::String(text) => text.as_bytes().into(),
         Value::Bytes(bytes) => bytes.into(),
         Value::Struct(_) | Value::Map(_) | Value::Array(_) => {
-            let (mut text, schema) = (Vec::new(), value.as_struct().map(|it| it.schema()));
+            let mut text = Vec::new();
+            let schema = value.as_struct().map(|it| it.schema());
             json::write(
                 &mut text,
                 schema,

@@ -56,7 +56,8 @@ impl Cursor {
     /// Builds the SOQL condition that selects the records after this cursor. It starts with a plain
     /// comparison on `time_field`, so that Salesforce can use that field's index.
     pub(crate) fn condition(&self, time_field: &str) -> String {
-        let (time, id) = (time_text(self.time_ms), &self.id);
+        let time = time_text(self.time_ms);
+        let id = &self.id;
         let ties = if id.is_empty() {
             String::new()
         } else {

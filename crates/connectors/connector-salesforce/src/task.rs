@@ -205,10 +205,8 @@ impl Task {
         // Round the time range down to whole minutes, because Salesforce's deleted-records API
         // ignores seconds. The first request is needed only for its `latestDateCovered`.
         let minute = |ms: i64| ms - ms.rem_euclid(MINUTE_MS);
-        let (start_ms, mut end_ms) = (
-            minute(cursor.as_ref().map_or(now_ms - FIRST_SPAN_MS, |it| it.time_ms)),
-            minute(now_ms),
-        );
+        let start_ms = minute(cursor.as_ref().map_or(now_ms - FIRST_SPAN_MS, |it| it.time_ms));
+        let mut end_ms = minute(now_ms);
         if end_ms <= start_ms {
             return Ok((start_ms, Vec::new()));
         }

@@ -139,7 +139,8 @@ impl Indexes {
         context: &Context,
         source: &SinkRecord,
     ) -> Result<Target> {
-        let (consumed, record) = (&source.partition.topic, &source.record);
+        let consumed = &source.partition.topic;
+        let record = &source.record;
         let key = (Arc::clone(consumed), Arc::clone(&record.topic));
         // Reuse the cached index, unless it has only received tombstones and this record is a
         // document. Tombstones have no schema, so the index mapping must still be added.

@@ -70,7 +70,8 @@ pub(crate) fn outcome(action: &Action, item: &Value) -> Outcome {
     if matches!((status, action.operation), (200..300, _) | (404, Operation::Delete)) {
         return Outcome::Done;
     }
-    let (error, index) = (&item["error"], &action.index);
+    let error = &item["error"];
+    let index = &action.index;
     let kind = error["type"].as_str().unwrap_or_default();
     let reasons = Vec::from_iter(
         [error, &error["caused_by"]].into_iter().filter_map(|it| it["reason"].as_str()),

@@ -291,7 +291,9 @@ impl Task {
         let items = items.ok_or_else(|| {
             response.unexpected("a bulk response", "it lacks an item for each action")
         })?;
-        let (mut repeated, mut documents, mut outage) = (Vec::new(), HashSet::new(), None);
+        let mut repeated = Vec::new();
+        let mut documents = HashSet::new();
+        let mut outage = None;
         for (&action, item) in actions.iter().zip(items) {
             let document = action.id.as_ref().map(|id| (&action.index, id));
             // When an action is retried, retry the later actions on the same document too, because

@@ -22,7 +22,9 @@ impl TableName {
     /// # Errors
     /// There are more than three parts, or one is not a valid identifier.
     pub fn parse(text: &str, dialect: Dialect) -> std::result::Result<Self, NameError> {
-        let (mut parts, mut part, mut quote) = (Vec::new(), String::new(), None);
+        let mut parts = Vec::new();
+        let mut part = String::new();
+        let mut quote = None;
         let mut characters = text.chars().peekable();
         while let Some(c) = characters.next() {
             match c {

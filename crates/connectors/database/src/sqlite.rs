@@ -79,7 +79,8 @@ impl Session {
 
     pub(crate) fn rows(&self, sql: &str) -> Rows {
         let (sender, chunks) = mpsc::channel(1);
-        let (connection, sql) = (Arc::clone(&self.0), sql.to_owned());
+        let connection = Arc::clone(&self.0);
+        let sql = sql.to_owned();
         tokio::task::spawn_blocking(move || {
             let connection = connection.lock().unwrap_or_else(PoisonError::into_inner);
             if let Err(error) = send_rows(&connection, &sql, &sender) {

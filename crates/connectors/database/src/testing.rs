@@ -27,8 +27,8 @@ impl TestDatabase {
         if path.exists() {
             std::fs::remove_file(&path).expect("the previous run's file is removed");
         }
-        let (sqlite, servers) =
-            (format!("jdbc:sqlite:{}", path.display()), std::env::var(SERVERS).unwrap_or_default());
+        let sqlite = format!("jdbc:sqlite:{}", path.display());
+        let servers = std::env::var(SERVERS).unwrap_or_default();
         let mut all = Vec::new();
         for url in [sqlite.as_str()].into_iter().chain(servers.split_whitespace()) {
             let mut database = Self::open(url).await;

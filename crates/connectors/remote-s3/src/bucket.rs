@@ -89,8 +89,8 @@ impl Bucket {
         upload: String,
         tags: Vec<String>,
     ) -> Result<()> {
-        let (path, parts) =
-            (path(key)?, tags.into_iter().map(|content_id| PartId { content_id }).collect());
+        let path = path(key)?;
+        let parts = tags.into_iter().map(|content_id| PartId { content_id }).collect();
         let Err(error) = self.client.complete_multipart(&path, &upload, parts).await else {
             return Ok(());
         };
@@ -153,7 +153,8 @@ impl Bucket {
             result => result.map_err(failed)?,
         };
         let len = (object.range.end - object.range.start).min(limit) as usize;
-        let (mut bytes, mut body) = (Vec::with_capacity(len), object.into_stream());
+        let mut bytes = Vec::with_capacity(len);
+        let mut body = object.into_stream();
         while let Some(chunk) = body.next().await {
             let chunk = chunk.map_err(failed)?;
             if bytes.len() + chunk.len() > len {
@@ -173,7 +174,8 @@ impl Bucket {
 
     /// Lists objects, without the first `key_start` bytes of their keys.
     pub(crate) async fn list(&self, prefix: &str, key_start: usize) -> Result<Vec<(String, u64)>> {
-        let (mut objects, mut page_token) = (Vec::new(), None);
+        let mut objects = Vec::new();
+        let mut page_token = None;
         loop {
             let options = PaginatedListOptions { page_token, ..PaginatedListOptions::default() };
             let page = self.client.list_paginated(Some(prefix), options).await.map_err(failed)?;

@@ -224,7 +224,8 @@ impl SchemaBuilder {
 
     /// Sets a parameter. Parameters keep the order in which they were first set.
     pub fn parameter(mut self, key: impl Into<String>, value: impl Into<String>) -> Self {
-        let (key, value) = (key.into(), value.into());
+        let key = key.into();
+        let value = value.into();
         match self.parameters.iter_mut().find(|(known, _)| *known == key) {
             Some((_, old)) => *old = value,
             None => self.parameters.push((key, value)),

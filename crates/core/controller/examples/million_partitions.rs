@@ -61,7 +61,8 @@ fn main() {
         (it.records, it.bytes) = (snapshot.len(), snapshot.iter().map(Vec::len).sum());
     });
     println!("memory at its peak: {} MiB", memory_mib("VmHWM:") - empty_mib);
-    let (mut image, mut loaded) = (Image::default(), None);
+    let mut image = Image::default();
+    let mut loaded = None;
     it.figure("loading a snapshot", 1, |it, _| {
         let mut delta = Delta::for_snapshot(&image);
         for value in &snapshot {
@@ -99,7 +100,8 @@ impl Measured {
         let began = processor_time();
         (0..rounds).for_each(|number| round(self, number));
         let time = (processor_time() - began) / rounds;
-        let (records, bytes) = (self.records / rounds as usize, self.bytes / rounds as usize);
+        let records = self.records / rounds as usize;
+        let bytes = self.bytes / rounds as usize;
         println!(
             "{what}: {time:.1?}, {records} records, {bytes} bytes, largest batch {}",
             self.largest_batch_bytes
@@ -149,8 +151,8 @@ impl Measured {
             log_dirs,
             ..Default::default()
         };
-        let (broker_epoch, current_metadata_offset) =
-            (self.ask(&request).broker_epoch, self.end().0);
+        let broker_epoch = self.ask(&request).broker_epoch;
+        let current_metadata_offset = self.end().0;
         let heartbeat = BrokerHeartbeatRequest {
             broker_id,
             broker_epoch,

@@ -148,7 +148,8 @@ impl Controller {
                 check(keys, &op.key, value.0)?;
             }
             if present.get(&op.key).copied() != value {
-                let (entity, key) = (parts.clone(), op.key.clone());
+                let entity = parts.clone();
+                let key = op.key.clone();
                 let value = value.map_or(0.0, |value| value.0);
                 records.push(ClientQuotaRecord { entity, key, value, remove: op.remove }.into());
             }

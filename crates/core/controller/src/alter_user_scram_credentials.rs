@@ -77,7 +77,8 @@ impl Controller {
         for change in users.in_order(|change| matches!(change, Change::Delete(_))) {
             let Change::Delete(deletion) = change else { continue };
             response.results.push(done(&deletion.name));
-            let (name, mechanism) = (deletion.name.clone(), deletion.mechanism);
+            let name = deletion.name.clone();
+            let mechanism = deletion.mechanism;
             records.push(RemoveUserScramCredentialRecord { name, mechanism }.into());
         }
         for change in users.in_order(|change| matches!(change, Change::Upsert(_))) {

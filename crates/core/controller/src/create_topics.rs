@@ -120,7 +120,8 @@ impl Controller {
             return Err(too_many_partitions());
         }
         let mut records = Vec::new();
-        let (mut results, mut other_records) = (Vec::with_capacity(topics.len()), 0);
+        let mut results = Vec::with_capacity(topics.len());
+        let mut other_records = 0;
         let mut spellings = CaseFoldedNames::new(self.config.ignores_case, &self.state.image);
         for topic in topics {
             let before = records.len();

@@ -31,7 +31,8 @@ pub struct FenceDeadBroker {
 impl Controller {
     /// Handles one expired broker session. The result is whether to run the operation again.
     pub(crate) fn fence_stale_broker(&self, context: &Context) -> Decision<bool> {
-        let (now_ms, timeout_ms) = (context.now_ms, self.config.session_timeout_ms());
+        let now_ms = context.now_ms;
+        let timeout_ms = self.config.session_timeout_ms();
         let mut records = Vec::new();
         let soft = if let Some((broker, epoch)) = self.sessions.first_expired(now_ms, timeout_ms) {
             if let Some(registration) = self.unfenced(broker, epoch) {

@@ -58,10 +58,12 @@ impl Controller {
         let applied = client.and_then(|client| {
             let limit =
                 limit(quotas, QuotaKind::ControllerMutation, &client.user, &client.client_id)?;
-            let (windows, now_ms) = (self.config.mutation_windows(), context.now_ms);
+            let windows = self.config.mutation_windows();
+            let now_ms = context.now_ms;
             let known = self.mutations.bucket(&(limit.user.clone(), limit.client_id.clone()));
             let bucket = known.unwrap_or_else(|| TokenBucket::full(windows, limit.value, now_ms));
-            let (knows_refusal, wait) = (client.knows_refusal, Duration::ZERO);
+            let knows_refusal = client.knows_refusal;
+            let wait = Duration::ZERO;
             Some(QuotaUsage { limit, windows, bucket, now_ms, knows_refusal, wait })
         });
         PartitionQuota(applied)

@@ -23,8 +23,8 @@ const PRODUCER_ID_MARGIN: i64 = 1_000_000_000;
 pub fn advanced(image: &Image) -> Option<Image> {
     let next_producer_id =
         Some(image.next_producer_id.unwrap_or(0).checked_add(PRODUCER_ID_MARGIN)?);
-    let (mut advanced, mut changes) =
-        (Image { next_producer_id, ..image.clone() }, Changes::default());
+    let mut advanced = Image { next_producer_id, ..image.clone() };
+    let mut changes = Changes::default();
     for topic in image.topics.iter() {
         for (index, partition) in topic.partitions() {
             let mut record = partition.to_record(topic.id, index.0);
@@ -127,7 +127,8 @@ mod tests {
 
     /// A metadata image with one partition for each pair of an ISR and an ELR.
     fn image(leader_epoch: i32, partitions: &[(&[i32], &[i32])]) -> Image {
-        let (mut image, mut changes) = (Image::default(), Changes::default());
+        let mut image = Image::default();
+        let mut changes = Changes::default();
         let topic = TopicRecord { name: "t".to_owned(), topic_id: TOPIC };
         image.replay(&topic.into(), &mut changes).expect("replayed");
         for (partition_id, (isr, eligible)) in (0..).zip(partitions) {

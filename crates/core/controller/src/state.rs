@@ -77,8 +77,8 @@ impl State {
         after: Option<&Partition>,
     ) {
         let update = |places: &mut OrdSet<IndexEntry>, members: fn(&Partition) -> &[NodeId]| {
-            let (before, after) =
-                (before.map(members).unwrap_or_default(), after.map(members).unwrap_or_default());
+            let before = before.map(members).unwrap_or_default();
+            let after = after.map(members).unwrap_or_default();
             for member in before.iter().filter(|member| !after.contains(member)) {
                 places.remove(&(*member, topic, index));
             }
@@ -140,7 +140,8 @@ impl Controller {
     /// log up to there.
     #[must_use]
     pub fn from_image(config: ControllerConfig, image: Image) -> Self {
-        let (sessions, mutations) = (Sessions::default(), MutationQuotas::default());
+        let sessions = Sessions::default();
+        let mutations = MutationQuotas::default();
         Self {
             config,
             state: State::of(image),

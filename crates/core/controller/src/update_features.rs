@@ -147,7 +147,8 @@ impl Controller {
         metadata_version: MetadataVersion,
         updated: &mut Updated,
     ) -> Result<(), ApiError> {
-        let (name, level) = (update.feature.as_str(), update.max_version_level);
+        let name = update.feature.as_str();
+        let level = update.max_version_level;
         let upgrade_type = UpgradeType::from_code(update.upgrade_type);
         if upgrade_type == UpgradeType::Unknown {
             return Err(invalid(

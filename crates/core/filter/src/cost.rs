@@ -78,8 +78,8 @@ impl Shape {
     }
 
     fn concatenated(self, other: Self) -> Self {
-        let (items, text) =
-            (self.items.saturating_add(other.items), self.text.saturating_add(other.text));
+        let items = self.items.saturating_add(other.items);
+        let text = self.text.saturating_add(other.text);
         Self { items, text, ..self.containing(other) }
     }
 }

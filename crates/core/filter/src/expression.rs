@@ -184,7 +184,8 @@ impl<'a> Check<'a> {
                 format!("The expression is nested more than {MAX_DEPTH} levels deep."),
             ));
         }
-        let (outer_locals, mut children) = (self.locals.len(), Vec::new());
+        let outer_locals = self.locals.len();
+        let mut children = Vec::new();
         match &node.expr {
             Expr::Ident(name) if self.locals.contains(&name.as_str()) => {}
             Expr::Ident(name) if VARIABLES.contains(&name.as_str()) => {
@@ -301,7 +302,9 @@ fn syntax_error(text: &str, errors: &ParseErrors) -> FilterError {
 
 /// The text without the content of its quoted strings.
 fn outside_quotes(text: &str) -> String {
-    let (mut outside, mut quote, mut characters) = (String::new(), None, text.chars());
+    let mut outside = String::new();
+    let mut quote = None;
+    let mut characters = text.chars();
     while let Some(c) = characters.next() {
         match (quote, c) {
             (None, '"' | '\'') => quote = Some(c),

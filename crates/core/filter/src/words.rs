@@ -75,7 +75,8 @@ impl Word {
 /// Splits a search into words and quoted phrases. Quotes delimit a phrase only at word boundaries,
 /// so that `"origin":"EWR"` finds that JSON fragment.
 fn split(text: &str) -> Vec<&str> {
-    let (mut words, mut rest) = (Vec::new(), text.trim_start());
+    let mut words = Vec::new();
+    let mut rest = text.trim_start();
     while !rest.is_empty() {
         let phrase = rest.strip_prefix('"').and_then(|inside| inside.split_once('"'));
         let phrase =

@@ -33,7 +33,8 @@ impl Shard {
             Some(Group::Share(group)) if group.has_state() => ErrorCode::CoordinatorNotAvailable,
             Some(_) => ErrorCode::None,
         };
-        let (mut records, mut independent) = (Vec::new(), 0);
+        let mut records = Vec::new();
+        let mut independent = 0;
         if error == ErrorCode::None {
             records.extend(self.offsets.tombstones(&id));
             independent = records.len();

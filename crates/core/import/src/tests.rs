@@ -157,7 +157,8 @@ fn the_cell_of_a_key_is_read_like_that_of_a_field() {
                 Err(error) => error.to_string(),
             }
         };
-    let (long, date) = (r#""long""#, r#"{"type":"int","logicalType":"date"}"#);
+    let long = r#""long""#;
+    let date = r#"{"type":"int","logicalType":"date"}"#;
     for (text, cell, cause) in [
         (long, "15.000", "15000 with a decimal comma"),
         (long, "1.23457E+15", "rounded"),

@@ -117,7 +117,8 @@ fn copy(
 ) -> io::Result<u64> {
     let mut target: Option<Arc<dyn DiskFile>> = None;
     let mut chunk = vec![0; CHUNK.min(region.end - region.start) as usize];
-    let (mut position, mut end) = (region.start, 0);
+    let mut position = region.start;
+    let mut end = 0;
     while position < region.end {
         let wanted = (region.end - position).min(CHUNK) as usize;
         let read = file.read_at(&mut chunk[..wanted], position)?;

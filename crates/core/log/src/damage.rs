@@ -33,7 +33,8 @@ impl Damage {
 impl fmt::Display for Damage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Damage { file, bytes, offsets, cause } = self;
-        let (first, last) = (offsets.start, offsets.end + -1);
+        let first = offsets.start;
+        let last = offsets.end + -1;
         if self.is_missing() {
             return write!(f, "{file}: offsets {first} to {last} are missing: {cause}");
         }

@@ -195,7 +195,8 @@ mod tests {
     use super::*;
 
     fn credentials(mechanism: SaslMechanism) -> PasswordLogin {
-        let (user, password) = ("user".to_owned(), Secret("pencil".to_owned()));
+        let user = "user".to_owned();
+        let password = Secret("pencil".to_owned());
         PasswordLogin { mechanism, user, password, is_delegation_token: false }
     }
 
@@ -226,7 +227,8 @@ mod tests {
     const SIGNATURE: &str = "v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=";
 
     fn example() -> Exchange {
-        let (nonce, bare) = (NONCE.to_owned(), format!("n=user,r={NONCE}"));
+        let nonce = NONCE.to_owned();
+        let bare = format!("n=user,r={NONCE}");
         Exchange(State::ScramFirst {
             credentials: credentials(SaslMechanism::ScramSha256),
             nonce,

@@ -41,7 +41,8 @@ pub fn salted_password(
     salt: &[u8],
     iterations: i32,
 ) -> Vec<u8> {
-    let (password, rounds) = (password.as_bytes(), iterations.unsigned_abs());
+    let password = password.as_bytes();
+    let rounds = iterations.unsigned_abs();
     if is_512(mechanism) {
         pbkdf2::pbkdf2_hmac_array::<Sha512, 64>(password, salt, rounds).to_vec()
     } else {

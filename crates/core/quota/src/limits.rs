@@ -89,7 +89,8 @@ pub fn limit(quotas: &QuotasImage, kind: QuotaKind, user: &str, client_id: &str)
     let of = |user: Part<'_>, client_id: Part<'_>| quota(quotas, kind, user, client_id);
     // An empty user name or client id matches no quota entity, not even the default one.
     let default = Some(None);
-    let (own_user, own_client) = (Some(Some(user)), Some(Some(client_id)));
+    let own_user = Some(Some(user));
+    let own_client = Some(Some(client_id));
     let with_client = |user: Part<'_>| of(user, own_client).or_else(|| of(user, default));
     let shared = |value: Option<f64>, user: &str, client_id: &str| {
         value.map(|value| Limit { value, user: user.to_owned(), client_id: client_id.to_owned() })
@@ -141,7 +142,8 @@ mod tests {
                         entity_name: Some(name.to_owned()).filter(|name| name != DEFAULT),
                     }
                 });
-            let (entity, key) = (entity.collect(), QuotaKind::Produce.key().to_owned());
+            let entity = entity.collect();
+            let key = QuotaKind::Produce.key().to_owned();
             let record = ClientQuotaRecord { entity, key, value: *value, remove: false };
             image.replay(&record.into(), &mut Changes::default()).expect("a quota");
         }

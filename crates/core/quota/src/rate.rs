@@ -152,7 +152,8 @@ mod tests {
 
     #[test]
     fn e1_a_burst_is_let_through_and_then_the_limit_is_kept() {
-        let (mut rate, windows) = (Rate::default(), Windows::default());
+        let mut rate = Rate::default();
+        let windows = Windows::default();
         let mut free = 0;
         while rate.take(windows, 1.0, 10.0, 5_000).is_ok() {
             free += 1;
@@ -175,7 +176,9 @@ mod tests {
             // Limit each simulated request to a fifth of the quota's allowed burst.
             let most = windows.burst(limit) / 5.0;
             let total_ms = windows.total().as_millis() as u64;
-            let (mut rate, mut now_ms, mut sum) = (Rate::default(), 1_000_000, 0.0);
+            let mut rate = Rate::default();
+            let mut now_ms = 1_000_000;
+            let mut sum = 0.0;
             let mut measured = None;
             while now_ms < 1_000_000 + 41 * total_ms {
                 // Do not measure the first windows, which contain the initial burst.

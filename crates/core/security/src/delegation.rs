@@ -36,7 +36,8 @@ impl SecretKey {
         id: &str,
         random: [u8; 26],
     ) -> ScramCredential {
-        let (password, salt) = (base64::encode(&self.hmac(id)), scram::salt(&random));
+        let password = base64::encode(&self.hmac(id));
+        let salt = scram::salt(&random);
         let salted = scram::salted_password(mechanism, &password, &salt, MIN_ITERATIONS);
         scram::credential(mechanism, &salted, salt, MIN_ITERATIONS)
     }

@@ -105,10 +105,8 @@ impl Notation {
                     Some("U") => Case::Upper,
                     _ => Case::Kept,
                 };
-                let (whole, part) = (
-                    compiled(&format!(r"\A(?:{})\z", pattern.as_str()))?,
-                    compiled(pattern.as_str())?,
-                );
+                let whole = compiled(&format!(r"\A(?:{})\z", pattern.as_str()))?;
+                let part = compiled(pattern.as_str())?;
                 let replacement = pieces(replacement.as_str(), &part)
                     .map_err(|cause| InvalidRule::Replacement { rule: rule.to_owned(), cause })?;
                 rules.push(Rule::Mapped { whole, part, replacement, case });
@@ -143,7 +141,8 @@ impl Rule {
         if !whole.is_match(name) {
             return None;
         }
-        let (mut user, mut at) = (String::new(), 0);
+        let mut user = String::new();
+        let mut at = 0;
         for found in found(part, name) {
             user.push_str(&name[at..found.get_match().start()]);
             at = found.get_match().end();
@@ -173,9 +172,11 @@ fn compiled(pattern: &str) -> Result<Regex, InvalidRule> {
 /// All matches of a pattern. As with `Matcher.find`, an empty match may directly follow another
 /// match.
 fn found<'a>(pattern: &Regex, text: &'a str) -> Vec<Captures<'a>> {
-    let (mut all, mut from) = (Vec::new(), 0);
+    let mut all = Vec::new();
+    let mut from = 0;
     while let Some(next) = text.get(from..).and_then(|_| pattern.captures_at(text, from)) {
-        let (start, end) = (next.get_match().start(), next.get_match().end());
+        let start = next.get_match().start();
+        let end = next.get_match().end();
         let step = text[end..].chars().next().map_or(1, char::len_utf8);
         from = if start == end { end + step } else { end };
         all.push(next);
@@ -187,7 +188,8 @@ fn found<'a>(pattern: &Regex, text: &'a str) -> Vec<Captures<'a>> {
 fn pieces(replacement: &str, pattern: &Regex) -> Result<Vec<ReplacementPart>, InvalidReplacement> {
     let groups = pattern.captures_len() - 1;
     let text = with_literal_references(replacement, groups)?;
-    let (mut pieces, mut at) = (Vec::new(), 0);
+    let mut pieces = Vec::new();
+    let mut at = 0;
     let digit = |at: usize| text.get(at).and_then(|it| it.to_digit(10)).map(|digit| digit as usize);
     while let Some(next) = text.get(at) {
         at += 1;

@@ -206,7 +206,8 @@ mod tests {
 
     #[test]
     fn both_apis_count_one_epoch() {
-        let (mut sessions, a) = (ShareSessions::default(), key("a"));
+        let mut sessions = ShareSessions::default();
+        let a = key("a");
         assert_eq!(sessions.fetch(request(&a, 1), 9), Err(ErrorCode::ShareSessionNotFound));
         assert_eq!(sessions.fetch(request(&a, -1), 9), Err(ErrorCode::ShareSessionNotFound));
         assert_eq!(sessions.acknowledge(&a, 0), Err(ErrorCode::InvalidShareSessionEpoch));
@@ -231,7 +232,8 @@ mod tests {
 
     #[test]
     fn a_replaced_session_no_longer_depends_on_its_first_connection() {
-        let (mut sessions, a) = (ShareSessions::default(), key("a"));
+        let mut sessions = ShareSessions::default();
+        let a = key("a");
         assert_eq!(sessions.fetch(request(&a, 0), 1), Ok(vec![]));
         assert_eq!(
             sessions.fetch(request(&key("b"), 0), 1),
@@ -246,7 +248,8 @@ mod tests {
 
     #[test]
     fn an_idle_partition_is_listed_once_and_again_after_an_error() {
-        let (mut sessions, a) = (ShareSessions::default(), key("a"));
+        let mut sessions = ShareSessions::default();
+        let a = key("a");
         assert!(sessions.fetch(SessionFetch { partitions: &P, ..request(&a, 0) }, 1).is_ok());
         let responses = [
             (false, false),

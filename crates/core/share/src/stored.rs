@@ -95,7 +95,8 @@ impl MergedBatches {
     /// Merges a share state batch into the stored offset ranges. A batch with an empty offset range
     /// is ignored.
     pub(crate) fn merge(&mut self, batch: StateBatch) {
-        let (first, end) = (batch.first_offset.0, batch.last_offset.0.saturating_add(1));
+        let first = batch.first_offset.0;
+        let end = batch.last_offset.0.saturating_add(1);
         if first >= end {
             return;
         }
@@ -171,7 +172,8 @@ mod tests {
     fn each_offset_has_the_greatest_rank_that_was_written() {
         for seed in seeds(300) {
             let mut random = Random::new(seed);
-            let (mut merged, mut model) = (MergedBatches::default(), [None; 40]);
+            let mut merged = MergedBatches::default();
+            let mut model = [None; 40];
             for _ in 0..12 {
                 let (first, last) = (random.below(40), random.below(40));
                 let rank = (random.below(3) as i16, *random.pick(&[0, 2, 4]));

@@ -154,7 +154,8 @@ pub fn fit_decimal(number: BigDecimal, precision: u32, scale: u32) -> Outcome {
 
 /// The smallest DECIMAL type that can hold `number` without losing digits.
 pub(crate) fn decimal_type(number: &BigDecimal) -> Type {
-    let (digits, scale) = (number.digits() as i64, number.fractional_digit_count());
+    let digits = number.digits() as i64;
+    let scale = number.fractional_digit_count();
     let whole = if number.is_zero() { 1 } else { (digits - scale).max(0) };
     Type::decimal((whole + scale.max(0)) as u32, scale.max(0) as u32)
 }

@@ -93,8 +93,8 @@ impl Error {
         let position = self.position?;
         let line = statement.lines().nth(position.line as usize - 1)?;
         let column = (position.column as usize).saturating_sub(1);
-        let (skipped, length) =
-            (column.saturating_sub(CONTEXT), (position.length as usize).clamp(1, CONTEXT));
+        let skipped = column.saturating_sub(CONTEXT);
+        let length = (position.length as usize).clamp(1, CONTEXT);
         let shown: String =
             line.chars().skip(skipped).take(column - skipped + length + CONTEXT).collect();
         Some(format!(
@@ -271,7 +271,8 @@ pub(crate) fn suggestion_with<'a>(
 /// Computes the edit distance between two words: the number of insertions, deletions, substitutions
 /// and swaps of adjacent characters.
 fn distance(a: &str, b: &str) -> usize {
-    let (a, b) = (a.as_bytes(), b.as_bytes());
+    let a = a.as_bytes();
+    let b = b.as_bytes();
     let mut rows = vec![(0..=b.len()).collect::<Vec<_>>()];
     for i in 1..=a.len() {
         let mut row = vec![i];

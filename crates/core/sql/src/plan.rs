@@ -277,8 +277,8 @@ impl Pipeline {
                         JoinMethod::ForeignKey => "foreign-key",
                         JoinMethod::InMemory { .. } => "in-memory",
                     };
-                    let (left, right) =
-                        (joined(&join.left_keys, ", "), joined(&join.right_keys, ", "));
+                    let left = joined(&join.left_keys, ", ");
+                    let right = joined(&join.right_keys, ", ");
                     writeln!(f, "{:?} {method} join on {left} = {right} with", join.kind)?;
                     join.right.explain(f, "    ")?;
                 }

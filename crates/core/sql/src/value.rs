@@ -141,7 +141,8 @@ impl Value {
             (Value::Map(entries), Type::Map(key_type, value_type)) => {
                 f.write_char('{')?;
                 for (index, (key, value)) in entries.iter().enumerate() {
-                    let (key, value) = (key.display(key_type), value.display(value_type));
+                    let key = key.display(key_type);
+                    let value = value.display(value_type);
                     write!(f, "{}{key}={value}", separator(index, ", "))?;
                 }
                 f.write_char('}')

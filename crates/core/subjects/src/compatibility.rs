@@ -113,7 +113,8 @@ impl Registry {
         entry: &Entry,
     ) -> Vec<String> {
         const REMEDY: &str = "Use another subject, or set the compatibility level to NONE.";
-        let (old_type, new_type) = (&entry.definition.schema_type, new.kind().as_str());
+        let old_type = &entry.definition.schema_type;
+        let new_type = new.kind().as_str();
         if old_type != new_type {
             return vec![format!(
                 "The old schema is {old_type} and the new one is {new_type}. {REMEDY}"

@@ -130,7 +130,9 @@ impl Registry {
         let Some(referrer) = self.referrers(entry).find(|referrer| counts(referrer)) else {
             return Ok(());
         };
-        let (version, subject, id) = (entry.version, &entry.subject, referrer.id);
+        let version = entry.version;
+        let subject = &entry.subject;
+        let id = referrer.id;
         let message = format!(
             "Version {version} of subject '{subject}' is referenced by the schema with id {id}. \
              Delete that one first."

@@ -34,7 +34,8 @@ impl Registry {
         subject: &Subject,
         references: &'a [Reference],
     ) -> Result<Vec<(&'a str, &'a Entry)>, Error> {
-        let (mut found, mut visited) = (Vec::new(), BTreeSet::new());
+        let mut found = Vec::new();
+        let mut visited = BTreeSet::new();
         // Use an explicit stack instead of recursion, because users control the length of a chain
         // of references.
         let mut stack = vec![(None::<(&str, &Entry)>, references.iter())];

@@ -131,7 +131,8 @@ impl Catalog {
     /// # Errors
     /// A batch is damaged.
     pub fn replay(&mut self, next: &mut Offset, fetched: &[u8]) -> Result<(), ReplayError> {
-        let (mut scratch, mut space) = (Scratch::new(), Vec::new());
+        let mut scratch = Scratch::new();
+        let mut space = Vec::new();
         for batch in
             batches(fetched).take_while(|it| !matches!(it, Err(BatchError::Truncated { .. })))
         {

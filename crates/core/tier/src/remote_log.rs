@@ -40,7 +40,8 @@ impl RemoteLog {
     /// range and leader epoch history.
     #[must_use]
     pub fn new(segments: &PartitionSegments, log: &Range<Offset>, epochs: &[EpochEntry]) -> Self {
-        let (mut spans, mut next) = (Vec::new(), log.start);
+        let mut spans = Vec::new();
+        let mut next = log.start;
         for segment in segments.finished() {
             let start = segment.offsets.start.max(next);
             if let Some(end) = segment.common_end(epochs, log.end).filter(|end| *end > start) {
@@ -126,7 +127,8 @@ pub fn earlier_epochs(
     known: &[EpochEntry],
 ) -> Vec<EpochEntry> {
     let after_all = EpochEntry { epoch: LeaderEpoch(i32::MAX), start_offset: log.end };
-    let (mut first, mut earlier) = (known.first().copied().unwrap_or(after_all), Vec::new());
+    let mut first = known.first().copied().unwrap_or(after_all);
+    let mut earlier = Vec::new();
     while first.start_offset > log.start {
         let candidates = segments.finished().flat_map(|segment| {
             let has_first = segment.epoch_ranges().any(|(epoch, _)| epoch == first.epoch);

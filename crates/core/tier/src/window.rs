@@ -59,7 +59,8 @@ impl WindowIndex {
     ) -> Result<Self, Corruption> {
         let Range { start, end } = segment.offsets;
         let mut last = Boundary { position: 0, offset: start, earlier_timestamp: -1 };
-        let (mut boundaries, mut times) = (vec![last], indexes.timestamps(start).peekable());
+        let mut boundaries = vec![last];
+        let mut times = indexes.timestamps(start).peekable();
         for (offset, position) in indexes.positions(start) {
             if position >= segment.bytes || !(last.offset..end).contains(&offset) {
                 return Err(Corruption::Index("offset index"));
@@ -101,8 +102,8 @@ impl WindowIndex {
     /// bytes.
     #[must_use]
     pub fn run_of(&self, window: usize, run_bytes: u64) -> Range<usize> {
-        let (starts, block) =
-            (&self.boundaries[..self.window_count()], self.boundaries[window].position / run_bytes);
+        let starts = &self.boundaries[..self.window_count()];
+        let block = self.boundaries[window].position / run_bytes;
         starts.partition_point(|it| it.position / run_bytes < block)
             ..starts.partition_point(|it| it.position / run_bytes <= block)
     }
@@ -158,10 +159,13 @@ impl WindowIndex {
     /// # Errors
     /// A batch is damaged.
     pub fn verify_run(&self, windows: Range<usize>, bytes: Vec<u8>) -> Result<Window, Corruption> {
-        let (indexed, end) =
-            (self.boundaries[windows.start].offset, self.boundaries[windows.end].offset);
-        let (mut next, mut position, mut places) = (self.boundaries[0].offset, 0, Vec::new());
-        let (mut is_transactional, mut matches_index) = (false, windows.start == 0);
+        let indexed = self.boundaries[windows.start].offset;
+        let end = self.boundaries[windows.end].offset;
+        let mut next = self.boundaries[0].offset;
+        let mut position = 0;
+        let mut places = Vec::new();
+        let mut is_transactional = false;
+        let mut matches_index = windows.start == 0;
         for batch in batches(&bytes) {
             let header = batch.ok().filter(|it| it.verify_crc().is_ok()).map(|it| *it.header());
             let header =
@@ -245,7 +249,8 @@ impl Window {
         timestamp: i64,
         offsets: &Range<Offset>,
     ) -> Result<Option<(TimestampOffset, LeaderEpoch)>, Corruption> {
-        let (mut scratch, mut space) = (Scratch::new(), Vec::new());
+        let mut scratch = Scratch::new();
+        let mut space = Vec::new();
         for batch in
             batches(&self.bytes).flatten().filter(|it| it.header().max_timestamp >= timestamp)
         {

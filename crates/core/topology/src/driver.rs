@@ -178,7 +178,8 @@ impl TestDriver {
         self.commit()?;
         let mut stores: Vec<Box<dyn Store>> = Vec::new();
         for spec in self.topology.stores() {
-            let (mut store, mut restorer) = (MemoryStore::default(), Restorer::new(spec));
+            let mut store = MemoryStore::default();
+            let mut restorer = Restorer::new(spec);
             for record in spec
                 .changelog
                 .iter()
@@ -239,7 +240,8 @@ impl TestDriver {
     /// key without the window.
     pub fn table<K: Data, V: Data>(&self, name: &str) -> Result<TestTable<'_, K, V>> {
         let named = |spec: &StoreSpec| spec.name == name;
-        let (local, global) = (self.topology.stores(), self.topology.global_stores());
+        let local = self.topology.stores();
+        let global = self.topology.global_stores();
         let (spec, store): (_, &dyn ReadStore) =
             match (local.iter().position(named), global.iter().position(named)) {
                 (Some(index), _) => (&local[index], self.task.store(index)),
@@ -280,10 +282,12 @@ impl TestDriver {
     /// does not read its topic.
     fn deliver(&mut self, topic: &str, record: &RawRecord) -> Result<bool> {
         if let Some(input) = self.whole.inputs.iter().position(|input| input == topic) {
-            let (offset, timestamp, headers) =
-                (self.next_offsets[input], record.timestamp, record.headers.clone());
+            let offset = self.next_offsets[input];
+            let timestamp = record.timestamp;
+            let headers = record.headers.clone();
             self.next_offsets[input] += 1;
-            let (key, value) = (record.key.as_deref(), record.value.as_deref());
+            let key = record.key.as_deref();
+            let value = record.value.as_deref();
             self.task.add(input, InputRecord { offset, timestamp, key, value, headers });
             return Ok(true);
         }
@@ -321,7 +325,8 @@ impl TestDriver {
 
     fn collect_output(&mut self) -> Result<()> {
         let output = self.task.output().map(|record| {
-            let (key, value) = (record.key.map(<[u8]>::to_vec), record.value.map(<[u8]>::to_vec));
+            let key = record.key.map(<[u8]>::to_vec);
+            let value = record.value.map(<[u8]>::to_vec);
             (
                 record.topic.to_owned(),
                 Record {

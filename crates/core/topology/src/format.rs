@@ -294,7 +294,8 @@ impl AnyFormat {
         if self.is_for(TypeId::of::<T>()) {
             return Ok(());
         }
-        let (actual, named) = (self.type_name, type_name::<T>());
+        let actual = self.type_name;
+        let named = type_name::<T>();
         Err(Error::Usage(format!(
             "The {part}s of \"{owner}\" have the type {actual}, not {named}."
         )))

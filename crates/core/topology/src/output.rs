@@ -109,8 +109,10 @@ impl Output {
         timestamp: i64,
         headers: Headers,
     ) {
-        let (key, value) = (Some(self.copy(key)), value.map(|value| self.copy(value)));
-        let (destination, route) = (Destination::Written(topic), Route::Changelog { store });
+        let key = Some(self.copy(key));
+        let value = value.map(|value| self.copy(value));
+        let destination = Destination::Written(topic);
+        let route = Route::Changelog { store };
         self.push(Pending { destination, route, key, value, timestamp, headers });
     }
 
@@ -146,7 +148,8 @@ impl Output {
                 (Route::Changelog { store }, _) => (Partitioning::Fixed(partition), Some(store)),
             };
             let value = record.value.clone().map(|range| &self.bytes[range]);
-            let (timestamp, headers) = (record.timestamp, record.headers.as_slice());
+            let timestamp = record.timestamp;
+            let headers = record.headers.as_slice();
             OutputRecord {
                 topic,
                 topic_id,

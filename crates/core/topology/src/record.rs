@@ -206,7 +206,8 @@ impl AnyRecord {
     }
 
     pub(crate) fn from_typed<K: Data, V: Data>(record: Record<K, V>, origin: Origin) -> AnyRecord {
-        let (key, value) = (record.key.map(Value::new), record.value.map(Value::new));
+        let key = record.key.map(Value::new);
+        let value = record.value.map(Value::new);
         AnyRecord {
             headers: record.headers.into(),
             ..AnyRecord::new(key, value, record.timestamp, origin)

@@ -157,7 +157,8 @@ impl Transaction {
         if self.state.is_prepared() {
             return Err(ErrorCode::ConcurrentTransactions);
         }
-        let (asked, epoch) = (request.producer, self.producer.epoch.0);
+        let asked = request.producer;
+        let epoch = self.producer.epoch.0;
         // Recognize an EndTxn retry after epoch exhaustion: it has the previous producer id,
         // because the response with the new id was lost.
         let repeated_across_ids =

@@ -93,7 +93,8 @@ impl NewConnector {
 /// Converts a JSON object to connector settings, turning numbers and booleans into strings. Returns
 /// the names of null settings separately.
 pub(crate) fn texts(json: &Value) -> Result<(Properties, Vec<String>)> {
-    let (mut settings, mut nulls) = (Properties::new(), Vec::new());
+    let mut settings = Properties::new();
+    let mut nulls = Vec::new();
     for (name, value) in json.as_object().ok_or_else(|| {
         ConnectError::config("The connector's configuration must be a JSON object.")
     })? {

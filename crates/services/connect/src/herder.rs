@@ -46,8 +46,8 @@ pub(crate) struct Herder {
 impl Herder {
     /// Runs the herder's reconciliation loop until `stop` is cancelled and all tasks have ended.
     pub(crate) async fn run(worker: Arc<Worker>, stop: CancellationToken) {
-        let (mut configs, mut assignment) =
-            (worker.configs.table.state.subscribe(), worker.assignment.subscribe());
+        let mut configs = worker.configs.table.state.subscribe();
+        let mut assignment = worker.assignment.subscribe();
         let mut herder = Self {
             worker,
             tasks: BTreeMap::new(),

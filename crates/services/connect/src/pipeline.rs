@@ -90,7 +90,8 @@ impl Pipeline {
                 *topic == record.topic && *partition == record.partition
             })
             .map(|(offset, ..)| offset);
-        let (topic, bytes) = (record.topic, &mut out.bytes);
+        let topic = record.topic;
+        let bytes = &mut out.bytes;
         let mut headers = Vec::with_capacity(record.headers.len());
         for header in record.headers {
             headers.push((

@@ -121,8 +121,9 @@ impl Context {
     /// Warns that a sink has skipped `record`, and names its topic, partition and offset. These
     /// warnings never displace other ones.
     pub fn warn_of_skipped_record(&self, record: &SinkRecord, reason: &str) {
-        let (offset, topic, partition) =
-            (record.offset, &record.partition.topic, record.partition.index);
+        let offset = record.offset;
+        let topic = &record.partition.topic;
+        let partition = record.partition.index;
         let message =
             format!("The record at offset {offset} of {topic}-{partition} was skipped. {reason}");
         self.warnings().add(Kind::SkippedRecord, message);

@@ -210,7 +210,8 @@ async fn read(
     last: u64,
     mut stored: Option<&mut SourceOffsets>,
 ) -> Vec<u64> {
-    let (deadline, mut ids) = (Instant::now() + PATIENCE, Vec::new());
+    let deadline = Instant::now() + PATIENCE;
+    let mut ids = Vec::new();
     loop {
         assert!(
             Instant::now() < deadline,

@@ -196,7 +196,8 @@ impl Kafka {
         partitions: Option<Vec<TopicPartition>>,
     ) -> LogDirectories {
         let ask = |broker| {
-            let (kafka, partitions) = (self.clone(), partitions.clone());
+            let kafka = self.clone();
+            let partitions = partitions.clone();
             async move {
                 let work = async move |admin: &Admin| {
                     only(admin.describe_log_dirs(&[broker], partitions.as_deref()).await)
@@ -282,7 +283,8 @@ where
 {
     let mut waiting = items.into_iter().map(task).enumerate().collect::<Vec<_>>().into_iter();
     Box::pin(async move {
-        let (mut running, mut results) = (JoinSet::new(), BTreeMap::new());
+        let mut running = JoinSet::new();
+        let mut results = BTreeMap::new();
         loop {
             while running.len() < MAX_CONCURRENT
                 && let Some((index, task)) = waiting.next()

@@ -61,19 +61,19 @@ impl Metrics {
     /// Scrapes the nodes' metrics endpoints, skipping those that do not respond or belong to
     /// another cluster.
     pub(crate) async fn scrape(&self, cluster_id: &str) -> BTreeMap<i32, NodeFigures> {
-        let (find, id) = (self.local_nodes, cluster_id.to_owned());
+        let find = self.local_nodes;
+        let id = cluster_id.to_owned();
         let mut endpoints =
             tokio::task::spawn_blocking(move || find(&id)).await.unwrap_or_default();
-        let (urls, token) = (
-            self.context.settings().list("metrics.urls"),
-            self.context.settings().text("metrics.token"),
-        );
+        let urls = self.context.settings().list("metrics.urls");
+        let token = self.context.settings().text("metrics.token");
         endpoints.extend(
             urls.iter()
                 .map(|url| MetricsEndpoint { url: url.clone(), token: token.map(str::to_owned) }),
         );
         let read = |endpoint| {
-            let (context, cluster_id) = (self.context.clone(), cluster_id.to_owned());
+            let context = self.context.clone();
+            let cluster_id = cluster_id.to_owned();
             async move { figures(&get(&context, &endpoint, "/metrics").await?, endpoint, &cluster_id) }
         };
         let mut nodes: BTreeMap<_, _> =
@@ -143,7 +143,8 @@ fn figures(
             .get(PRODUCE_TIME, &[("request", "Produce"), ("quantile", it)])
             .filter(|ms| ms.is_finite())
     };
-    let (totals, produce_ms) = (["bytesin", "bytesout"].map(total), ["0.50", "0.99"].map(quantile));
+    let totals = ["bytesin", "bytesout"].map(total);
+    let produce_ms = ["0.50", "0.99"].map(quantile);
     let node = NodeFigures { endpoint, scraped: Instant::now(), totals, rates: None, produce_ms };
     Some((samples.label("headwater_info", "node_id")?.parse().ok()?, node))
 }

@@ -81,7 +81,8 @@ impl Registries {
         if let Some(header) = authorization.as_ref().and_then(|header| header.to_str().ok()) {
             builder = builder.authorization(header);
         }
-        let (client, context) = (builder.build()?, self.context.clone());
+        let client = builder.build()?;
+        let context = self.context.clone();
         let registry = Arc::new(Registry {
             client,
             context,

@@ -63,7 +63,8 @@ impl Feed {
     pub async fn send_backlog(&self) -> Result<i64> {
         let mut time =
             SystemTime::now().duration_since(UNIX_EPOCH)? - INTERVAL * u32::try_from(BACKLOG)?;
-        let (mut deliveries, mut cancellations) = (Vec::new(), 0);
+        let mut deliveries = Vec::new();
+        let mut cancellations = 0;
         for flight in flights::sample().take(BACKLOG) {
             let record = self.record(&flight)?.with_timestamp(time.as_millis().try_into()?);
             deliveries.push(self.producer.enqueue(record).await?);

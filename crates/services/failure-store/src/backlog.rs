@@ -145,7 +145,8 @@ impl Backlog {
     /// Stores a record, and waits until it is synced to disk.
     pub async fn insert(self: &Arc<Self>, record: Record) -> Result<(), SendError> {
         let (done, is_done) = oneshot::channel();
-        let (backlog, topic) = (Arc::clone(self), record.topic.clone());
+        let backlog = Arc::clone(self);
+        let topic = record.topic.clone();
         lock(&self.inserts).push((record, done));
         tokio::task::spawn_blocking(move || backlog.insert_all());
         // Report a dropped result channel as `Closed`, because that happens only when the runtime

@@ -66,7 +66,8 @@ impl Resender {
                 .backlog
                 .waiting(&self.topic, if self.singles > 0 { 1 } else { MAX_READ_RECORDS })
                 .await?;
-            let (count, mut outcomes) = (records.len(), Vec::new());
+            let count = records.len();
+            let mut outcomes = Vec::new();
             tokio::select! {
                 sent = send(&producer, &records, &mut outcomes) => sent?,
                 () = async {
@@ -76,7 +77,8 @@ impl Resender {
             // Remove records from the resend queue only up to the first retriable failure. All
             // later ones are sent again, even if they succeeded, so that their last copies in the
             // topic are in order.
-            let (mut settled, mut failure) = (Vec::new(), None);
+            let mut settled = Vec::new();
+            let mut failure = None;
             for (stored, outcome) in records.into_iter().zip(outcomes) {
                 match outcome {
                     Ok(()) => settled.push((stored, None)),

@@ -188,12 +188,15 @@ impl Store {
             .prepare(&format!("SELECT {COLUMNS} FROM records WHERE {condition} ORDER BY id"))?;
         let mut select_headers =
             self.0.prepare("SELECT name, value FROM headers WHERE record = ? ORDER BY position")?;
-        let (mut rows, mut found, mut total_bytes) = (select.query(parameters)?, Vec::new(), 0);
+        let mut rows = select.query(parameters)?;
+        let mut found = Vec::new();
+        let mut total_bytes = 0;
         while found.len() < max_records
             && total_bytes < MAX_READ_BYTES
             && let Some(row) = rows.next()?
         {
-            let (id, bytes) = (row.get(0)?, row.get::<_, i64>(6)?.unsigned_abs());
+            let id = row.get(0)?;
+            let bytes = row.get::<_, i64>(6)?.unsigned_abs();
             let headers = select_headers.query_map([id], |row| Ok((row.get(0)?, row.get(1)?)))?;
             let record = Record {
                 topic: row.get(1)?,

@@ -182,8 +182,9 @@ impl Drop for Host {
     /// Drains requests before stopping the background tasks, which they may need. Requests get half
     /// of the shutdown timeout.
     fn drop(&mut self) {
-        let (server, tasks, limit) =
-            (Arc::clone(&self.server), self.tasks.clone(), self.shutdown_timeout);
+        let server = Arc::clone(&self.server);
+        let tasks = self.tasks.clone();
+        let limit = self.shutdown_timeout;
         let (stopped, wait) = std::sync::mpsc::channel();
         let Some(runtime) = self.runtime.take() else { return };
         runtime.spawn(async move {
@@ -228,7 +229,8 @@ fn start_services(config: &Config, base: &BaseConfig, common: &Arc<Common>) -> V
     let mut services = Vec::new();
     for (service, settings) in &config.services {
         let context = context(service, settings);
-        let (prefix, clients) = (context.prefix, context.clients.clone());
+        let prefix = context.prefix;
+        let clients = context.clients.clone();
         services.push((prefix, Mount::new(service, (service.start)(context), clients)));
     }
     let usual: Vec<_> =

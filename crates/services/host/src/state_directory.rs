@@ -11,7 +11,8 @@ const STATE: &str = "headwater-state";
 /// Creates the services' state directory for this cluster id, and deletes the state directories of
 /// other cluster ids.
 pub(crate) fn open(directory: &Path, cluster_id: &str) -> io::Result<PathBuf> {
-    let (state, name) = (directory.join(STATE), file_name(cluster_id));
+    let state = directory.join(STATE);
+    let name = file_name(cluster_id);
     create(&state.join(&name))?;
     for entry in fs::read_dir(&state)? {
         let entry = entry?;

@@ -62,7 +62,8 @@ impl Tasks {
             let record = records.entry(name.clone()).or_default();
             (record.running, record.has_failed) = (record.running + 1, false);
         }
-        let (tasks, handle) = (self.clone(), self.runtime.spawn(task));
+        let tasks = self.clone();
+        let handle = self.runtime.spawn(task);
         let watch = async move {
             let outcome = match handle.await {
                 // Do not report a cancelled task as failed: cancellation means that the runtime has

@@ -83,7 +83,8 @@ impl Options {
     /// response size limit, and no proxy.
     #[must_use]
     pub fn new(tls: Tls) -> Self {
-        let (connect_timeout, request_timeout) = (Duration::from_secs(10), Duration::from_secs(60));
+        let connect_timeout = Duration::from_secs(10);
+        let request_timeout = Duration::from_secs(60);
         Self { tls, connect_timeout, request_timeout, max_response_bytes: 32 << 20, proxy: None }
     }
 }
@@ -191,8 +192,8 @@ impl Client {
     }
 
     async fn exchange(&self, request: Request) -> Result<Response> {
-        let (url, authorization) =
-            (request.url().clone(), request.headers().get(AUTHORIZATION).cloned());
+        let url = request.url().clone();
+        let authorization = request.headers().get(AUTHORIZATION).cloned();
         let outage = |error: reqwest::Error| {
             let what =
                 if error.is_connect() { "Cannot connect to" } else { "No complete response from" };
@@ -205,8 +206,10 @@ impl Client {
             ConnectError::retriable(format!("{what} {}: {why}", origin(&url))).with_source(error)
         };
         let mut response = self.inner.execute(request).await.map_err(outage)?;
-        let (status, headers) = (response.status(), std::mem::take(response.headers_mut()));
-        let (mut body, limit) = (Vec::new(), self.max_response_bytes);
+        let status = response.status();
+        let headers = std::mem::take(response.headers_mut());
+        let mut body = Vec::new();
+        let limit = self.max_response_bytes;
         while let Some(chunk) = response.chunk().await.map_err(outage)? {
             if body.len() + chunk.len() > limit {
                 if !status.is_success() {

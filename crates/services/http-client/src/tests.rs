@@ -42,7 +42,8 @@ async fn send(client: &Client, method: Method, url: &str) -> Result<Response> {
 
 #[tokio::test]
 async fn a_redirect_is_followed_only_within_the_origin_and_with_the_same_method() {
-    let (other, client) = (scripted(Vec::new()).await, client(|_| {}));
+    let other = scripted(Vec::new()).await;
+    let client = client(|_| {});
     let to = |status, location: &str| Reply::new(status, "").header("location", location);
     let server =
         scripted(vec![to(307, "/b"), to(302, "/c"), to(301, "/d"), to(307, other.url())]).await;
@@ -68,8 +69,8 @@ async fn an_error_is_classified_and_shows_no_credentials() {
         Reply::new(403, "Bearer t0ken\n may not use /hook/s3cret?key=k3y"),
         Reply::new(503, "x".repeat(999)),
     ];
-    let (server, client) =
-        (scripted(replies).await, client(|options| options.max_response_bytes = 100));
+    let server = scripted(replies).await;
+    let client = client(|options| options.max_response_bytes = 100);
     let url = format!("{}/hook/s3cret?key=k3y", server.url());
     let error = send(&client, Method::GET, &url).await.expect("the call succeeds").error();
     let expected = format!(
@@ -118,7 +119,8 @@ async fn retriable_statuses_are_repeated_and_retry_after_is_read() {
         Reply::new(400, ""),
         dated,
     ];
-    let (server, client) = (scripted(replies).await, client(|_| {}));
+    let server = scripted(replies).await;
+    let client = client(|_| {});
     let request =
         client.request(Method::POST, parse_url(server.url()).expect("a valid URL")).body("data");
     assert_eq!(
@@ -136,12 +138,10 @@ async fn retriable_statuses_are_repeated_and_retry_after_is_read() {
 #[tokio::test]
 async fn a_proxy_gets_the_request_with_its_own_credentials() {
     let proxy = scripted(vec![Reply::new(200, "")]).await;
-    let (url, credentials) =
-        (parse_url(proxy.url()).expect("a valid URL"), Some(("a".to_owned(), "b".to_owned())));
-    let (server, client) = (
-        scripted(Vec::new()).await,
-        client(|options| options.proxy = Some(Proxy { url, credentials })),
-    );
+    let url = parse_url(proxy.url()).expect("a valid URL");
+    let credentials = Some(("a".to_owned(), "b".to_owned()));
+    let server = scripted(Vec::new()).await;
+    let client = client(|options| options.proxy = Some(Proxy { url, credentials }));
     send(&client, Method::GET, server.url()).await.expect("the call succeeds");
     let request = proxy.state().1.remove(0);
     assert_eq!(
@@ -174,10 +174,8 @@ async fn tls_verifies_the_server_and_presents_the_client_certificate() {
                 .expect("valid settings"),
         )
         .with_cert_resolver(Arc::new(identity));
-    let (acceptor, listener) = (
-        TlsAcceptor::from(Arc::new(config)),
-        TcpListener::bind("127.0.0.1:0").await.expect("a free port"),
-    );
+    let acceptor = TlsAcceptor::from(Arc::new(config));
+    let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let url = format!("https://{}", listener.local_addr().expect("an address"));
     tokio::spawn(async move {
         while let Ok((socket, _)) = listener.accept().await {
@@ -209,7 +207,8 @@ async fn tls_verifies_the_server_and_presents_the_client_certificate() {
             .expect_err("the call fails");
     assert!(error.message().contains("name") || error.message().contains("Name"), "{error}");
     attempt(&[("endpoint.identification.algorithm", "")]).await.expect_err("the call fails");
-    let (chain, key) = (user.cert.pem(), user.signing_key.serialize_pem());
+    let chain = user.cert.pem();
+    let key = user.signing_key.serialize_pem();
     let settings =
         [("keystore.type", "PEM"), ("keystore.certificate.chain", &chain), ("keystore.key", &key)];
     assert_eq!(attempt(&settings).await.expect("the call succeeds").status, 204);

@@ -79,10 +79,8 @@ pub async fn claim_id(
     consumer: &str,
     id: impl AsRef<[u8]>,
 ) -> Result<bool, Error> {
-    let (insert, id) = (
-        "INSERT INTO consumed_ids (consumer, id) VALUES ($1, $2) ON CONFLICT DO NOTHING",
-        id.as_ref(),
-    );
+    let insert = "INSERT INTO consumed_ids (consumer, id) VALUES ($1, $2) ON CONFLICT DO NOTHING";
+    let id = id.as_ref();
     Ok(transaction.execute_typed(insert, &[(&consumer, Type::TEXT), (&id, Type::BYTEA)]).await?
         == 1)
 }

@@ -73,7 +73,8 @@ async fn poll_loop(servers: &str, topic: &str, counter: &Counter) -> Result<()> 
 /// Prints the records a second.
 async fn rate(servers: &str, topic: &str, total: u64, way: &str) -> Result<()> {
     let counter = Arc::new(Counter { total, ..Counter::default() });
-    let (listener, shared) = (Listener::new(servers, &new_group(), [topic]), Arc::clone(&counter));
+    let listener = Listener::new(servers, &new_group(), [topic]);
+    let shared = Arc::clone(&counter);
     let listener = match way {
         "parallel-keys" => listener.parallel_keys(64),
         "exactly-once" => listener.guarantee(Guarantee::ExactlyOnce),
@@ -110,8 +111,10 @@ async fn rate(servers: &str, topic: &str, total: u64, way: &str) -> Result<()> {
 /// Prints the median, the 99th percentile and the maximum of the milliseconds from a send to its
 /// handler.
 async fn delay(servers: &str, topic: &str, seconds: u64, way: &str) -> Result<()> {
-    let (started, delays) = (Instant::now(), Arc::new(Mutex::new(Vec::new())));
-    let (listener, shared) = (Listener::new(servers, &new_group(), [topic]), Arc::clone(&delays));
+    let started = Instant::now();
+    let delays = Arc::new(Mutex::new(Vec::new()));
+    let listener = Listener::new(servers, &new_group(), [topic]);
+    let shared = Arc::clone(&delays);
     let listener = match way {
         "retry-topics" => listener.retry_topics(POISON_BACKOFF),
         "parallel-keys" => listener.retry(POISON_BACKOFF).parallel_keys(64),
@@ -123,10 +126,8 @@ async fn delay(servers: &str, topic: &str, seconds: u64, way: &str) -> Result<()
         shared.lock().unwrap_or_else(PoisonError::into_inner).extend(delay_us);
         std::future::ready(delay_us.map(drop).ok_or_else(|| Failure::new("poison")))
     };
-    let (running, producer) = (
-        listener.start(Immediate(Json), handler).await?,
-        SharedProducer::builder(servers).build()?,
-    );
+    let running = listener.start(Immediate(Json), handler).await?;
+    let producer = SharedProducer::builder(servers).build()?;
     let event = |key: &str, number: i64| {
         Record::new(topic, format!(r#"{{"number":{number},"text":""}}"#)).with_key(key)
     };

@@ -253,8 +253,8 @@ impl Running {
                 Error::new(ErrorKind::IllegalState, format!("cannot handle signals: {error}"))
             })
         };
-        let (mut interrupt, mut terminate) =
-            (listen(SignalKind::interrupt())?, listen(SignalKind::terminate())?);
+        let mut interrupt = listen(SignalKind::interrupt())?;
+        let mut terminate = listen(SignalKind::terminate())?;
         self.until(async {
             tokio::select! { _ = interrupt.recv() => {}, _ = terminate.recv() => {} }
         })

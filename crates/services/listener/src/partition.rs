@@ -95,7 +95,8 @@ fn size(record: &ConsumerRecord) -> usize {
 
 impl Partition {
     pub fn starting_at(topic_id: Uuid, offset: i64) -> Partition {
-        let (is_stopping, started_to) = (watch::Sender::new(false), AtomicI64::new(offset));
+        let is_stopping = watch::Sender::new(false);
+        let started_to = AtomicI64::new(offset);
         let shared = Arc::new(Shared { output: Mutex::default(), is_stopping, started_to });
         let (queues, ready) = Default::default();
         Partition {

@@ -68,7 +68,8 @@ mod tests {
 
     #[test]
     fn the_pool_is_bounded_and_takes_no_record_that_a_handler_holds() {
-        let (mut pool, held) = (RecordPool::default(), record(1));
+        let mut pool = RecordPool::default();
+        let held = record(1);
         pool.recycle(vec![Arc::clone(&held), record(MAX_CAPACITY + 1), record(2)]);
         assert!(matches!(
             &pool.0[..], [kept] if kept.value == Some(vec![1; 2]) && kept.headers.is_empty()

@@ -120,7 +120,8 @@ impl Routes {
         is_retried: bool,
         now_ms: i64,
     ) -> Record {
-        let (attempts, suffix) = (attempts(record), &self.hops[hop].suffix);
+        let attempts = attempts(record);
+        let suffix = &self.hops[hop].suffix;
         let next = is_retried.then(|| &self.hops[(hop + 1).min(self.hops.len() - 1)]);
         let source = record.topic.strip_suffix(suffix.as_str()).unwrap_or(&record.topic);
         let topic =
@@ -157,7 +158,8 @@ impl Routes {
         }
         let has_partition =
             self.destinations.get(&topic).is_some_and(|it| record.partition < it.partitions);
-        let (key, value) = (record.key.clone(), record.value.clone());
+        let key = record.key.clone();
+        let value = record.value.clone();
         Record {
             topic,
             partition: has_partition.then_some(record.partition),
@@ -235,7 +237,8 @@ mod tests {
     /// The retry and dead-letter topics that a record passes through if it always fails.
     fn path(retry_topics: Backoff) -> Vec<String> {
         let routes = Routes::new("g", retry_topics, "-dlt");
-        let (mut record, mut path) = (ConsumerRecord::default(), Vec::new());
+        let mut record = ConsumerRecord::default();
+        let mut path = Vec::new();
         record.topic = "t".into();
         while let Some(hop) =
             routes.hops.iter().position(|hop| *record.topic == format!("t{}", hop.suffix))

@@ -151,10 +151,11 @@ impl<H: Handler> Stage<H> {
     }
 
     fn enqueue(&mut self, batch: &Batch) {
-        let (mut records, by_key) =
-            (batch.records().peekable(), self.context.policy.parallel_keys.is_some());
+        let mut records = batch.records().peekable();
+        let by_key = self.context.policy.parallel_keys.is_some();
         while let Some(first) = records.peek() {
-            let (topic, index) = (Arc::from(first.topic), first.partition);
+            let topic = Arc::from(first.topic);
+            let index = first.partition;
             let partition =
                 self.partitions.get_mut(&first.place()).expect("add_partitions has added it");
             let next = || records.next_if(|it| it.partition == index && *it.topic == *topic);

@@ -52,8 +52,8 @@ fn now_ms() -> i64 {
 
 impl<H: Handler> Worker<'_, H> {
     async fn run(&self) -> Result<(), Stopped> {
-        let (records, may_repeat) =
-            (&self.job.records, self.context.policy.guarantee != Guarantee::AtMostOnce);
+        let records = &self.job.records;
+        let may_repeat = self.context.policy.guarantee != Guarantee::AtMostOnce;
         // Handle the records of a retry topic one at a time, because each has its own due time.
         let batch_size = if self.hop == 0 { H::MAX_RECORDS } else { 1 };
         for start in (0..records.len()).step_by(batch_size) {

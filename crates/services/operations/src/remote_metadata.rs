@@ -42,7 +42,8 @@ impl<'a> RemoteMetadata<'a> {
 
     /// Reads all records that were committed before the call.
     pub async fn refresh(&mut self) -> Result<()> {
-        let (runtime, admin) = (self.runtime, self.admin);
+        let runtime = self.runtime;
+        let admin = self.admin;
         let topic = match admin
             .describe_topics(&[METADATA_TOPIC.to_owned()])
             .await?

@@ -23,7 +23,8 @@ pub(crate) async fn run(
     stop: CancellationToken,
 ) -> TaskResult {
     let work = async {
-        let (mut seen, mut pending) = (0, Vec::new());
+        let mut seen = 0;
+        let mut pending = Vec::new();
         loop {
             let state = Arc::clone(&states.borrow_and_update());
             pending.extend_from_slice(&state.terminated[seen..]);
@@ -70,8 +71,8 @@ async fn sweep(server: &Server, applications: &[String]) -> Result<Vec<String>> 
     let admin = server.context.clients().admin()?;
     let groups: BTreeSet<String> =
         admin.list_groups().await?.into_iter().map(|group| group.id).collect();
-    let (topics, directory) =
-        (admin.list_topics().await?, server.context.state_directory().await.ok());
+    let topics = admin.list_topics().await?;
+    let directory = server.context.state_directory().await.ok();
     let mut remaining = Vec::new();
     for application in applications {
         let id = server.name(application);

@@ -144,7 +144,8 @@ async fn produce(
     let producer =
         context.clients().config()?.producer().client_id("headwater-sql-processing-log").build()?;
     let admin = context.clients().admin()?;
-    let (mut entries, mut exists) = (Vec::new(), false);
+    let mut entries = Vec::new();
+    let mut exists = false;
     let work = async {
         while queue.recv_many(&mut entries, MAX_QUEUED).await > 0 {
             let written = async {

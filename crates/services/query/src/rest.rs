@@ -113,7 +113,8 @@ async fn healthcheck(State(server): State<Arc<Server>>) -> Response {
         tokio::time::timeout(HEALTH_TIMEOUT, kafka),
         tokio::time::timeout(HEALTH_TIMEOUT, catalog)
     );
-    let (kafka, catalog) = (matches!(kafka, Ok(Ok(_))), matches!(catalog, Ok(Ok(_))));
+    let kafka = matches!(kafka, Ok(Ok(_)));
+    let catalog = matches!(catalog, Ok(Ok(_)));
     let check = |is_healthy| HealthCheck { is_healthy };
     let details = HealthDetails {
         command_runner: check(catalog),

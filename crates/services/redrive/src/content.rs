@@ -49,7 +49,8 @@ async fn decode(
     // filters name them.
     let codec =
         codec.with_options(JsonOptions { protobuf_declared_names: true, ..JsonOptions::default() });
-    let (mut json, prefix) = (String::new(), bytes[..bytes.len() - payload.len()].to_vec());
+    let mut json = String::new();
+    let prefix = bytes[..bytes.len() - payload.len()].to_vec();
     Ok(codec.to_json(payload, &mut json).is_ok().then_some(Decoded { json, codec, prefix }))
 }
 

@@ -261,7 +261,8 @@ mod tests {
     fn a_field_that_was_set_is_found_in_valid_json() {
         const NAMES: [&str; 4] = ["a", "0", "\"", "é"];
         for seed in seeds(200) {
-            let (mut random, mut json) = (Random::new(seed), r#"{"a":[{},[1]]}"#.to_owned());
+            let mut random = Random::new(seed);
+            let mut json = r#"{"a":[{},[1]]}"#.to_owned();
             for number in 0..10 {
                 let path: Vec<String> =
                     (0..=random.below(3)).map(|_| (*random.pick(&NAMES)).to_owned()).collect();

@@ -254,11 +254,13 @@ mod tests {
     #[test]
     fn replaying_the_records_gives_the_offsets_that_were_added() {
         for seed in seeds(10) {
-            let (mut random, mut expected) = (Random::new(seed), BTreeSet::new());
-            let (mut writer, mut reader) =
-                (Ledger::new("t", Uuid::ZERO), Ledger::new("t", Uuid::ZERO));
+            let mut random = Random::new(seed);
+            let mut expected = BTreeSet::new();
+            let mut writer = Ledger::new("t", Uuid::ZERO);
+            let mut reader = Ledger::new("t", Uuid::ZERO);
             for _ in 0..8 {
-                let (partition, start) = (random.below(2) as i32, random.below(9_000) as i64);
+                let partition = random.below(2) as i32;
+                let start = random.below(9_000) as i64;
                 let letters: Vec<_> = (start..start + 900)
                     .filter(|_| !random.one_in(5))
                     .map(|it| (partition, it))
@@ -310,7 +312,8 @@ mod tests {
             r#"{"version":2,"topic":"t","ranges":[]}"#,
             r#"{"version":1,"topic":"t","ranges":[[0,4097]]}"#,
         ] {
-            let (mut ledger, key) = (Ledger::new("t", Uuid::ZERO), format!("{}/0/0", Uuid::ZERO));
+            let mut ledger = Ledger::new("t", Uuid::ZERO);
+            let key = format!("{}/0/0", Uuid::ZERO);
             ledger.replay("another/0/0", Some(value.as_bytes()));
             assert_eq!(ledger.unreadable, None);
             ledger.replay(&key, Some(value.as_bytes()));

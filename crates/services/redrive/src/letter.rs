@@ -333,7 +333,8 @@ mod tests {
 
     #[test]
     fn every_dialect_is_read_and_its_headers_are_removed() {
-        let (partition, offset) = (&3_i32.to_be_bytes()[..], &7_i64.to_be_bytes()[..]);
+        let partition = &3_i32.to_be_bytes()[..];
+        let offset = &7_i64.to_be_bytes()[..];
         let spring: &[(&str, &[u8])] = &[
             ("own", b""),
             ("kafka_dlt-exception-fqcn", b"ListenerExecutionFailedException"),
@@ -394,7 +395,8 @@ mod tests {
 
     #[test]
     fn a_record_of_a_new_topic_with_the_same_name_is_not_taken_for_the_one_that_failed() {
-        let (mut letter, mut source) = (record(&[("__dlq.errors.topic", b"s")]), record(&[]));
+        let mut letter = record(&[("__dlq.errors.topic", b"s")]);
+        let mut source = record(&[]);
         let identify = |letter: &ConsumerRecord, source: &ConsumerRecord| {
             Letter::parse(letter).identify(source, Uuid::ZERO)
         };
@@ -423,7 +425,8 @@ mod tests {
     #[test]
     fn garbled_headers_give_no_invalid_origin_and_the_count_always_grows() {
         for seed in seeds(500) {
-            let (mut random, mut record) = (Random::new(seed), record(&[]));
+            let mut random = Random::new(seed);
+            let mut record = record(&[]);
             for _ in 0..random.below(12) {
                 let dialect = random.pick(DIALECTS);
                 let name = match random.below(3) {

@@ -161,7 +161,8 @@ impl Report {
         let find = |causes: &[Cause], (cause, source): (&str, Option<&str>)| {
             causes.iter().position(|row| row.cause == cause && row.source.as_deref() == source)
         };
-        let (mut key, timestamp) = ((letter.cause.as_str(), letter.topic), letter.record.timestamp);
+        let mut key = (letter.cause.as_str(), letter.topic);
+        let timestamp = letter.record.timestamp;
         if self.causes.len() >= MAX_CAUSES && find(&self.causes, key).is_none() {
             key = (OTHER_CAUSES, None);
         }
@@ -228,7 +229,8 @@ mod tests {
 
     #[test]
     fn many_different_causes_are_all_counted_in_a_bounded_number_of_rows() {
-        let (mut report, record) = (Report::default(), ConsumerRecord::default());
+        let mut report = Report::default();
+        let record = ConsumerRecord::default();
         for number in 0..3 * MAX_CAUSES {
             let mut letter = Letter::parse(&record);
             letter.cause = number.to_string();

@@ -90,8 +90,9 @@ impl<'a> Run<'a> {
         let sender =
             if sends { Some(Sender::new(clients, topic_id, options.rate).await?) } else { None };
         let ledger = Ledger::load(clients, topic, topic_id, sends).await?;
-        let (reader, sources, report) =
-            (Reader::new(clients)?, Sources::new(clients)?, Report::default());
+        let reader = Reader::new(clients)?;
+        let sources = Sources::new(clients)?;
+        let report = Report::default();
         let mut run =
             Run { topic, topic_id, options, topics, reader, sources, ledger, sender, report };
         let available = run

@@ -91,7 +91,8 @@ impl RegistryConverter {
         data: &SchemaAndValue,
         out: &mut Vec<u8>,
     ) -> Result<Written> {
-        let (schema, options) = (data.schema.as_ref(), self.options);
+        let schema = data.schema.as_ref();
+        let options = self.options;
         if data.value.is_null() {
             return Ok(Written::Null);
         }
@@ -149,7 +150,8 @@ impl RegistryConverter {
     }
 
     async fn select(&self, topic: &str, text: &str) -> headwater_serdes::Result<Target> {
-        let (client, normalizes) = (&self.client, self.options.normalizes);
+        let client = &self.client;
+        let normalizes = self.options.normalizes;
         let own = client.resolve(SchemaText::new(self.format, text)).await?;
         let subject = self.options.strategy.subject(topic, self.is_key, own.codec()?.record_name());
         let subject = subject.ok_or_else(|| {
@@ -188,7 +190,8 @@ impl RegistryConverter {
                 "The schema {id} cannot read the record's schema: {reason}"
             )));
         }
-        let (codec, own) = (selected.codec()?, own.codec()?);
+        let codec = selected.codec()?;
+        let own = own.codec()?;
         let message = own.record_name().and_then(|name| codec.with_message(name).ok());
         let codec = message.unwrap_or_else(|| codec.clone());
         Ok(Target {
@@ -211,7 +214,8 @@ impl RegistryConverter {
         let subject = topic_subject(topic, if self.is_key { Part::Key } else { Part::Value });
         let registered = self.client.schema_in(&subject, frame.id).await.map_err(failure)?;
         if registered.format() != self.format {
-            let (found, expected) = (registered.format().as_str(), self.format.as_str());
+            let found = registered.format().as_str();
+            let expected = self.format.as_str();
             return Err(ConnectError::data(format!(
                 "The record has the {found} schema {}, but the converter reads {expected}",
                 frame.id

@@ -58,7 +58,8 @@ impl Instance {
             leader: Arc::default(),
             workers,
         };
-        let (store, leader) = (Arc::downgrade(&instance.store), Arc::downgrade(&instance.leader));
+        let store = Arc::downgrade(&instance.store);
+        let leader = Arc::downgrade(&instance.leader);
         instance.context.add_metrics(move |text| {
             let versions = store
                 .upgrade()
@@ -125,11 +126,13 @@ impl Instance {
     ) -> Result<WriteOutcome<T>, Failure> {
         let decide = Arc::new(decide);
         let decide_on = |state: &Arc<Registry>| {
-            let (decide, state) = (Arc::clone(&decide), Arc::clone(state));
+            let decide = Arc::clone(&decide);
+            let state = Arc::clone(state);
             self.compute(move || decide(&state))
         };
         let mut decision = decide_on(&state).await??;
-        let (store, deadline) = (self.store().await?, Instant::now() + LEADER_TIMEOUT);
+        let store = self.store().await?;
+        let deadline = Instant::now() + LEADER_TIMEOUT;
         while !decision.records.is_empty() {
             if let Some(response) = self.forward_unless_leader(request, deadline).await? {
                 // Refresh the local state after a forwarded write, so that the caller's next read

@@ -134,7 +134,8 @@ impl Store {
             builder = builder.replication_factor(replicas);
         }
         let loader = Arc::new(std::sync::Mutex::new(Loader::start(Arc::clone(&applied))));
-        let (follower, loading) = (Arc::clone(&applied), Arc::clone(&loader));
+        let follower = Arc::clone(&applied);
+        let loading = Arc::clone(&loader);
         let apply = move |record| match &mut *loading.lock().unwrap_or_else(PoisonError::into_inner)
         {
             Some(loader) => loader.push(record),

@@ -57,7 +57,8 @@ async fn instance(bootstrap: &str, settings: &[&str]) -> Outcome {
 }
 
 async fn print_figures(running: &Running) -> Outcome {
-    let (table, mut printed) = (running.table::<String, i64>("words")?, String::new());
+    let table = running.table::<String, i64>("words")?;
+    let mut printed = String::new();
     loop {
         // The query goes to the instance that has the word, and waits while its task moves.
         let counted = tokio::time::timeout(Duration::from_millis(500), table.get("all")).await;
@@ -75,7 +76,8 @@ async fn print_figures(running: &Running) -> Outcome {
 }
 
 async fn feed(bootstrap: &str, lines: std::ops::Range<u64>) -> Outcome {
-    let (producer, mut deliveries) = (SharedProducer::builder(bootstrap).build()?, Vec::new());
+    let producer = SharedProducer::builder(bootstrap).build()?;
+    let mut deliveries = Vec::new();
     let pause_every = ((lines.end - lines.start) / 40).max(1);
     for line in lines {
         if line.is_multiple_of(pause_every) {
@@ -102,7 +104,8 @@ async fn verify(bootstrap: &str, lines: u64) -> Outcome {
         |index| TopicPartition { topic: "counts".to_owned(), partition: PartitionIndex(index) };
     let count = consumer.partitions_for("counts").await?.partitions.len();
     consumer.assign((0..).take(count).map(partition).collect()).await?;
-    let (mut counts, began) = (BTreeMap::new(), Instant::now());
+    let mut counts = BTreeMap::new();
+    let began = Instant::now();
     loop {
         let batch = consumer.poll_batch(Duration::from_secs(1)).await?;
         for record in batch.records() {

@@ -320,7 +320,8 @@ impl Clients {
         clients.restore_consumer.extend(properties([committed, ("auto.offset.reset", "none")]));
         if let Some(interval) = transaction_interval {
             if interval >= timeout {
-                let (interval, timeout) = (interval.as_millis(), timeout.as_millis());
+                let interval = interval.as_millis();
+                let timeout = timeout.as_millis();
                 let message = format!(
                     "commit.interval.ms ({interval}) must be below transaction.timeout.ms \
                      ({timeout})"

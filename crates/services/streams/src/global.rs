@@ -34,7 +34,8 @@ pub(crate) async fn run(instance: &Instance) -> Result<()> {
 }
 
 async fn follow(instance: &Instance, admin: &Admin) -> Result<()> {
-    let (runtime, clients) = (&instance.runtime, &instance.config.clients);
+    let runtime = &instance.runtime;
+    let clients = &instance.config.clients;
     let names: Vec<String> =
         instance.topology.global_stores().iter().filter_map(|it| it.changelog.clone()).collect();
     let topics = lookup::topics(admin, names.clone()).await?;
@@ -42,7 +43,8 @@ async fn follow(instance: &Instance, admin: &Admin) -> Result<()> {
         with_client_id(&clients.restore_consumer, instance.client_id("global-consumer"));
     let consumer = clients.base.local_consumer(runtime, &overrides)?;
     let mut stores = open(instance, admin, &topics, &consumer).await?;
-    let (mut is_loaded, mut check_at) = (false, runtime.now() + TOPIC_CHECK_INTERVAL);
+    let mut is_loaded = false;
+    let mut check_at = runtime.now() + TOPIC_CHECK_INTERVAL;
     loop {
         let fetched = consumer.next_fetch();
         let count = stores.iter_mut().map(|store| store.poll(&consumer)).sum::<Result<usize>>()?;

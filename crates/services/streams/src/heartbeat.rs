@@ -22,7 +22,8 @@ const LEAVE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Runs until the member has left the group or failed.
 pub(crate) async fn run(instance: &Instance, index: usize) -> Result<()> {
     let admin = instance.admin(&format!("StreamThread-{}-member", index + 1))?;
-    let (runtime, link) = (&instance.runtime, &instance.threads[index]);
+    let runtime = &instance.runtime;
+    let link = &instance.threads[index];
     let group = instance.topology.application_id();
     let coordinator = Target::Group(group.to_owned());
     loop {
@@ -80,7 +81,8 @@ async fn heartbeat(
 ) -> bool {
     let group = &request.group_id;
     let outcome = admin.call_once(&Target::Group(group.clone()), request, REQUEST_TIMEOUT).await;
-    let (mut member, now_ms) = (link.member(), instance.runtime.now().as_millis());
+    let mut member = link.member();
+    let now_ms = instance.runtime.now().as_millis();
     let response = match outcome {
         Ok(response) => response,
         Err(error) => {

@@ -17,7 +17,8 @@ const MAX_CLEANUP_INTERVAL: Duration = Duration::from_secs(10);
 /// Keeps the partition counts of the input topics current. Queries need them to find a key's
 /// partition.
 pub(crate) async fn count_partitions(instance: &Instance) -> Result<()> {
-    let (admin, runtime) = (instance.shared_admin("metadata")?, &instance.runtime);
+    let admin = instance.shared_admin("metadata")?;
+    let runtime = &instance.runtime;
     let inputs: Vec<String> =
         instance.topology.subtopologies().iter().flat_map(|it| it.inputs.clone()).collect();
     loop {
@@ -53,7 +54,8 @@ pub(crate) async fn purge_repartition_topics(instance: &Instance) -> Result<()> 
 
 /// Deletes the stores of tasks that have been assigned elsewhere for `state.cleanup.delay.ms`.
 pub(crate) async fn clean_up_state(instance: &Instance) -> Result<()> {
-    let (runtime, delay_ms) = (&instance.runtime, instance.config.cleanup_delay_ms);
+    let runtime = &instance.runtime;
+    let delay_ms = instance.config.cleanup_delay_ms;
     let interval = Duration::from_millis(delay_ms / 2).clamp(MIN_INTERVAL, MAX_CLEANUP_INTERVAL);
     loop {
         runtime.sleep(interval).await;

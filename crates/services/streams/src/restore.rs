@@ -39,8 +39,8 @@ impl RestoringStore {
     ) -> Result<RestoringStore> {
         if let Some(topic) = spec.changelog.as_ref().and_then(|name| topics.get(name)) {
             let is_in_range = |partition: &TopicPartition| {
-                let (offset, range) =
-                    (store.checkpoint.offsets.get(&partition.partition.0), &ranges[partition]);
+                let offset = store.checkpoint.offsets.get(&partition.partition.0);
+                let range = &ranges[partition];
                 offset.is_none_or(|offset| (range.start..=range.end).contains(offset))
             };
             if store.checkpoint.topic_id != topic.id || !partitions.iter().all(is_in_range) {
@@ -117,7 +117,8 @@ impl RestoringStore {
                     &headers,
                 );
                 applied.map_err(|error| {
-                    let (partition, offset) = (&changelog.partition, record.offset());
+                    let partition = &changelog.partition;
+                    let offset = record.offset();
                     Error::from(error)
                         .context(format_args!("cannot restore offset {offset} of {partition}"))
                 })?;

@@ -76,8 +76,8 @@ async fn run(
 impl Follower {
     async fn catch_up(&mut self, sender: &InterBrokerSender) -> Result<(), ReadError> {
         let installed = Arc::clone(&self.installed);
-        let (name, threads) =
-            (installed.validator.schemas_topic(), installed.threads(&self.broker.runtime)?);
+        let name = installed.validator.schemas_topic();
+        let threads = installed.threads(&self.broker.runtime)?;
         let image = self.broker.image();
         let Some(topic_id) = image.topics.id_of(name) else { return self.start_over(None).await };
         let id = TopicIdPartition { topic_id, partition: PartitionIndex(0) };
@@ -92,7 +92,8 @@ impl Follower {
         }
         self.next_offset = unread.start;
         while self.next_offset < unread.end {
-            let (from, validator) = (self.next_offset, Arc::clone(&installed.validator));
+            let from = self.next_offset;
+            let validator = Arc::clone(&installed.validator);
             let bytes = source.read(from).await.map_err(ReadError::Fetch)?;
             self.next_offset = threads.run(move || apply(&*validator, from, &bytes)).await?;
         }
@@ -113,7 +114,9 @@ impl Follower {
 /// Passes the schemas topic records at or after `from` to the schema validator. Returns the next
 /// offset to read, which is above `from`.
 fn apply(validator: &dyn RecordValidator, from: Offset, bytes: &[u8]) -> Result<Offset, ReadError> {
-    let (mut scratch, mut space, mut next) = (Scratch::new(), Vec::new(), from);
+    let mut scratch = Scratch::new();
+    let mut space = Vec::new();
+    let mut next = from;
     let damaged = |cause| ReadError::Corrupt { from, cause };
     for batch in batches(bytes) {
         let batch = match batch {

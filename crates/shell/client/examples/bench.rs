@@ -22,7 +22,8 @@ async fn produce(
     let producer = Producer::from_properties(&runtime, &all)?;
     producer.partitions_for(topic).await?;
     let value = vec![b'x'; size];
-    let (begun, written) = (runtime.now(), Rc::new(Cell::new(0)));
+    let begun = runtime.now();
+    let written = Rc::new(Cell::new(0));
     for _ in 0..count {
         let written = written.clone();
         let told =
@@ -49,7 +50,9 @@ async fn consume(
     count: u64,
 ) -> Result<(f64, u64), Error> {
     let consumer = consumer(&runtime, all, topic).await?;
-    let (begun, mut read, mut bytes) = (runtime.now(), 0, 0);
+    let begun = runtime.now();
+    let mut read = 0;
+    let mut bytes = 0;
     while read < count {
         let batch = consumer.poll(Duration::from_secs(20)).await?;
         for record in batch.records() {
@@ -72,7 +75,9 @@ async fn stream(
 ) -> Result<(f64, u64), Error> {
     let consumer = consumer(&runtime, all, topic).await?;
     let mut records = consumer.stream();
-    let (begun, mut read, mut bytes) = (runtime.now(), 0, 0);
+    let begun = runtime.now();
+    let mut read = 0;
+    let mut bytes = 0;
     while read < count {
         let Some(record) = records.next().await else { break };
         bytes += record?.value().map_or(0, <[u8]>::len);
@@ -89,7 +94,8 @@ fn main() {
         println!("bench produce|consume|stream TOPIC COUNT SIZE [key=value…]");
         return;
     };
-    let (count, size) = (count.parse().expect("a count"), size.parse().expect("a size"));
+    let count = count.parse().expect("a count");
+    let size = size.parse().expect("a size");
     let mut all = properties([("bootstrap.servers", bootstrap.as_str())]);
     all.extend(properties(more.iter().filter_map(|pair| pair.split_once('='))));
     let ground = RealGround::start(&RealConfig { data_cores: 1 }).expect("threads");

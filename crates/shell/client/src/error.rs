@@ -269,7 +269,8 @@ impl fmt::Display for Error {
         if !f.alternate() {
             return f.write_str(&self.message);
         }
-        let (mut said, mut cause) = (&self.message, &self.cause);
+        let mut said = &self.message;
+        let mut cause = &self.cause;
         f.write_str(said.trim_end_matches('.'))?;
         while let Some(next) = cause {
             // Skip a cause whose text the previous error message already ends with.

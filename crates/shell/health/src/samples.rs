@@ -73,7 +73,8 @@ fn sample(line: &str) -> Option<(&str, BTreeMap<String, String>, f64)> {
 }
 
 fn quoted(text: &str) -> Option<(String, &str)> {
-    let (mut value, mut chars) = (String::new(), text.char_indices());
+    let mut value = String::new();
+    let mut chars = text.char_indices();
     while let Some((at, c)) = chars.next() {
         match c {
             '"' => return Some((value, &text[at + 1..])),

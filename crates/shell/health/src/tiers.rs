@@ -87,7 +87,8 @@ impl TierReport {
     /// Requests the tiered storage status of `brokers` with DescribeLogDirs, which requires
     /// DESCRIBE on the cluster.
     pub async fn of(admin: &Admin, brokers: &[i32]) -> Result<Self> {
-        let (mut report, requested) = (Self::default(), [Self::request_marker()]);
+        let mut report = Self::default();
+        let requested = [Self::request_marker()];
         for (broker, sections) in admin.describe_log_dirs(brokers, Some(requested.as_slice())).await
         {
             report.add(broker, &sections?);

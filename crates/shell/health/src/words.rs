@@ -52,7 +52,8 @@ pub fn number(value: f64) -> String {
 /// Formats a size in a suitable binary unit.
 pub fn size(bytes: f64) -> String {
     const UNITS: [&str; 5] = ["B", "KiB", "MiB", "GiB", "TiB"];
-    let (mut value, mut unit) = (bytes, 0);
+    let mut value = bytes;
+    let mut unit = 0;
     while value >= 1_024.0 && unit + 1 < UNITS.len() {
         value /= 1_024.0;
         unit += 1;
@@ -67,7 +68,9 @@ pub fn size(bytes: f64) -> String {
 /// Formats a duration in its two largest units.
 pub fn duration(seconds: f64) -> String {
     let seconds = seconds as u64;
-    let (days, hours, minutes) = (seconds / 86_400, seconds / 3_600 % 24, seconds / 60 % 60);
+    let days = seconds / 86_400;
+    let hours = seconds / 3_600 % 24;
+    let minutes = seconds / 60 % 60;
     match (days, hours, minutes) {
         (0, 0, 0) => format!("{seconds} s"),
         (0, 0, minutes) => format!("{minutes} min {} s", seconds % 60),

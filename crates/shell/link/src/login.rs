@@ -50,7 +50,8 @@ impl Login {
         &mut self,
         answer: &SaslHandshakeResponse,
     ) -> Result<SaslAuthenticateRequest> {
-        let (mechanism, enabled) = (self.mechanism, format!("[{}]", answer.mechanisms.join(", ")));
+        let mechanism = self.mechanism;
+        let enabled = format!("[{}]", answer.mechanisms.join(", "));
         let (code, message) = match ErrorCode::from_code(answer.error_code) {
             ErrorCode::None => {
                 return Ok(SaslAuthenticateRequest { auth_bytes: std::mem::take(&mut self.first) });

@@ -38,8 +38,10 @@ type ReceivedRequests = Rc<RefCell<Vec<(ApiKey, i16, i32)>>>;
 /// Starts a mock server that responds to ApiVersions and to the first `answered` heartbeats of each
 /// connection. It echoes a heartbeat's correlation id as the error code.
 fn server(sim: &Sim, answered: usize) -> (Node, ReceivedRequests) {
-    let (node, seen) = (sim.add_node("server", 1), ReceivedRequests::default());
-    let (address, all) = (sim.address(node, PORT), Rc::clone(&seen));
+    let node = sim.add_node("server", 1);
+    let seen = ReceivedRequests::default();
+    let address = sim.address(node, PORT);
+    let all = Rc::clone(&seen);
     sim.start(node, move |runtime| async move {
         let listener = runtime.listen(address, ListenOptions::default()).await.expect("listens");
         loop {
@@ -52,7 +54,8 @@ fn server(sim: &Sim, answered: usize) -> (Node, ReceivedRequests) {
 }
 
 async fn serve(stream: Stream, seen: ReceivedRequests, answered: usize) {
-    let (mut frames, mut heartbeats) = (Frames::new(1 << 20), 0);
+    let mut frames = Frames::new(1 << 20);
+    let mut heartbeats = 0;
     let mut buffer = [0; 1_000];
     while let Ok(count @ 1..) = stream.read(&mut buffer).await {
         frames.buffer().0.extend_from_slice(&buffer[..count]);
@@ -157,7 +160,8 @@ fn a_quorum_has_one_request_in_flight() {
 #[test]
 fn a_timeout_closes_the_link_and_reconnecting_backs_off() {
     with_server(1, |runtime, address, _| async move {
-        let (config, backoff) = (Rc::new(config()), Backoff::new(200, 200));
+        let config = Rc::new(config());
+        let backoff = Backoff::new(200, 200);
         let mut destination = Destination::new(address);
         let link = destination.link(&runtime, &config, backoff).unwrap();
         link.ready().await.unwrap();

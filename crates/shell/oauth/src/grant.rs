@@ -11,7 +11,8 @@ use crate::error::Failure;
 use crate::http::Form;
 
 pub(crate) fn form(runtime: &Runtime, grant: &Grant, scope: Option<&str>) -> Result<Form, Failure> {
-    let (mut fields, mut authorization) = (Vec::new(), None);
+    let mut fields = Vec::new();
+    let mut authorization = None;
     let mut field = |name: &str, value: &str| fields.push(format!("{name}={}", url_encoded(value)));
     match grant {
         Grant::ClientSecret { id, secret, is_url_encoded } => {

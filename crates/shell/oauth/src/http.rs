@@ -170,7 +170,8 @@ impl Connection {
             return Ok((status, Vec::new()));
         };
         let ends_with_connection = matches!(call.body_mode(), BodyMode::CloseDelimited);
-        let (mut body, mut chunk) = (Vec::new(), vec![0; CHUNK_BYTES]);
+        let mut body = Vec::new();
+        let mut chunk = vec![0; CHUNK_BYTES];
         while ends_with_connection || !call.can_proceed() {
             let (used, made) = call.read(&self.unread, &mut chunk).map_err(invalid)?;
             self.unread.drain(..used);

@@ -142,7 +142,8 @@ impl Key {
 impl Public {
     /// Verifies the signature; `None` if the key type does not match the algorithm.
     fn has_signed(&self, algorithm: Algorithm, token: &Jwt<'_>) -> Option<bool> {
-        let (signed, signature) = (token.signed.as_bytes(), &token.signature);
+        let signed = token.signed.as_bytes();
+        let signature = &token.signature;
         match (self, algorithm) {
             (Self::Rsa { n, e }, Algorithm::Rsa(padding)) => {
                 Some(RsaPublicKeyComponents { n, e }.verify(padding, signed, signature).is_ok())

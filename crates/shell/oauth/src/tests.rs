@@ -43,14 +43,17 @@ fn with_provider<F: Future<Output = ()> + 'static>(
     test: impl FnOnce(Client) -> F,
 ) {
     let sim = Sim::new(1);
-    let (node, requests) = (sim.add_node("provider", 1), Rc::new(RefCell::new(Vec::new())));
-    let (address, seen) = (sim.address(node, 80), Rc::clone(&requests));
+    let node = sim.add_node("provider", 1);
+    let requests = Rc::new(RefCell::new(Vec::new()));
+    let address = sim.address(node, 80);
+    let seen = Rc::clone(&requests);
     sim.start(node, move |runtime| async move {
         let listener = runtime.listen(address, ListenOptions::default()).await.expect("listens");
         for answer in answers {
             let stream =
                 listener.accept().await.expect("a connection").open(&runtime).expect("a stream");
-            let (mut request, mut buffer) = (String::new(), [0; 1_000]);
+            let mut request = String::new();
+            let mut buffer = [0; 1_000];
             while !request.ends_with("scope=a+b%26") {
                 let count = stream.read(&mut buffer).await.expect("a request");
                 request.push_str(&String::from_utf8_lossy(&buffer[..count]));

@@ -170,10 +170,8 @@ impl Metadata {
             state.next_offset
         };
         while from < offsets.end {
-            let (fetched, shard) = (
-                self.topic.read(id, from).await.map_err(ReadFailure::Unavailable)?,
-                Arc::clone(shard),
-            );
+            let fetched = self.topic.read(id, from).await.map_err(ReadFailure::Unavailable)?;
+            let shard = Arc::clone(shard);
             let next = self
                 .threads
                 .run(move || lock(&shard.state).replay(id.partition, from, &fetched))

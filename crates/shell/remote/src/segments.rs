@@ -48,8 +48,8 @@ pub(crate) async fn get_indexes(
     segment: &Arc<RemoteSegment>,
 ) -> Result<(Manifest, SegmentIndexes), RemoteError> {
     let manifest = get(context, segment, ObjectKind::Manifest, None).await?;
-    let (indexes, segment) =
-        (get(context, segment, ObjectKind::Indexes, None).await?, Arc::clone(segment));
+    let indexes = get(context, segment, ObjectKind::Indexes, None).await?;
+    let segment = Arc::clone(segment);
     let decode = move || {
         let manifest = Manifest::parse(&manifest)
             .map_err(|error| invalid(&segment, ObjectKind::Manifest, &error))?;
@@ -152,13 +152,14 @@ impl Upload<'_> {
     }
 
     async fn put_log(&self) -> Result<(), RemoteError> {
-        let (context, key, len) =
-            (self.context, object_key(self.segment, ObjectKind::Log), self.source.slice.len);
+        let context = self.context;
+        let key = object_key(self.segment, ObjectKind::Log);
+        let len = self.source.slice.len;
         if len <= PART_BYTES {
             return self.put(ObjectKind::Log, self.read_part(0).await?).await;
         }
-        let (upload, mut tags) =
-            (context.request(&key, |store| store.start_upload(&key)).await?, Vec::new());
+        let upload = context.request(&key, |store| store.start_upload(&key)).await?;
+        let mut tags = Vec::new();
         for start in (0..len).step_by(PART_BYTES as usize) {
             let part = self.read_part(start).await?;
             self.pace(part.len()).await?;

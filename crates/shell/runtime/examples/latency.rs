@@ -11,7 +11,10 @@ fn report(name: &str, mut times: Vec<Duration>) {
     times.sort_unstable();
     let at =
         |share: f64| times[((times.len() - 1) as f64 * share) as usize].as_nanos() as f64 / 1000.0;
-    let (p50, p90, p99, max) = (at(0.5), at(0.9), at(0.99), at(1.0));
+    let p50 = at(0.5);
+    let p90 = at(0.9);
+    let p99 = at(0.99);
+    let max = at(1.0);
     println!("{name:<34} p50 {p50:>8.1}  p90 {p90:>8.1}  p99 {p99:>8.1}  max {max:>8.1} us");
 }
 

@@ -309,8 +309,8 @@ impl Runtime {
         let bytes = match &self.ground {
             Backend::Real(_) => return real::disk::read_file(path, max_bytes),
             Backend::Sim(node) => {
-                let (folder, name) =
-                    (path.parent().unwrap_or(path), path.file_name().unwrap_or_default());
+                let folder = path.parent().unwrap_or(path);
+                let name = path.file_name().unwrap_or_default();
                 let file = node.disk(folder)?.open(&name.to_string_lossy(), OpenMode::Existing)?;
                 let mut bytes =
                     vec![0; usize::try_from(file.len()?.min(max_bytes + 1)).unwrap_or(0)];

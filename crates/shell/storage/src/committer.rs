@@ -109,7 +109,9 @@ impl Committer {
     /// A committer that syncs on the threads of `io`.
     #[must_use]
     pub fn new(runtime: Runtime, io: IoPool) -> Arc<Self> {
-        let (queues, lazy_began, syncs) = (Mutex::default(), Notify::new(), Histogram::default());
+        let queues = Mutex::default();
+        let lazy_began = Notify::new();
+        let syncs = Histogram::default();
         Arc::new(Self { queues, io, lazy_began, runtime, syncs })
     }
 

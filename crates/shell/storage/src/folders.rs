@@ -30,7 +30,8 @@ pub fn put_in_order(
     if known.clean {
         return;
     }
-    let (disk, folder) = (Arc::clone(&directory.disk), name.to_string());
+    let disk = Arc::clone(&directory.disk);
+    let folder = name.to_string();
     let opened = Log::open(disk, &folder, LogConfig::default(), &known.context(None, now_ms));
     let closed = opened.and_then(|(mut log, _)| log.close());
     directory.note_opening(name, closed.is_ok());
@@ -115,7 +116,8 @@ pub fn remove_later(
     folders: Vec<String>,
     delay: Duration,
 ) {
-    let (clock, directory) = (runtime.clone(), Arc::clone(directory));
+    let clock = runtime.clone();
+    let directory = Arc::clone(directory);
     runtime.spawn_detached("delete folders", async move {
         directory.delay_deletion(&clock, delay).await;
         let of_job = Arc::clone(&directory);

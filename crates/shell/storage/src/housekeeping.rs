@@ -99,7 +99,8 @@ async fn expire_producers(storage: Arc<Storage>, interval: Duration) {
 /// startup.
 async fn checkpoints(storage: Arc<Storage>, interval: Duration) {
     let of = async |directory: &Arc<LogDirectory>| {
-        let (storage, shared) = (Arc::clone(&storage), Arc::clone(directory));
+        let storage = Arc::clone(&storage);
+        let shared = Arc::clone(directory);
         directory.background.run(move || checkpoint(&storage, &shared)).await;
     };
     let online = |directory: &&Arc<LogDirectory>| directory.failure().is_none();
@@ -143,7 +144,8 @@ async fn start_checkpoints(storage: Arc<Storage>, interval: Duration) {
     loop {
         storage.runtime.sleep(interval).await;
         for directory in storage.data.all().filter(|directory| directory.failure().is_none()) {
-            let (storage, shared) = (Arc::clone(&storage), Arc::clone(directory));
+            let storage = Arc::clone(&storage);
+            let shared = Arc::clone(directory);
             let write = move || {
                 let moved = partitions_in(&storage, &shared).into_iter();
                 let moved = moved
@@ -167,7 +169,8 @@ pub async fn checkpoint_high_watermarks(storage: Arc<Storage>) {
     loop {
         storage.runtime.sleep(interval).await;
         for directory in storage.data.all().filter(|directory| directory.failure().is_none()) {
-            let (storage, shared) = (Arc::clone(&storage), Arc::clone(directory));
+            let storage = Arc::clone(&storage);
+            let shared = Arc::clone(directory);
             let write = move || {
                 if let Err(error) = shared
                     .checkpoints
@@ -185,7 +188,8 @@ pub async fn checkpoint_high_watermarks(storage: Arc<Storage>) {
 async fn list_partitions(storage: Arc<Storage>) {
     loop {
         for directory in storage.data.all().filter(|directory| directory.failure().is_none()) {
-            let (storage, shared) = (Arc::clone(&storage), Arc::clone(directory));
+            let storage = Arc::clone(&storage);
+            let shared = Arc::clone(directory);
             let write = move || {
                 if let Err(error) =
                     shared.checkpoints.list(&*shared.disk, &partitions_in(&storage, &shared))

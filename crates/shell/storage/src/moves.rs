@@ -212,8 +212,9 @@ pub async fn alter(
     target: &Arc<LogDirectory>,
 ) -> Result<(), ErrorCode> {
     let runtime = &storage.runtime;
-    let (storage, partition, target) =
-        (Arc::clone(storage), Arc::clone(partition), Arc::clone(target));
+    let storage = Arc::clone(storage);
+    let partition = Arc::clone(partition);
+    let target = Arc::clone(target);
     let (done, outcome) = oneshot::channel();
     runtime.clone().spawn_on(runtime.control_core(), "request to move", move |_| async move {
         let turn = storage.moves.altering.acquire(1).await;
@@ -248,7 +249,9 @@ async fn alter_now(
     else {
         return Err(ErrorCode::InvalidTopicException);
     };
-    let (disk, name, of_job) = (Arc::clone(&target.disk), folder.clone(), Arc::clone(partition));
+    let disk = Arc::clone(&target.disk);
+    let name = folder.clone();
+    let of_job = Arc::clone(partition);
     let now_ms = storage.runtime.wall_clock_ms();
     let create =
         move || Log::create(disk, &name, of_job.log_config(), Some(of_job.id.topic_id), now_ms);
@@ -278,7 +281,8 @@ fn begin(
     let log = Mutex::new(Some(log));
     let moving = Arc::new(Move { partition, target, folder, log, over: AtomicBool::new(false) });
     let before = storage.moves.running().insert(id, Arc::clone(&moving));
-    let (of_task, runtime) = (Arc::clone(storage), storage.runtime.clone());
+    let of_task = Arc::clone(storage);
+    let runtime = storage.runtime.clone();
     runtime.spawn_on(runtime.control_core(), "move", move |_| async move {
         if let Some(before) = before {
             // Two requests to move this partition raced: cancel the earlier move.
@@ -379,7 +383,8 @@ fn begin_anew(storage: &Arc<Storage>, partition: Arc<Partition>, target: Arc<Log
     else {
         return;
     };
-    let (disk, topic_id) = (Arc::clone(&target.disk), Some(partition.id.topic_id));
+    let disk = Arc::clone(&target.disk);
+    let topic_id = Some(partition.id.topic_id);
     let now_ms = storage.runtime.wall_clock_ms();
     match Log::create(disk, &folder, partition.log_config(), topic_id, now_ms) {
         Ok(log) => {
@@ -414,7 +419,8 @@ pub fn stop(moves: &Moves) {
 
 async fn discard(storage: &Storage, moving: &Arc<Move>) {
     let of_job = Arc::clone(moving);
-    let (disk, folder) = (Arc::clone(&moving.target.disk), moving.folder.clone());
+    let disk = Arc::clone(&moving.target.disk);
+    let folder = moving.folder.clone();
     let renamed =
         names::delete_folder_name(&moving.partition.name, folders::unique(&storage.runtime));
     let remove = move || {

@@ -209,7 +209,8 @@ mod tests {
 
     #[test]
     fn a_full_directory_recovers_only_with_a_margin() {
-        let (reserve, margin) = ((1000 << 20) / 20, (1000 << 20) / 50);
+        let reserve = (1000 << 20) / 20;
+        let margin = (1000 << 20) / 50;
         let disk = Sized(MemDisk::new(), AtomicU64::new(reserve), AtomicU64::new(0));
         let room = DiskReserve::new(None);
         assert!(room.refused(10_000) && !room.refused(100));

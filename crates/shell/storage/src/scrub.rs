@@ -89,14 +89,16 @@ impl Scrubber {
     /// Verifies the checksums of the closed segment at offset `from`, and returns its end offset;
     /// `None` if there is no such segment.
     async fn segment(&self, partition: &Arc<Partition>, from: Offset) -> Option<Offset> {
-        let (shared, threads) = (Arc::clone(partition), &self.directory.background);
+        let shared = Arc::clone(partition);
+        let threads = &self.directory.background;
         let planned = threads.run(move || shared.plan_scrub(from)).await;
         let mut scrub = planned.inspect_err(|error| self.failed(partition, error)).ok()??;
         let end_offset = scrub.end_offset();
         let mut bytes = MIN_SEGMENT_BYTES;
         while bytes > 0 && self.rate().is_some() {
             self.throttle.moved(&self.storage.runtime, bytes, || self.rate(), || false).await;
-            let (shared, stepped) = (Arc::clone(partition), scrub);
+            let shared = Arc::clone(partition);
+            let stepped = scrub;
             let step = move || {
                 let mut scrub = stepped;
                 (shared.scrub(&mut scrub, STEP_BYTES), scrub)

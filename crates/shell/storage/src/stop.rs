@@ -109,7 +109,8 @@ impl Storage {
 
 impl StoppedLogs {
     fn add(&mut self, partition: &Partition, outcome: Result<Stopped, LogError>) {
-        let (name, directory) = (&partition.name, partition.directory());
+        let name = &partition.name;
+        let directory = partition.directory();
         match outcome {
             Ok(stopped) => {
                 self.0.entry(directory.path.clone()).or_default().insert(name.clone(), stopped);

@@ -74,7 +74,8 @@ fn written(mut name: &[u8]) -> Option<String> {
     let mut parts = Vec::new();
     while !name.is_empty() {
         let part = Element::read(&mut name, SET)?;
-        let (mut content, mut attributes) = (part.content, Vec::new());
+        let mut content = part.content;
+        let mut attributes = Vec::new();
         while !content.is_empty() {
             attributes.push(attribute(Element::read(&mut content, SEQUENCE)?.content)?);
         }
@@ -122,7 +123,8 @@ fn escaped(text: &str) -> String {
 
 /// Formats an OID in dotted notation.
 pub(crate) fn dotted(bytes: &[u8]) -> Option<String> {
-    let (mut text, mut number) = (String::new(), 0_u128);
+    let mut text = String::new();
+    let mut number = 0_u128;
     for byte in bytes {
         number = number.checked_mul(128)? + u128::from(byte & 0x7f);
         if byte & 0x80 != 0 {

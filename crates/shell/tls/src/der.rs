@@ -62,7 +62,8 @@ mod tests {
     #[test]
     fn elements_round_trip() {
         for len in [0, 1, 127, 128, 255, 256, 70_000] {
-            let (first, second) = (vec![7; len / 2], vec![8; len - len / 2]);
+            let first = vec![7; len / 2];
+            let second = vec![8; len - len / 2];
             let bytes = element(SEQUENCE, &[&first, &second]);
             let mut rest = &bytes[..];
             let read = Element::read(&mut rest, SEQUENCE).expect("an element");

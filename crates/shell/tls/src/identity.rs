@@ -231,12 +231,12 @@ pub(crate) fn with_public_key(key: &PrivateKeyDer<'_>, public: &[u8]) -> Option<
     const PUBLIC_KEY: u8 = 0xa1;
     let PrivateKeyDer::Pkcs8(pkcs8) = key else { return None };
     let mut info = Element::read(&mut pkcs8.secret_pkcs8_der(), SEQUENCE)?.content;
-    let (version, algorithm) =
-        (Element::read(&mut info, INTEGER)?, Element::read(&mut info, SEQUENCE)?);
+    let version = Element::read(&mut info, INTEGER)?;
+    let algorithm = Element::read(&mut info, SEQUENCE)?;
     let mut private = Element::read(&mut info, OCTET_STRING)?.content;
     let mut private = Element::read(&mut private, SEQUENCE)?.content;
-    let (inner_version, secret) =
-        (Element::read(&mut private, INTEGER)?, Element::read(&mut private, OCTET_STRING)?);
+    let inner_version = Element::read(&mut private, INTEGER)?;
+    let secret = Element::read(&mut private, OCTET_STRING)?;
     let mut public = Element::read(&mut &*public, SEQUENCE)?.content;
     Element::read(&mut public, SEQUENCE)?;
     let public = element(PUBLIC_KEY, &[Element::read(&mut public, BIT_STRING)?.whole]);

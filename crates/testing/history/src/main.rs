@@ -107,7 +107,8 @@ fn play(
     rest: &[&str],
 ) -> Result<(), String> {
     let partitions = partitions.parse().map_err(|_| USAGE.to_owned())?;
-    let (bootstrap, topic) = (bootstrap.to_owned(), topic.to_owned());
+    let bootstrap = bootstrap.to_owned();
+    let topic = topic.to_owned();
     let (rest, pairs) = rest.split_at(rest.iter().take_while(|word| !word.contains('=')).count());
     let mut given = properties(pairs.iter().filter_map(|pair| pair.split_once('=')));
     let pause_ms = given.remove("pause.ms").map_or(Ok(0), |text| text.parse());

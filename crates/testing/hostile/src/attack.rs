@@ -74,8 +74,10 @@ pub fn run(options: &Options, threads: usize, corpus: &Arc<Corpus>) -> Result<At
     let reached = Arc::new(AtomicU64::new(0));
     let mut running = Vec::new();
     for thread in 0..threads as u64 {
-        let (corpus, reached) = (Arc::clone(corpus), Arc::clone(&reached));
-        let (address, frames) = (options.address.clone(), options.frames);
+        let corpus = Arc::clone(corpus);
+        let reached = Arc::clone(&reached);
+        let address = options.address.clone();
+        let frames = options.frames;
         let first = (options.seed << 40) + (thread << 32);
         running.push(std::thread::spawn(move || one(&address, frames, &corpus, &reached, first)));
     }
@@ -101,7 +103,8 @@ fn one(
     let mut attack = Attack::default();
     let mut round = first;
     while reached.load(Ordering::Relaxed) < frames {
-        let (first, begun) = (round, Instant::now());
+        let first = round;
+        let begun = Instant::now();
         let answers = connection(address, corpus, &mut round)
             .map_err(|why| format!("round {first}: {why}"))?;
         let took = begun.elapsed();

@@ -31,7 +31,8 @@ impl Probe {
         let stopping = Arc::new(AtomicBool::new(false));
         let until = Arc::clone(&stopping);
         let thread = std::thread::spawn(move || {
-            let (mut syncs, mut position) = (Vec::new(), 0);
+            let mut syncs = Vec::new();
+            let mut position = 0;
             while !until.load(Ordering::Relaxed) {
                 let begun = Instant::now();
                 // Ignore disk errors: this probe measures only latency, and the broker reports
@@ -73,7 +74,8 @@ mod tests {
 
     #[test]
     fn only_stalls_within_the_interval_count() {
-        let (begun, second) = (Instant::now(), Duration::from_secs(1));
+        let begun = Instant::now();
+        let second = Duration::from_secs(1);
         let syncs = Syncs(vec![
             (begun, 2 * second),
             (begun + 4 * second, second),

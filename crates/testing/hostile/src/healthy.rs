@@ -72,7 +72,9 @@ impl ClientStats {
 
 impl fmt::Display for ClientStats {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (p50, p99, longest) = (self.quantile(0.5), self.p99_ms(), self.longest);
+        let p50 = self.quantile(0.5);
+        let p99 = self.p99_ms();
+        let longest = self.longest;
         write!(f, "{} rounds, p50 {p50:.2} ms, p99 {p99:.2} ms, ", self.rounds)?;
         write!(f, "longest {:.1} ms (written after {:.1} ms)", longest.ms(), longest.produce_ms)?;
         match &self.first_error {
@@ -93,9 +95,10 @@ pub struct Healthy {
 impl Healthy {
     pub fn start(mut stream: impl wire::Socket) -> Result<Healthy, String> {
         corpus::create_topic(&mut stream, "healthy")?;
-        let (seen, stopping) =
-            (Arc::new(Mutex::new(ClientStats::default())), Arc::new(AtomicBool::new(false)));
-        let (into, until) = (Arc::clone(&seen), Arc::clone(&stopping));
+        let seen = Arc::new(Mutex::new(ClientStats::default()));
+        let stopping = Arc::new(AtomicBool::new(false));
+        let into = Arc::clone(&seen);
+        let until = Arc::clone(&stopping);
         let thread = std::thread::spawn(move || {
             let mut number = 0;
             while !until.load(Ordering::Relaxed) {

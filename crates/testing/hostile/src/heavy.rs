@@ -65,7 +65,8 @@ const STEPS: [Step; 10] = [
 /// Runs each heavy-request load step while a well-behaved client produces and fetches. Returns that
 /// client's slowest round trip and its error count.
 pub fn run(address: &str, healthy: &Healthy) -> Result<(Longest, usize), String> {
-    let (mut longest, mut errors) = (Longest::default(), 0);
+    let mut longest = Longest::default();
+    let mut errors = 0;
     for (name, step) in STEPS {
         healthy.take();
         let begun = Instant::now();

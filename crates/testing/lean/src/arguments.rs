@@ -12,7 +12,8 @@ pub struct Arguments {
 impl Arguments {
     /// Parses `HOST:PORT [TOPIC] [--name value]…`; `--feed` and `--lines` take no value.
     pub fn parse(mut words: impl Iterator<Item = String>) -> Result<Self, String> {
-        let (mut plain, mut options) = (Vec::new(), BTreeMap::new());
+        let mut plain = Vec::new();
+        let mut options = BTreeMap::new();
         while let Some(word) = words.next() {
             match word.strip_prefix("--") {
                 Some(flag @ ("feed" | "lines")) => {

@@ -201,10 +201,12 @@ pub fn records<'a>(
     bytes: &'a [u8],
     mut each: impl FnMut(&Record<'a>),
 ) -> Result<Option<i64>, String> {
-    let (mut next, mut at) = (None, 0);
+    let mut next = None;
+    let mut at = 0;
     while bytes.len() - at >= 61 {
         let mut fields = ResponseReader(&bytes[at..]);
-        let (base, length) = (fields.i64()?, fields.i32()?);
+        let base = fields.i64()?;
+        let length = fields.i32()?;
         let length = usize::try_from(length).map_err(|_| "a negative length")? + 12;
         if bytes.len() - at < length || length < 61 {
             break;
@@ -215,7 +217,8 @@ pub fn records<'a>(
         if fields.i32()?.cast_unsigned() != crc32c(&batch[21..]) {
             return Err(format!("the batch at offset {base} has a wrong checksum"));
         }
-        let (attributes, last_delta) = (fields.i16()?, fields.i32()?);
+        let attributes = fields.i16()?;
+        let last_delta = fields.i32()?;
         if attributes & 7 != 0 {
             return Err(format!("the batch at offset {base} is compressed"));
         }
@@ -245,7 +248,9 @@ pub fn records<'a>(
 /// Scans the complete batches in `bytes`. Returns the offset after the last one, their record count
 /// and their total size in bytes.
 pub fn walk(bytes: &[u8]) -> (Option<i64>, u64, usize) {
-    let (mut next, mut records, mut at) = (None, 0, 0);
+    let mut next = None;
+    let mut records = 0;
+    let mut at = 0;
     while bytes.len() - at >= 61 {
         let int = |from: usize| {
             i32::from_be_bytes(bytes[at + from..at + from + 4].try_into().expect("four bytes"))

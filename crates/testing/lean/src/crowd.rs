@@ -82,14 +82,12 @@ impl GroupMembers {
             self.next += 1;
             let ends = Arc::new(AtomicBool::new(false));
             let protocol = self.protocol;
-            let (broker, group, topic, interval, standing, ending) = (
-                self.broker.clone(),
-                self.group.clone(),
-                self.topic.clone(),
-                self.interval,
-                Arc::clone(&self.standing),
-                Arc::clone(&ends),
-            );
+            let broker = self.broker.clone();
+            let group = self.group.clone();
+            let topic = self.topic.clone();
+            let interval = self.interval;
+            let standing = Arc::clone(&self.standing);
+            let ending = Arc::clone(&ends);
             let life = move || {
                 let of = MemberConfig {
                     broker: &broker,

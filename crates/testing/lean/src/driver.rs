@@ -72,7 +72,8 @@ impl<'a> Driver<'a> {
     /// Sends at a fixed rate without waiting for responses.
     pub fn open_loop(mut self, rate: usize) -> Result<Latencies, String> {
         let start = Instant::now() + Duration::from_millis(20);
-        let (mut sent, mut heard) = (0, start);
+        let mut sent = 0;
+        let mut heard = start;
         while self.latencies.len() < self.plan.requests {
             let time = start + Duration::from_secs_f64(sent as f64 / rate as f64);
             if sent < self.plan.requests && Instant::now() >= time {

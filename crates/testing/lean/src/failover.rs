@@ -55,8 +55,9 @@ pub fn pauses(given: &Arguments) -> Result<String, String> {
     let (events, heard) = mpsc::sync_channel(1024);
     for address in given.brokers() {
         for partition in 0..partitions {
-            let (broker, topic, events) =
-                (Broker::new(address), given.topic.clone(), events.clone());
+            let broker = Broker::new(address);
+            let topic = given.topic.clone();
+            let events = events.clone();
             thread::spawn(move || broker.keep_offering(&topic, partition, &events));
         }
     }
@@ -64,8 +65,11 @@ pub fn pauses(given: &Arguments) -> Result<String, String> {
         io::stdin().lines().map_while(Result::ok).for_each(drop);
         events.send(Event::InputEnded(Instant::now()))
     });
-    let (mut last, mut longest) = (vec![None; partitions], vec![Duration::ZERO; partitions]);
-    let (begun, mut input_ended, mut over) = (Instant::now(), None, BTreeSet::new());
+    let mut last = vec![None; partitions];
+    let mut longest = vec![Duration::ZERO; partitions];
+    let begun = Instant::now();
+    let mut input_ended = None;
+    let mut over = BTreeSet::new();
     while over.len() < partitions {
         let event =
             LIMIT.checked_sub(begun.elapsed()).and_then(|left| heard.recv_timeout(left).ok());
@@ -107,7 +111,8 @@ impl Broker {
 
     fn keep_offering(mut self, topic: &str, partition: usize, events: &SyncSender<Event>) {
         loop {
-            let (sent, mut waiting) = (Instant::now(), BTreeSet::from([partition as i32]));
+            let sent = Instant::now();
+            let mut waiting = BTreeSet::from([partition as i32]);
             self.offer(topic, &mut waiting);
             let answered = Instant::now();
             if waiting.is_empty()
@@ -142,7 +147,8 @@ impl Broker {
         answer.i32()?;
         answer.string()?;
         for _ in 0..answer.i32()? {
-            let (partition, error) = (answer.i32()?, answer.i16()?);
+            let partition = answer.i32()?;
+            let error = answer.i16()?;
             // Skip the base offset, the log append time and the log start offset.
             answer.take(24)?;
             if error == 0 {

@@ -57,7 +57,9 @@ pub fn run(given: &Arguments) -> Result<String, String> {
         }
         Ok::<_, String>(all)
     })?;
-    let (cost, seconds, requests) = (usage.line(), usage.seconds(), seen.latencies.len() as f64);
+    let cost = usage.line();
+    let seconds = usage.seconds();
+    let requests = seen.latencies.len() as f64;
     Ok(format!(
         "requests={requests} requests_s={:.0} records_s={:.0} wire_mb={:.1} mb_s={:.1} {} {cost}",
         requests / seconds,

@@ -64,8 +64,8 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     let mut shares = Vec::new();
     for _ in 0..count {
         let poll = epoll::create(CreateFlags::CLOEXEC).map_err(|error| error.to_string())?;
-        let (floor, share) =
-            (Arc::clone(&floor), Arc::new(Share { poll, lines: Mutex::default() }));
+        let floor = Arc::clone(&floor);
+        let share = Arc::new(Share { poll, lines: Mutex::default() });
         shares.push(Arc::clone(&share));
         thread::spawn(move || floor.serve(&share));
     }
@@ -92,7 +92,8 @@ impl Share {
 
 impl BaselineServer {
     fn serve(&self, share: &Share) -> io::Result<()> {
-        let (mut known, mut events) = (Vec::new(), Vec::with_capacity(256));
+        let mut known = Vec::new();
+        let mut events = Vec::with_capacity(256);
         loop {
             epoll::wait(&share.poll, spare_capacity(&mut events), None)?;
             let mut lines = share.lines();

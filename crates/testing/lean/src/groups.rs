@@ -33,7 +33,9 @@ pub fn fresh(what: &str) -> String {
 pub fn commits(given: &Arguments) -> Result<String, String> {
     let (connections, requests) = (given.count("connections", 1)?, given.count("requests", 1_000)?);
     let (partitions, groups) = (given.count("partitions", 1)?, given.count("groups", 1)?);
-    let (broker, topic, name) = (&given.broker, &given.topic, fresh("commits"));
+    let broker = &given.broker;
+    let topic = &given.topic;
+    let name = fresh("commits");
     let group_of = |index: usize, number: usize| format!("{name}-{index}-{}", number % groups);
     let mut ready = Connection::open_all(broker, connections)?;
     for (index, connection) in ready.iter_mut().enumerate() {
@@ -56,7 +58,9 @@ pub fn commits(given: &Arguments) -> Result<String, String> {
         ))?;
         committed(connection.receive()?)
     })?;
-    let (cost, seconds, count) = (usage.line(), usage.seconds(), latencies.len() as f64);
+    let cost = usage.line();
+    let seconds = usage.seconds();
+    let count = latencies.len() as f64;
     Ok(format!("requests={count} requests_s={:.0} {} {cost}", count / seconds, latencies.line()))
 }
 
@@ -125,7 +129,8 @@ pub fn first(given: &Arguments) -> Result<String, String> {
     let usage = Usage::start(given.pids()?);
     let mut latencies = Latencies::default();
     for _ in 0..rounds {
-        let (begun, group) = (Instant::now(), fresh("first"));
+        let begun = Instant::now();
+        let group = fresh("first");
         match protocol {
             Protocol::Classic => {
                 let mut member = Member::open(&given.broker, &group, &given.topic)?;

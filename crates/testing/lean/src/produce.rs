@@ -35,7 +35,8 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     let connections = Connection::open_all(&given.broker, plan.connections)?;
     let usage = Usage::start(given.pids()?);
     let latencies = thread::scope(|scope| {
-        let (plan, sent) = (&plan, &sent);
+        let plan = &plan;
+        let sent = &sent;
         let workers = match plan.rate {
             Some(rate) => {
                 vec![scope.spawn(move || Driver::new(plan, connections)?.open_loop(rate))]
@@ -62,7 +63,9 @@ pub fn run(given: &Arguments) -> Result<String, String> {
         }
         Ok::<_, String>(all)
     })?;
-    let (cost, seconds, requests) = (usage.line(), usage.seconds(), latencies.len() as f64);
+    let cost = usage.line();
+    let seconds = usage.seconds();
+    let requests = latencies.len() as f64;
     let payload = requests * (shape.records * shape.size) as f64;
     Ok(format!(
         "requests={requests} requests_s={:.0} records_s={:.0} payload_mb={:.1} wire_mb={:.1} \
@@ -110,7 +113,8 @@ fn closed_loop(
     mut connection: Connection,
     sent: &AtomicU64,
 ) -> Result<Latencies, String> {
-    let (mut latencies, mut waiting) = (Latencies::default(), VecDeque::new());
+    let mut latencies = Latencies::default();
+    let mut waiting = VecDeque::new();
     if plan.is_light() {
         connection.stay_awake();
     }

@@ -44,15 +44,18 @@ struct HealthyClients {
 
 impl HealthyClients {
     fn begin(given: &Arguments, count: usize) -> Result<Self, String> {
-        let (phase, over, worst) =
-            (Arc::<AtomicUsize>::default(), Arc::<AtomicBool>::default(), MaxLatencies::default());
+        let phase = Arc::<AtomicUsize>::default();
+        let over = Arc::<AtomicBool>::default();
+        let worst = MaxLatencies::default();
         let mut threads = Vec::new();
         for number in 0..count {
             let mut member =
                 Member::open(&given.broker, &fresh(&format!("healthy{number}")), &given.topic)?;
             member.enter()?;
             let frame = produce_request(&given.topic, 0, 1, &batch::build(&Shape::ONE, 1));
-            let (phase, over, worst) = (Arc::clone(&phase), Arc::clone(&over), Arc::clone(&worst));
+            let phase = Arc::clone(&phase);
+            let over = Arc::clone(&over);
+            let worst = Arc::clone(&worst);
             threads.push(thread::spawn(move || ask(&mut member, &frame, &phase, &over, &worst)));
         }
         Ok(Self { phase, over, worst, threads })

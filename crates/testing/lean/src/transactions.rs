@@ -46,8 +46,9 @@ struct Producer {
 /// a commit, counts as one request.
 pub fn run(given: &Arguments) -> Result<String, String> {
     let (connections, requests) = (given.count("connections", 1)?, given.count("requests", 1_000)?);
-    let (partitions, topic, name) =
-        (given.count("partitions", 1)?, given.topic.as_str(), fresh("transactions"));
+    let partitions = given.count("partitions", 1)?;
+    let topic = given.topic.as_str();
+    let name = fresh("transactions");
     let mut producers = Vec::new();
     for (index, connection) in
         Connection::open_all(&given.broker, connections)?.into_iter().enumerate()
@@ -64,7 +65,9 @@ pub fn run(given: &Arguments) -> Result<String, String> {
             producer.write(topic, *index % partitions)?;
             producer.commit()
         })?;
-    let (cost, seconds, count) = (usage.line(), usage.seconds(), latencies.len() as f64);
+    let cost = usage.line();
+    let seconds = usage.seconds();
+    let count = latencies.len() as f64;
     Ok(format!("requests={count} requests_s={:.0} {} {cost}", count / seconds, latencies.line()))
 }
 

@@ -147,8 +147,8 @@ impl PartitionVerifier {
         if allowed.is_some() {
             return &self.wrong;
         }
-        let (sent, end) =
-            (self.acknowledged.len() as i64, self.last.map_or(0, |(_, number)| number + 1));
+        let sent = self.acknowledged.len() as i64;
+        let end = self.last.map_or(0, |(_, number)| number + 1);
         if end != sent {
             self.wrong.push(format!(
                 "it ends with number {}, and numbers up to {} were sent",
@@ -204,7 +204,8 @@ pub fn run(given: &Arguments) -> Result<String, String> {
 fn read(given: &Arguments, judges: &mut [PartitionVerifier]) -> Result<(), String> {
     let mut connection = Connection::open(&given.broker)?;
     for (partition, judge) in judges.iter_mut().enumerate() {
-        let (mut next, mut progress) = (0, Instant::now());
+        let mut next = 0;
+        let mut progress = Instant::now();
         loop {
             connection.send(&fetch_request(
                 &given.topic,
@@ -213,7 +214,9 @@ fn read(given: &Arguments, judges: &mut [PartitionVerifier]) -> Result<(), Strin
                 1,
                 100,
             ))?;
-            let (mut end, mut read, mut bad) = (i64::MAX, next, None);
+            let mut end = i64::MAX;
+            let mut read = next;
+            let mut bad = None;
             let outcome = fetched(connection.receive()?, |one| {
                 end = one.high_watermark;
                 match batch::records(one.records, |record| judge.record(record)) {

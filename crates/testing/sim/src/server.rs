@@ -223,9 +223,11 @@ impl Server {
     where
         F: Future<Output = ()> + 'static,
     {
-        let (phase, config) = (self.phase.clone(), self.config.clone());
+        let phase = self.phase.clone();
+        let config = self.config.clone();
         *phase.borrow_mut() = Phase::Starting;
-        let (shared, store) = (self.broker.clone(), self.store.clone());
+        let shared = self.broker.clone();
+        let store = self.store.clone();
         let disturb = move |runtime, broker: Arc<Broker>| {
             shared.replace(Some(broker.clone()));
             disturb(runtime, broker)

@@ -89,7 +89,8 @@ impl SimStore {
     /// Creates an empty store without faults.
     #[must_use]
     pub fn new(sim: &Sim, seed: u64) -> Self {
-        let (bucket, random) = (Bucket::default(), Random::new(seed));
+        let bucket = Bucket::default();
+        let random = Random::new(seed);
         let state = State {
             bucket,
             random,
@@ -267,7 +268,8 @@ impl ObjectStore for StoreClient {
     fn get(&self, key: &str, range: Option<Range<u64>>) -> StoreFuture<Vec<u8>> {
         self.send(key, Vec::new(), |bucket, key, _| {
             let object = bucket.objects.get(&key).ok_or(StoreError::NotFound)?;
-            let (range, len) = (range.unwrap_or(0..u64::MAX), object.len() as u64);
+            let range = range.unwrap_or(0..u64::MAX);
+            let len = object.len() as u64;
             Ok(object[range.start.min(len) as usize..range.end.min(len) as usize].to_vec())
         })
     }

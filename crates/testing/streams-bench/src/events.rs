@@ -78,17 +78,16 @@ fn line(number: i64) -> Vec<u8> {
 }
 
 fn auction_event(number: i64) -> (&'static str, i64, serde_json::Result<Vec<u8>>) {
-    let (round, place) = (number / 50, number % 50);
+    let round = number / 50;
+    let place = number % 50;
     let recent =
         |newest: i64, count: i64, salt| newest - random(number, salt, count.min(newest + 1));
     let pick = |choices: &[&str], salt| {
         choices[random(number, salt, choices.len() as i64) as usize].to_owned()
     };
     if place == 0 {
-        let (city, state) = (
-            pick(&["Phoenix", "Portland", "Boise", "Seattle"], 0),
-            pick(&["AZ", "CA", "ID", "OR", "WA", "WY"], 1),
-        );
+        let city = pick(&["Phoenix", "Portland", "Boise", "Seattle"], 0);
+        let state = pick(&["AZ", "CA", "ID", "OR", "WA", "WY"], 1);
         return (
             "persons",
             round,
@@ -96,8 +95,10 @@ fn auction_event(number: i64) -> (&'static str, i64, serde_json::Result<Vec<u8>>
         );
     }
     if place <= 3 {
-        let (id, seller) = (round * 3 + place - 1, recent(round, 1000, 0));
-        let (category, reserve) = (10 + random(number, 1, 5), random(number, 2, 1_000_000));
+        let id = round * 3 + place - 1;
+        let seller = recent(round, 1000, 0);
+        let category = 10 + random(number, 1, 5);
+        let reserve = random(number, 2, 1_000_000);
         return (
             "auctions",
             id,
@@ -113,7 +114,8 @@ fn auction_event(number: i64) -> (&'static str, i64, serde_json::Result<Vec<u8>>
     let newest = round * 3 + 2;
     let auction =
         if random(number, 0, 2) == 0 { newest / 100 * 100 } else { recent(newest, 100, 1) };
-    let (bidder, price) = (recent(round, 1000, 2), random(number, 3, 1_000_000));
+    let bidder = recent(round, 1000, 2);
+    let price = random(number, 3, 1_000_000);
     let (channel, url) = (
         pick(&["web", "phone", "partner"], 4),
         format!("https://auctions.example/items/{auction}?bid={number}"),

@@ -30,7 +30,8 @@ async fn main() -> Outcome {
         }
         [servers, "create", names @ ..] => topics::create(servers, names).await,
         [servers, "feed", kind, data, from, to, start_ms, keys] => {
-            let (start_ms, keys) = (start_ms.parse()?, keys.parse()?);
+            let start_ms = start_ms.parse()?;
+            let keys = keys.parse()?;
             let events = (from.parse()?..to.parse()?)
                 .filter_map(|number| events::record(kind, data, number, start_ms, keys));
             topics::feed(servers, events).await

@@ -22,7 +22,8 @@ pub async fn create(servers: &str, names: &[&str]) -> Outcome {
 
 pub async fn feed(servers: &str, records: impl Iterator<Item = Record>) -> Outcome {
     const IN_FLIGHT: usize = 50_000;
-    let (producer, mut deliveries) = (SharedProducer::builder(servers).build()?, VecDeque::new());
+    let producer = SharedProducer::builder(servers).build()?;
+    let mut deliveries = VecDeque::new();
     for record in records {
         deliveries.push_back(producer.enqueue(record).await?);
         if let Some(oldest) =
@@ -99,14 +100,16 @@ pub async fn digest(servers: &str, topic: &str, is_table: bool) -> Outcome {
         SharedConsumer::builder(servers).start_at(ResetPolicy::Earliest).max_poll_records(100_000);
     let mut consumer = builder.isolation(IsolationLevel::ReadCommitted).build()?;
     consumer.assign(unread.keys().cloned().collect()).await?;
-    let (mut rows, mut records) = (HashMap::new(), Vec::new());
+    let mut rows = HashMap::new();
+    let mut records = Vec::new();
     while let Some((partition, end)) = unread.first_key_value() {
         if consumer.position(partition).await? >= *end {
             unread.pop_first();
             continue;
         }
         for record in consumer.poll_batch(Duration::from_millis(100)).await?.records() {
-            let (key, both) = (hash(record.key()), hash((record.key(), record.value())));
+            let key = hash(record.key());
+            let both = hash((record.key(), record.value()));
             match record.value() {
                 _ if !is_table => records.push(both),
                 Some(_) => _ = rows.insert(key, both),

@@ -50,7 +50,9 @@ fn read(path: &Path) -> String {
 /// Runs a script's commands, and returns the script with their actual output.
 fn play(text: &str, format: Format, mut run: impl FnMut(&str) -> Vec<String>) -> String {
     let indent = " ".repeat(if let Format::Indented(spaces) = format { spaces } else { 0 });
-    let (mut played, mut pending, mut lines) = (String::new(), Vec::new(), text.lines().peekable());
+    let mut played = String::new();
+    let mut pending = Vec::new();
+    let mut lines = text.lines().peekable();
     while let Some(line) = lines.next() {
         let command = match format {
             Format::Indented(_) if line.starts_with(&indent) => continue,

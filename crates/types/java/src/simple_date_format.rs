@@ -80,7 +80,8 @@ pub enum DateFormatError {
 
 impl SimpleDateFormat {
     pub fn new(pattern: &str) -> Result<Self, DateFormatError> {
-        let (mut parts, mut quoted) = (Vec::new(), false);
+        let mut parts = Vec::new();
+        let mut quoted = false;
         let mut characters = pattern.chars().peekable();
         while let Some(character) = characters.next() {
             match character {
@@ -158,7 +159,8 @@ impl SimpleDateFormat {
 }
 
 fn format_field(text: &mut String, letter: char, count: usize, local_ms: i64, zone: &ZoneInfo<'_>) {
-    let (days, ms) = (local_ms.div_euclid(DAY_MS), local_ms.rem_euclid(DAY_MS));
+    let days = local_ms.div_euclid(DAY_MS);
+    let ms = local_ms.rem_euclid(DAY_MS);
     let (year, month, day) = date_of(days);
     let hour = ms / 3_600_000;
     let name = |full: &'static str| if count >= 4 { full } else { &full[..3] };

@@ -304,7 +304,8 @@ mod tests {
             assert_eq!(batch.delete_horizon_ms(), Some(9_999));
             assert_eq!((batch.last_offset(), batch.last_sequence()), (Offset(53), 13));
             assert_eq!((batch.record_count, batch.codec()), (1, Some(Codec::Lz4)));
-            let (mut scratch, mut space) = (Scratch::new(), Vec::new());
+            let mut scratch = Scratch::new();
+            let mut space = Vec::new();
             let record =
                 batch.records(&mut scratch, &mut space, 1 << 20).unwrap().next().unwrap().unwrap();
             assert_eq!(

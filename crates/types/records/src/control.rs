@@ -137,7 +137,8 @@ mod tests {
             let mut space = Vec::new();
             let record =
                 batch.records(&mut Scratch::new(), &mut space, 0).unwrap().next().unwrap().unwrap();
-            let (key, value) = (record.key.unwrap(), record.value.unwrap());
+            let key = record.key.unwrap();
+            let value = record.value.unwrap();
             assert_eq!(TransactionMarker::parse(key, value), Some(marker));
         }
     }

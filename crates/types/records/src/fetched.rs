@@ -53,7 +53,8 @@ pub fn check_fetched(
     mut next_offset: Offset,
     epoch: LeaderEpoch,
 ) -> Result<Option<Fetched<'_>>, FetchedError> {
-    let (mut len, mut last_epoch) = (0, None);
+    let mut len = 0;
+    let mut last_epoch = None;
     for batch in batches(region) {
         let batch = match batch {
             Ok(batch) => batch,

@@ -83,8 +83,8 @@ fn show(plan: &Plan, observer: &mut dyn Observer) {
             (before, after) if before == after => before,
             (before, after) => format!("{before} → {after}"),
         };
-        let (replicas, bytes) =
-            (change(|it| it.replicas.to_string()), change(|it| size(it.bytes as f64)));
+        let replicas = change(|it| it.replicas.to_string());
+        let bytes = change(|it| size(it.bytes as f64));
         observer.say(&format!(
             "{id:<8}{replicas:<16}{bytes:<26}{}",
             change(|it| it.leaders.to_string())

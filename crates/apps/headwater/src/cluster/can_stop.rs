@@ -90,9 +90,10 @@ pub async fn run(
     services: &ServicesCheck,
     format: OutputFormat,
 ) -> Result<ExitCode, Failure> {
-    let (admin, watch) =
-        (Admin::from_properties(runtime, given)?, Watch::of_cluster(runtime, given)?);
-    let (mut reporter, began) = (Reporter::new(format), runtime.now());
+    let admin = Admin::from_properties(runtime, given)?;
+    let watch = Watch::of_cluster(runtime, given)?;
+    let mut reporter = Reporter::new(format);
+    let began = runtime.now();
     let (verdict, objections) = loop {
         let checked = watch
             .run(async { Ok(Verdict::of(runtime, &admin, node, allow_unreplicated).await?) })

@@ -46,7 +46,8 @@ pub async fn settle(session: &Session, leaving: Option<i32>) -> Result<View, Fai
         let view = with_candidates(session).await?;
         let Some(change) = next(&view, leaving) else { return Ok(view) };
         let (Change::Add(id) | Change::Remove(id)) = change;
-        let (member, cluster) = (&view.members[&id], Some(view.cluster_id.clone()));
+        let member = &view.members[&id];
+        let cluster = Some(view.cluster_id.clone());
         let listeners =
             member.controller.iter().map(|(name, at)| (name.clone(), at.host.clone(), at.port));
         let (outcome, done) = match change {

@@ -74,8 +74,8 @@ pub fn run(arguments: &DemoArguments) -> Result<ExitCode, Failure> {
 }
 
 fn ready_text(node: &Running, facts: &DemoFacts, program: &str, is_alone: bool) -> String {
-    let (broker, console) =
-        (node.address().unwrap_or_default(), node.services.as_deref().unwrap_or_default());
+    let broker = node.address().unwrap_or_default();
+    let console = node.services.as_deref().unwrap_or_default();
     let data = node.data.first().map(Path::new).map(services::directory_beside).unwrap_or_default();
     let database = data.join(facts.database).display().to_string();
     let server = if is_alone { String::new() } else { format!(" --server {broker}") };

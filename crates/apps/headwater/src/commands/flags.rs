@@ -85,7 +85,8 @@ mod tests {
                 }
             }
         }
-        let (mut root, mut found) = (Cli::definition(), Vec::new());
+        let mut root = Cli::definition();
+        let mut found = Vec::new();
         root.build();
         collect("", &root, &mut found);
         found.retain(|(words, _)| !is_among(words, &OTHERS));

@@ -107,7 +107,8 @@ impl Command<'_> {
             return Ok(json!({"node": id, "recovered": true}));
         };
         self.explain(&plan, now_ms);
-        let (mut report, copy) = (to_json(&plan), self.path_of(&plan.copy));
+        let mut report = to_json(&plan);
+        let copy = self.path_of(&plan.copy);
         let recovers = self.execute && plan.refusal.is_none();
         if recovers {
             node.recover(&plan)?;
@@ -124,8 +125,8 @@ impl Command<'_> {
     }
 
     fn explain(&mut self, plan: &RecoveryPlan, now_ms: i64) {
-        let (id, age) =
-            (self.config.node_id, duration((now_ms - plan.last_record_ms).max(0) as f64 / 1000.0));
+        let id = self.config.node_id;
+        let age = duration((now_ms - plan.last_record_ms).max(0) as f64 / 1000.0);
         let mut lines = vec![format!(
             "The metadata log of node {id} ends in epoch {} at offset {}. Its last record is {age} \
              old.",
@@ -174,7 +175,8 @@ impl Command<'_> {
         node: &StoppedNode,
         controller: &HostPort,
     ) -> Result<Value, RecoveryError> {
-        let (id, predates) = (self.config.node_id.0, node.predates(controller).await?);
+        let id = self.config.node_id.0;
+        let predates = node.predates(controller).await?;
         let losses =
             if predates { self.explain_losses(node, controller).await } else { Value::Null };
         let mut copy = None;

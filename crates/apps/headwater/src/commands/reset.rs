@@ -96,7 +96,8 @@ pub fn run(arguments: &ResetArguments) -> Result<ExitCode, Failure> {
 /// node in a multi-node cluster.
 fn member_warning(folder: &Path) -> Option<String> {
     let membership = Membership::read(folder).filter(|_| !folder.join(REMOVED_FILE).exists())?;
-    let (id, others) = (membership.node_id, membership.others());
+    let id = membership.node_id;
+    let others = membership.others();
     let role = if membership.voters.contains_key(&id) { "a voter" } else { "a broker" };
     (membership.contains(id) && !others.is_empty()).then(|| {
         format!(

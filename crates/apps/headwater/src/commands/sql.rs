@@ -73,8 +73,8 @@ fn url_of(node: &Running) -> Option<String> {
 /// Determines which SQL server to connect to, and how. For a secured local node of the current
 /// user, it uses that node's CA and Kafka client credentials, unless `--command-config` is given.
 fn target(arguments: &SqlArguments) -> Result<Option<SqlTarget>, Failure> {
-    let (running, file) =
-        (nodes::all_running().unwrap_or_default(), arguments.server.command_config.as_deref());
+    let running = nodes::all_running().unwrap_or_default();
+    let file = arguments.server.command_config.as_deref();
     let servers = servers::named(arguments.server.server.as_deref(), file)?;
     let of_own_node = || {
         let node = match &servers {

@@ -40,7 +40,8 @@ pub fn text(node: &Running, is_new_cluster: bool, program: &str, ending: &str) -
 pub fn of_cluster(nodes: &[Running], program: &str, ending: &str) -> String {
     let mut text = format!("A cluster of Headwater {} is ready.\n\n", env!("CARGO_PKG_VERSION"));
     for node in nodes {
-        let (address, data) = (node.address().unwrap_or_default(), node.data.join(", "));
+        let address = node.address().unwrap_or_default();
+        let data = node.data.join(", ");
         text.push_str(&format!("  node {}  {address}  {data}\n", node.node_id));
     }
     for (index, url) in nodes.iter().filter_map(|node| node.services.as_ref()).enumerate() {
@@ -107,7 +108,8 @@ fn to_try(program: &str, address: &str) -> String {
 /// printed.
 fn for_clients(file: &Path, address: &str) -> String {
     let librdkafka = file.with_file_name(LIBRDKAFKA_FILE);
-    let (file, librdkafka) = (file.display(), librdkafka.display());
+    let file = file.display();
+    let librdkafka = librdkafka.display();
     format!(
         "\nOther clients must authenticate, over TLS. These files have all that a client needs, \
          with the password:\n  Java    {file}\n  kcat    kcat -F {librdkafka} -b {address} -L\n  \

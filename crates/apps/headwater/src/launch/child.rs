@@ -29,7 +29,8 @@ pub fn spawn(
     node: &Running,
     run_file: Option<&Arc<RunFile>>,
 ) -> Result<Supervisor, Failure> {
-    let (node, run_file) = (node.clone(), run_file.map_or_else(Weak::new, Arc::downgrade));
+    let node = node.clone();
+    let run_file = run_file.map_or_else(Weak::new, Arc::downgrade);
     bound.spawn(command, move |services_pid| {
         if let Some(Err(error)) =
             run_file.upgrade().map(|file| file.rewrite(&Running { services_pid, ..node.clone() }))

@@ -113,8 +113,9 @@ mod tests {
 
     #[test]
     fn the_named_node_or_the_only_node_is_chosen() {
-        let (mine, other, test) =
-            (node(9092, "/", false), node(9192, "/usr", false), node(5, "/tmp", true));
+        let mine = node(9092, "/", false);
+        let other = node(9192, "/usr", false);
+        let test = node(5, "/tmp", true);
         let chosen = |all: &[&Running], wanted: Option<&str>| {
             let all = all.iter().map(|&node| node.clone()).collect();
             among(all, wanted, "stop").map(|node| node.port()).map_err(|failure| failure.0)

@@ -84,8 +84,9 @@ impl Running {
     }
 
     fn text(&self) -> String {
-        let (pid, listeners, data) =
-            (self.pid.to_string(), self.listeners.join(","), self.data.join(","));
+        let pid = self.pid.to_string();
+        let listeners = self.listeners.join(",");
+        let data = self.data.join(",");
         let services_pid = self.services_pid.map(|pid| pid.to_string()).unwrap_or_default();
         let entries = [
             ("pid", pid.as_str()),

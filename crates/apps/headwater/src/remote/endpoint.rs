@@ -87,7 +87,8 @@ pub fn connect(address: &str, timeout: Duration) -> Result<TcpStream, Failure> {
 /// variables.
 pub fn read(metrics: &str, path: &str, timeout: Duration) -> Result<String, Failure> {
     let endpoint = Endpoint::parse(metrics);
-    let (address, folder) = (endpoint.address, endpoint.secured_folder());
+    let address = endpoint.address;
+    let folder = endpoint.secured_folder();
     let socket = connect(address, timeout).map_err(|failure| {
         Failure(format!(
             "{failure}\nIs a node running, with its metrics there? Say where with --metrics \

@@ -65,7 +65,8 @@ impl Levels {
 
     /// Parses the feature levels from `--release-version` and `--feature`.
     pub fn parse(release: Option<&str>, named: &[String]) -> Result<Self, FormatError> {
-        let (mut levels, mut eligible_leaders) = (Self::DEFAULT, None);
+        let mut levels = Self::DEFAULT;
+        let mut eligible_leaders = None;
         if let Some(name) = release {
             levels.metadata_version = metadata_version(name)?;
         }
@@ -146,7 +147,8 @@ impl Levels {
 }
 
 fn no_metadata_version(level: i16) -> Failure {
-    let (oldest, latest) = (MetadataVersion::OLDEST.0, MetadataVersion::LATEST.0);
+    let oldest = MetadataVersion::OLDEST.0;
+    let latest = MetadataVersion::LATEST.0;
     Failure(format!(
         "No MetadataVersion with feature level {level}. Valid feature levels are from {oldest} to \
          {latest}."

@@ -103,7 +103,8 @@ fn partitions_are_added_while_others_are_written_and_read() {
     let mut admin = node.client();
     admin.create_topic("t", 1, &[]);
     admin.create_topic("quiet", 1, &[]);
-    let (stop, mut reader) = (AtomicBool::new(false), node.client());
+    let stop = AtomicBool::new(false);
+    let mut reader = node.client();
     reader.send(ApiKey::Fetch, 12, &parked("quiet", 0));
     let written = std::thread::scope(|scope| {
         let writing = scope.spawn(|| {
@@ -171,7 +172,8 @@ fn a_controller_listener_serves_only_controller_apis() {
     assert_eq!(grow(&mut controller, "from-the-controller", 3), (ErrorCode::None, None));
     let answer = node.client().produce("from-the-controller", -1, &[(2, batch(&["x"]))]).remove(0);
     assert_eq!(answer.error_code, 0);
-    let (kind, topic) = (configuration::TOPIC, "from-the-controller");
+    let kind = configuration::TOPIC;
+    let topic = "from-the-controller";
     assert_eq!(configuration::alter(&mut controller, kind, topic, "retention.ms", Some("5")), None);
     for client in [&mut controller, &mut node.client()] {
         assert_eq!(

@@ -28,7 +28,8 @@ fn a_port_that_cannot_serve_the_client_is_named() {
     let limited = Node::start_with(&limited_directory, &["max.connections.per.ip=8"]);
     let folder = TestDir::new();
     let node = Node::start(&folder);
-    let (server, metrics) = (node.address.to_string(), node.metrics(&folder).to_string());
+    let server = node.address.to_string();
+    let metrics = node.metrics(&folder).to_string();
     let tls = format!("topics --command-config {}", file(&folder, "tls", "security.protocol=SSL"));
     std::thread::scope(|scope| {
         scope.spawn(|| fails(run(&metrics, "topics", ""), "is an HTTP server"));
@@ -43,7 +44,8 @@ fn a_port_that_cannot_serve_the_client_is_named() {
 fn bootstrap_servers_of_the_properties_file_are_used() {
     let folders = [TestDir::new(), TestDir::new()];
     let [local, named] = [0, 1].map(|index| Node::start(&folders[index]));
-    let (local, named) = (local.address.to_string(), named.address.to_string());
+    let local = local.address.to_string();
+    let named = named.address.to_string();
     let config = format!(
         "--command-config {}",
         file(&folders[0], "staging", &format!("bootstrap.servers={named}"))

@@ -50,7 +50,8 @@ fn fetch(client: &mut Client, version: i16, request: &FetchRequest) -> (i32, Vec
 /// Writes a large batch to two partitions and a small one to a third. Returns the two sizes.
 fn fill(client: &mut Client) -> (usize, usize) {
     client.create_topic("t", 3, &[]);
-    let (large, small) = (batch(&[&"x".repeat(LARGE)]), batch(&["small"]));
+    let large = batch(&[&"x".repeat(LARGE)]);
+    let small = batch(&["small"]);
     let sizes = (large.len(), small.len());
     for part in client.produce("t", -1, &[(0, large.clone()), (1, large), (2, small)]) {
         assert_eq!(part.error_code, 0);

@@ -187,7 +187,8 @@ fn moves_lose_nothing_while_producers_write() {
     let mut client = node.client();
     client.create_topic("t", 1, &[("internal.segment.bytes", "50000")]);
     let stop = Arc::new(AtomicBool::new(false));
-    let (stopped, address) = (Arc::clone(&stop), node.address);
+    let stopped = Arc::clone(&stop);
+    let address = node.address;
     let writer = std::thread::spawn(move || {
         let mut client = Client::connect(address);
         let mut count = 0;

@@ -71,7 +71,8 @@ fn ids_before_version_12_are_refused() {
     let id = Uuid::from_random(1, 2);
     let (_, topics) = ask(&mut client, 11, &[(Some("t"), id), (Some("u"), Uuid::ZERO)]);
     let refused = ErrorCode::InvalidRequest;
-    let (t, u) = (Some("t".to_owned()), Some("u".to_owned()));
+    let t = Some("t".to_owned());
+    let u = Some("u".to_owned());
     assert_eq!(topics, [(t, id, refused), (u, Uuid::ZERO, refused)]);
     assert!(client.is_served());
 }

@@ -48,8 +48,8 @@ fn fill(
     bytes: usize,
 ) {
     client(user, port, async |runtime, properties| {
-        let (producer, mut deliveries) =
-            (Producer::from_properties(runtime, &properties)?, Vec::new());
+        let producer = Producer::from_properties(runtime, &properties)?;
+        let mut deliveries = Vec::new();
         for number in numbers {
             let record = Record::new(topic, vec![number as u8; bytes]).with_key(number.to_string());
             let record =
@@ -81,7 +81,8 @@ fn read(user: &User, port: u16, name: &TopicPartition) -> Vec<(i64, String)> {
         let end =
             admin.list_offsets(latest, IsolationLevel::ReadCommitted).await.remove(0).1?.offset;
         properties.insert("isolation.level".to_owned(), "read_committed".to_owned());
-        let (consumer, mut found) = (Consumer::from_properties(runtime, &properties)?, Vec::new());
+        let consumer = Consumer::from_properties(runtime, &properties)?;
+        let mut found = Vec::new();
         consumer.assign(vec![name.clone()]);
         consumer.seek_to_beginning(std::slice::from_ref(name))?;
         while consumer.position(name).await? < end {
@@ -414,10 +415,8 @@ fn the_doctor_finds_a_certificate_that_expires_within_a_month() {
         "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location=trusted.pem\n",
     );
     for (days, expected) in [(10, 1), (40, 0)] {
-        let (key, mut parameters) = (
-            rcgen::KeyPair::generate().unwrap(),
-            rcgen::CertificateParams::new([user.host.clone()]).unwrap(),
-        );
+        let key = rcgen::KeyPair::generate().unwrap();
+        let mut parameters = rcgen::CertificateParams::new([user.host.clone()]).unwrap();
         let now = std::time::UNIX_EPOCH.elapsed().unwrap();
         parameters.not_after =
             rcgen::date_time_ymd(1970, 1, 1) + now + Duration::from_secs(days * 86_400);

@@ -94,7 +94,8 @@ fn a_produce_to_many_new_partitions_stays_ahead_of_the_next_request() {
     for (place, id) in (0..).zip(sent) {
         let (answered, produced): (i32, ProduceResponse) = client.receive_as(ApiKey::Produce, 9);
         assert_eq!(answered, id);
-        let (round, alone) = (place / 2, place % 2);
+        let round = place / 2;
+        let alone = place % 2;
         for part in &produced.responses[0].partition_responses {
             let expected = if part.index == PARTITIONS - 1 { 2 * round + alone } else { round };
             assert_eq!(
@@ -140,7 +141,8 @@ fn a_poll_of(partitions: i32) {
         topics: vec![topic],
         ..FetchRequest::default()
     };
-    let (begun, last) = (Instant::now(), partitions - 1);
+    let begun = Instant::now();
+    let last = partitions - 1;
     let first = client.send(ApiKey::Fetch, 12, &fetch);
     // Send a Produce on the same connection while the Fetch waits. The broker must process it,
     // which completes the Fetch.

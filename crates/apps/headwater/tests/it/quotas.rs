@@ -130,7 +130,8 @@ fn a_writer_gets_its_quota_within_a_tenth_and_its_neighbour_is_not_held_back() {
     // Use acks=1 and a low request rate, so that a busy machine keeps up.
     let request = produce_request("t", 1, &[(0, batch(&[&"x".repeat(2_000)]))]);
     let bytes = frame_of("writer", ApiKey::Produce, 9, 1, &request).len() as f64;
-    let (begun, mut answered) = (Instant::now(), Vec::new());
+    let begun = Instant::now();
+    let mut answered = Vec::new();
     while begun.elapsed() < Duration::from_secs(13) {
         let answer: ProduceResponse = call(&mut writer, "writer", ApiKey::Produce, 9, &request);
         assert_eq!(answer.responses[0].partition_responses[0].error_code, 0);
@@ -164,7 +165,8 @@ fn e4_changes_beyond_a_quota_are_refused() {
     set(&node, &[("user", None)], "controller_mutation_rate", 0.1);
     let mut client = node.client();
     let mut create = |name: &str, partitions: i32, version: i16| {
-        let (name, num_partitions) = (name.to_owned(), partitions);
+        let name = name.to_owned();
+        let num_partitions = partitions;
         let topic = CreatableTopic {
             name,
             num_partitions,

@@ -38,8 +38,8 @@ fn entries(user: &User, directory: &str, prefix: &str) -> Vec<PathBuf> {
 #[test]
 fn one_voter_survives_the_loss_of_two_disks() {
     let user = User::with_own_address();
-    let (start, recover) =
-        (format!("start --background {SESSION}"), "cluster recover --data c/node-1");
+    let start = format!("start --background {SESSION}");
+    let recover = "cluster recover --data c/node-1";
     user.ok(&format!("{start} --cluster 3 --data c --listen HOST:21001 --topic t:3"));
     user.produce("t", &lines(0..100));
     user.refused(recover, "another process uses this directory");

@@ -129,7 +129,8 @@ fn records(
             .offset;
         consumer.assign(vec![partition.clone()]);
         consumer.seek(partition, start)?;
-        let (begun, mut found) = (Instant::now(), Vec::new());
+        let begun = Instant::now();
+        let mut found = Vec::new();
         while consumer.position(partition).await? < end {
             assert!(begun.elapsed() < READ_LIMIT, "{partition} is not read up to {end}");
             found.extend(consumer.poll(Duration::from_millis(50)).await?.records().map(shown));
@@ -447,7 +448,8 @@ fn a_transaction_that_a_release_left_open_is_found_and_ended() {
 
 #[test]
 fn a_node_of_a_release_says_how_to_turn_share_and_streams_groups_on() {
-    let (home, name) = (Home::new(), "start-clean");
+    let home = Home::new();
+    let name = "start-clean";
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/e51ce38");
     unpack(&root.join(format!("{name}.tar.zst")), &home.path("tmp"));
     let data = home.path("tmp").join(name);

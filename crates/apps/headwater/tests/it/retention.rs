@@ -125,7 +125,8 @@ fn dated(timestamp: i64, key: &str, value: &str) -> Vec<u8> {
 
 /// The offset, timestamp and value of all records. Compaction may have left gaps.
 fn dates(client: &mut Client, topic: &str) -> Vec<(i64, i64, String)> {
-    let (mut found, mut next) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut next = 0;
     loop {
         let part = client.fetch(topic, 0, next);
         let bytes = part.records.bytes().unwrap_or_default().to_vec();

@@ -79,7 +79,8 @@ fn a_secured_directory_stays_secured_and_keeps_its_topics() {
 
 #[test]
 fn a_secured_directory_is_private_and_further_super_users_join_the_first() {
-    let (home, elsewhere) = (Home::new(), "metadata");
+    let home = Home::new();
+    let elsewhere = "metadata";
     let mode = |name: &str| fs::metadata(home.path(name)).unwrap().permissions().mode() & 0o777;
     let more = format!(
         "--override super.users=User:ops --override metadata.log.dir={}",

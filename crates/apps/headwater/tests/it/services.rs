@@ -129,7 +129,8 @@ impl Drop for StopOnDrop<'_> {
 fn a_kill_a_panic_and_a_stack_overflow_in_the_child_leave_a_producer_undisturbed() {
     let user = User::new();
     let url = user.start("--topic t");
-    let (is_done, sent) = (AtomicBool::new(false), AtomicUsize::new(0));
+    let is_done = AtomicBool::new(false);
+    let sent = AtomicUsize::new(0);
     // Produce on a single connection without retries, so that the test fails if a crash of the
     // services process affects the broker.
     let mut client = Client::connect(user.broker().parse().unwrap());
@@ -187,7 +188,8 @@ fn the_child_is_part_of_its_node_and_never_outlives_it() {
     // is killed.
     for node_signal in ["-TERM", "-KILL"] {
         let url = user.start("--override headwater.services.shutdown.timeout.ms=0");
-        let (node, child) = (user.fact("pid").parse().unwrap(), user.child_after(0));
+        let node = user.fact("pid").parse().unwrap();
+        let child = user.child_after(0);
         assert_has(&http(&url, "GET /health"), &["200 OK"]);
         signal("-STOP", child);
         signal(node_signal, node);
@@ -201,7 +203,8 @@ fn a_plain_start_runs_services_and_only_a_default_port_gives_way() {
     let free_port = || headwater_testkit::unused_address().port();
     let start =
         |more: &str| user.run(0, &format!("start --background --listen {} {more}", free_port()));
-    let (first, second) = (url_in(&start("--data one")), url_in(&start("--data two")));
+    let first = url_in(&start("--data one"));
+    let second = url_in(&start("--data two"));
     assert_ne!(first, second);
     assert_has(&http(&second, "GET /services"), &["200 OK", r#""path":"/crashes""#]);
     assert_has(&http(&second, "GET /"), &["200 OK", "text/html", "frame-ancestors 'none'"]);
@@ -285,8 +288,8 @@ fn secure_gives_the_services_https_and_a_principal_also_in_an_existing_directory
             header,
         )
     };
-    let (eve, wrong) =
-        ("Authorization: Basic ZXZlOnNlY3JldA==\r\n", "Authorization: Basic ZXZlOndyb25n\r\n");
+    let eve = "Authorization: Basic ZXZlOnNlY3JldA==\r\n";
+    let wrong = "Authorization: Basic ZXZlOndyb25n\r\n";
     assert_has(&https(&url, "POST /crashes/use", ""), &["401 Unauthorized"]);
     // Eve has no ACL, but the service sees the topic because it uses the services' own principal.
     assert_has(&https(&url, "POST /crashes/use", eve), &["200 OK", "eve 1 "]);

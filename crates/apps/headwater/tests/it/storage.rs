@@ -205,7 +205,8 @@ fn reference_storage_commands_say_and_write_the_same() {
     // Run both tools at the same path, one after the other, because the reported directory depends
     // on the hashes of the paths.
     let folder = TestDir::new();
-    let (here, there) = (folder.path().join("place"), folder.path().join("theirs"));
+    let here = folder.path().join("place");
+    let there = folder.path().join("theirs");
     prepare(&here);
     let theirs = theirs(&jars, &here);
     std::fs::rename(&here, &there).unwrap();

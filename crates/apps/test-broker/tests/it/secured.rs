@@ -168,8 +168,8 @@ fn acls_are_created_described_and_deleted() {
         let as_alice = || base.topic_log("t").login(alice.clone()).open(drop);
         assert_eq!(as_alice().await.unwrap_err().code(), Some(ErrorCode::TopicAuthorizationFailed));
 
-        let (describe, mut invalid) =
-            (alice_may(AclOperation::Describe), alice_may(AclOperation::Read));
+        let describe = alice_may(AclOperation::Describe);
+        let mut invalid = alice_may(AclOperation::Read);
         invalid.entry.principal = "alice".to_owned();
         let results = admin.create_acls(vec![invalid, describe.clone()]).await?;
         assert!(results[0].1.is_err() && results[1] == (describe.clone(), Ok(())), "{results:?}");
@@ -221,8 +221,8 @@ fn a_scram_user_and_a_delegation_token_authenticate_until_they_are_removed() {
         assert_eq!((stored.mechanism, stored.iterations), (Some(SCRAM), 4_097));
         assert_eq!(users[1].1.as_ref().unwrap_err().code(), Some(ErrorCode::ResourceNotFound));
 
-        let (owner, renewer) =
-            (Principal::parse("User:bob").unwrap(), Principal::parse("User:alice").unwrap());
+        let owner = Principal::parse("User:bob").unwrap();
+        let renewer = Principal::parse("User:alice").unwrap();
         let token = admin.create_delegation_token(Some(&owner), vec![renewer], 3_600_000).await?;
         assert_eq!((&token.owner, token.max_ms - token.issued_ms), (&owner, 3_600_000));
         let by_token = token.credentials().with_mechanism(SCRAM);

@@ -33,10 +33,8 @@ impl Queue {
         headwater_client::run(async |runtime| {
             let address = broker.bootstrap_servers().to_owned();
             let settings = properties([("bootstrap.servers", &*address), ("linger.ms", "60000")]);
-            let (admin, producer) = (
-                Admin::from_properties(&runtime, &settings)?,
-                Producer::from_properties(&runtime, &settings)?,
-            );
+            let admin = Admin::from_properties(&runtime, &settings)?;
+            let producer = Producer::from_properties(&runtime, &settings)?;
             let changes = [("share.auto.offset.reset", "earliest")]
                 .iter()
                 .chain(group_settings)

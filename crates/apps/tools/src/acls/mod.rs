@@ -42,8 +42,9 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     };
     options::check(console, &options, &arguments)?;
     let value = |name: &str| options.value(name);
-    let (file, servers, controllers) =
-        (value("command-config")?, value("bootstrap-server")?, value("bootstrap-controller")?);
+    let file = value("command-config")?;
+    let servers = value("bootstrap-server")?;
+    let controllers = value("bootstrap-controller")?;
     let properties =
         bootstrap_properties(file.as_deref(), servers.as_deref(), controllers.as_deref())?;
     with_admin(&properties, async |admin| {

@@ -46,10 +46,12 @@ fn spread(line: &str, width: usize, used: usize) -> String {
     if gaps == 0 || missing == 0 {
         return trimmed.to_owned();
     }
-    let (each, rest) = (missing / gaps, missing % gaps);
+    let each = missing / gaps;
+    let rest = missing % gaps;
     let wider = (gaps - rest).div_ceil(2);
     let mut out = String::new();
-    let (mut gap, mut within) = (0, false);
+    let mut gap = 0;
+    let mut within = false;
     for letter in trimmed.chars() {
         if letter == ' ' && !within {
             let more = each + usize::from((wider..wider + rest).contains(&gap));

@@ -107,7 +107,8 @@ async fn consume(
              https://kafka.apache.org/documentation/#consumer_rebalance_protocol",
         );
     }
-    let (client, group) = (config.client.clone(), config.group.clone());
+    let client = config.client.clone();
+    let group = config.group.clone();
     let consumer = Consumer::new(runtime, config);
     begin(&consumer, options, &asked)?;
     let output = Output::open(runtime)?;

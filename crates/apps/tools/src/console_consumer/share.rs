@@ -299,7 +299,8 @@ impl Printer {
         records: &ShareRecords,
         console: &mut Console,
     ) -> Result<bool, Thrown> {
-        let (mut printed, mut outcome) = (Vec::new(), Ok(true));
+        let mut printed = Vec::new();
+        let mut outcome = Ok(true);
         for record in
             records.iter().take(usize::try_from(self.max_count - self.count).unwrap_or(usize::MAX))
         {

@@ -110,7 +110,8 @@ mod tests {
     const ID: &str = "billing-7f9c4d5b8-x2x1j-66f43d22-414e-4386-943e-8ecea25c6606";
 
     fn group(id: &str, state: &str) -> Group {
-        let (assignor, members) = (String::new(), Vec::new());
+        let assignor = String::new();
+        let members = Vec::new();
         Group {
             id: id.to_owned(),
             state: state.to_owned(),

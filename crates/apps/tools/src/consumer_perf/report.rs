@@ -27,7 +27,8 @@ pub(super) struct Totals {
 
 impl Totals {
     pub(super) fn line(&self, format: &DateFormat) -> String {
-        let (records, megabytes) = (self.records as f64, self.bytes as f64 / MIB);
+        let records = self.records as f64;
+        let megabytes = self.bytes as f64 / MIB;
         let elapsed_s = (self.end_ms - self.begin_ms) as f64 / 1000.0;
         let fetch_ms = self.end_ms - self.begin_ms - self.join_ms;
         let fetch_s = fetch_ms as f64 / 1000.0;

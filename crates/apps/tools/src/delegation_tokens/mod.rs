@@ -44,7 +44,8 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
 }
 
 async fn create(admin: &Admin, options: &OptionSet<'_>, console: &mut Console) -> Result<(), Stop> {
-    let (renewers, lifetime_ms) = (principals(options, RENEWER)?, period_ms(options, MAX_LIFE)?);
+    let renewers = principals(options, RENEWER)?;
+    let lifetime_ms = period_ms(options, MAX_LIFE)?;
     let named = list(&renewers);
     console.line(format!(
         "Calling create token operation with renewers :{named} , max-life-time-period \
@@ -139,7 +140,8 @@ fn show(tokens: &[DelegationToken], console: &mut Console) -> Result<(), Stop> {
     } in tokens
     {
         let [issued, expires, ends] = [issued_ms, expiry_ms, max_ms].map(|ms| date.format(*ms));
-        let (owner, requester) = (owner.to_string(), requester.to_string());
+        let owner = owner.to_string();
+        let requester = requester.to_string();
         row([
             id,
             &base64::encode(hmac),

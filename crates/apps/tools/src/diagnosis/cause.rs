@@ -221,7 +221,8 @@ impl fmt::Display for Cause {
                 if *others > 0 { write!(f, " (and {others} more)") } else { Ok(()) }
             }
             Self::Refused { partition, error } => {
-                let (code, message) = (error.code().map_or("", ErrorCode::name), error.message());
+                let code = error.code().map_or("", ErrorCode::name);
+                let message = error.message();
                 write!(
                     f,
                     "the leader of {partition} rejects records with {code}: {}",

@@ -105,14 +105,16 @@ impl Watchdog {
     /// Diagnoses the cluster repeatedly until the callback `judge` returns a value. The callback
     /// gets the problem found, how long it has lasted, and whether it is new.
     async fn watch<T>(&self, judge: impl Fn(&Cause, Duration, bool) -> Option<T>) -> T {
-        let (mut current, mut delays) = (None, Delays::new(FIRST_INTERVAL, MAX_INTERVAL));
+        let mut current = None;
+        let mut delays = Delays::new(FIRST_INTERVAL, MAX_INTERVAL);
         loop {
             self.runtime.sleep(delays.next_delay()).await;
             let Some(cause) = self.diagnose().await else {
                 current = None;
                 continue;
             };
-            let (now, kind) = (self.runtime.now(), std::mem::discriminant(&cause));
+            let now = self.runtime.now();
+            let kind = std::mem::discriminant(&cause);
             let since = current.filter(|(earlier, _)| *earlier == kind).map(|(_, since)| since);
             current = Some((kind, since.unwrap_or(now)));
             delays = Delays::new(INTERVAL, MAX_INTERVAL);

@@ -387,7 +387,8 @@ fn metadata(
 }
 
 fn control(record: &Record<'_>) -> Result<String, Thrown> {
-    let (key, value) = (record.key.unwrap_or_default(), record.value.unwrap_or_default());
+    let key = record.key.unwrap_or_default();
+    let value = record.value.unwrap_or_default();
     let id = key.get(2..4).map_or(-1, |id| i16::from_be_bytes([id[0], id[1]]));
     let Some(kind) = ControlType::from_key(key) else {
         return Ok(format!(" controlType: UNKNOWN({id})"));

@@ -61,7 +61,8 @@ pub(super) fn dump(
         if sheet.is_kafka() {
             console.line(format!("timestamp: {} offset: {}", entry.timestamp, entry.offset));
         } else {
-            let (timestamp, offset) = (Json::Number(entry.timestamp), Json::Number(entry.offset));
+            let timestamp = Json::Number(entry.timestamp);
+            let offset = Json::Number(entry.offset);
             let members = vec![("timestamp", timestamp), ("offset", offset)];
             sheet.put("timeIndex", members, &["timestamp", "offset"], console);
         }

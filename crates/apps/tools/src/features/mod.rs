@@ -48,8 +48,8 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         _ => {}
     }
     let file = values.text("command_config");
-    let (servers, controllers) =
-        (values.text("bootstrap_server"), values.text("bootstrap_controller"));
+    let servers = values.text("bootstrap_server");
+    let controllers = values.text("bootstrap_controller");
     let properties =
         bootstrap_properties(file.as_deref(), servers.as_deref(), controllers.as_deref()).map_err(
             |thrown| match thrown.class.as_str() {

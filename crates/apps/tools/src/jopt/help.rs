@@ -22,8 +22,8 @@ pub fn help(rows: &[Row]) -> String {
     let (option_width, description_width) = widths(&cells);
     let mut fitted = Vec::new();
     for (option, description) in &cells {
-        let (options, descriptions) =
-            (fit(option, option_width), fit(description, description_width));
+        let options = fit(option, option_width);
+        let descriptions = fit(description, description_width);
         for line in 0..options.len().max(descriptions.len()) {
             let cell = |lines: &[String]| lines.get(line).cloned().unwrap_or_default();
             fitted.push((cell(&options), cell(&descriptions)));

@@ -231,7 +231,8 @@ impl<'a> Load<'a> {
 
     async fn send_one(&self, writer: &Writer<'_>, record: Record, steady: bool, sent_ms: i64) {
         let bytes = record.value.as_ref().map_or(0, Vec::len) as u64;
-        let (clock, kept) = (self.runtime.clone(), self.progress.clone());
+        let clock = self.runtime.clone();
+        let kept = self.progress.clone();
         let callback = move |outcome: Result<RecordMetadata, Error>| {
             let now_ms = clock.wall_clock_ms();
             let progress = &mut *kept.borrow_mut();

@@ -206,7 +206,8 @@ pub fn read(arguments: &[String], console: &mut Console) -> Result<Values, Stop>
 }
 
 fn refusal(values: &Values) -> Option<&'static str> {
-    let (records, warmup) = (values.long("numRecords")?, values.long("warmupRecords")?.max(0));
+    let records = values.long("numRecords")?;
+    let warmup = values.long("warmupRecords")?.max(0);
     let has = |name: &str| values.get(name).is_some();
     let named = [
         "bootstrapServer",

@@ -84,7 +84,8 @@ pub(super) async fn execute(
         return Err(terse(format!("Error reassigning partition(s):\n{}", errors.join("\n"))));
     }
     partitions.sort();
-    let (s, all) = (plural(partitions.len()), joined(&partitions));
+    let s = plural(partitions.len());
+    let all = joined(&partitions);
     console.line(format!("Successfully started partition reassignment{s} for {all}"));
     move_replicas(runtime, admin, plan.directories.clone(), asked.timeout_ms, console).await
 }
@@ -169,7 +170,8 @@ pub(super) async fn cancel(
             let all = errors.join("\n");
             return Err(terse(format!("Error cancelling partition reassignment{s} for:\n{all}")));
         }
-        let (s, all) = (plural(active.len()), joined(&active));
+        let s = plural(active.len());
+        let all = joined(&active);
         console.line(format!("Successfully cancelled partition reassignment{s} for: {all}"));
     }
     let back: BTreeMap<Replica, String> = moving(admin, plan)

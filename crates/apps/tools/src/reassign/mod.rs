@@ -172,8 +172,8 @@ async fn list(admin: &Admin, format: Format, console: &mut Console) -> Result<()
             [] => String::new(),
             replicas => format!(" {what}: {}.", joined(replicas)),
         };
-        let (adding, removing) =
-            (part("adding", &it.adding_replicas), part("removing", &it.removing_replicas));
+        let adding = part("adding", &it.adding_replicas);
+        let removing = part("removing", &it.removing_replicas);
         console.line(format!("{partition}: replicas: {}.{adding}{removing}", joined(&it.replicas)));
     }
     Ok(())

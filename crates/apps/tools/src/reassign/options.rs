@@ -192,8 +192,8 @@ pub(super) fn read(
         name == action.name || action.needs.contains(&name) || action.may_have.contains(&name)
     };
     if let Some(other) = options.sequence().iter().find(|name| !fits(name)) {
-        let (other, action) =
-            (options.row(other).bracketed(), options.row(action.name).bracketed());
+        let other = options.row(other).bracketed();
+        let action = options.row(action.name).bracketed();
         let message = format!("Option \"{other}\" can't be used with action \"{action}\"");
         return Err(usage(console, OPTIONS, &message));
     }

@@ -53,7 +53,8 @@ pub(super) async fn clear(admin: &Admin, plan: &Plan, console: &mut Console) -> 
         cluster.brokers.iter().map(|broker| broker.broker_id).collect();
     brokers.extend(plan.partitions.iter().flat_map(|(_, replicas)| replicas));
     let brokers = hash_order(brokers.into_iter().collect(), |broker| *broker);
-    let (s, all) = (plural(brokers.len()), joined(&brokers));
+    let s = plural(brokers.len());
+    let all = joined(&brokers);
     console.line(format!("Clearing broker-level throttles on broker{s} {all}"));
     let rates = [LEADER_RATE, FOLLOWER_RATE, DIRECTORY_RATE];
     alter(admin, brokers.iter().map(|broker| (of_broker(*broker), delete(&rates))).collect())
@@ -61,7 +62,8 @@ pub(super) async fn clear(admin: &Admin, plan: &Plan, console: &mut Console) -> 
     let topics: BTreeSet<&String> =
         plan.partitions.iter().map(|(partition, _)| &partition.topic).collect();
     let topics = hash_order(topics.into_iter().collect(), |topic| string_hash(topic));
-    let (s, all) = (plural(topics.len()), joined(&topics));
+    let s = plural(topics.len());
+    let all = joined(&topics);
     console.line(format!("Clearing topic-level throttles on topic{s} {all}"));
     let change = |topic: &&String| {
         (

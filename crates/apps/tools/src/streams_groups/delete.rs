@@ -23,7 +23,9 @@ pub(super) async fn groups(
     let mut ids = hash_order(selected_groups(admin, options).await?, |id| string_hash(id));
     ids.dedup();
     let existing = streams_groups(admin).await?;
-    let (mut deleted, mut failed, mut topics) = (Vec::new(), Vec::new(), BTreeMap::new());
+    let mut deleted = Vec::new();
+    let mut failed = Vec::new();
+    let mut topics = BTreeMap::new();
     for id in ids {
         let refusal = match existing.iter().find(|group| group.group_id == id) {
             None => Some(Thrown::illegal_argument(format!(

@@ -67,8 +67,9 @@ pub(super) async fn describe(
     format: Format,
     console: &mut Console,
 ) -> Result<(), Stop> {
-    let (members, state, verbose) =
-        (options.has("members"), options.has("state"), options.has("verbose"));
+    let members = options.has("members");
+    let state = options.has("state");
+    let verbose = options.has("verbose");
     let mut listing = Listing::new(match (members, state, verbose) {
         (true, _, false) => MEMBERS,
         (true, _, true) => MEMBERS_VERBOSE,

@@ -32,7 +32,8 @@ pub(crate) fn is_named_internal(topic: &str, application: &str) -> bool {
 pub(super) fn deletable(group: &DescribedGroup, console: &mut Console) -> Vec<String> {
     let internal = subtopologies(group)
         .flat_map(|it| it.repartition_source_topics.iter().chain(&it.state_changelog_topics));
-    let (id, mut topics) = (&group.group_id, Vec::new());
+    let id = &group.group_id;
+    let mut topics = Vec::new();
     for topic in internal.map(|topic| &topic.name) {
         if subtopologies(group).any(|it| it.source_topics.contains(topic)) || topics.contains(topic)
         {

@@ -235,11 +235,9 @@ fn check_action(options: &OptionSet<'_>) -> Result<Option<String>, Stop> {
 }
 
 fn check_modifiers(options: &OptionSet<'_>) -> Option<&'static str> {
-    let (reset, execute, all) = (
-        options.has("reset-offsets"),
-        options.has("execute"),
-        options.has("delete-all-internal-topics"),
-    );
+    let reset = options.has("reset-offsets");
+    let execute = options.has("execute");
+    let all = options.has("delete-all-internal-topics");
     let rules = [
         (
             all && !reset && !options.has("delete"),

@@ -25,8 +25,8 @@ impl Reset<'_> {
         existing: &[String],
         console: &mut Console,
     ) -> Result<bool, Stop> {
-        let (inputs, intermediates) =
-            (self.options.values("input-topics")?, self.options.values("intermediate-topics")?);
+        let inputs = self.options.values("input-topics")?;
+        let intermediates = self.options.values("intermediate-topics")?;
         if self.options.has("intermediate-topics") {
             console.line(
                 "WARN: `--intermediate-topics` is deprecated and will be removed in a future \
@@ -83,7 +83,8 @@ impl Reset<'_> {
         intermediates: &[TopicPartition],
         console: &mut Console,
     ) -> Result<(), Stop> {
-        let (group, mut offsets) = (&self.application, Offsets::new());
+        let group = &self.application;
+        let mut offsets = Offsets::new();
         if !inputs.is_empty() {
             console.line(format!(
                 "Following input topics offsets will be reset to (for consumer group {group})"
@@ -198,7 +199,9 @@ impl Reset<'_> {
         let ends = self.log_offsets(partitions, OffsetReset::Latest).await?;
         let capacity = if self.options.has("from-file") { 16 } else { partitions.len() };
         for partition in hash_order_sized(partitions.to_vec(), capacity, partition_hash) {
-            let (offset, start, end) = (offsets[&partition], starts[&partition], ends[&partition]);
+            let offset = offsets[&partition];
+            let start = starts[&partition];
+            let end = ends[&partition];
             if offset >= end {
                 console.line(format!(
                     "New offset ({offset}) is higher than latest offset. Value will be set to {end}"

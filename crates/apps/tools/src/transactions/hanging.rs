@@ -32,7 +32,8 @@ type Open = (TopicPartition, ProducerState);
 
 impl Tool<'_> {
     pub(super) async fn find_hanging(&self, console: &mut Console) -> Result<(), Stop> {
-        let (topic, broker) = (self.values.text("topic"), self.values.integer("broker_id"));
+        let topic = self.values.text("topic");
+        let broker = self.values.integer("broker_id");
         if topic.is_none() && broker.is_none() {
             let message = "The `find-hanging` command requires either --topic or --broker-id to \
                            limit the scope of the search";

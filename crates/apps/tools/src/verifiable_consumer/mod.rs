@@ -156,7 +156,8 @@ impl PollLoop<'_> {
                 if self.most < 0 { usize::MAX } else { (self.most - *count).max(0) as usize };
             let records = &records[..records.len().min(room)];
             let (Some(first), Some(last)) = (records.first(), records.last()) else { continue };
-            let (least, greatest) = (first.offset(), last.offset());
+            let least = first.offset();
+            let greatest = last.offset();
             let more =
                 [("count", records.len() as i64), ("minOffset", least), ("maxOffset", greatest)];
             summaries.push(partition_json(&key.topic, key.partition.0, more));

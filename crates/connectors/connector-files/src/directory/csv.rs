@@ -102,7 +102,8 @@ impl Header {
     /// Converts a CSV row to a struct. An empty cell becomes a null field, and a blank row a null
     /// value.
     pub fn value(&self, cells: &[&str]) -> Result<SchemaAndValue, RowError> {
-        let (columns, used) = (self.schema.fields().len(), used(cells).len());
+        let columns = self.schema.fields().len();
+        let used = used(cells).len();
         if used == 0 {
             return Ok(SchemaAndValue::NULL);
         }

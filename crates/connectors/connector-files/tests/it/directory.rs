@@ -73,7 +73,8 @@ async fn start(scratch: &TestDirectory, more: &[(&str, &str)]) -> (Box<dyn Sourc
 /// Polls the task until two polls were empty, which guarantees a directory scan. Returns the record
 /// values, followed by the error message if a poll failed.
 async fn drain(task: &mut Box<dyn SourceTask>) -> Vec<String> {
-    let (mut values, mut idle_polls) = (Vec::new(), 0);
+    let mut values = Vec::new();
+    let mut idle_polls = 0;
     while idle_polls < 2 {
         match task.poll().await {
             Ok(batch) if batch.offsets.is_empty() => idle_polls += 1,

@@ -78,7 +78,8 @@ async fn poll(task: &mut Box<dyn SourceTask>) -> String {
 
 #[tokio::test]
 async fn the_source_has_kafkas_offsets_and_waits_for_the_end_of_a_line() {
-    let (scratch, mut offsets) = (TestDirectory::new(), SourceOffsets::new());
+    let scratch = TestDirectory::new();
+    let mut offsets = SourceOffsets::new();
     offsets.set(Fields::new().with("filename", "log"), Fields::new().with("position", 4));
     let context = scratch.context();
     let mut task = FileStreamSource
@@ -101,8 +102,8 @@ async fn only_allowed_files_are_used() {
     scratch.append("../private", "private\n");
     std::os::unix::fs::symlink("../private", scratch.path("link")).unwrap();
     for file in ["../private", "link", ""] {
-        let (settings, context) =
-            (properties(&[("file", file), ("topic", "t")]), scratch.context());
+        let settings = properties(&[("file", file), ("topic", "t")]);
+        let context = scratch.context();
         assert_eq!(FileStreamSource.validate(&settings, &context).len(), 1, "{file}");
         assert_eq!(FileStreamSink.validate(&settings, &context).len(), 1, "{file}");
         assert!(

@@ -155,7 +155,8 @@ impl Settings {
     /// body. An error means that the record is invalid.
     pub(super) fn request(&self, source: &SinkRecord) -> Result<(Head, Vec<u8>)> {
         let variables = |name: &str| variable(source, name);
-        let (url, mut headers) = (self.url.render(&variables)?, self.headers.render(&variables)?);
+        let url = self.url.render(&variables)?;
+        let mut headers = self.headers.render(&variables)?;
         if source.record.is_tombstone() {
             return Ok((Head { method: Method::DELETE, url, headers }, Vec::new()));
         }

@@ -213,8 +213,8 @@ async fn a_listed_status_makes_a_record_bad_after_its_retries() {
 
 #[tokio::test]
 async fn a_warning_names_the_topic_partition_and_offset_of_a_skipped_record() -> Result<()> {
-    let (fixture, context) =
-        (Fixture::new().await, Context::new("test", 0, FileAccess::Unrestricted));
+    let fixture = Fixture::new().await;
+    let context = Context::new("test", 0, FileAccess::Unrestricted);
     let properties =
         fixture.settings("/", &[("behavior.on.error", "log"), ("behavior.on.null.values", "log")]);
     let records = [(7, Value::from("bad")), (8, Value::Null)].map(|(offset, value)| SinkRecord {

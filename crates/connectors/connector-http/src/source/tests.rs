@@ -87,8 +87,8 @@ async fn without_an_offset_the_whole_response_is_written_once_in_an_interval() {
     let mut fixture =
         fixture(&[("http.request.parameters", "skip=0"), ("request.interval.ms", "3600000")]).await;
     fixture.append(1..4).await;
-    let (properties, context) =
-        (fixture.properties(), Context::new("test", 0, FileAccess::Unrestricted));
+    let properties = fixture.properties();
+    let context = Context::new("test", 0, FileAccess::Unrestricted);
     assert!(!HttpSource.supports_exactly_once(&properties));
     let mut task = HttpSource
         .start(&properties, &SourceOffsets::new(), context)
@@ -185,7 +185,8 @@ fn a_record_with_a_key_is_not_repeated_when_another_field_changes() {
 
 #[test]
 fn an_opaque_cursor_is_not_logged() {
-    let (cursor, chaining) = (Mode::Cursor("/next".into()), Mode::Chaining("/id".into()));
+    let cursor = Mode::Cursor("/next".into());
+    let chaining = Mode::Chaining("/id".into());
     for (mode, offset, logged) in [
         (&cursor, "/items?token=secret", "[hidden]"),
         (&cursor, "12", "12"),

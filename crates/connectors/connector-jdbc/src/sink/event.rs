@@ -70,7 +70,8 @@ pub(super) fn table_name(record: &Record, settings: &Settings) -> Result<TableNa
         Flavor::Confluent => record.topic.to_string(),
         Flavor::Debezium => record.topic.replace('.', "_"),
     };
-    let (mut name, mut rest) = (String::new(), settings.table_format.as_str());
+    let mut name = String::new();
+    let mut rest = settings.table_format.as_str();
     while let Some((before, (field, after))) =
         rest.split_once(SOURCE_FIELD).and_then(|(before, it)| Some((before, it.split_once('}')?)))
     {

@@ -85,8 +85,9 @@ fn key_fields(record: &Record, row: Option<&Struct>, settings: &Settings) -> Res
         is_key: true,
         origin,
     };
-    let (names, key_mode, setting) =
-        (&settings.key_fields, settings.flavor.key_mode(), settings.flavor.key_fields());
+    let names = &settings.key_fields;
+    let key_mode = settings.flavor.key_mode();
+    let setting = settings.flavor.key_fields();
     let of_struct = |value: &Struct, origin: fn(usize) -> Origin| {
         let schema = value.schema();
         let field = |index: usize| {

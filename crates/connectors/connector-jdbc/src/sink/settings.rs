@@ -218,7 +218,8 @@ impl Settings {
         let config = SinkConfig::declaration(flavor).parse(properties)?;
         let settings =
             Self::new(flavor, &config, connection::database(&config.connection, context)?);
-        let (key_mode, key_fields) = (flavor.key_mode(), flavor.key_fields());
+        let key_mode = flavor.key_mode();
+        let key_fields = flavor.key_fields();
         if settings.insert_mode != InsertMode::Insert && settings.key_mode == KeyMode::None {
             let mode = config.insert_mode;
             return Err(Problem::error(

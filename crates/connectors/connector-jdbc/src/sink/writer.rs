@@ -90,7 +90,8 @@ async fn write_group(
     mut group: &[&Change],
     mode: InsertMode,
 ) -> database::Result<()> {
-    let (layout, dialect) = (&*group[0].layout, connection.dialect());
+    let layout = &*group[0].layout;
+    let dialect = connection.dialect();
     let text: fn(&Layout, usize, Dialect) -> String = match (group[0].operation, mode) {
         (Operation::Truncate, _) => {
             return connection.run(&statement::truncate(layout, dialect)).await;
@@ -114,7 +115,8 @@ async fn update_each(
     group: &[&Change],
     mode: InsertMode,
 ) -> database::Result<()> {
-    let (layout, dialect) = (&*group[0].layout, connection.dialect());
+    let layout = &*group[0].layout;
+    let dialect = connection.dialect();
     let sql = statement::update(layout, dialect);
     for change in group {
         let (key, updated) = layout.key_and_updated(&change.cells);

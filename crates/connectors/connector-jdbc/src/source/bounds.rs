@@ -56,7 +56,8 @@ impl Order {
     /// Resolves the timestamp and incrementing columns that order the polled rows. For a custom
     /// query, `table` has the result's columns and `is_table` is false.
     pub(super) fn new(table: &Table, is_table: bool, settings: &Settings) -> Result<Self> {
-        let (dialect, name) = (settings.database.dialect(), table.name.to_string());
+        let dialect = settings.database.dialect();
+        let name = table.name.to_string();
         let mut order =
             Self { dialect, timestamp: None, incrementing: None, zone: settings.time_zone.clone() };
         let check_not_null = |columns: &[&Column]| match columns
@@ -151,8 +152,8 @@ impl Order {
             };
             return format!("{} AND {id} <= {end}", after(id));
         };
-        let (start, end) =
-            (self.literal(last.instant.unwrap_or(0)), self.literal(end.instant.unwrap_or(0)));
+        let start = self.literal(last.instant.unwrap_or(0));
+        let end = self.literal(end.instant.unwrap_or(0));
         match &self.incrementing {
             Some(id) => format!(
                 "{time} >= {start} AND {time} < {end} AND ({time} > {start} AND {id} IS NOT NULL \

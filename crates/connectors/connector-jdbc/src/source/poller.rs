@@ -129,7 +129,8 @@ impl Poller {
         context: &Context,
         batches: &Batches,
     ) -> Result<Option<String>> {
-        let (dialect, suffix) = (connection.dialect(), &settings.query_suffix);
+        let dialect = connection.dialect();
+        let suffix = &settings.query_suffix;
         let relation = self.subject.relation(dialect);
         let columns = self.shape.iter().flat_map(|(columns, _)| columns);
         let columns =
@@ -216,7 +217,9 @@ impl Poller {
         let (columns, schema) = self.shape.clone().expect("the poll has described the columns");
         let key_count = order.expressions().len();
         let mut cursor = connection.cursor(sql).await?;
-        let (mut records, mut bytes, mut newest) = (Vec::new(), 0, None);
+        let mut records = Vec::new();
+        let mut bytes = 0;
+        let mut newest = None;
         while let Some(mut row) = cursor.next().await? {
             let width = row.len() - key_count;
             let position = order.position(&row[width..])?;

@@ -56,7 +56,8 @@ pub(super) async fn discover(
     connection: &mut Connection,
     settings: &Settings,
 ) -> database::Result<Vec<TableName>> {
-    let (config, dialect) = (&settings.tables, connection.dialect());
+    let config = &settings.tables;
+    let dialect = connection.dialect();
     let mut names = Vec::new();
     if config.types.contains(&TableType::Table) {
         names.extend(connection.table_names(false).await?);

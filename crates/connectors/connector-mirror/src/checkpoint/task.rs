@@ -82,7 +82,8 @@ impl CheckpointTask {
     }
 
     async fn begin_round(&mut self, commits: bool) -> Result<()> {
-        let (flow, target) = (&self.flow, self.admins.of(Cluster::Target));
+        let flow = &self.flow;
+        let target = self.admins.of(Cluster::Target);
         if self.refresh_timer.take() {
             self.groups = list_groups(&self.group_filter, self.admins.of(Cluster::Source)).await?;
         }
@@ -230,7 +231,8 @@ impl SourceTask for CheckpointTask {
     async fn poll(&mut self) -> Result<SourceBatch> {
         if self.round.remaining_groups.is_empty() {
             self.emit_timer.wait().await;
-            let (emits, commits) = (self.emit_timer.take(), self.commit_timer.take());
+            let emits = self.emit_timer.take();
+            let commits = self.commit_timer.take();
             if emits || commits {
                 self.begin_round(commits).await?;
             }

@@ -81,7 +81,8 @@ impl WriteObserver for SyncWriter {
 /// Selects the mirrored offset ranges that get an offset sync. Long ranges are split, because
 /// Kafka's checkpoint connector sees only the last record of each.
 fn select(runs: &[Run], max_lag: i64) -> Vec<Run> {
-    let (mut selected, mut unsynced) = (Vec::new(), 0);
+    let mut selected = Vec::new();
+    let mut unsynced = 0;
     for (index, run) in runs.iter().enumerate() {
         unsynced += run.length;
         if runs.len() <= MAX_EXACT_RUNS

@@ -374,7 +374,9 @@ fn copy_settings_and_acls(
     let rules = SettingRules::new(flow, config);
     let mut settings_timer = Timer::new(config.settings_interval);
     let mut acls_timer = Timer::new(config.acls_interval.filter(|_| flow.context.task_id() == 0));
-    let (flow, admins, mut tasks) = (Arc::clone(flow), Arc::clone(admins), JoinSet::new());
+    let flow = Arc::clone(flow);
+    let admins = Arc::clone(admins);
+    let mut tasks = JoinSet::new();
     let copy = async move {
         // Only warn if syncing topic settings or ACLs fails, so that records keep being mirrored.
         // The next interval retries.

@@ -77,8 +77,8 @@ impl SettingRules {
         target: &[Entry],
     ) -> Vec<(&'a str, Option<&'a str>)> {
         let change = |entry: &'a Entry| {
-            let (wanted, current) =
-                (self.wanted(entry)?, target.iter().find(|it| it.name == entry.name)?);
+            let wanted = self.wanted(entry)?;
+            let current = target.iter().find(|it| it.name == entry.name)?;
             let own = current.value.as_deref().filter(|_| current.config_source == FROM_TOPIC);
             let is_kept = self.is_migration && is_needed_by_records(entry, current);
             (own != wanted && !is_kept).then_some((entry.name.as_str(), wanted))

@@ -143,7 +143,8 @@ pub(super) async fn prepare_target(
         .map(|(_, topic)| topic.name.clone());
     let settings =
         topic_settings::describe(flow, admins.of(Cluster::Source), missing.collect()).await?;
-    let (rules, mut prepared) = (SettingRules::new(flow, config), Vec::new());
+    let rules = SettingRules::new(flow, config);
+    let mut prepared = Vec::new();
     for (remote, topic) in topics {
         let outcome = match (existing.get(&remote), settings.get(&topic.name)) {
             (Some(it), _) if it.partition_count >= topic.partition_count => Ok(()),

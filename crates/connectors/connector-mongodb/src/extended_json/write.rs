@@ -203,8 +203,9 @@ impl Writer {
     }
 
     fn binary(&mut self, binary: RawBinaryRef<'_>) {
-        let (data, subtype, comma) =
-            (STANDARD.encode(binary.bytes), u8::from(binary.subtype), self.style.comma);
+        let data = STANDARD.encode(binary.bytes);
+        let subtype = u8::from(binary.subtype);
+        let comma = self.style.comma;
         match self.style.mode {
             Mode::Simplified => self.string(&data),
             Mode::Strict => self
@@ -216,7 +217,8 @@ impl Writer {
     }
 
     fn regex(&mut self, regex: RawRegexRef<'_>) -> Result<()> {
-        let (pattern, options) = (regex.pattern.as_str().into(), regex.options.as_str().into());
+        let pattern = regex.pattern.as_str().into();
+        let options = regex.options.as_str().into();
         match self.style.mode {
             Mode::Strict => self.object(&[("$regex", pattern), ("$options", options)]),
             _ => self

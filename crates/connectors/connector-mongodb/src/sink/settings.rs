@@ -220,7 +220,8 @@ impl TopicSettings {
 
     /// Converts a record to MongoDB writes. Any error means that the record is invalid.
     pub fn writes(&self, record: &SinkRecord) -> Result<(Namespace, Vec<Write>)> {
-        let (mut documents, topic) = (Documents::of(&record.record)?, &record.record.topic);
+        let mut documents = Documents::of(&record.record)?;
+        let topic = &record.record.topic;
         let namespace = Namespace::new(
             self.database.of(&mut documents, topic)?,
             self.collection.of(&mut documents, topic)?,
@@ -268,7 +269,8 @@ impl TopicSettings {
                 Write::update(key(&mut value)?, doc! { "$set": value }, true)
             }
             Action::Update { has_timestamps: true } => {
-                let (key, now) = (key(&mut value)?, DateTime::now());
+                let key = key(&mut value)?;
+                let now = DateTime::now();
                 value.insert("_modifiedTS", now);
                 Write::update(
                     key,

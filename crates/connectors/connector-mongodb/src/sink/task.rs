@@ -218,11 +218,10 @@ impl Writer {
     }
 
     async fn send(&self, writes: &[PlannedWrite<'_>]) -> Result<Outcome> {
-        let (namespace, concern) = (&writes[0].namespace, self.write_concern.clone());
-        let (collection, statements) = (
-            namespace.collection.as_str(),
-            RawArrayBuf::from_iter(writes.iter().map(|it| &it.write.statement)),
-        );
+        let namespace = &writes[0].namespace;
+        let concern = self.write_concern.clone();
+        let collection = namespace.collection.as_str();
+        let statements = RawArrayBuf::from_iter(writes.iter().map(|it| &it.write.statement));
         let command = match writes[0].write.command {
             Command::Insert => {
                 rawdoc! { "insert": collection, "documents": statements, "writeConcern": concern }

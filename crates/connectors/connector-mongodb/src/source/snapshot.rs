@@ -94,7 +94,9 @@ impl Snapshot {
             return Ok(());
         };
         cursor.fill().await.map_err(|error| classify(&error))?;
-        let (mut bytes, mut count, mut last) = (0, 0, None);
+        let mut bytes = 0;
+        let mut count = 0;
+        let mut last = None;
         while bytes < POLL_BYTES
             && let Some(document) = cursor.documents.pop_front()
         {

@@ -158,7 +158,8 @@ impl Stream {
 
     pub async fn next_events(&mut self) -> Result<Vec<RawDocumentBuf>, StreamError> {
         self.cursor.fill().await?;
-        let (mut events, mut bytes) = (Vec::new(), 0);
+        let mut events = Vec::new();
+        let mut bytes = 0;
         while bytes < POLL_BYTES
             && let Some(event) = self.cursor.documents.pop_front()
         {

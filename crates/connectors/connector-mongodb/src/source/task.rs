@@ -77,7 +77,8 @@ impl Task {
         position: SnapshotPosition,
         out: &mut Vec<Record>,
     ) -> Result<()> {
-        let (client, format) = (&self.connection.client, &mut *self.source.format);
+        let client = &self.connection.client;
+        let format = &mut *self.source.format;
         let mut snapshot = match self.snapshot.take() {
             Some(snapshot) => snapshot,
             None => Snapshot::start(client, &self.source.stream.scope, format, position).await?,
@@ -131,7 +132,8 @@ async fn current_position(connection: &Connection, source: &Source) -> Result<Po
 #[async_trait]
 impl SourceTask for Task {
     async fn poll(&mut self) -> Result<SourceBatch> {
-        let (mut batch, mode) = (SourceBatch::default(), self.source.snapshot_mode);
+        let mut batch = SourceBatch::default();
+        let mode = self.source.snapshot_mode;
         if let Some(position) = self.position.snapshot.clone() {
             self.poll_snapshot(position, &mut batch.records).await?;
         } else if mode == SnapshotMode::InitialOnly {

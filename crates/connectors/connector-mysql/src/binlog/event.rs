@@ -84,7 +84,8 @@ impl Query {
 impl<'a> Message<'a> {
     /// Parses a binlog event; `None` if it is malformed.
     pub fn parse(event: &'a Event) -> Option<Self> {
-        let (event_type, data) = (event.header().event_type_raw(), event.data());
+        let event_type = event.header().event_type_raw();
+        let data = event.data();
         let mut reader = Reader::new(data);
         let rows = |first_type: u8| {
             let operation = [Operation::Create, Operation::Update, Operation::Delete]
@@ -125,8 +126,8 @@ impl<'a> Message<'a> {
             }
             34 => Self::Gtid { gtid: None, commit_time_us: None, begins: false },
             162 => {
-                let (sequence, domain) =
-                    (reader.little_endian(8)?, reader.little_endian(4)? as u32);
+                let sequence = reader.little_endian(8)?;
+                let domain = reader.little_endian(4)? as u32;
                 let gtid = Gtid::MariaDb { domain, server: event.header().server_id(), sequence };
                 Self::Gtid {
                     gtid: Some(gtid),
@@ -150,7 +151,8 @@ impl<'a> Message<'a> {
 
 impl Query {
     fn new(event: &QueryEvent<'_>) -> Self {
-        let (sql, database) = (event.query_raw().to_vec(), event.schema().into_owned());
+        let sql = event.query_raw().to_vec();
+        let database = event.schema().into_owned();
         let mut query = Self {
             sql,
             database,
@@ -179,7 +181,8 @@ impl Query {
 /// Returns the event's start and end positions in its binlog file; `None` for events inside a
 /// compressed transaction and for some MariaDB events, which have no position.
 pub fn extent(event: &Event) -> Option<(u64, u64)> {
-    let (end, size) = (event.header().log_pos(), event.header().event_size());
+    let end = event.header().log_pos();
+    let size = event.header().event_size();
     (end != 0).then(|| (end.wrapping_sub(size).into(), end.into()))
 }
 

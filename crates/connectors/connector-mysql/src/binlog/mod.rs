@@ -112,7 +112,8 @@ impl Binlog {
 }
 
 pub fn malformed(event: &Event) -> ConnectError {
-    let (event_type, end) = (event.header().event_type_raw(), event.header().log_pos());
+    let event_type = event.header().event_type_raw();
+    let end = event.header().log_pos();
     ConnectError::fatal(format!(
         "The event of type {event_type} that ends at position {end} of the binary log is malformed."
     ))
@@ -125,8 +126,8 @@ pub async fn changed_since(
     server: &Server,
     position: &Position,
 ) -> Result<ChangedTables> {
-    let (mut binlog, mut changed) =
-        (Binlog::open(settings, server, position, 0).await?, BTreeSet::new());
+    let mut binlog = Binlog::open(settings, server, position, 0).await?;
+    let mut changed = BTreeSet::new();
     while let Some(event) = binlog.next().await? {
         if let Some(Message::Query(query)) = Message::parse(&event) {
             changed.extend(query.statement(server).1.targets());

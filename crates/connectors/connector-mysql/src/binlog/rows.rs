@@ -206,7 +206,8 @@ impl<'a> TableMap<'a> {
     /// compressed column of MariaDB.
     pub fn layout(&self) -> Option<Layout> {
         let mut reader = self.columns;
-        let (types, mut metadata) = (reader.string()?, Reader::new(reader.string()?));
+        let types = reader.string()?;
+        let mut metadata = Reader::new(reader.string()?);
         let columns =
             types.iter().map(|it| Storage::parse(*it, &mut metadata)).collect::<Option<_>>()?;
         let _nullable = reader.take(types.len().div_ceil(8))?;
@@ -280,7 +281,8 @@ impl<'a> Rows<'a> {
             let extra_bytes = reader.little_endian(2)?.checked_sub(2)?;
             reader.take(extra_bytes as usize)?;
         }
-        let (count, mut has_all_columns) = (reader.length()?, true);
+        let count = reader.length()?;
+        let mut has_all_columns = true;
         for _ in 0..=u8::from(is_update) {
             let present = reader.take(count.div_ceil(8))?;
             has_all_columns &= (0..count).all(|index| is_set(present, index));

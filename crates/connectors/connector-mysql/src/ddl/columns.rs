@@ -30,7 +30,8 @@ impl Parser<'_> {
     /// Parses a column definition and its FIRST or AFTER position. A key declared on the column is
     /// added to `alterations`.
     pub fn column(&mut self, alterations: &mut Vec<Alteration>) -> Option<(Column, Option<Place>)> {
-        let (mut column, mut place) = (Column { name: self.name()?, ..Column::default() }, None);
+        let mut column = Column { name: self.name()?, ..Column::default() };
+        let mut place = None;
         self.data_type(&mut column)?;
         if column.type_name == "SERIAL" {
             column.type_name = "BIGINT UNSIGNED".to_owned();
@@ -100,8 +101,8 @@ impl Parser<'_> {
             column.charset =
                 column.charset.take().or(Some(charset).filter(|name| name != "default"));
         } else if self.is_at_any("ASCII UNICODE BYTE") {
-            let (word, charsets) =
-                (self.take()?, [("ASCII", "latin1"), ("UNICODE", "ucs2"), ("BYTE", "binary")]);
+            let word = self.take()?;
+            let charsets = [("ASCII", "latin1"), ("UNICODE", "ucs2"), ("BYTE", "binary")];
             column.charset =
                 charsets.iter().find(|(keyword, _)| word.is(keyword)).map(|it| it.1.to_owned());
         } else if self.eat("BINARY") {

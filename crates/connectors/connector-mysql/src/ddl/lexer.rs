@@ -61,7 +61,8 @@ impl<'a> Lexer<'a> {
     }
 
     fn quoted(&mut self, quote: char, has_escapes: bool) -> String {
-        let (mut text, mut characters) = (String::new(), self.rest[1..].chars());
+        let mut text = String::new();
+        let mut characters = self.rest[1..].chars();
         while let Some(c) = characters.next() {
             if c == quote && !characters.as_str().starts_with(quote) {
                 break;

@@ -158,13 +158,15 @@ impl<'a> Parser<'a> {
     fn create(&mut self) -> Option<Statement> {
         self.eat("OR REPLACE");
         if self.eat_any("DATABASE SCHEMA") {
-            let (if_missing, name) = (self.eat("IF NOT EXISTS"), self.database_name()?);
+            let if_missing = self.eat("IF NOT EXISTS");
+            let name = self.database_name()?;
             let charset =
                 self.database_charset().unwrap_or_else(|| self.session.server_charset.to_owned());
             return Some(Statement::CreateDatabase { name, charset, if_missing });
         }
         if self.eat("TABLE") {
-            let (if_missing, id) = (self.eat("IF NOT EXISTS"), self.table_name()?);
+            let if_missing = self.eat("IF NOT EXISTS");
+            let id = self.table_name()?;
             return Some(
                 self.create_table(id.clone(), if_missing).unwrap_or(Statement::Unparsed(id)),
             );

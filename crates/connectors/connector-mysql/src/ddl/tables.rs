@@ -87,7 +87,8 @@ impl Parser<'_> {
 
     /// Parses one table option, and consumes at least one token.
     fn table_option(&mut self, alterations: &mut Vec<Alteration>) -> Option<()> {
-        let (start, converts_columns) = (self.position(), self.eat("CONVERT TO"));
+        let start = self.position();
+        let converts_columns = self.eat("CONVERT TO");
         if let Some(name) = self.charset_clause() {
             let name = Some(name).filter(|name| name != "default");
             alterations.push(Alteration::Charset { name, converts_columns });

@@ -174,7 +174,8 @@ fn no_statement_makes_the_parser_panic_or_loop() {
 
 #[test]
 fn definitions_that_were_stored_without_their_position_do_not_count() {
-    let (mut schemas, mut offsets) = (started(), SourceOffsets::new());
+    let mut schemas = started();
+    let mut offsets = SourceOffsets::new();
     for statement in ["", "ALTER TABLE t DROP b"] {
         run(&mut schemas, statement, 0);
         offsets.merge(schemas.take_changes("p").expect("changes"));

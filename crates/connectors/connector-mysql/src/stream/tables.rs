@@ -89,7 +89,8 @@ impl Tables {
         if self.mappings.get(&map.number).is_some_and(|known| known.event == event) {
             return Ok(());
         }
-        let (id, mut captured) = (session.server.table_id(map.database, map.name), None);
+        let id = session.server.table_id(map.database, map.name);
+        let mut captured = None;
         if session.settings.captures(&id) {
             let unsupported = || {
                 ConnectError::fatal(format!(

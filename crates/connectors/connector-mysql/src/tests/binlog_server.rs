@@ -40,7 +40,8 @@ async fn it_passes_the_shared_suite() {
 #[tokio::test]
 #[ignore = "needs a server"]
 async fn a_restart_after_each_batch_repeats_no_row_of_a_snapshot_or_a_transaction() {
-    let (mut database, mut found) = (Database::create("restarts").await, Vec::new());
+    let mut database = Database::create("restarts").await;
+    let mut found = Vec::new();
     for (ids, settings) in [(0..2500, "false"), (2500..7000, "false"), (7000..11_000, "true")] {
         database.append(ids.clone()).await;
         while found.len() < ids.end as usize {

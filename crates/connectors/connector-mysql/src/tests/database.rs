@@ -80,8 +80,9 @@ impl Database {
     /// Runs a source task until it has emitted at least `count` change events, then drops it.
     /// Returns the `after` field of each event.
     pub async fn read(&mut self, settings: &[(&str, &str)], count: usize) -> Result<Vec<String>> {
-        let (mut task, mut rows, started) =
-            (self.start(settings).await?, Vec::new(), Instant::now());
+        let mut task = self.start(settings).await?;
+        let mut rows = Vec::new();
+        let started = Instant::now();
         while rows.len() < count {
             assert!(
                 started.elapsed() < Duration::from_secs(60),

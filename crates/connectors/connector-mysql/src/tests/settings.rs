@@ -5,8 +5,8 @@ use super::database::properties;
 use crate::BinlogConnector;
 
 fn problems(class: BinlogConnector, settings: &[(&str, &str)]) -> Vec<String> {
-    let (properties, context) =
-        (properties("shop", settings), Context::new("test", 0, FileAccess::within("/allowed")));
+    let properties = properties("shop", settings);
+    let context = Context::new("test", 0, FileAccess::within("/allowed"));
     let defined = class.config_def().validate(&properties).into_iter().map(|problem| problem.name);
     defined
         .chain(class.validate(&properties, &context).into_iter().map(|problem| problem.setting))

@@ -47,7 +47,8 @@ struct Writer {
 impl Writer {
     fn value(&mut self, value_type: u8, data: &[u8], depth: usize) -> Option<()> {
         (depth < MAX_DEPTH && self.text.len() < self.max_length).then_some(())?;
-        let (mut reader, text) = (Reader::new(data), &mut self.text);
+        let mut reader = Reader::new(data);
+        let text = &mut self.text;
         match value_type {
             0..=3 => {
                 return self.container(
@@ -95,12 +96,13 @@ impl Writer {
         for index in 0..count {
             self.text.extend((index > 0).then_some(','));
             if is_object {
-                let (offset, length) =
-                    (keys.little_endian(width)? as usize, keys.little_endian(2)? as usize);
+                let offset = keys.little_endian(width)? as usize;
+                let length = keys.little_endian(2)? as usize;
                 self.string(data.get(offset..)?.get(..length)?)?;
                 self.text.push(':');
             }
-            let (value_type, entry) = (values.byte()?, values.take(width)?);
+            let value_type = values.byte()?;
+            let entry = values.take(width)?;
             let is_inline =
                 matches!((value_type, width), (LITERAL | INT16 | UINT16, _) | (INT32 | UINT32, 4));
             let value = if is_inline {
@@ -142,7 +144,8 @@ fn double(number: f64) -> String {
 fn opaque(column_type: u8, data: &[u8]) -> Option<String> {
     let mut reader = Reader::new(data);
     let time = |us: i64| {
-        let (sign, s) = (if us < 0 { "-" } else { "" }, us.abs() / 1_000_000);
+        let sign = if us < 0 { "-" } else { "" };
+        let s = us.abs() / 1_000_000;
         format!(
             "{sign}{:02}:{:02}:{:02}.{:06}",
             s / 3600,

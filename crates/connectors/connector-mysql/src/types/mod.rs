@@ -143,11 +143,10 @@ pub enum Kind {
 impl Kind {
     /// Chooses a column's representation; `None` for an unknown type.
     pub fn of(column: &Column, modes: &Modes) -> Option<Self> {
-        let (length, adjusts_year) = (column.length.unwrap_or_default(), modes.adjusts_years);
-        let (digits, charset) = (
-            length.clamp(0, 6) as usize,
-            Charset::named(column.charset.as_deref().unwrap_or("utf8")),
-        );
+        let length = column.length.unwrap_or_default();
+        let adjusts_year = modes.adjusts_years;
+        let digits = length.clamp(0, 6) as usize;
+        let charset = Charset::named(column.charset.as_deref().unwrap_or("utf8"));
         Some(match column.family() {
             Family::Boolean => Self::Boolean,
             Family::Integer { bytes } => {

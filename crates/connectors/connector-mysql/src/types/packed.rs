@@ -21,11 +21,13 @@ const GROUP_BYTES: [usize; 10] = [0, 1, 1, 2, 2, 3, 3, 4, 4, 4];
 /// Decodes a packed DECIMAL: groups of nine digits, counted from the decimal point. The first bit
 /// is the inverted sign, and a negative number has all bits inverted.
 pub fn decimal(precision: u8, scale: u8, reader: &mut Reader<'_>) -> Option<String> {
-    let (whole, scale) = (usize::from(precision.checked_sub(scale)?), usize::from(scale));
+    let whole = usize::from(precision.checked_sub(scale)?);
+    let scale = usize::from(scale);
     let is_negative = reader.rest().first()? & 0x80 == 0;
     let mut text = String::with_capacity(usize::from(precision) + 3);
     text.push_str(if is_negative { "-0" } else { "0" });
-    let (units, mut sign_bit) = (text.len() - 1, 0x80);
+    let units = text.len() - 1;
+    let mut sign_bit = 0x80;
     let mut group = |digits: usize, text: &mut String| {
         let mut number = 0u32;
         for byte in reader.take(GROUP_BYTES[digits])? {
@@ -58,7 +60,8 @@ pub fn time_us(packed: i64) -> i64 {
 /// Decodes a packed DATETIME: `year * 13 + month`, five bits each for the day and the hour, and the
 /// rest as in [`time_us`].
 pub fn date_time(packed: u64) -> DateTime {
-    let (months, us) = (packed >> 46 & 0x1_ffff, time_us((packed & ((1 << 41) - 1)).cast_signed()));
+    let months = packed >> 46 & 0x1_ffff;
+    let us = time_us((packed & ((1 << 41) - 1)).cast_signed());
     DateTime {
         year: (months / 13) as u16,
         month: (months % 13) as u8,

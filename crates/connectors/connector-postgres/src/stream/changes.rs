@@ -333,7 +333,8 @@ impl Changes {
     ) -> Result<()> {
         let convert =
             |row: &[Cell<'_>]| Ok::<_, ConnectError>((table.key(row)?, table.value(row)?));
-        let (old, new) = (rows.0.map(convert).transpose()?, rows.1.map(convert).transpose()?);
+        let old = rows.0.map(convert).transpose()?;
+        let new = rows.1.map(convert).transpose()?;
         let operation =
             [Operation::Create, Operation::Update, Operation::Delete][operation as usize];
         for change in session.events.envelopes.changes_of_row(operation, old, new) {
@@ -346,7 +347,8 @@ impl Changes {
         if session.settings.common.skips(change.operation.code()) {
             return;
         }
-        let (operation, block) = (change.operation, self.count(&table.id));
+        let operation = change.operation;
+        let block = self.count(&table.id);
         let record = session.events.change(table, change, &self.source, block);
         session.events.envelopes.push(record, operation, &mut batch.records);
     }

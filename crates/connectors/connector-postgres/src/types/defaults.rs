@@ -44,7 +44,8 @@ fn is_call(expression: &str) -> bool {
 }
 
 fn first_literal(expression: &str) -> Option<String> {
-    let (mut text, mut rest) = (String::new(), expression.split_once('\'')?.1);
+    let mut text = String::new();
+    let mut rest = expression.split_once('\'')?.1;
     loop {
         let (part, after) = rest.split_once('\'')?;
         text.push_str(part);

@@ -51,8 +51,8 @@ impl Shape {
     pub fn schema(self) -> SchemaBuilder {
         let structure =
             |name: &str, doc: &str| named(SchemaType::Struct, &format!("data.{name}")).doc(doc);
-        let (double, srid) =
-            (|| Schema::required(SchemaType::Float64), Schema::optional(SchemaType::Int32));
+        let double = || Schema::required(SchemaType::Float64);
+        let srid = Schema::optional(SchemaType::Int32);
         match self {
             Self::Point => point_schema(),
             Self::Line => ["a", "b", "c"]

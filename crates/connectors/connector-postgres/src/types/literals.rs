@@ -45,7 +45,8 @@ pub fn hstore(mut rest: &str) -> Option<Vec<(String, Option<String>)>> {
 
 /// Takes a string in double quotes, with backslash escapes, from the start of `rest`.
 fn quoted(rest: &mut &str) -> Option<String> {
-    let (mut characters, mut text) = (rest.strip_prefix('"')?.chars(), String::new());
+    let mut characters = rest.strip_prefix('"')?.chars();
+    let mut text = String::new();
     loop {
         match characters.next()? {
             '"' => break,

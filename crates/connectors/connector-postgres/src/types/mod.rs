@@ -99,7 +99,8 @@ impl Kind {
         if let Some(labels) = &pg_type.enum_labels {
             return Some(Self::Enum { allowed: labels.join(",") });
         }
-        let (name, modifier) = (pg_type.name.as_str(), pg_type.modifier);
+        let name = pg_type.name.as_str();
+        let modifier = pg_type.modifier;
         Some(match name {
             "bool" => Self::Boolean,
             "bit" | "varbit" if modifier == 1 => Self::Boolean,

@@ -106,15 +106,16 @@ fn parse_instant(text: &str) -> Option<Instant> {
     let (text, is_bc) = text.strip_suffix(" BC").map_or((text, false), |text| (text, true));
     let (date, time) = text.split_once(' ').unwrap_or((text, "00:00:00"));
     let [year, month, day] = three_numbers(date, b'-')?;
-    let (days, us) =
-        (days_from_civil(if is_bc { 1 - year } else { year }, month, day), utc_time_us(time)?);
+    let days = days_from_civil(if is_bc { 1 - year } else { year }, month, day);
+    let us = utc_time_us(time)?;
     Some(Instant { days: days + us.div_euclid(DAY_US), us: us.rem_euclid(DAY_US) })
 }
 
 /// Parses three unsigned integers separated by `separator`. Each must fit 32 bits, so that date and
 /// time arithmetic on them cannot overflow.
 fn three_numbers(text: &str, separator: u8) -> Option<[i64; 3]> {
-    let (mut numbers, mut index) = ([0u32; 3], 0);
+    let mut numbers = [0u32; 3];
+    let mut index = 0;
     for byte in text.bytes() {
         if byte == separator {
             index += 1;
@@ -164,8 +165,9 @@ fn interval_value(text: &str, as_string: bool) -> Option<Value> {
             _ => return None,
         } = word.parse().ok()?;
     }
-    let (hours, minutes, us) =
-        (us / (3600 * SECOND_US), us / (60 * SECOND_US) % 60, us % (60 * SECOND_US));
+    let hours = us / (3600 * SECOND_US);
+    let minutes = us / (60 * SECOND_US) % 60;
+    let us = us % (60 * SECOND_US);
     if as_string {
         let seconds = format!(
             "{}{}.{:06}",

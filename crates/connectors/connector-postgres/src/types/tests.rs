@@ -92,7 +92,8 @@ fn any_text_gives_no_value_or_one_that_fits_the_schema() {
             ..pg_type(name, *random.pick(&[-1, 3, 655_366]))
         };
         let Some(kind) = Kind::of(&pg_type, &modes) else { continue };
-        let (schema, mut text) = (kind.schema().build(), sample.to_owned());
+        let schema = kind.schema().build();
+        let mut text = sample.to_owned();
         if is_array {
             text = format!("{{{},NULL}}", quote(sample));
         }
@@ -148,8 +149,9 @@ fn arrays_and_hstores_return_what_was_written() {
 fn decimals_keep_every_digit() {
     for seed in seeds(1000) {
         let random = &mut Random::new(seed);
-        let (sign, whole, scale) =
-            (*random.pick(&["", "-"]), 1 + random.below(40), random.below(20));
+        let sign = *random.pick(&["", "-"]);
+        let whole = 1 + random.below(40);
+        let scale = random.below(20);
         let mut digits =
             |count| (0..count).map(|_| *random.pick(&['0', '1', '9', '9'])).collect::<String>();
         let text = format!("{sign}{}.{}", digits(whole), digits(scale));
@@ -200,7 +202,8 @@ fn the_calendar_counts_each_day_once_and_dates_are_written_as_read() {
         let random = &mut Random::new(seed);
         let year = *random.pick(&[1, 1, 100]) * (1 + random.below(99) as i64)
             + *random.pick(&[0, 0, 1900]);
-        let (year, month) = (year.min(9999), 1 + random.below(12));
+        let year = year.min(9999);
+        let month = 1 + random.below(12);
         let is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
         let last = [31, 28 + i64::from(is_leap), 31, 30, 31, 30, 31, 31, 30, 31, 30, 31][month - 1];
         let next = days_from_civil(year + month as i64 / 12, month as i64 % 12 + 1, 1);

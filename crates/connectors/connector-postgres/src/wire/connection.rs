@@ -228,7 +228,8 @@ impl Connection {
     /// that is not retriable.
     pub async fn query(&mut self, sql: &str) -> Result<Vec<Row>> {
         self.send_query(sql).await?;
-        let (mut rows, mut failure) = (Vec::new(), None);
+        let mut rows = Vec::new();
+        let mut failure = None;
         loop {
             match self.next().await.map(Frame::checked) {
                 Err(lost) => return Err(failure.unwrap_or(lost)),

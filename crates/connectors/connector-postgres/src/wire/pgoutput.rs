@@ -131,7 +131,9 @@ fn relation<'a>(reader: &mut Reader<'a>) -> Result<Relation<'a>> {
 }
 
 fn row_change<'a>(reader: &mut Reader<'a>, operation: RowOperation) -> Result<RowChange<'a>> {
-    let (relation, marker, first) = (reader.u32()?, reader.u8()?, Some(tuple(reader)?));
+    let relation = reader.u32()?;
+    let marker = reader.u8()?;
+    let first = Some(tuple(reader)?);
     let (old, new) = match (operation, marker) {
         (RowOperation::Insert | RowOperation::Update, b'N') => (None, first),
         (RowOperation::Delete, b'K' | b'O') => (first, None),
@@ -201,7 +203,8 @@ mod tests {
     }
 
     fn row(random: &mut Random, bytes: &mut Vec<u8>, operation: RowOperation) -> Message<'static> {
-        let (relation, old_marker) = (number(random, bytes), *random.pick(b"KO"));
+        let relation = number(random, bytes);
+        let old_marker = *random.pick(b"KO");
         let has_old = operation == RowOperation::Delete
             || (operation == RowOperation::Update && random.one_in(2));
         let old = has_old.then(|| cells(random, bytes, old_marker));
@@ -210,9 +213,11 @@ mod tests {
     }
 
     fn table(random: &mut Random, bytes: &mut Vec<u8>) -> Message<'static> {
-        let (oid, schema, name) =
-            (number(random, bytes), c_string(random, bytes), c_string(random, bytes));
-        let (identity, count) = (*random.pick(b"dnfi"), random.below(4) as u8);
+        let oid = number(random, bytes);
+        let schema = c_string(random, bytes);
+        let name = c_string(random, bytes);
+        let identity = *random.pick(b"dnfi");
+        let count = random.below(4) as u8;
         bytes.extend([identity, 0, count]);
         let column = |index: u8| {
             bytes.push(index % 2);

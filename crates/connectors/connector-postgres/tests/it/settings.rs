@@ -5,8 +5,8 @@ use headwater_connector_postgres::PostgresConnector;
 use crate::database::properties;
 
 fn problems(settings: &[(&str, &str)]) -> Vec<String> {
-    let (properties, context) =
-        (properties(settings), Context::new("test", 0, FileAccess::within("/allowed")));
+    let properties = properties(settings);
+    let context = Context::new("test", 0, FileAccess::within("/allowed"));
     let defined = PostgresConnector
         .config_def()
         .validate(&properties)

@@ -80,7 +80,8 @@ impl Batch {
         };
         let directory = key::join(&[&settings.topics_dir, &key::escape(&record.topic), &directory]);
         let headers = settings.encodings[2].map(|_| headers::to_value(&record.headers));
-        let (key_schema, key) = (record.key.schema.as_ref(), &record.key.value);
+        let key_schema = record.key.schema.as_ref();
+        let key = &record.key.value;
         let has_key = settings.encodings[1].is_some()
             && (!key.is_null() || key_schema.is_some_and(Schema::is_optional));
         let parts: Parts<'_> = [
@@ -127,8 +128,9 @@ impl OpenFileSet {
         parts: &Parts<'_>,
     ) -> Result<Self> {
         let Settings { file_delimiter: delimiter, offset_width: width, .. } = settings;
-        let (topic, index, offset) =
-            (key::escape(&first.partition.topic), first.partition.index, first.offset);
+        let topic = key::escape(&first.partition.topic);
+        let index = first.partition.index;
+        let offset = first.offset;
         let stem = format!("{directory}/{topic}{delimiter}{index}{delimiter}{offset:0width$}");
         let mut files = [None, None, None];
         for (index, part) in Part::ALL.into_iter().enumerate() {

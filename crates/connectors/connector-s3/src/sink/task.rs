@@ -105,7 +105,8 @@ impl Task {
             self.commit(&record.partition).await?;
         }
         let state = self.partitions.get_mut(&record.partition).expect("is_replayed has added it");
-        let (records_before, bytes_before) = (state.batch.records(), state.batch.bytes());
+        let records_before = state.batch.records();
+        let bytes_before = state.batch.bytes();
         let added = state.batch.add(&self.settings, record, now_ms);
         self.buffered_bytes += state.batch.bytes() - bytes_before;
         state.consumed.next_offset = Some(record.offset + 1);

@@ -63,7 +63,8 @@ impl Records {
             .iter()
             .map(|text| json::read_schema(text.get(), json::Options::default()));
         let schemas = schemas.collect::<Result<Vec<_>>>()?;
-        let (mut files, mut file_sets) = (files.into_iter(), Vec::new());
+        let mut files = files.into_iter();
+        let mut file_sets = Vec::new();
         for set in commit.file_sets {
             let mut open = [None, None, None];
             for ((file, part), slot) in set.into_iter().zip(Part::ALL).zip(&mut open) {

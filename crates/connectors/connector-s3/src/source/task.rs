@@ -55,7 +55,8 @@ impl Task {
         context: Context,
     ) -> Result<Self> {
         let bucket = Bucket::new(&config.bucket, None, &context)?;
-        let (backlogs, next_listing) = (VecDeque::new(), Instant::now());
+        let backlogs = VecDeque::new();
+        let next_listing = Instant::now();
         let mut task =
             Self { bucket, config, context, offsets, backlogs, open: None, next_listing };
         task.list().await?;
@@ -163,7 +164,8 @@ impl Task {
             Err(_) if later.is_empty() => return Ok(None),
             Err(object) => return Err(missing(object)),
         };
-        let (partition, end_offset) = (log.partition.clone(), commit.end_offset);
+        let partition = log.partition.clone();
+        let end_offset = commit.end_offset;
         let mut records = Records::new(partition.clone(), commit, files)?;
         for _ in 0..restored {
             tokio::task::coop::consume_budget().await;
@@ -175,7 +177,9 @@ impl Task {
     }
 
     fn read(&mut self, mut open: OpenCommit) -> Result<SourceBatch> {
-        let (mut batch, mut bytes, mut is_damaged) = (SourceBatch::default(), 0, false);
+        let mut batch = SourceBatch::default();
+        let mut bytes = 0;
+        let mut is_damaged = false;
         while batch.records.len() < MAX_BATCH_RECORDS && bytes < MAX_BATCH_BYTES && !is_damaged {
             match open.records.next() {
                 Ok(Some(record)) => {

@@ -141,7 +141,8 @@ async fn with_lost_parts(settings: Settings<'_>) -> Mock {
 #[tokio::test]
 async fn a_file_whose_upload_lost_its_parts_is_written_again_and_holds_the_offset_until_then() {
     let mock = with_lost_parts(BY_GROUP).await;
-    let (mut task, records) = (mock.sink(BY_GROUP).await, items(2..7));
+    let mut task = mock.sink(BY_GROUP).await;
+    let records = items(2..7);
     let held = Ok(Durable::Before([(records[0].partition.clone(), 4)].into()));
     assert_eq!(task.put(&records, &mut BadRecords::new(false)).await, held);
     assert_eq!(task.flush(Flush::Final).await, held);
@@ -200,7 +201,8 @@ async fn a_replayed_bad_record_is_reported_again() {
 
 #[tokio::test]
 async fn all_partitions_share_one_memory_budget() {
-    let (mock, context) = (Mock::start().await, context());
+    let mock = Mock::start().await;
+    let context = context();
     let properties = mock.properties(&[("s3.buffer.memory", "8000")]);
     let mut task = S3Sink.start(&properties, context.clone()).await.unwrap();
     for mut record in items(0..200) {

@@ -109,7 +109,8 @@ impl Mock {
         settings: Settings<'_>,
         offsets: &SourceOffsets,
     ) -> Result<Vec<Record>> {
-        let (context, mut records) = (context(), Vec::new());
+        let context = context();
+        let mut records = Vec::new();
         let mut task = S3Source.start(&self.properties(settings), offsets, context.clone()).await?;
         loop {
             records.extend(task.poll().await?.records);

@@ -65,7 +65,9 @@ async fn a_missing_commit_or_file_is_skipped_only_on_request() {
 
 #[tokio::test]
 async fn tasks_share_the_partitions_and_settings_select_topics_and_sinks() {
-    let (mock, none, mut records) = (Mock::start().await, SourceOffsets::new(), items(0..3));
+    let mock = Mock::start().await;
+    let none = SourceOffsets::new();
+    let mut records = items(0..3);
     records.iter_mut().for_each(|record| record.partition.index = record.offset as i32);
     mock.write(&[], &records).await.unwrap();
     let share = async |index| {
@@ -106,7 +108,8 @@ async fn a_commit_of_version_1_is_restored_and_continued() {
         ("topics/orders/tombstone/orders+0+0000000001.keys.json", "\"k\"\n"),
     ];
     mock.state().objects.extend(objects.map(|(key, text)| (key.to_owned(), text.into())));
-    let (text, null) = (SchemaAndValue::string, SchemaAndValue::NULL);
+    let text = SchemaAndValue::string;
+    let null = SchemaAndValue::NULL;
     let restored = mock.restore(&[], &SourceOffsets::new()).await.unwrap();
     let restored = Vec::from_iter(
         restored.into_iter().map(|record| (record.key, record.value, record.timestamp_ms)),

@@ -192,7 +192,8 @@ fn a_changed_setting_is_reported_and_a_new_one_is_not() {
         changes(&recorded, &plugin(vec![Setting::int("new"), size().doc("Reworded.")])).is_empty()
     );
     assert_eq!(changes(&recorded, &BTreeMap::new()), ["sink Test is missing"]);
-    let (renamed, retyped) = (Setting::int("length").default(5), Setting::long("size").default(5));
+    let renamed = Setting::int("length").default(5);
+    let retyped = Setting::long("size").default(5);
     for changed in [
         renamed,
         retyped,

@@ -11,7 +11,8 @@ const DIRECTORY: &str = env!("CARGO_TARGET_TMPDIR");
 async fn names_and_text_stay_what_they_are() {
     let odd = "a\"b`c'; --\\ ?:x é";
     for mut database in TestDatabase::all(DIRECTORY, odd).await {
-        let (dialect, text) = (database.dialect, Cell::from(odd));
+        let dialect = database.dialect;
+        let text = Cell::from(odd);
         let quoted = dialect.quote(odd);
         database
             .run(&format!(

@@ -121,7 +121,8 @@ impl JsonConverter {
 
 impl Converter for JsonConverter {
     fn serialize(&mut self, data: &SchemaAndValue, out: &mut Vec<u8>) -> Result<Written> {
-        let (schema, options) = (data.schema.as_ref(), self.options);
+        let schema = data.schema.as_ref();
+        let options = self.options;
         if schema.is_none() && data.value.is_null() {
             return Ok(Written::Null);
         }

@@ -113,8 +113,8 @@ fn write_map(
     entries: &[(Value, Value)],
     options: Options,
 ) -> Result<()> {
-    let (keys, values) =
-        (schema.and_then(Schema::key_schema), schema.and_then(Schema::value_schema));
+    let keys = schema.and_then(Schema::key_schema);
+    let values = schema.and_then(Schema::value_schema);
     let is_object = match keys {
         Some(keys) => keys.schema_type() == SchemaType::String,
         None => entries.iter().all(|(key, _)| key.as_str().is_some()),

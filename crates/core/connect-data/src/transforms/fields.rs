@@ -146,7 +146,8 @@ pub(super) struct Projection {
 impl Projection {
     /// Keeps the fields for which `rename` returns a name.
     pub fn new(original: &Schema, rename: impl Fn(&Arc<str>) -> Option<Arc<str>>) -> Result<Self> {
-        let (mut builder, mut indexes) = (struct_like(original), Vec::new());
+        let mut builder = struct_like(original);
+        let mut indexes = Vec::new();
         for (index, field) in original.fields().iter().enumerate() {
             if let Some(name) = rename(&field.name) {
                 builder = builder.field(name, field.schema.clone());

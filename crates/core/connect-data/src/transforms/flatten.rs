@@ -92,7 +92,8 @@ impl Delimiter {
     ) -> Result<()> {
         for Field { name, schema } in nested.fields() {
             let default = schema.default_value().or_else(|| default?.get(name));
-            let (name, optional) = (self.join(prefix, name), optional || schema.is_optional());
+            let name = self.join(prefix, name);
+            let optional = optional || schema.is_optional();
             match schema.schema_type() {
                 SchemaType::Struct => self.fields(schema, &name, optional, default, flat)?,
                 SchemaType::Map => {

@@ -80,8 +80,8 @@ fn json_reads_what_it_wrote_and_survives_damage() {
         let mut converter = converters::find("Json").unwrap().create(&properties).unwrap();
         let schema = schema(random, 0);
         for _ in 0..3 {
-            let (data, mut bytes) =
-                (SchemaAndValue::new(schema.clone(), value(random, &schema)), Vec::new());
+            let data = SchemaAndValue::new(schema.clone(), value(random, &schema));
+            let mut bytes = Vec::new();
             data.value.validate(&schema).unwrap();
             let _ = converter.serialize(&data, &mut bytes).unwrap();
             assert_eq!(converter.deserialize(Some(&bytes)), Ok(data), "seed {seed}");

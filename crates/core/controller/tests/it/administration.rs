@@ -164,7 +164,8 @@ fn election_answer(response: &ElectLeadersResponse) -> Vec<String> {
             lines.push(format!("{}: no partitions", short_name(&topic.topic)));
         }
         for r in &topic.partition_result {
-            let (name, what) = (short_name(&topic.topic), error(r.error_code, &r.error_message));
+            let name = short_name(&topic.topic);
+            let what = error(r.error_code, &r.error_message);
             lines.push(format!("{name}-{}: {what}", r.partition_id));
         }
     }
@@ -176,7 +177,8 @@ fn reassignment_answer(response: &AlterPartitionReassignmentsResponse) -> Vec<St
     let mut lines = Vec::new();
     for topic in &response.responses {
         for r in &topic.partitions {
-            let (name, what) = (short_name(&topic.name), error(r.error_code, &r.error_message));
+            let name = short_name(&topic.name);
+            let what = error(r.error_code, &r.error_message);
             lines.push(format!("{name}-{}: {what}", r.partition_index));
         }
     }

@@ -20,7 +20,8 @@ pub fn run(world: &mut World, command: &[Vec<String>]) -> Decision<Vec<String>> 
     let topics = command[1..].iter().map(|words| asked(world, words)).collect();
     world.run(AlterPartitionRequest { broker_id, broker_epoch, topics }).map(|response| {
         let partitions = response.topics.iter().flat_map(|topic| &topic.partitions).map(|it| {
-            let (index, code) = (it.partition_index, error(it.error_code, &None));
+            let index = it.partition_index;
+            let code = error(it.error_code, &None);
             let isr = it.isr.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
             let registered = format!(
                 " leader={} isr={isr} epochs={}/{} recovery={}",

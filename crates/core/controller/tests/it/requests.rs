@@ -117,7 +117,8 @@ pub fn delete_request(command: &[Vec<String>], ids: &Ids) -> DeleteTopics {
         Err(_) => ids.get(name).copied().unwrap_or(Uuid(78 << 64)),
     };
     for words in &command[1..] {
-        let (what, name) = (words[0].as_str(), words[1].as_str());
+        let what = words[0].as_str();
+        let name = words[1].as_str();
         if version < 6 {
             request.topic_names.push(name.to_owned());
             continue;

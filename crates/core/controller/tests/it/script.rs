@@ -4,7 +4,9 @@
 /// times.
 pub fn words(line: &str) -> Vec<String> {
     let mut words = Vec::new();
-    let (mut word, mut quoted, mut any) = (String::new(), false, false);
+    let mut word = String::new();
+    let mut quoted = false;
+    let mut any = false;
     for c in line.chars() {
         match c {
             '"' => {

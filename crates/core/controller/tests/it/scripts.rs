@@ -260,8 +260,9 @@ fn decided(world: &mut World, command: &[Vec<String>]) -> Decision<Vec<String>> 
 
 /// Parses bootstrap metadata from `[level=N] [FEATURE.version=N]… [KEY=VALUE]…`.
 fn bootstrap(words: &[String]) -> Bootstrap {
-    let (mut level, mut features, mut configs) =
-        (MetadataVersion::DEFAULT, BTreeMap::new(), BTreeMap::new());
+    let mut level = MetadataVersion::DEFAULT;
+    let mut features = BTreeMap::new();
+    let mut configs = BTreeMap::new();
     for (key, value) in words[1..].iter().filter_map(|word| word.split_once('=')) {
         if key == "level" {
             level = MetadataVersion(number(value));
@@ -279,13 +280,15 @@ fn bootstrap(words: &[String]) -> Bootstrap {
 fn scram_request(command: &[Vec<String>]) -> AlterUserScramCredentialsRequest {
     let mut request = AlterUserScramCredentialsRequest::default();
     for words in &command[1..] {
-        let (name, mechanism) = (words[1].clone(), number(&words[2]));
+        let name = words[1].clone();
+        let mechanism = number(&words[2]);
         if words[0] == "delete" {
             request.deletions.push(ScramCredentialDeletion { name, mechanism });
             continue;
         }
         let iterations = value(words, "iterations").map_or(4096, number);
-        let (salt, salted_password) = (b"salt".to_vec(), b"salted".to_vec());
+        let salt = b"salt".to_vec();
+        let salted_password = b"salted".to_vec();
         request.upsertions.push(ScramCredentialUpsertion {
             name,
             mechanism,

@@ -16,7 +16,8 @@ pub(super) fn assign(
     let topics = group.members.first().map_or(&[][..], |member| member.subscribed);
     let mut owners = Owners::new(topics, counts)?;
     let total: usize = owners.by_topic.values().map(Vec::len).sum();
-    let (quota, mut extra) = (total / group.members.len(), total % group.members.len());
+    let quota = total / group.members.len();
+    let mut extra = total % group.members.len();
 
     let mut below = Vec::new();
     let mut revoked = Vec::new();

@@ -153,7 +153,8 @@ impl DecisionBuilder<'_> {
     /// Whether the group has room for a member. In PreparingRebalance only members that have
     /// rejoined count, so that the last ones are excluded after `group.max.size` was lowered.
     fn accepts(&self, member: &str) -> bool {
-        let (group, max) = (&self.group, self.context.config.max_size);
+        let group = &self.group;
+        let max = self.context.config.max_size;
         let known = group.members.get(member);
         match group.state {
             ClassicState::Empty => true,

@@ -81,7 +81,8 @@ impl DecisionBuilder<'_> {
     }
 
     fn find_leaving(&self, identity: &MemberIdentity) -> Result<Arc<str>, ErrorCode> {
-        let (group, instance) = (&self.group, identity.group_instance_id.as_deref());
+        let group = &self.group;
+        let instance = identity.group_instance_id.as_deref();
         if identity.member_id == UNKNOWN_MEMBER {
             let holder = instance.and_then(|instance| group.instances.get(instance));
             return holder.cloned().ok_or(ErrorCode::UnknownMemberId);

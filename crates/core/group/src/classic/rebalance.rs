@@ -138,8 +138,8 @@ impl DecisionBuilder<'_> {
             return self.out.records.push(record);
         }
         self.move_to(ClassicState::CompletingRebalance);
-        let (members, leader) =
-            (self.group.members.len(), self.group.leader.clone().unwrap_or_default());
+        let members = self.group.members.len();
+        let leader = self.group.leader.clone().unwrap_or_default();
         self.event(EventKind::Generation, format!("{members} members, leader {leader}"));
         let ids: Vec<Arc<str>> = self.group.members.keys().cloned().collect();
         for id in ids {

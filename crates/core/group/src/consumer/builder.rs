@@ -154,7 +154,8 @@ impl<'a> DecisionBuilder<'a> {
                 return refuse(ErrorCode::UnknownServerError, message);
             }
         };
-        let (members, name) = (computed.members, assignor.name);
+        let members = computed.members;
+        let name = assignor.name;
         self.out.records.extend(computed.records);
         self.out.records.push(records::target_epoch(
             &group.id,

@@ -143,7 +143,8 @@ impl DecisionBuilder<'_> {
         }
         let target = self.update_target(&subscribed, member, &updated)?;
         let reached = self.reconcile(updated, &target, changed, Some(&owned))?;
-        let (of_group, of_member) = (&group.id, &reached.id);
+        let of_group = &group.id;
+        let of_member = &reached.id;
         self.timer(TimerKey::MemberJoin(Arc::clone(of_group), Arc::clone(of_member)), None);
         self.session_timer(of_member, Some(request.session_timeout_ms));
         let sync = TimerKey::MemberSync(Arc::clone(of_group), Arc::clone(of_member));

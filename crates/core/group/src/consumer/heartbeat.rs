@@ -82,7 +82,8 @@ impl Shard {
         context: &'a Context<'a>,
         request: &ConsumerGroupHeartbeatRequest,
     ) -> Result<DecisionBuilder<'a>, Refusal> {
-        let (id, joins) = (request.group_id.as_str(), request.member_epoch == 0);
+        let id = request.group_id.as_str();
+        let joins = request.member_epoch == 0;
         match self.groups.get_key_value(id) {
             None if joins => {
                 Ok(DecisionBuilder::new(context, self, Arc::new(ConsumerGroup::new(Arc::from(id)))))
@@ -101,7 +102,8 @@ impl Shard {
 
 impl DecisionBuilder<'_> {
     pub(super) fn check_room(&self, member: &str, instance: Option<&str>) -> Result<(), Refusal> {
-        let (group, max) = (&self.group, self.context.config.consumer.max_size);
+        let group = &self.group;
+        let max = self.context.config.consumer.max_size;
         let replaces = instance.is_some_and(|instance| group.instances.contains_key(instance));
         if !replaces
             && group.members.len() >= max

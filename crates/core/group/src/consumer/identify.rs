@@ -75,7 +75,8 @@ impl DecisionBuilder<'_> {
         id: &Arc<str>,
         request: &ConsumerGroupHeartbeatRequest,
     ) -> Result<ConsumerMember, Refusal> {
-        let (epoch, owned) = (request.member_epoch, request.topic_partitions.as_deref());
+        let epoch = request.member_epoch;
+        let owned = request.topic_partitions.as_deref();
         let group = Arc::clone(&self.group);
         let Some(instance) = request.instance_id.as_deref() else {
             let member = match group.members.get(id) {

@@ -137,7 +137,8 @@ impl DecisionBuilder<'_> {
         asker: &Caller,
         is_new: bool,
     ) {
-        let (group, now_ms) = (Arc::clone(&self.group), self.context.now_ms);
+        let group = Arc::clone(&self.group);
+        let now_ms = self.context.now_ms;
         let last = group.last_resolution();
         let since_last_ms = last.map_or(i64::MAX, |last| self.context.since_ms(last.timestamp_ms));
         let is_running =

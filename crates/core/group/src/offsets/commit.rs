@@ -158,8 +158,8 @@ fn check_consumer(
 /// Validates the member and generation of a commit to a classic group
 /// (`ClassicGroup.validateOffsetCommit`).
 fn check_member(group: &ClassicGroup, request: &OffsetCommitRequest) -> Result<(), ErrorCode> {
-    let (generation, instance) =
-        (request.generation_id_or_member_epoch, request.group_instance_id.as_deref());
+    let generation = request.generation_id_or_member_epoch;
+    let instance = request.group_instance_id.as_deref();
     if generation < 0 && group.state == ClassicState::Empty {
         return Ok(());
     }

@@ -72,7 +72,8 @@ impl Shard {
     pub(crate) fn forget_deleted_topics(&self, image: &Image) -> Vec<GroupRecord> {
         // Deduplicate by group and partition, because one tombstone deletes both the committed
         // offset and a pending transactional one.
-        let (mut tombstones, mut seen) = (Tombstones::default(), BTreeSet::new());
+        let mut tombstones = Tombstones::default();
+        let mut seen = BTreeSet::new();
         for (group, topic, partition) in
             self.offsets.of_deleted_topics(|topic| image.topics.id_of(topic))
         {

@@ -27,7 +27,8 @@ impl Shard {
     /// fit in one batch, the next expiration pass is scheduled immediately.
     #[must_use]
     pub fn expire_offsets(&self, context: &Context<'_>) -> Decision {
-        let (mut tombstones, mut events) = (Tombstones::default(), Vec::new());
+        let mut tombstones = Tombstones::default();
+        let mut events = Vec::new();
         for (id, group) in &self.groups {
             if tombstones.is_full() {
                 break;

@@ -146,7 +146,8 @@ fn admit(
     group: &ShareGroup,
     request: &ShareGroupHeartbeatRequest,
 ) -> Result<ShareMember, ShareError> {
-    let (received, max) = (request.member_epoch, context.config.share.max_size);
+    let received = request.member_epoch;
+    let max = context.config.share.max_size;
     let Some(member) = group.members.get(request.member_id.as_str()) else {
         if group.members.len() >= max {
             let message =
@@ -278,8 +279,9 @@ impl Heartbeat<'_> {
     /// Returns the share group's epoch after this heartbeat, bumped if its members, subscriptions,
     /// topics or share state initialization require a new assignment.
     fn update_epoch(&mut self, assignable: &TopicPartitions, initializes: bool) -> i32 {
-        let (group, id, client) =
-            (self.group, &self.request.member_id, &self.subscription.client_id);
+        let group = self.group;
+        let id = &self.request.member_id;
+        let client = &self.subscription.client_id;
         let hash = metadata_hash(self.context.image, self.subscribed.iter().copied());
         let reason = if !group.members.contains_key(id.as_str()) {
             format!("member {id} (client {client}) joins")

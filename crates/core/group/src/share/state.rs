@@ -161,7 +161,8 @@ impl Shard {
     ) -> Decided<TopicPartitions> {
         let group = self.share_group(&request.group)?;
         group.check_empty()?;
-        let (mut topics, mut partitions) = (group.topics.clone(), TopicPartitions::new());
+        let mut topics = group.topics.clone();
+        let mut partitions = TopicPartitions::new();
         for id in group.topics.ids() {
             if request.topics.as_ref().is_some_and(|requested| !requested.contains(&id)) {
                 continue;

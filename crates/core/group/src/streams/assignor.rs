@@ -82,7 +82,8 @@ struct History<'a> {
 
 impl<'a> History<'a> {
     fn new(members: &[MemberSpec<'a>], placement: &Placement, active_tasks: usize) -> Self {
-        let (mut history, mut had) = (Self::default(), vec![0; placement.processes.len()]);
+        let mut history = Self::default();
+        let mut had = vec![0; placement.processes.len()];
         for (index, member) in members.iter().enumerate() {
             let process = placement.members[index].process;
             for (role, task) in member.previous {
@@ -167,7 +168,9 @@ struct Placement {
 
 impl Placement {
     fn new(specs: &[MemberSpec<'_>], active_tasks: usize, standby_tasks: usize) -> Self {
-        let (mut indexes, mut processes, mut members) = (BTreeMap::new(), Vec::new(), Vec::new());
+        let mut indexes = BTreeMap::new();
+        let mut processes = Vec::new();
+        let mut members = Vec::new();
         for (index, spec) in specs.iter().enumerate() {
             let process = *indexes.entry(spec.process).or_insert_with(|| {
                 processes.push(Process::default());
@@ -208,7 +211,8 @@ impl Placement {
 
     fn assign_standbys(&mut self, history: &History<'_>, mut tasks: Vec<TaskId>, replicas: usize) {
         tasks.sort_by(|a, b| (b.partition, &b.subtopology).cmp(&(a.partition, &a.subtopology)));
-        let (replicas, mut unplaced) = (replicas.min(self.processes.len() - 1), Vec::new());
+        let replicas = replicas.min(self.processes.len() - 1);
+        let mut unplaced = Vec::new();
         for task in tasks.iter().flat_map(|task| std::iter::repeat_n(task, replicas)) {
             if !self.place_within_quota(Role::Standby, task, history.active.get(task).copied())
                 && !self.place_with_state(history, Role::Standby, task)

@@ -43,7 +43,8 @@ fn unsupported(request: &StreamsGroupHeartbeatRequest) -> Option<String> {
 }
 
 fn invalid(request: &StreamsGroupHeartbeatRequest) -> Option<String> {
-    let (epoch, joins) = (request.member_epoch, request.member_epoch == JOIN_EPOCH);
+    let epoch = request.member_epoch;
+    let joins = request.member_epoch == JOIN_EPOCH;
     let lists = [&request.active_tasks, &request.standby_tasks, &request.warmup_tasks];
     let [active, standby, warmup] =
         lists.map(|list| joins && list.as_ref().is_none_or(|it| !it.is_empty()));

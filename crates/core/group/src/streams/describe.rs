@@ -33,7 +33,8 @@ impl Shard {
         let group = match self.streams_group(id) {
             Ok(group) => group,
             Err(refusal) => {
-                let (error_code, error_message) = (refusal.error.code(), Some(refusal.message));
+                let error_code = refusal.error.code();
+                let error_message = Some(refusal.message);
                 return response::DescribedGroup { error_code, error_message, ..described };
             }
         };

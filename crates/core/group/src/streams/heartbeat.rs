@@ -100,7 +100,8 @@ impl Shard {
         context: &Context<'_>,
         StreamsGroupHeartbeat { request, caller, version }: &StreamsGroupHeartbeat,
     ) -> Result<(Decision, HeartbeatResult), Refusal> {
-        let (id, epoch) = (request.group_id.as_str(), request.member_epoch);
+        let id = request.group_id.as_str();
+        let epoch = request.member_epoch;
         let existing = self.groups.get(id);
         let is_empty_classic =
             existing.is_some_and(|group| matches!(group, Group::Classic(_)) && group.is_empty());
@@ -202,7 +203,8 @@ impl Update<'_> {
         request: &StreamsGroupHeartbeatRequest,
         owned: Option<&Tasks>,
     ) -> Result<Arc<Member>, Refusal> {
-        let (members, received) = (&self.group.members, request.member_epoch);
+        let members = &self.group.members;
+        let received = request.member_epoch;
         if received == JOIN_EPOCH {
             let max = self.context.config.streams.max_size;
             return match members.get(request.member_id.as_str()) {
@@ -519,7 +521,8 @@ fn check_tasks_exist<'a>(
 }
 
 fn stale_topology(member: &Member, topology: &Topology) -> Option<Status> {
-    let (own, group) = (member.metadata.topology_epoch, topology.epoch);
+    let own = member.metadata.topology_epoch;
+    let group = topology.epoch;
     let detail = || {
         format!("The member's topology epoch {own} is behind the group's topology epoch {group}.")
     };

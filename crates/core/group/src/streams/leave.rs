@@ -95,7 +95,9 @@ impl Update<'_> {
     }
 
     fn evict(&mut self, member: &Member, key: &TimerKey, limit: Limit, what: &str) {
-        let (group, timers, now_ms) = (self.group, &self.shard.timers, self.context.now_ms);
+        let group = self.group;
+        let timers = &self.shard.timers;
+        let now_ms = self.context.now_ms;
         let deadline = timers.get(key);
         let limit_ms = match limit {
             Limit::Session => self.settings.session_timeout_ms,

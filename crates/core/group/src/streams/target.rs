@@ -32,8 +32,8 @@ pub(super) struct Sender<'a> {
 impl Update<'_> {
     /// Whether `streams.assignment.interval.ms` has passed since the last target assignment.
     pub(super) fn may_assign(&self) -> bool {
-        let (last_ms, interval_ms) =
-            (self.group.assignment_timestamp_ms, self.settings.assignment_interval_ms);
+        let last_ms = self.group.assignment_timestamp_ms;
+        let interval_ms = self.settings.assignment_interval_ms;
         last_ms == 0 || self.context.since_ms(last_ms) >= i64::from(interval_ms)
     }
 
@@ -45,8 +45,10 @@ impl Update<'_> {
         configured: &ConfiguredTopology,
         sender: Option<Sender<'_>>,
     ) -> Arc<Tasks> {
-        let (group, soft, no_tasks, no_offsets) =
-            (self.group, self.soft, Tasks::new(), TaskOffsets::new());
+        let group = self.group;
+        let soft = self.soft;
+        let no_tasks = Tasks::new();
+        let no_offsets = TaskOffsets::new();
         let reported =
             |id| soft.and_then(|soft| soft.offsets.get(id)).map_or(&no_offsets, |it| &*it.current);
         let others = group
@@ -96,8 +98,8 @@ impl Update<'_> {
                 assignment_timestamp: self.context.wall_ms,
             },
         )));
-        let (tasks, members) =
-            (configured.task_counts.values().map(|it| i64::from(*it)).sum::<i64>(), members.len());
+        let tasks = configured.task_counts.values().map(|it| i64::from(*it)).sum::<i64>();
+        let members = members.len();
         self.event(EventKind::Generation, format!("assigned {tasks} tasks to {members} members"));
         Arc::new(of_sender)
     }

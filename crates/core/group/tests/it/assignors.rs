@@ -175,7 +175,8 @@ impl Group {
         let sizes: Vec<usize> =
             targets.iter().map(|target| target.values().map(Vec::len).sum()).collect();
         if self.same && self.assignor.name == "uniform" {
-            let (least, most) = (sizes.iter().min(), sizes.iter().max());
+            let least = sizes.iter().min();
+            let most = sizes.iter().max();
             assert!(most.zip(least).is_none_or(|(most, least)| most - least <= 1), "{sizes:?}");
         }
     }

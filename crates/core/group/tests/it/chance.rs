@@ -89,8 +89,9 @@ impl RandomScenario {
     fn step(&mut self, name: &str) {
         let choice = self.next(100);
         let client = &self.clients[name];
-        let (member, generation, instance) =
-            (client.member.clone(), client.generation, client.instance.clone());
+        let member = client.member.clone();
+        let generation = client.generation;
+        let instance = client.instance.clone();
         if client.waits {
             return;
         }
@@ -157,7 +158,8 @@ impl RandomScenario {
     }
 
     fn commit(&mut self, name: &str) {
-        let (partition, client) = (self.next(3) as i32, &self.clients[name]);
+        let partition = self.next(3) as i32;
+        let client = &self.clients[name];
         self.next_offset += 1;
         let request = OffsetCommitRequest {
             group_id: "g".to_owned(),

@@ -315,8 +315,9 @@ pub fn show_group(group: &DescribedGroup) -> String {
             group.error_message.as_deref().unwrap_or("-")
         );
     }
-    let (state, epoch, assignment_epoch) =
-        (&group.group_state, group.group_epoch, group.assignment_epoch);
+    let state = &group.group_state;
+    let epoch = group.group_epoch;
+    let assignment_epoch = group.assignment_epoch;
     let mut text =
         format!("{state} epoch {epoch} target of {assignment_epoch} by {}", group.assignor_name);
     let show = |assignment: &Assignment| {
@@ -348,8 +349,8 @@ pub fn show_consumer_record(record: &GroupRecord) -> String {
         GroupRecord::ConsumerMember(key, Some(value)) => {
             let kind =
                 if value.classic_member_metadata.is_some() { "classic member" } else { "member" };
-            let (topics, regex) =
-                (value.subscribed_topic_names.join(","), value.subscribed_topic_regex.as_deref());
+            let topics = value.subscribed_topic_names.join(",");
+            let regex = value.subscribed_topic_regex.as_deref();
             let regex =
                 regex.filter(|regex| !regex.is_empty()).map(|regex| format!(" regex {regex}"));
             format!(
@@ -381,12 +382,14 @@ pub fn show_consumer_record(record: &GroupRecord) -> String {
                 let topics: &[CurrentPartitions] = topics;
                 show_partitions(topics.iter().map(|topic| (topic.topic_id, &*topic.partitions)))
             };
-            let (has, revokes) =
-                (show(&value.assigned_partitions), show(&value.partitions_pending_revocation));
+            let has = show(&value.assigned_partitions);
+            let revokes = show(&value.partitions_pending_revocation);
             let state = ["stable", "unrevoked", "unreleased"]
                 .get(value.state as usize)
                 .unwrap_or(&"unknown");
-            let (group, member, epoch) = (&key.group_id, &key.member_id, value.member_epoch);
+            let group = &key.group_id;
+            let member = &key.member_id;
+            let epoch = value.member_epoch;
             format!("{group} current {member} epoch {epoch} {state} has {has} gives up {revokes}")
         }
         GroupRecord::ConsumerCurrent(key, None) => {

@@ -229,7 +229,8 @@ impl RandomScenario {
     fn classic(&mut self, name: &str) -> Input {
         let version = [3, 9][self.next(2) as usize];
         let client = self.client(name).clone();
-        let (group_id, group_instance_id) = ("g".to_owned(), client.instance.clone());
+        let group_id = "g".to_owned();
+        let group_instance_id = client.instance.clone();
         if !client.joined {
             // A classic client revokes all partitions before it joins.
             self.client(name).owned.clear();
@@ -311,8 +312,8 @@ impl RandomScenario {
 
     fn leave(&mut self, name: &str) {
         let client = self.client(name).clone();
-        let (member, away) =
-            (client.member.clone(), client.instance.is_some() && self.next(2) == 0);
+        let member = client.member.clone();
+        let away = client.instance.is_some() && self.next(2) == 0;
         if client.waits || member.is_empty() {
             return;
         }

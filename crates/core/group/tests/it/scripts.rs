@@ -163,7 +163,8 @@ impl Player {
         let given = Words::of(words);
         let generation =
             || given.plain.first().map_or(-1, |text| text.parse().expect("a generation"));
-        let (member_id, group_id) = (self.id(client), self.group(client));
+        let member_id = self.id(client);
+        let group_id = self.group(client);
         let group_instance_id = self.instances.get(client).cloned();
         match verb {
             "join" => self.join(client, &given),
@@ -475,7 +476,8 @@ fn show_answer(answer: &Answer) -> String {
         Answer::Describe(group) => {
             let members: Vec<&str> =
                 group.members.iter().map(|member| member.member_id.as_str()).collect();
-            let (state, code) = (&group.group_state, error(group.error_code));
+            let state = &group.group_state;
+            let code = error(group.error_code);
             format!(
                 "{state} {code} {:?} {:?} [{}]",
                 group.protocol_type,
@@ -524,7 +526,8 @@ fn show_record(record: &GroupRecord) -> String {
 
 pub fn check(name: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata").join(format!("{name}.txt"));
-    let (mut world, mut player) = (World::new(), Player::default());
+    let mut world = World::new();
+    let mut player = Player::default();
     script::check(&path, Format::Indented(4), |line| {
         let output = player.line(&mut world, &line.split_whitespace().collect::<Vec<_>>());
         world.check_law();

@@ -202,8 +202,8 @@ impl Compaction {
         self.statistics.map_utilization = self.map.len() as f64 / self.limits.slots.max(1) as f64;
         let end = self.outcome().first_dirty;
         let upper = self.segments.partition_point(|segment| segment.base() < end);
-        let (bytes, index_bytes) =
-            (u64::from(self.segment_bytes), u64::from(self.segment_index_bytes));
+        let bytes = u64::from(self.segment_bytes);
+        let index_bytes = u64::from(self.segment_index_bytes);
         self.groups =
             group(&self.segments[..upper], bytes, index_bytes, self.range.first_uncleanable)?;
         self.phase = Phase::Groups;
@@ -215,7 +215,8 @@ impl Compaction {
         let base = group[0].base();
         self.remove_cleaned(base)?;
         self.unfinished = Some(base);
-        let (disk, dir) = (self.disk.clone(), self.dir.clone());
+        let disk = self.disk.clone();
+        let dir = self.dir.clone();
         let target = Segment::create(disk, dir, base, self.index_interval_bytes, Stage::Cleaned)?;
         let producers = view.last_records();
         let target = Arc::new(target);
@@ -249,8 +250,10 @@ impl Compaction {
             first_uncleanable: self.range.first_uncleanable,
             producers: &copying.producers,
         };
-        let (transactions, workspace) = (&mut self.transactions, &mut self.workspace);
-        let (statistics, out) = (&mut self.statistics, &mut copying.out);
+        let transactions = &mut self.transactions;
+        let workspace = &mut self.workspace;
+        let statistics = &mut self.statistics;
+        let out = &mut copying.out;
         let mut stay_aborted = Vec::new();
         let read = walk.advance(self.limits.io_bytes as u64, &mut |batch| {
             let decided = if batch.is_control() {

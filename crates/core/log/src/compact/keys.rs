@@ -50,7 +50,8 @@ impl Walk {
         epochs: &LeaderEpochs,
         chunk: usize,
     ) -> Result<Walk, LogError> {
-        let (from, size) = (offsets.start, segment.size()?);
+        let from = offsets.start;
+        let size = segment.size()?;
         let start = match from <= segment.base() {
             true => 0,
             false => segment
@@ -163,7 +164,8 @@ impl KeyPass {
             Some(walk) => walk,
             None => Walk::new(segment, self.first_dirty..*next_base, &self.epochs, chunk)?,
         };
-        let (transactions, first_dirty) = (&mut self.transactions, self.first_dirty);
+        let transactions = &mut self.transactions;
+        let first_dirty = self.first_dirty;
         let mut full = false;
         let read = walk.advance(chunk as u64, &mut |batch| {
             full = !take_in(batch, first_dirty, transactions, map, workspace)?;

@@ -60,8 +60,8 @@ impl MetaProperties {
     /// Formats the contents of `meta.properties`.
     #[must_use]
     pub fn text(&self) -> String {
-        let (directory_id, node_id) =
-            (self.directory_id.map(|id| id.to_string()), self.node_id.to_string());
+        let directory_id = self.directory_id.map(|id| id.to_string());
+        let node_id = self.node_id.to_string();
         let entries = [
             ("cluster.id", Some(self.cluster_id.as_str())),
             ("directory.id", directory_id.as_deref()),

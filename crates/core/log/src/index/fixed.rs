@@ -102,7 +102,8 @@ impl<E: Entry> IndexFile<E> {
         if !self.last_stored(mode)?.is_some_and(|last| last.is_blank()) {
             return Ok(());
         }
-        let (mut low, mut high) = (0, self.stored - 1);
+        let mut low = 0;
+        let mut high = self.stored - 1;
         while low < high {
             let middle = low + (high - low) / 2;
             if self.read_entries(middle, 1, mode)?[0].is_blank() {

@@ -53,7 +53,8 @@ impl BatchSearch {
     /// part of the log, which the caller must have verified. Skips offsets that were already
     /// searched.
     pub fn scan(&mut self, bytes: &[u8]) {
-        let (end, mut found) = (self.before, Vec::new());
+        let end = self.before;
+        let mut found = Vec::new();
         for batch in batches(bytes).map_while(Result::ok).take_while(|it| it.base_offset < end) {
             self.skip_to(batch.base_offset);
             if (batch.producer_id, batch.producer_epoch) == self.producer && !batch.is_control() {

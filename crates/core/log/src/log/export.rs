@@ -163,7 +163,9 @@ impl Log {
         builder: &mut IndexBuilder,
     ) -> Result<Vec<(u64, u32)>, LogError> {
         let changed = || LogError::Replaced(self.dir.to_string());
-        let (mut checksums, mut bytes, mut position) = (Vec::new(), Vec::new(), whole.position);
+        let mut checksums = Vec::new();
+        let mut bytes = Vec::new();
+        let mut position = whole.position;
         while position < whole.position + whole.len {
             let step = self.slice_from(from, STEP_BYTES, Verification::Full)?;
             let step = step.filter(|it| it.position == position).ok_or_else(changed)?;

@@ -61,7 +61,8 @@ impl Inspection {
                 None => self.segment.file()?,
             };
             let scan = HeaderScan::new(file.clone(), 0, self.bounds.size, CHUNK_BYTES);
-            let (base, known) = (self.segment.base(), self.segment.damage());
+            let base = self.segment.base();
+            let known = self.segment.damage();
             self.reader = Some((file, Verifier::new(scan, base, self.bounds.clone(), known)));
         }
         let (file, verifier) = self.reader.as_mut().expect("opened above");

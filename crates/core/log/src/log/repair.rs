@@ -80,14 +80,17 @@ struct Patch<'a> {
 
 impl<'a> Patch<'a> {
     fn select(fetched: &'a [u8], offsets: &Range<Offset>) -> Result<Patch<'a>, RepairError> {
-        let (mut len, mut expected, mut is_complete) = (0, offsets.start, false);
+        let mut len = 0;
+        let mut expected = offsets.start;
+        let mut is_complete = false;
         for batch in batches(fetched) {
             let batch = match batch {
                 Err(BatchError::Truncated { .. }) => break,
                 batch => batch?,
             };
             batch.verify_crc()?;
-            let (base, next) = (batch.header().base_offset, batch.next_offset());
+            let base = batch.header().base_offset;
+            let next = batch.next_offset();
             if base < offsets.end {
                 if base < expected || next <= base || next > offsets.end {
                     return Err(RepairError::OutOfRange(base));
@@ -259,7 +262,8 @@ impl Repair {
         // If the fetched batches cover only part of the damaged range, insert them before the
         // damaged bytes, which remain to mark the missing offsets.
         let rest = if patch.continues_at.is_some() { start } else { end };
-        let (source, size) = (self.segment.file()?, self.segment.size()?);
+        let source = self.segment.file()?;
+        let size = self.segment.size()?;
         let path = format!("{}.tmp", self.damage.file);
         let patch_end = start + patch.bytes.len() as u64;
         let copied = self.disk.open(&path, OpenMode::Create).and_then(|target| {

@@ -130,7 +130,8 @@ impl Log {
         let Some(limits) = self.config.local_retention else { return Ok(self.log_start_offset) };
         let copied = self.segment_for(tiered_end);
         let damaged = self.segments[..copied].iter().rposition(|it| !it.damage().is_empty());
-        let (mut start, mut bytes_left) = (self.local_start_offset(), self.size_bytes()?);
+        let mut start = self.local_start_offset();
+        let mut bytes_left = self.size_bytes()?;
         for (index, segment) in self.segments[..copied].iter().enumerate() {
             bytes_left -= segment.size()?;
             let is_expired = Some(index) <= damaged

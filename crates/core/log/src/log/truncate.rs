@@ -99,7 +99,8 @@ impl Log {
             (Some((0, _)), Some(_)) => last,
             (Some((position, first)), Some(kind)) => {
                 let segment = &self.segments[last];
-                let (file, bytes) = (segment.file()?, position..segment.size()?);
+                let file = segment.file()?;
+                let bytes = position..segment.size()?;
                 self.set_aside.extend(keep_bytes(
                     self.disk.as_ref(),
                     &self.dir,

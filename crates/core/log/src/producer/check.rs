@@ -213,7 +213,8 @@ impl Pending {
     }
 
     fn check_sequence(&self, batch: &BatchHeader) -> Result<(), ProducerError> {
-        let (sequence, current) = (batch.base_sequence, self.entry.last_sequence());
+        let sequence = batch.base_sequence;
+        let current = self.entry.last_sequence();
         let new_epoch = batch.producer_epoch != self.entry.epoch;
         let in_order = if new_epoch {
             sequence == 0 || self.entry.epoch == ProducerEpoch::NONE

@@ -137,7 +137,8 @@ impl Segment {
                 }
             }
         };
-        let (position, end_offset) = (scan.position(), scan.expected());
+        let position = scan.position();
+        let end_offset = scan.expected();
         let overlaps = task.next_base.is_some_and(|base| base < end_offset);
         self.check_jump(jump, broken.as_ref(), overlaps)?;
         let mut set_aside = None;

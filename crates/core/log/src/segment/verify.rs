@@ -84,7 +84,8 @@ impl Verifier {
                 self.expected = damage.offsets.end;
             }
         }
-        let (position, offset) = (self.scan.position(), self.expected);
+        let position = self.scan.position();
+        let offset = self.expected;
         let (cause, resume_from) = match self.scan.next()? {
             None => return Ok(None),
             Some(Err(broken)) => (broken.to_string(), position + 1),
@@ -118,7 +119,9 @@ impl Verifier {
             let length_holds = following == Some(header.next_offset());
             return Ok(Some((cause, if length_holds { batch.end() } else { batch.position + 1 })));
         }
-        let (base, expected, end) = (header.base_offset, self.expected, self.bounds.end_offset);
+        let base = header.base_offset;
+        let expected = self.expected;
+        let end = self.bounds.end_offset;
         if base < expected
             || base >= end
             || header.last_offset_delta < 0
@@ -184,7 +187,8 @@ impl Verifier {
         path: String,
     ) -> io::Result<Damage> {
         let Bounds { size, end_offset, .. } = self.bounds;
-        let (mut from, mut resume) = (fault.resume_from, (size, end_offset));
+        let mut from = fault.resume_from;
+        let mut resume = (size, end_offset);
         while let Some(position) = next_valid(file, from, size, fault.offset)? {
             self.scan.seek(position);
             if let Some(Ok(Located { header, .. })) = self.scan.next()?
@@ -202,7 +206,8 @@ impl Verifier {
         }
         self.scan.seek(resume.0);
         (self.expected, self.after_other_epoch) = (resume.1, false);
-        let (bytes, offsets) = (fault.position..resume.0, fault.offset..resume.1);
+        let bytes = fault.position..resume.0;
+        let offsets = fault.offset..resume.1;
         Ok(Damage { file: path, bytes, offsets, cause: fault.cause })
     }
 }

@@ -240,7 +240,8 @@ fn compact_with_reference(
     let mut jobs = String::new();
     for case in cases {
         let folder = root.join(format!("{side}-{}", case.seed)).join("t-0");
-        let (limits, settings) = (case.limits, case.settings());
+        let limits = case.limits;
+        let settings = case.settings();
         let (slots, load_factor) = (limits.slots, limits.load_factor);
         let _ = writeln!(
             jobs,

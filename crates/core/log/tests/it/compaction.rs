@@ -249,7 +249,8 @@ fn d16_every_crash_point_of_a_compaction_leaves_the_same_table() {
             let (mut log, checkpoint) = prepared(&disk);
             let expected = table(&log);
             let before = pairs(&seen(&log));
-            let (recovery_point, end) = (log.recovery_point(), log.log_end_offset());
+            let recovery_point = log.recovery_point();
+            let end = log.log_end_offset();
             disk.fail_after_changes(changes);
             let result = compact(&mut log, &disk, Some(checkpoint), LIMITS, 10_000);
             finished = result.is_ok();

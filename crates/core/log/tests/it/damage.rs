@@ -291,7 +291,8 @@ fn a_directory_with_another_topic_id_is_rejected() {
 
 /// Makes the next sync of a `.log` file fail, so that its pending writes never reach the disk.
 fn fail_a_sync(disk: &MemDisk) {
-    let (kind, error) = (FaultKind::Sync, std::io::ErrorKind::Other);
+    let kind = FaultKind::Sync;
+    let error = std::io::ErrorKind::Other;
     disk.inject(Fault { kind, path: ".log".to_owned(), after: 0, times: 1, error });
 }
 
@@ -360,7 +361,8 @@ fn d4_an_aborted_transaction_that_a_failed_sync_left_in_memory_is_written_again(
     sync(&mut log, &disk, SyncKind::Checkpoint);
     append(&mut log, records(2).of(7, 0, 0).transactional());
     append_marker(&mut log, 7, 0, false);
-    let (kind, error) = (FaultKind::Sync, std::io::ErrorKind::Other);
+    let kind = FaultKind::Sync;
+    let error = std::io::ErrorKind::Other;
     disk.inject(Fault { kind, path: ".txnindex".to_owned(), after: 0, times: 1, error });
     assert!(log.dirty(SyncKind::Checkpoint).unwrap().run(&disk).is_err());
     drop(log);

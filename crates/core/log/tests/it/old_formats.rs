@@ -31,7 +31,8 @@ fn config() -> LogConfig {
 /// Creates an in-memory disk with a one-segment log in the legacy message format `magic`. Also
 /// returns the segment's bytes.
 fn disk(magic: i8) -> (MemDisk, Vec<u8>) {
-    let (disk, segment) = (MemDisk::new(), fixture(&format!("format-{magic}.log")));
+    let disk = MemDisk::new();
+    let segment = fixture(&format!("format-{magic}.log"));
     disk.create_dir(DIR).unwrap();
     disk.open(FIRST, OpenMode::CreateNew).unwrap().write_at(&segment, 0).unwrap();
     (disk, segment)
@@ -43,7 +44,9 @@ fn lines(log: &Log) -> Vec<String> {
     let text = |bytes: Option<&[u8]>| {
         bytes.map_or("null".into(), |it| format!("\"{}\"", String::from_utf8_lossy(it)))
     };
-    let (all, mut lines, mut space) = (read_all(log), Vec::new(), Vec::new());
+    let all = read_all(log);
+    let mut lines = Vec::new();
+    let mut space = Vec::new();
     for batch in batches(&all) {
         for record in batch.unwrap().records(&mut Scratch::new(), &mut space, 1 << 20).unwrap() {
             let record = record.unwrap();

@@ -77,8 +77,8 @@ pub fn run(jars: &Path, args: &[&str]) -> (String, String) {
         .args(args)
         .output()
         .expect("java runs");
-    let (out, err) =
-        (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    let out = String::from_utf8_lossy(&output.stdout);
+    let err = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{args:?}: {out}{err}");
     (out.into_owned(), err.into_owned())
 }

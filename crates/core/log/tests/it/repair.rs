@@ -154,7 +154,8 @@ fn a_failed_lookup_leaves_no_partial_index() {
     for index in 0..60 {
         append(&mut log, records(2).long(20_000).at(1_000 + index));
     }
-    let (expected, end) = (answers(&log), log.log_end_offset());
+    let expected = answers(&log);
+    let end = log.log_end_offset();
     log.close().unwrap();
     let mut failed = 0;
     for (without_index, after) in
@@ -337,7 +338,8 @@ fn d11_a_zeroed_time_index_is_rebuilt() {
         append(&mut log, records(2).long(200).at(1_000 - index));
     }
     sync(&mut log, &disk, SyncKind::Checkpoint);
-    let (recovery_point, end) = (log.recovery_point(), log.log_end_offset());
+    let recovery_point = log.recovery_point();
+    let end = log.log_end_offset();
     drop(log);
     let file = disk.open("t-0/00000000000000000000.timeindex", OpenMode::Existing).unwrap();
     assert!(!file.is_empty().unwrap());

@@ -66,7 +66,9 @@ fn fetch(log: &mut Log, from: i64, max_bytes: u64, mode: ReadMode) -> Result<Vec
 /// Reads the log like a consumer that seeks past damage. Returns the batches read and the offset
 /// ranges skipped.
 fn consume(log: &mut Log, max_bytes: u64, mode: ReadMode) -> (Vec<Vec<u8>>, Vec<Range<i64>>) {
-    let (mut served, mut passed, mut from) = (Vec::new(), Vec::new(), 0);
+    let mut served = Vec::new();
+    let mut passed = Vec::new();
+    let mut from = 0;
     while from < log.log_end_offset().0 {
         match fetch(log, from, max_bytes, mode) {
             Ok(bytes) => {
@@ -108,7 +110,8 @@ fn overwrite(disk: &MemDisk, bytes: Range<usize>) {
 /// Flips each header bit and some record bits, in a segment's first batch, an epoch's first batch,
 /// and a segment's last batch.
 fn for_each_flip(check: impl Fn(&MemDisk, &mut Log, usize, &str)) {
-    let (all, clean) = (usual(), MemDisk::new());
+    let all = usual();
+    let clean = MemDisk::new();
     log_of(&clean, small(), &all).close().unwrap();
     let size = all[0].len();
     for index in [0, 4, 9] {
@@ -125,7 +128,8 @@ fn for_each_flip(check: impl Fn(&MemDisk, &mut Log, usize, &str)) {
 fn d10_a_flipped_bit_costs_its_batch_and_no_reader_gets_a_wrong_offset() {
     let all = usual();
     for_each_flip(|disk, log, index, case| {
-        let (mut others, base) = (all.clone(), index as i64 * 3);
+        let mut others = all.clone();
+        let base = index as i64 * 3;
         others.remove(index);
         let expected = (others, Vec::from([Range { start: base, end: base + 3 }]));
         assert_eq!(consume(log, 1 << 20, ReadMode::MayWait), expected, "{case}");
@@ -186,8 +190,10 @@ fn gaps_and_an_outdated_epoch_cache_are_no_damage() {
 
 #[test]
 fn d12_a_range_of_several_batches_is_repaired_in_parts() {
-    let (all, disk) = (usual(), MemDisk::new());
-    let (mut log, size) = (log_of(&disk, small(), &all), all[0].len());
+    let all = usual();
+    let disk = MemDisk::new();
+    let mut log = log_of(&disk, small(), &all);
+    let size = all[0].len();
     overwrite(&disk, 2 * size + 5..5 * size + 20);
     overwrite(&disk, 8 * size + 70..8 * size + 80);
     assert_eq!(scrub(&mut log), [(6, 18), (24, 27)]);
@@ -242,7 +248,8 @@ fn batches_of_another_size_replace_the_segment_whenever_the_node_crashes() {
 #[test]
 fn a_truncation_does_not_leave_damage_at_the_end() {
     for (offset, end) in [(7, 6), (9, 6), (12, 12)] {
-        let (all, disk) = (usual(), MemDisk::new());
+        let all = usual();
+        let disk = MemDisk::new();
         let mut log = log_of(&disk, small(), &all);
         flip(&disk, FIRST_SEGMENT, 2 * all[0].len() as u64 + 100);
         scrub(&mut log);

@@ -598,7 +598,8 @@ fn d16_two_crashes_leave_the_same_table() {
         let prepared_disk = || {
             let disk = MemDisk::new();
             let (mut log, checkpoint) = prepared(&disk);
-            let (expected, recovery_point) = (table(&log), log.recovery_point());
+            let expected = table(&log);
+            let recovery_point = log.recovery_point();
             disk.fail_after_changes(changes);
             let finished = compact(&mut log, &disk, Some(checkpoint), LIMITS, 10_000).is_ok();
             drop(log);

@@ -265,7 +265,9 @@ fn a_truncation_that_cuts_nothing_forgets_an_epoch_without_records() {
 
 #[test]
 fn an_epoch_without_records_is_known_and_costs_no_write() {
-    let (zero, one, two) = (LeaderEpoch(0), LeaderEpoch(1), LeaderEpoch(2));
+    let zero = LeaderEpoch(0);
+    let one = LeaderEpoch(1);
+    let two = LeaderEpoch(2);
     let disk = MemDisk::new();
     let mut log = create(&disk, small());
     log.assign_epoch(zero);

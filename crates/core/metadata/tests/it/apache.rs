@@ -37,7 +37,8 @@ fn read(path: &Path) -> Vec<(Batch, Vec<EncodedRecord>)> {
             epoch: header.leader_epoch,
             append_time_ms: header.max_timestamp,
         };
-        let (mut scratch, mut space) = (Scratch::default(), Vec::new());
+        let mut scratch = Scratch::default();
+        let mut space = Vec::new();
         let records = batch.records(&mut scratch, &mut space, 1 << 20).expect("records");
         let values = records.map(|record| {
             let value = record.expect("a record").value.expect("a value").to_vec();

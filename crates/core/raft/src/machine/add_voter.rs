@@ -40,8 +40,8 @@ impl<L: RaftLog> Raft<L> {
     ) -> Result<Stage, VoterChangeError> {
         let key = ReplicaKey::new(NodeId(request.voter_id), request.voter_directory_id);
         self.check_change_request("Add", request.cluster_id.as_deref(), key)?;
-        let (endpoints, listener) =
-            (listeners!(request.listeners => Endpoint), &self.config.listener);
+        let endpoints = listeners!(request.listeners => Endpoint);
+        let listener = &self.config.listener;
         let address = Endpoint::address_on(&endpoints, listener).ok_or_else(|| {
             let why = format!(
                 "Add voter request didn't include the endpoint for the default listener {listener}"
@@ -51,7 +51,8 @@ impl<L: RaftLog> Raft<L> {
         self.check_no_change_pending()?;
         self.check_dynamic("adding")?;
         if self.voters().get(key.node_id).is_some() {
-            let (key, voters) = (shown(key), all_shown(self.voters()));
+            let key = shown(key);
+            let voters = all_shown(self.voters());
             let why =
                 format!("The voter id for {key} is already part of the set of voters {voters}.");
             return Err(VoterChangeError(ErrorCode::DuplicateVoter, why));

@@ -17,8 +17,8 @@ use crate::voters::Endpoint;
 
 impl<L: RaftLog> Raft<L> {
     pub(super) fn announce_if_due(&mut self) {
-        let (now_ms, interval_ms) =
-            (self.now.monotonic_ms, (self.config.timeouts.fetch_ms / 2).max(1));
+        let now_ms = self.now.monotonic_ms;
+        let interval_ms = (self.config.timeouts.fetch_ms / 2).max(1);
         if self.leader().is_none_or(|leader| now_ms < leader.announce_at_ms) {
             return;
         }

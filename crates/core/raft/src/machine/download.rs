@@ -79,7 +79,8 @@ impl<L: RaftLog> Raft<L> {
             return Ok(());
         };
         let Records::Bytes(bytes) = piece.unaligned_records else { return Err(misfit()) };
-        let (end, size) = (position + bytes.len() as u64, u64::try_from(piece.size).unwrap_or(0));
+        let end = position + bytes.len() as u64;
+        let size = u64::try_from(piece.size).unwrap_or(0);
         let place = (piece.snapshot_id.end_offset, piece.snapshot_id.epoch, piece.position);
         if place != (id.end_offset.0, id.epoch.0, position.cast_signed())
             || bytes.is_empty()

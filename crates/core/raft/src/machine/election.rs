@@ -85,7 +85,8 @@ impl<L: RaftLog> Raft<L> {
     }
 
     fn vote_request(&self, voter: ReplicaKey) -> VoteRequest {
-        let (local, end) = (self.config.local.key, self.log.end());
+        let local = self.config.local.key;
+        let end = self.log.end();
         let partition = PartitionData {
             partition_index: 0,
             replica_epoch: self.election.epoch.0,

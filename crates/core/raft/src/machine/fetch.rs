@@ -97,7 +97,8 @@ impl<L: RaftLog> Raft<L> {
             self.actions.push_back(Action::Warn(why));
             return Err(ErrorCode::UnknownServerError);
         }
-        let (offset, end) = (Offset(asked.fetch_offset), self.log.end());
+        let offset = Offset(asked.fetch_offset);
+        let end = self.log.end();
         let snapshots: Vec<_> = self.log.snapshots().iter().map(|info| info.id).collect();
         let end_of_epoch = &|epoch| self.log.end_of_epoch(epoch);
         let log =
@@ -152,8 +153,9 @@ impl<L: RaftLog> Raft<L> {
     }
 
     pub(super) fn answer_parked_fetches(&mut self) {
-        let (end, high_watermark, now_ms) =
-            (self.log.end().offset, self.advertised_high_watermark(), self.now.monotonic_ms);
+        let end = self.log.end().offset;
+        let high_watermark = self.advertised_high_watermark();
+        let now_ms = self.now.monotonic_ms;
         let State::Leader(leader) = &mut self.state else { return };
         let is_due = |fetch: &mut ParkedFetch| {
             end > fetch.offset

@@ -33,7 +33,8 @@ impl LeaderLog<'_> {
     /// Validates a replica's fetch offset and last epoch (`asked`): the fetch is valid, diverges,
     /// or needs a snapshot.
     pub(super) fn position(&self, asked: LogEnd) -> FetchPosition {
-        let (earliest, latest) = (self.snapshots.first().copied(), self.snapshots.last().copied());
+        let earliest = self.snapshots.first().copied();
+        let latest = self.snapshots.last().copied();
         if asked.offset == Offset::ZERO {
             // Send a replica with an empty log the latest snapshot, which is smaller than the log
             // that it covers. Skip the bootstrap checkpoint, which has no records.

@@ -157,7 +157,9 @@ impl<L: RaftLog> Raft<L> {
     }
 
     fn fetch_request(&self) -> FetchRequest {
-        let (local, end, timeouts) = (self.config.local.key, self.log.end(), self.config.timeouts);
+        let local = self.config.local.key;
+        let end = self.log.end();
+        let timeouts = self.config.timeouts;
         // Sending a high watermark of −1 makes the leader respond immediately.
         let knows = matches!(
             &self.state,
@@ -292,7 +294,8 @@ impl<L: RaftLog> Raft<L> {
             .map_err(|error| damaged(error.to_string()))?;
         let fetched = fetched.ok_or_else(|| damaged("it holds no whole batch".to_owned()))?;
         for batch in batches(fetched.bytes).flatten() {
-            let (offset, end) = (batch.base_offset, self.log.end().offset);
+            let offset = batch.base_offset;
+            let end = self.log.end().offset;
             if offset != end {
                 return Err(damaged(format!(
                     "a batch begins at offset {offset}, and the log ends at {end}"

@@ -107,7 +107,8 @@ impl<L: RaftLog> Raft<L> {
     /// The replication progress of all replicas; `None` unless this node is the leader.
     #[must_use]
     pub fn replication(&self, now: Now) -> Option<Replication> {
-        let (replicas, end) = (&self.leader()?.replicas, self.log.end().offset);
+        let replicas = &self.leader()?.replicas;
+        let end = self.log.end().offset;
         let mut own = ReplicaState::unknown(self.config.local.key);
         own.fetched(end, end, now.wall_ms);
         let of_voter = |&VoterNode { key, .. }: &VoterNode| {
@@ -147,7 +148,8 @@ mod tests {
 
     #[test]
     fn a_silent_observer_is_forgotten() {
-        let (mut replicas, voters) = (Replicas::default(), VoterSet::default());
+        let mut replicas = Replicas::default();
+        let voters = VoterSet::default();
         replicas.heard(KEY, &voters, 0);
         replicas.heard(ReplicaKey::new(NodeId(8), Uuid(2)), &voters, SESSION_MS - 1);
         assert!(replicas.of(KEY).is_some());

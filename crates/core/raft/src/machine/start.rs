@@ -98,7 +98,8 @@ impl<L: RaftLog> Raft<L> {
     }
 
     fn check_start(&self) -> Result<(), StartError> {
-        let (local, version) = (&self.config.local, self.membership().kraft_version);
+        let local = &self.config.local;
+        let version = self.membership().kraft_version;
         if !local.supports(version) {
             let (min, max) = (local.min_kraft_version, local.max_kraft_version);
             return Err(StartError::KRaftVersion { finalized: version.level(), min, max });

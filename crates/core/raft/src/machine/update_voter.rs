@@ -75,7 +75,8 @@ impl<L: RaftLog> Raft<L> {
     }
 
     fn join_request(&self) -> Request {
-        let (cluster_id, voter_id) = (Some(self.config.cluster_id.clone()), self.local_id().0);
+        let cluster_id = Some(self.config.cluster_id.clone());
+        let voter_id = self.local_id().0;
         match self.voters().get(self.local_id()) {
             Some(old) => RemoveRaftVoterRequest {
                 cluster_id,

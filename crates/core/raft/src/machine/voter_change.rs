@@ -65,7 +65,8 @@ impl<L: RaftLog> Raft<L> {
         voter: ReplicaKey,
     ) -> Result<(), VoterChangeError> {
         self.check_cluster(cluster_id).map_err(|error| {
-            let (given, own) = (cluster_id.unwrap_or_default(), &self.config.cluster_id);
+            let given = cluster_id.unwrap_or_default();
+            let own = &self.config.cluster_id;
             VoterChangeError(
                 error,
                 format!("The given id \"{given}\" doesn't match the cluster id \"{own}\""),

@@ -99,8 +99,8 @@ fn the_first_batch_of_a_leader_is_byte_for_byte_kafkas() {
         } else {
             MemoryLog::formatted(voters.clone())
         };
-        let (history, now) =
-            (log.history(&voters), Now { wall_ms: view.base_timestamp, ..Now::default() });
+        let history = log.history(&voters);
+        let now = Now { wall_ms: view.base_timestamp, ..Now::default() };
         let mut raft = Raft::start(Config::new(local(), String::new()), log, history, None, now)
             .expect("starts");
         raft.step(now, Event::Time);

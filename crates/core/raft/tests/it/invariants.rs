@@ -125,7 +125,8 @@ impl InvariantChecker {
     ) {
         let truncated = std::mem::take(&mut nodes[id].log_mut().truncated);
         let Some(raft) = &nodes[id].raft else { return };
-        let (log, epoch) = (raft.log(), raft.election().epoch);
+        let log = raft.log();
+        let epoch = raft.election().epoch;
         if let Some(first) = truncated.first() {
             let was_committed =
                 self.at(first.base).is_some_and(|(entry, then)| entry == first && *then <= epoch);
@@ -143,7 +144,8 @@ impl InvariantChecker {
     }
 
     fn check_leader(&mut self, node: &Node, raft: &Raft<MemoryLog>, id: usize, now_ms: i64) {
-        let (epoch, voters) = (raft.election().epoch, &raft.membership().voters);
+        let epoch = raft.election().epoch;
+        let voters = &raft.membership().voters;
         if let Some(known) = self.leaders.insert(epoch, (id, node.life)) {
             self.require(known == (id, node.life), "SingleLeader");
         } else {

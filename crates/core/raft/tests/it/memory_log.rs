@@ -51,7 +51,8 @@ impl MemoryLog {
     }
 
     pub(crate) fn take_snapshot(&mut self, id: SnapshotId, membership: &Membership) {
-        let (kraft_version, voters) = (membership.kraft_version, Some(&membership.voters));
+        let kraft_version = membership.kraft_version;
+        let voters = Some(&membership.voters);
         let options = SnapshotOptions {
             id,
             last_contained_log_timestamp_ms: 0,

@@ -80,8 +80,12 @@ pub(crate) fn status(world: &World) -> Vec<String> {
                 format!("{}/{}:{}", it.key.node_id, it.key.directory_id.0, it.endpoints[0].port)
             })
             .collect();
-        let (role, epoch, committed) = (raft.role(), raft.election().epoch, raft.high_watermark());
-        let (start, end, voters) = (raft.log().start, raft.log().end().offset, voters.join(" "));
+        let role = raft.role();
+        let epoch = raft.election().epoch;
+        let committed = raft.high_watermark();
+        let start = raft.log().start;
+        let end = raft.log().end().offset;
+        let voters = voters.join(" ");
         lines.push(format!(
             "node {id}: {role:?} in epoch {epoch}, log {start}..{end}, committed {committed}, \
              voters {voters}"

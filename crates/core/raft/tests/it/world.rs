@@ -176,8 +176,8 @@ impl World {
         let now = self.now();
         let node = &mut self.nodes[id];
         if node.raft.is_none() {
-            let (history, log) =
-                (node.disk.history(&self.static_voters), std::mem::take(&mut node.disk));
+            let history = node.disk.history(&self.static_voters);
+            let log = std::mem::take(&mut node.disk);
             node.raft = Some(
                 Raft::start(node.config.clone(), log, history, node.election, now).expect("starts"),
             );
@@ -228,9 +228,11 @@ impl World {
     /// RemoveRaftVoter request.
     pub(crate) fn change_voter(&mut self, id: usize, voter: usize, adds: bool) {
         let local = &self.nodes[voter].config.local;
-        let (voter_id, voter_directory_id) = (local.key.node_id.0, local.key.directory_id);
+        let voter_id = local.key.node_id.0;
+        let voter_directory_id = local.key.directory_id;
         let Endpoint { name, host, port } = local.endpoints[0].clone();
-        let (cluster_id, listeners) = (None, vec![Listener { name, host, port }]);
+        let cluster_id = None;
+        let listeners = vec![Listener { name, host, port }];
         let request = match adds {
             true => AddRaftVoterRequest {
                 cluster_id,
@@ -363,7 +365,9 @@ impl World {
         let node = &mut self.nodes[id];
         let Some(raft) = &node.raft else { return };
         node.deadline_ms = raft.deadline_ms().unwrap_or(i64::MAX);
-        let (role, election, is_stopped) = (raft.role(), raft.election(), raft.is_stopped());
+        let role = raft.role();
+        let election = raft.election();
+        let is_stopped = raft.is_stopped();
         if (role, election) != before {
             let vote = election.voted.filter(|_| role == Role::Unattached);
             self.say(id, || {

@@ -65,7 +65,8 @@ impl Sessions {
 
 fn play(seed: u64) {
     let mut random = Random::new(seed);
-    let (mut sessions, mut fetcher) = (Sessions::default(), Fetcher::new(BACKOFF_MS));
+    let mut sessions = Sessions::default();
+    let mut fetcher = Fetcher::new(BACKOFF_MS);
     let (mut followed, mut ends) = (BTreeMap::new(), BTreeMap::new());
     let (mut now_ms, mut answers) = (0, 0);
     for _ in 0..300 {

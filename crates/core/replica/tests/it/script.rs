@@ -32,7 +32,8 @@ fn lead(arguments: &[&str]) -> Leader {
         replicas: nodes(given["replicas"]),
         isr: nodes(given["isr"]),
     };
-    let (start, watermark) = (Offset(number(given["start"])), Offset(number(given["watermark"])));
+    let start = Offset(number(given["start"]));
+    let watermark = Offset(number(given["watermark"]));
     let mut leader = Leader::new(NodeId(1), registration, start, watermark, 0);
     leader.configure(1_000, number(given["min"]));
     leader

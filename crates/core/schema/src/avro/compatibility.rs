@@ -99,7 +99,8 @@ impl<'a> Comparison<'a> {
         writer_id: NodeId,
         place: Place<'_>,
     ) -> Result<Findings, Exhausted> {
-        let (reader, writer) = (&self.reader.nodes[reader_id], &self.writer.nodes[writer_id]);
+        let reader = &self.reader.nodes[reader_id];
+        let writer = &self.writer.nodes[writer_id];
         let mut findings = Findings::new();
         match (&reader.shape, &writer.shape) {
             (Shape::Union(candidates), Shape::Union(branches)) => {
@@ -203,7 +204,9 @@ impl<'a> Comparison<'a> {
         if self.names_match(reader, writer)? {
             return Ok(None);
         }
-        let (subject, ours, theirs) = (place.subject(), reader.describe(), writer.describe());
+        let subject = place.subject();
+        let ours = reader.describe();
+        let theirs = writer.describe();
         let finding = Incompatibility::new(
             "NAME_MISMATCH",
             format!("{}/name", place.path),
@@ -308,7 +311,9 @@ pub(super) fn reads(reader: Primitive, writer: Primitive) -> bool {
 }
 
 fn type_mismatch(reader: &Node, writer: &Node, place: Place<'_>) -> Incompatibility {
-    let (subject, ours, theirs) = (place.subject(), reader.describe(), writer.describe());
+    let subject = place.subject();
+    let ours = reader.describe();
+    let theirs = writer.describe();
     Incompatibility::new(
         "TYPE_MISMATCH",
         place.path,
@@ -334,7 +339,8 @@ fn missing_branch(
     if let Some(cause) = cause.filter(|cause| cause.kind == KIND) {
         return Incompatibility { path: place.path.to_owned(), ..cause.clone() };
     }
-    let (subject, theirs) = (place.subject(), writer.describe());
+    let subject = place.subject();
+    let theirs = writer.describe();
     let problem = format!(
         "{subject} has a union in the {READER} schema with no branch that reads {theirs} of the \
          {WRITER} schema"

@@ -34,7 +34,8 @@ pub(crate) fn walk_entities(
     for field in fields {
         let Value::Object(field) = field else { continue };
         let field_name = field.get_str("name").unwrap_or_default();
-        let (full, short) = (walk.join(&path, field_name)?, walk.join(name.simple(), field_name)?);
+        let full = walk.join(&path, field_name)?;
+        let short = walk.join(name.simple(), field_name)?;
         walk.visit_object(EntityType::Field, Some(&full), &[&short], field);
         field
             .get_mut("type")

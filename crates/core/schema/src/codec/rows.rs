@@ -183,7 +183,8 @@ impl RowEncoder {
         check_length(text_bytes)?;
         let value = take_object(&self.targets, cells, self.separator)?;
         if let Some(column) = cells.iter().position(|cell| !cell.trim().is_empty()) {
-            let (number, cell) = (column + 1, Quoted(cells[column]));
+            let number = column + 1;
+            let cell = Quoted(cells[column]);
             return Err(stop(format_args!("column {number} has no name, but has the text {cell}")));
         }
         self.codec.encode(&value, text_bytes, out)

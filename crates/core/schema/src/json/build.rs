@@ -273,7 +273,8 @@ impl<'a> Subschema<'_, 'a> {
         else {
             return Ok(None);
         };
-        let (mut seen, mut ids) = (BTreeSet::new(), Vec::new());
+        let mut seen = BTreeSet::new();
+        let mut ids = Vec::new();
         for item in items {
             if items.len() == 1 || seen.insert(self.graph.key(item)?) {
                 ids.push(self.child(item));

@@ -10,7 +10,8 @@ use crate::value::{self, Object, Value};
 const MAX_SHOWN: usize = 12;
 
 pub(crate) fn outline(text: &str) -> Result<Outline, SchemaError> {
-    let (root, mut outliner) = (value::parse(text)?, Outliner::default());
+    let root = value::parse(text)?;
+    let mut outliner = Outliner::default();
     let example = walk(&root, &root, &mut outliner);
     Ok(outliner.finish(&example.unwrap_or(Value::Null)))
 }
@@ -78,8 +79,9 @@ fn empty(type_name: &str, schema: &Object) -> Value {
 fn describe(node: &Value) -> OutlineField {
     let keyword = |name| node.as_object()?.get(name);
     let text = |name| keyword(name)?.as_str().map(str::to_owned);
-    let (logical_type, default, doc) =
-        (text("format"), keyword("default").map(Value::to_string), text("description"));
+    let logical_type = text("format");
+    let default = keyword("default").map(Value::to_string);
+    let doc = text("description");
     OutlineField {
         type_name: type_name(node),
         logical_type,

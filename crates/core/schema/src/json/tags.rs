@@ -145,7 +145,8 @@ pub(crate) fn walk_entities(walk: &mut Walk<'_>, root: &mut Value) -> Result<(),
         if is_property {
             walk.visit_object(EntityType::Field, Some(&path.full), &[&path.short], schema);
         }
-        let (kinds, types) = (kinds(schema), types(schema));
+        let kinds = kinds(schema);
+        let types = types(schema);
         let typed =
             path.among(walk, "allof", &kinds, kind_of_types(&types).unwrap_or(Kind::Empty))?;
         let object = typed.among(walk, "anyof", &types, Kind::Object)?.then(walk, "object")?;

@@ -263,8 +263,9 @@ impl<'a> Comparison<'a> {
             && reader != "bytes"
             && ours != theirs
         {
-            let (subject, ours, theirs) =
-                (subject(fields.reader, scopes.reader), ours.name(), theirs.name());
+            let subject = subject(fields.reader, scopes.reader);
+            let ours = ours.name();
+            let theirs = theirs.name();
             let problem = format!(
                 "{subject} is {ours} in the {READER} schema but {theirs} in the {WRITER} schema"
             );
@@ -333,7 +334,8 @@ impl<'a> Comparison<'a> {
     /// package. If either comes from a referenced schema, they must also be compatible. Messages
     /// declared in the schemas themselves are checked for compatibility separately.
     fn same_message(&mut self, types: Pair<(&'a str, Symbol<'a>)>) -> Result<bool, Exhausted> {
-        let (names, symbols) = (types.map(|(name, _)| name), types.map(|(_, symbol)| symbol));
+        let names = types.map(|(name, _)| name);
+        let symbols = types.map(|(_, symbol)| symbol);
         let local_names = types.map(|(name, symbol)| &name[symbol.package_bytes..]);
         if local_names.reader != local_names.writer {
             return Ok(false);

@@ -329,7 +329,8 @@ impl Parser<'_> {
 
     fn method(&mut self) -> Parsed<Method> {
         self.keyword("rpc")?;
-        let (name, request) = (self.name("a method name")?, self.payload()?);
+        let name = self.name("a method name")?;
+        let request = self.payload()?;
         self.keyword("returns")?;
         let mut method = Method { name, request, response: self.payload()?, options: Vec::new() };
         if !self.scanner.eat(b';')? {

@@ -20,8 +20,8 @@ pub fn walk_entities(
         for oneof in &mut message.oneofs {
             let in_oneof = walk.join(&path, &oneof.name)?;
             for field in &mut oneof.fields {
-                let (short, long) =
-                    (walk.join(&path, &field.name)?, walk.join(&in_oneof, &field.name)?);
+                let short = walk.join(&path, &field.name)?;
+                let long = walk.join(&in_oneof, &field.name)?;
                 visit(walk, EntityType::Field, &short, &[&long], &mut field.options);
             }
         }

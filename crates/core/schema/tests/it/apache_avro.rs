@@ -54,7 +54,8 @@ fn a_record_resolves_to_every_schema_that_java_calls_compatible() {
 
 #[test]
 fn texts_and_incompatibilities_equal_javas() {
-    let (mut differences, mut verdicts) = (Vec::new(), [0, 0]);
+    let mut differences = Vec::new();
+    let mut verdicts = [0, 0];
     for row in rows() {
         let (old, new) = (parse(&row["old"]), parse(&row["new"]));
         if old.is_none() || new.as_ref().map(Schema::canonical) != row["stored"].as_str() {

@@ -15,7 +15,8 @@ use crate::{apache_avro, register, testdata};
 fn splice<T: Clone>(random: &mut Random, items: &[T], donor: &[T]) -> Vec<T> {
     let mut items = items.to_vec();
     for _ in 0..=random.below(2) {
-        let (at, from) = (random.below(items.len() + 1), random.below(donor.len() + 1));
+        let at = random.below(items.len() + 1);
+        let from = random.below(donor.len() + 1);
         let (removed, inserted) =
             if random.one_in(2) { (1, 1) } else { (random.below(8), random.below(8)) };
         items.splice(
@@ -254,7 +255,8 @@ fn a_mutated_avro_record_resolves_to_a_valid_record_or_not_at_all() {
     let corpus = avro_records();
     for_each_seed(|random| {
         let ((writer, original), (other, donor)) = (random.pick(&corpus), random.pick(&corpus));
-        let (bytes, mut out) = (splice(random, original, donor), Vec::new());
+        let bytes = splice(random, original, donor);
+        let mut out = Vec::new();
         let reader = if random.one_in(4) { other } else { writer };
         reader.resolve(writer, &bytes, &mut out).is_ok_and(|()| {
             assert_eq!(reader.validate(&out), Ok(()), "{bytes:?}");

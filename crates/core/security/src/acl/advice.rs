@@ -30,7 +30,8 @@ pub fn command(
             line
         }
         _ => {
-            let (who, operation) = (quoted(&principal.to_string()), operation.pascal_case_name());
+            let who = quoted(&principal.to_string());
+            let operation = operation.pascal_case_name();
             let resource = about(resource.kind(), resource.name());
             format!("kafka-acls --add --allow-principal {who} --operation {operation}{resource}")
         }

@@ -109,7 +109,8 @@ impl StandardAuthorizer {
         if self.0.super_users.iter().any(|user| client.is(user)) {
             return Rule::SuperUser;
         }
-        let (mut has_acls, mut allowing) = (false, None);
+        let mut has_acls = false;
+        let mut allowing = None;
         for acl in acls {
             has_acls = true;
             if !client.is_matched_by(acl) || !covers(acl, operation) {

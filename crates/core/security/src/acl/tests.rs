@@ -103,7 +103,8 @@ impl Case {
 
     /// The authorizer's decisions for this resource and for any topic.
     fn outcome(&self) -> (bool, bool) {
-        let (image, principal) = (image(&self.acls), Principal::user(self.user.to_owned()));
+        let image = image(&self.acls);
+        let principal = Principal::user(self.user.to_owned());
         let client = Client { principal: &principal, host: self.host };
         let rule = self.authorizer.authorize(&image.acls, client, self.operation, self.resource());
         if let Rule::Acl(acl) = rule {
@@ -194,8 +195,10 @@ impl Case {
     fn text(&self) -> String {
         let acl = |acl: &AclBinding| {
             let (pattern, entry) = (&acl.pattern, &acl.entry);
-            let (kind, how) = (pattern.resource_type.code(), pattern.pattern_type.code());
-            let (operation, permission) = (entry.operation.code(), entry.permission_type.code());
+            let kind = pattern.resource_type.code();
+            let how = pattern.pattern_type.code();
+            let operation = entry.operation.code();
+            let permission = entry.permission_type.code();
             format!(
                 "{kind} {} {how} {} {} {operation} {permission}",
                 pattern.name, entry.principal, entry.host

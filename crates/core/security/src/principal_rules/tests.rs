@@ -7,7 +7,8 @@ const SAID: &str = include_str!("../../testdata/principal_rules.txt");
 
 #[test]
 fn mapped_users_match_the_reference() {
-    let (notation, mut checked) = (Notation::new().expect("valid"), 0);
+    let notation = Notation::new().expect("valid");
+    let mut checked = 0;
     for line in SAID.lines() {
         let parts: Vec<&str> = line.split('\t').collect();
         let [rules, name, expected] = parts[..] else { panic!("{line}") };
@@ -53,7 +54,8 @@ fn any_text_is_read_or_refused() {
         "{",
     ];
     let rounds: u64 = headwater_testkit::seed_count(2_000);
-    let (notation, mut read) = (Notation::new().expect("valid"), 0);
+    let notation = Notation::new().expect("valid");
+    let mut read = 0;
     for seed in 0..rounds {
         let mut state = seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1;
         let mut rules = String::new();

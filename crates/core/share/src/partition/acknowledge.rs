@@ -158,7 +158,8 @@ impl SharePartition {
     }
 
     fn check(&self, member: &str, acknowledgement: &Acknowledgement) -> Result<(), ShareError> {
-        let (first, last) = (acknowledgement.first_offset.0, acknowledgement.last_offset.0);
+        let first = acknowledgement.first_offset.0;
+        let last = acknowledgement.last_offset.0;
         match self.ranges.end() {
             end if end == self.ranges.start() => return Err(NOT_FOUND),
             end if first >= end => return Err(FIRST_PAST_END),

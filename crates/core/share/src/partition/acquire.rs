@@ -86,7 +86,9 @@ impl SharePartition {
             return Vec::new();
         }
         let first_new = self.ranges.end();
-        let (mut read_end, mut deliverable, mut batch_bounds) = (fetch_offset.0, 0, Vec::new());
+        let mut read_end = fetch_offset.0;
+        let mut deliverable = 0;
+        let mut batch_bounds = Vec::new();
         for batch in batches {
             let span = read_end.max(batch.base_offset.0)..batch.last_offset.0 + 1;
             if span.is_empty() {
@@ -226,7 +228,8 @@ impl SharePartition {
             return;
         }
         self.ranges.push(span.end, Phase::Available, 0);
-        let (config, outbox) = (&self.config, &mut self.outbox);
+        let config = &self.config;
+        let outbox = &mut self.outbox;
         self.ranges.update(span, |span, range| {
             if is_waiting(&range.phase) {
                 range.phase = Phase::Finished;
@@ -247,7 +250,8 @@ impl SharePartition {
             AcquireMode::BatchOptimized => i64::from(request.batch_size).max(1),
             AcquireMode::RecordLimit => i64::MAX,
         };
-        let (mut first, end) = (first_new.max(self.ranges.start()), self.ranges.end());
+        let mut first = first_new.max(self.ranges.start());
+        let end = self.ranges.end();
         for &bound in batch_bounds.iter().filter(|bound| **bound < end).chain([&end]) {
             if bound - first >= size || bound == end {
                 self.ranges.form_in_flight_batch(first..bound);
@@ -265,7 +269,8 @@ impl SharePartition {
     ) -> Vec<AcquiredRecords> {
         let deadline_ms = now.monotonic_ms.saturating_add(self.config.lock_duration_ms);
         let phase = Phase::Acquired(Lock { member: Arc::clone(&request.member), deadline_ms });
-        let (mut acquired, mut count) = (Vec::<AcquiredRecords>::new(), 0);
+        let mut acquired = Vec::<AcquiredRecords>::new();
+        let mut count = 0;
         while count < max_records {
             let Some(batch) = self
                 .ranges
@@ -323,7 +328,9 @@ impl SharePartition {
             .ranges
             .deliverable(span.clone())
             .any(|(_, it)| it.delivery_count >= throttled_from);
-        let (mut spans, mut count, mut halved) = (Vec::new(), 0, false);
+        let mut spans = Vec::new();
+        let mut count = 0;
+        let mut halved = false;
         for (offsets, range) in self.ranges.deliverable(span) {
             let deliveries = range.delivery_count;
             if self.config.delivery_count_limit > 2

@@ -250,7 +250,8 @@ impl SharePartition {
     /// Releases an acquisition lock without an acknowledgement. A record below the delivery count
     /// limit becomes available without waiting for the share state write.
     fn unlock(&mut self, span: Span) {
-        let (config, outbox) = (&self.config, &mut self.outbox);
+        let config = &self.config;
+        let outbox = &mut self.outbox;
         let mut transition = Transition::default();
         self.ranges.update(span, |span, range| {
             if range.delivery_count < config.delivery_count_limit {

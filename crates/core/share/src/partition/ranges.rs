@@ -213,7 +213,8 @@ impl Ranges {
     pub(super) fn form_in_flight_batch(&mut self, span: Span) {
         let is_plain =
             |range: &OffsetRange| range.phase == Phase::Available && range.key_hash.is_none();
-        let (mut joined, mut previous) = (Vec::new(), None::<&mut OffsetRange>);
+        let mut joined = Vec::new();
+        let mut previous = None::<&mut OffsetRange>;
         for (first, range) in self.ranges.range_mut(span.clone()) {
             range.in_flight_batch = span.clone();
             match &mut previous {

@@ -107,7 +107,8 @@ impl Outbox {
         if self.dead_letters.retry_at_ms.is_some()
             && (transition.ticket.is_some() || !transition.stored.is_empty())
         {
-            let (ticket, stored) = (transition.ticket.take(), take(&mut transition.stored));
+            let ticket = transition.ticket.take();
+            let stored = take(&mut transition.stored);
             self.submit_state(Transition { ticket, stored, dead_letters: Vec::new() });
         }
         self.dead_letters.waiting.push(transition);
@@ -243,11 +244,12 @@ impl SharePartition {
         if !self.outbox.state.is_ready() {
             return None;
         }
-        let (transitions, mut noted) =
-            (take(&mut self.outbox.state.waiting), take(&mut self.outbox.noted));
+        let transitions = take(&mut self.outbox.state.waiting);
+        let mut noted = take(&mut self.outbox.noted);
         let start_offset = Offset(self.ranges.start());
         noted.remove_below(start_offset);
-        let (mut batches, mut finished) = (noted.clone(), self.ranges.counts().finished);
+        let mut batches = noted.clone();
+        let mut finished = self.ranges.counts().finished;
         let spans = transitions.iter().flat_map(|transition| &transition.stored);
         for (span, range) in spans.flat_map(|span| self.ranges.overlapping(span.clone())) {
             let Phase::Storing { outcome, .. } = range.phase else {
@@ -284,7 +286,8 @@ impl SharePartition {
     pub fn write_completed(&mut self, now: Now, result: Result<(), ErrorCode>) {
         let transitions = self.outbox.state.in_flight.take().expect("a write is in flight");
         let noted = take(&mut self.outbox.noted_in_flight);
-        let (config, mut repeated) = (&self.config, Transition::default());
+        let config = &self.config;
+        let mut repeated = Transition::default();
         for transition in transitions {
             for span in transition.stored {
                 self.ranges.update(span, |span, range| match (&range.phase, result) {

@@ -62,8 +62,9 @@ impl Snapshot {
 
 impl StateRecord {
     pub(super) fn encode(&self) -> Result<(Vec<u8>, Option<Vec<u8>>), EncodeError> {
-        let (group_id, topic_id, partition) =
-            (self.key.group.to_string(), self.key.topic_id, self.key.partition.0);
+        let group_id = self.key.group.to_string();
+        let topic_id = self.key.topic_id;
+        let partition = self.key.partition.0;
         let key: RecordKey = match self.change {
             Change::Update(_) => ShareUpdateKey { group_id, topic_id, partition }.into(),
             Change::Snapshot(_) | Change::Tombstone => {

@@ -33,7 +33,8 @@ impl Coordinator {
         let (config, shard, image) = Default::default();
         let mut coordinator =
             Self { config, shard, image, now_ms: 0, log: Vec::new(), log_start: 0 };
-        let (replicas, directories) = (vec![1], vec![Uuid(9)]);
+        let replicas = vec![1];
+        let directories = vec![Uuid(9)];
         coordinator.replay(TopicRecord { name: "t".into(), topic_id: TOPIC_ID }.into());
         coordinator.replay(
             PartitionRecord {
@@ -55,7 +56,9 @@ impl Coordinator {
     }
 
     fn with_context<T>(&mut self, step: impl FnOnce(&mut Shard, &Context<'_>) -> T) -> T {
-        let (now_ms, config, image) = (self.now_ms, &self.config, &self.image);
+        let now_ms = self.now_ms;
+        let config = &self.config;
+        let image = &self.image;
         step(
             &mut self.shard,
             &Context { now_ms, wall_ms: now_ms + 1_000_000, random: 0, config, image },
@@ -123,7 +126,8 @@ impl Coordinator {
         epochs: (i32, i32),
         write: StateWrite,
     ) -> Result<(), ErrorCode> {
-        let (state_epoch, leader_epoch) = (epochs.0, LeaderEpoch(epochs.1));
+        let state_epoch = epochs.0;
+        let leader_epoch = LeaderEpoch(epochs.1);
         self.run(WriteState { key: key(group), state_epoch, leader_epoch, write })
             .map_err(|it| it.code)
     }

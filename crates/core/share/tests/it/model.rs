@@ -120,7 +120,8 @@ impl Model {
     }
 
     fn append(&mut self) {
-        let (random, wall_ms) = (&mut self.random, self.world.now.wall_ms);
+        let random = &mut self.random;
+        let wall_ms = self.world.now.wall_ms;
         let records: Vec<_> = (0..random.below(7))
             .map(|_| {
                 let key_hash = (!random.one_in(5)).then(|| random.below(6) as u64);
@@ -140,11 +141,11 @@ impl Model {
 
     fn fetch(&mut self, member: &'static str) {
         let mode = *self.random.pick(&[AcquireMode::BatchOptimized, AcquireMode::RecordLimit]);
-        let (max_records, batch_size) =
-            (1 + self.random.below(12) as i32, self.random.below(8) as i32);
+        let max_records = 1 + self.random.below(12) as i32;
+        let batch_size = self.random.below(8) as i32;
         let request = AcquireRequest { member: member.into(), mode, max_records, batch_size };
-        let (position, max_batches) =
-            (self.world.partition.fetch_position(), 1 + self.random.below(5));
+        let position = self.world.partition.fetch_position();
+        let max_batches = 1 + self.random.below(5);
         let acquired = match std::mem::replace(&mut self.stale_position, position) {
             Some(stale) if self.random.one_in(4) => {
                 self.world.acquire_at(stale, &request, max_batches)

@@ -60,7 +60,8 @@ impl Player {
 
     fn run(&mut self, line: &str) -> Vec<String> {
         let words: Vec<_> = line.split(' ').collect();
-        let (world, mut output) = (&mut self.world, Vec::new());
+        let world = &mut self.world;
+        let mut output = Vec::new();
         let outcome = |word: &str| (word != "wait").then_some(word == "ok");
         match words[..] {
             ["new"] => *self = Self::new(),
@@ -141,7 +142,8 @@ impl Player {
 
     fn set(&mut self, setting: &str) {
         let (name, value) = setting.split_once('=').unwrap();
-        let (config, value) = (&mut self.world.config, value.parse::<u32>().unwrap());
+        let config = &mut self.world.config;
+        let value = value.parse::<u32>().unwrap();
         match name {
             "limit" => config.delivery_count_limit = value as i16,
             "locks" => config.max_record_locks = value,
@@ -219,8 +221,8 @@ fn acknowledgement(verb: &str, offsets: &str) -> Acknowledgement {
         _ => panic!("{verb}"),
     };
     let (first, last) = offsets.split_once('-').unwrap_or((offsets, offsets));
-    let (first_offset, last_offset) =
-        (Offset(first.parse().unwrap()), Offset(last.parse().unwrap()));
+    let first_offset = Offset(first.parse().unwrap());
+    let last_offset = Offset(last.parse().unwrap());
     Acknowledgement { first_offset, last_offset, types: vec![kind as i8] }
 }
 

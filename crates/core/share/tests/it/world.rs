@@ -23,7 +23,8 @@ pub struct World {
 
 impl World {
     pub fn new(config: PartitionConfig) -> Self {
-        let (now, mut coordinator) = (Now::default(), Coordinator::new());
+        let now = Now::default();
+        let mut coordinator = Coordinator::new();
         coordinator.initialize("g", 1, 0).unwrap();
         let partition = SharePartition::load(now, config, Offset::ZERO, &[]);
         Self { now, config, log: Vec::new(), log_end: 0, coordinator, leader_epoch: 0, partition }
@@ -38,7 +39,8 @@ impl World {
             deliver_at_ms,
         });
         self.log_end += records.len().max(1) as i64;
-        let (base_offset, last_offset) = (Offset(base), Offset(self.log_end - 1));
+        let base_offset = Offset(base);
+        let last_offset = Offset(self.log_end - 1);
         self.log.push(LogBatch {
             base_offset,
             last_offset,

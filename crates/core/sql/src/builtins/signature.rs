@@ -83,7 +83,8 @@ impl Signature {
     /// Matches a call's arguments against this function signature. Returns the types to convert the
     /// arguments to, and the result type; `None` if they do not match.
     fn apply(&self, arguments: &[Argument]) -> Option<(Vec<Type>, Type)> {
-        let (patterns, mut bindings) = (self.patterns(arguments.len())?, Bindings::default());
+        let patterns = self.patterns(arguments.len())?;
+        let mut bindings = Bindings::default();
         for (pattern, argument) in patterns.iter().zip(arguments) {
             let is_time =
                 argument.is_text && pattern.instantiate(&Type::Null, &bindings).is_temporal();

@@ -266,7 +266,8 @@ fn subscript(mut args: Vec<Expr>) -> Result<Expr> {
 }
 
 fn arithmetic(operator: Arithmetic, args: Vec<Expr>) -> Result<Expr> {
-    let (left, right) = (&args[0].ty, &args[1].ty);
+    let left = &args[0].ty;
+    let right = &args[1].ty;
     let common = left
         .common(right)
         .filter(|ty| ty.is_numeric() || *ty == Type::String && operator == Arithmetic::Add);

@@ -122,7 +122,8 @@ impl Analyzer<'_> {
                 let state = self.expr(state)?;
                 let step = self.lambda(step, &[vec![state.ty.clone()], item].concat())?;
                 if step.ty.common(&state.ty).as_ref() != Some(&state.ty) {
-                    let (given, needed) = (&step.ty, &state.ty);
+                    let given = &step.ty;
+                    let needed = &state.ty;
                     let message = format!(
                         "The lambda of REDUCE returns {given}, but the state is {needed}. CAST one \
                          of them."

@@ -444,7 +444,8 @@ impl Node {
     }
 
     fn predicate(&self, row: &[Value], frame: &mut Frame) -> Option<bool> {
-        let (first, rest) = (self.args[0].get(row, frame), &self.args[1..]);
+        let first = self.args[0].get(row, frame);
+        let rest = &self.args[1..];
         let mut holds = |operator, other: &Node| {
             let other = other.get(row, frame);
             frame.compare(operator, &first, &other)
@@ -517,7 +518,8 @@ impl Node {
     }
 
     fn lambda(&self, row: &[Value], frame: &mut Frame) -> Value {
-        let (collection, args) = (self.args[0].eval(row, frame), &self.args);
+        let collection = self.args[0].eval(row, frame);
+        let args = &self.args;
         let is_true = |value: Value| value.as_bool() == Some(true);
         let value = match (&self.kind, &collection) {
             (Kind::Filter, Value::Array(items)) => Value::array(

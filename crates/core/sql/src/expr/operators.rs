@@ -35,7 +35,8 @@ pub(super) fn arithmetic(operator: Arithmetic, left: &Value, right: &Value, ty: 
             Arithmetic::Remainder => a % b,
         }),
         (Value::Decimal(a), Value::Decimal(b), &Type::Decimal { precision, scale }) => {
-            let (a, b) = (&**a, &**b);
+            let a = &**a;
+            let b = &**b;
             let exact = match operator {
                 Arithmetic::Add => a + b,
                 Arithmetic::Subtract => a - b,
@@ -139,7 +140,8 @@ pub(super) fn subscript(collection: &Value, index: &Value) -> Value {
 /// Matches a LIKE pattern. It backtracks only to the last `%`, so the time is at most the product
 /// of the lengths.
 pub(super) fn like(text: &str, pattern: &str, escape: Option<char>) -> bool {
-    let (mut text, mut pattern) = (text.chars(), pattern.chars());
+    let mut text = text.chars();
+    let mut pattern = pattern.chars();
     let mut retry = None;
     loop {
         let is_match = match pattern.next() {

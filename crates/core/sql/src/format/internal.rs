@@ -131,7 +131,8 @@ impl<'a> Input<'a> {
     }
 
     pub fn list(&mut self, depth: usize) -> Result<Row, ValueError> {
-        let (count, depth) = (self.long()?.unsigned_abs() as usize, Input::deeper(depth)?);
+        let count = self.long()?.unsigned_abs() as usize;
+        let depth = Input::deeper(depth)?;
         let mut values = Vec::with_capacity(count.min(self.0.len()).min(1_024));
         for _ in 0..count {
             values.push(self.value(depth)?);

@@ -326,7 +326,8 @@ impl<'de> Visitor<'de> for Fields<'_> {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<Row, A::Error> {
-        let (mut row, mut hint) = (Row::with_capacity(self.capacity), 0);
+        let mut row = Row::with_capacity(self.capacity);
+        let mut hint = 0;
         row.resize(self.fields.len(), Value::Null);
         let mut exact_matches = FieldSet::default();
         while let Some(found) = members.next_key_seed(Member { fields: self.fields, hint })? {

@@ -122,7 +122,8 @@ pub(super) fn check_field_name(name: &str, language: &str) -> Result<()> {
 
 /// Derives a schema from columns, for a format that uses schemas.
 pub(crate) fn derive_schema(spec: &FormatSpec, columns: &[Field]) -> Result<Option<Schema>> {
-    let (ty, name) = (spec.record_type(columns), spec.schema_name.as_deref());
+    let ty = spec.record_type(columns);
+    let name = spec.schema_name.as_deref();
     let (kind, text) = match spec.format {
         _ if columns.is_empty() => return Ok(None),
         Format::Avro => (SchemaType::Avro, avro::derive(&ty, name.unwrap_or(avro::DEFAULT_NAME))?),

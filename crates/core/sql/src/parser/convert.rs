@@ -69,7 +69,8 @@ fn distinct(mut compared: Expr, original: &sql::Expr, negated: bool) -> Expr {
         return compared;
     };
     let mut right = compared.args.pop().expect("two operands");
-    let (mut first, mut original) = (&mut right, &**original);
+    let mut first = &mut right;
+    let mut original = &**original;
     while let sql::Expr::BinaryOp { op: op @ (BinaryOperator::And | BinaryOperator::Or), .. } =
         original
     {

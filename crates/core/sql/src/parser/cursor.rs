@@ -129,7 +129,8 @@ impl Cursor<'_, '_> {
             }
             _ => None,
         };
-        let (next, previous) = (self.peek(0), self.parser.get_current_token());
+        let next = self.peek(0);
+        let previous = self.parser.get_current_token();
         if let (None, Some(hint), true) =
             (hint(next), hint(&previous.token), self.parser.index() > 0)
         {
@@ -199,7 +200,8 @@ impl Cursor<'_, '_> {
     /// Parses a name, such as a topic name, exactly as written: either quoted text, or the adjacent
     /// tokens up to the next space.
     pub fn spelling(&mut self, what: &str) -> Result<String> {
-        let (mut text, mut end) = (String::new(), self.span().start);
+        let mut text = String::new();
+        let mut end = self.span().start;
         loop {
             match self.peek(0) {
                 Token::SingleQuotedString(_) if text.is_empty() => return self.string(),
@@ -231,7 +233,8 @@ impl Cursor<'_, '_> {
     /// Parses a duration such as `5 SECONDS` into milliseconds.
     pub fn duration(&mut self) -> Result<i64> {
         const UNITS: [&str; 5] = ["MILLISECONDS", "SECONDS", "MINUTES", "HOURS", "DAYS"];
-        let (position, count) = (self.position(), self.number::<i64>()?);
+        let position = self.position();
+        let count = self.number::<i64>()?;
         let unit = self.word(0).and_then(temporal::unit_ms);
         let unit = unit.ok_or_else(|| {
             self.expected_among("MILLISECONDS, SECONDS, MINUTES, HOURS or DAYS", &UNITS)

@@ -245,7 +245,8 @@ impl Cursor<'_, '_> {
     }
 
     fn call(&mut self) -> Result<Expr> {
-        let (span, name) = (self.span(), self.any_name()?.text.to_uppercase());
+        let span = self.span();
+        let name = self.any_name()?.text.to_uppercase();
         self.advance();
         let end = &Token::RParen;
         match name.as_str() {

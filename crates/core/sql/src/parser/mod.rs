@@ -88,7 +88,8 @@ fn tokenize(dialect: &StreamDialect, text: &str) -> Result<Vec<TokenWithSpan>> {
         };
         Error::at(position, format!("{}.", error.message.trim_end_matches('.')))
     })?;
-    let (mut tokens, mut operators) = (Vec::new(), 0);
+    let mut tokens = Vec::new();
+    let mut operators = 0;
     for token in found.into_iter().filter(|token| !matches!(token.token, Token::Whitespace(_))) {
         operators += usize::from(is_operator(&token.token));
         if operators > MAX_OPERATORS {

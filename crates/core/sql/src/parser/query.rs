@@ -29,7 +29,8 @@ impl Cursor<'_, '_> {
     /// Parses a SELECT statement up to its ORDER BY clause.
     pub(super) fn select(&mut self, enclosing: &Enclosing) -> Result<Query> {
         self.expect("SELECT")?;
-        let (distinct, items) = (self.take("DISTINCT"), self.list(Self::select_item)?);
+        let distinct = self.take("DISTINCT");
+        let items = self.list(Self::select_item)?;
         let ends = matches!(self.peek(0), Token::EOF | Token::SemiColon | Token::RParen)
             || ["UNION", "WHERE", "ORDER BY", "LIMIT"].iter().any(|it| self.is(it));
         let from = if ends && !items.iter().any(|item| matches!(item, SelectItem::All(_))) {
@@ -149,7 +150,8 @@ impl Cursor<'_, '_> {
         if self.is_reserved() {
             self.name()?;
         }
-        let (is_bare, mut position) = (self.word(0).is_some(), self.position());
+        let is_bare = self.word(0).is_some();
+        let mut position = self.position();
         let spelling = self.spelling("the name of a stream, a table or a topic")?;
         position.length = position.length.max(spelling.chars().count() as u32);
         let text = if is_bare { spelling.to_uppercase() } else { spelling.clone() };
@@ -221,7 +223,8 @@ impl Cursor<'_, '_> {
         if self.is("GROUPING SETS") {
             return Err(self.unsupported("GROUPING SETS"));
         }
-        let (start, mut depth) = (self.parser.index(), 0);
+        let start = self.parser.index();
+        let mut depth = 0;
         let is_tuple =
             (start..).map(|index| &self.parser.token_at(index).token).find_map(|token| {
                 match token {

@@ -10,7 +10,8 @@ use crate::limits::MAX_STATEMENT_BYTES;
 fn pieces(text: &str) -> impl Iterator<Item = (usize, &str, bool)> {
     let mut offset = 0;
     std::iter::from_fn(move || {
-        let (start, rest) = (offset, &text[offset..]);
+        let start = offset;
+        let rest = &text[offset..];
         let first = rest.chars().next()?;
         let until = |from: usize, end: &str| rest[from..].find(end).map(|at| from + at + end.len());
         let (length, is_blank) = match first {
@@ -29,7 +30,9 @@ fn pieces(text: &str) -> impl Iterator<Item = (usize, &str, bool)> {
 /// The statements of a script, each with its semicolon and without the comments before it. The last
 /// may lack the semicolon.
 pub fn split(script: &str) -> Vec<&str> {
-    let (mut statements, mut start, mut end) = (Vec::new(), None, 0);
+    let mut statements = Vec::new();
+    let mut start = None;
+    let mut end = 0;
     for (offset, piece, _) in pieces(script).filter(|(_, _, is_blank)| !is_blank) {
         end = offset + piece.len();
         if piece == ";" {
@@ -54,7 +57,8 @@ pub fn is_complete(text: &str) -> bool {
 /// `${name}`. Inside quotes an undefined variable stays as it is, because the settings of
 /// connectors use the same notation.
 pub fn substitute(text: &str, variables: &BTreeMap<String, String>) -> Result<String> {
-    let (mut result, mut copied) = (String::new(), 0);
+    let mut result = String::new();
+    let mut copied = 0;
     for (offset, piece, _) in pieces(text).filter(|(_, _, is_blank)| !is_blank) {
         for at in piece.match_indices('$').map(|(at, _)| offset + at) {
             let Some(rest) = text[at..].strip_prefix("${") else { continue };

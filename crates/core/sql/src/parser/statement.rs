@@ -72,13 +72,15 @@ impl Cursor<'_, '_> {
 
     fn create(&mut self) -> Result<Statement> {
         if self.take("TYPE") {
-            let (if_not_exists, name) = (self.take("IF NOT EXISTS"), self.name()?);
+            let if_not_exists = self.take("IF NOT EXISTS");
+            let name = self.name()?;
             self.expect("AS")?;
             return Ok(Statement::CreateType { name, ty: self.data_type()?, if_not_exists });
         }
         let is_source = self.is("SOURCE CONNECTOR");
         if self.take("SOURCE CONNECTOR") || self.take("SINK CONNECTOR") {
-            let (if_not_exists, name) = (self.take("IF NOT EXISTS"), self.name()?);
+            let if_not_exists = self.take("IF NOT EXISTS");
+            let name = self.name()?;
             self.expect("WITH")?;
             let config = self.parenthesized(|it| {
                 let name = it.spelling("the name of a setting")?;
@@ -87,9 +89,11 @@ impl Cursor<'_, '_> {
             })?;
             return Ok(Statement::CreateConnector { name, is_source, if_not_exists, config });
         }
-        let (or_replace, read_only, kind) =
-            (self.take("OR REPLACE"), self.take("SOURCE"), self.choose(&KINDS)?);
-        let (if_not_exists, name) = (self.take("IF NOT EXISTS"), self.source_name()?);
+        let or_replace = self.take("OR REPLACE");
+        let read_only = self.take("SOURCE");
+        let kind = self.choose(&KINDS)?;
+        let if_not_exists = self.take("IF NOT EXISTS");
+        let name = self.source_name()?;
         let columns = if *self.peek(0) == Token::LParen {
             self.parenthesized(|it| it.column(kind))?
         } else {
@@ -130,7 +134,9 @@ impl Cursor<'_, '_> {
     }
 
     fn column(&mut self, kind: SourceKind) -> Result<ColumnDefinition> {
-        let (name, ty, position) = (self.name()?, self.data_type()?, self.position());
+        let name = self.name()?;
+        let ty = self.data_type()?;
+        let position = self.position();
         let is_primary = self.take("PRIMARY KEY");
         let role = if is_primary || self.take("KEY") {
             match (kind, is_primary) {
@@ -166,7 +172,8 @@ impl Cursor<'_, '_> {
 
     fn insert(&mut self) -> Result<Statement> {
         self.expect("INTO")?;
-        let (target, properties) = (self.name()?, self.properties()?);
+        let target = self.name()?;
+        let properties = self.properties()?;
         if self.is("SELECT") || !properties.is_empty() {
             return Ok(Statement::InsertSelect { target, properties, query: self.query()? });
         }
@@ -189,7 +196,8 @@ impl Cursor<'_, '_> {
     fn drop_statement(&mut self) -> Result<Statement> {
         let what =
             self.choose(&["STREAM", "TABLE", "TYPE", "CONNECTOR"].map(|word| (word, word)))?;
-        let (if_exists, name) = (self.take("IF EXISTS"), self.name()?);
+        let if_exists = self.take("IF EXISTS");
+        let name = self.name()?;
         Ok(match KINDS.iter().find(|(word, _)| *word == what) {
             Some(&(_, kind)) => {
                 Statement::Drop { kind, name, if_exists, delete_topic: self.take("DELETE TOPIC") }
@@ -200,7 +208,8 @@ impl Cursor<'_, '_> {
     }
 
     fn alter(&mut self) -> Result<Statement> {
-        let (kind, name) = (self.choose(&KINDS)?, self.name()?);
+        let kind = self.choose(&KINDS)?;
+        let name = self.name()?;
         let added = self.list(|it| {
             it.expect("ADD")?;
             it.take("COLUMN");
@@ -225,7 +234,8 @@ impl Cursor<'_, '_> {
                 return Ok(Statement::DescribeAll { kind, extended: self.take("EXTENDED") });
             }
         }
-        let (extended, name) = (has_name && self.take("EXTENDED"), self.name()?);
+        let extended = has_name && self.take("EXTENDED");
+        let name = self.name()?;
         Ok(Statement::Describe { name, extended: extended || self.take("EXTENDED") })
     }
 
@@ -237,8 +247,8 @@ impl Cursor<'_, '_> {
     }
 
     fn print_statement(&mut self) -> Result<Statement> {
-        let (topic, from_beginning) =
-            (self.spelling("the name of a topic")?, self.take("FROM BEGINNING"));
+        let topic = self.spelling("the name of a topic")?;
+        let from_beginning = self.take("FROM BEGINNING");
         let position = self.position();
         let interval =
             if self.take("INTERVAL") || self.take("SAMPLE") { Some(self.number()?) } else { None };
@@ -272,8 +282,9 @@ impl Cursor<'_, '_> {
                 timeout_ms: self.clause("TIMEOUT", Self::duration)?,
             });
         }
-        let (topic, mut partitions, mut replicas) =
-            (self.spelling("the name of a topic")?, None, None);
+        let topic = self.spelling("the name of a topic")?;
+        let mut partitions = None;
+        let mut replicas = None;
         for (name, value) in self.properties()? {
             let invalid = || {
                 Error::at(name.position, "ASSERT TOPIC takes the numbers PARTITIONS and REPLICAS.")

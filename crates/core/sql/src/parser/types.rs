@@ -91,7 +91,8 @@ impl Cursor<'_, '_> {
     }
 
     fn struct_type(&mut self, depth: usize) -> Result<Type> {
-        let (position, mut fields) = (self.position(), Vec::<Field>::new());
+        let position = self.position();
+        let mut fields = Vec::<Field>::new();
         if self.take_token(&Token::Neq) {
             return Ok(Type::Struct(fields));
         }

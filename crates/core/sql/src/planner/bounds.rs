@@ -41,8 +41,8 @@ impl Bounds {
         filter: Option<&Expr>,
         host: &Arc<dyn Host>,
     ) -> Bounds {
-        let (first_key, first_pseudo) =
-            (offset + source.fields(Part::Value).len(), offset + source.columns.len());
+        let first_key = offset + source.fields(Part::Value).len();
+        let first_pseudo = offset + source.columns.len();
         let range =
             |index: usize| filter.map_or(ALL, |filter| range(filter, first_pseudo + index, host));
         let values = |column: usize| filter.and_then(|filter| values(filter, column, host));

@@ -131,8 +131,10 @@ impl Planner<'_> {
         with: WithClause<'_>,
         topic_exists: bool,
     ) -> Result<Option<(String, Schema)>> {
-        let (mut spec, mut fields) = (source.format(part).clone(), source.fields(part));
-        let (subject, is_declared) = (format::subject(&source.topic, part), !fields.is_empty());
+        let mut spec = source.format(part).clone();
+        let mut fields = source.fields(part);
+        let subject = format::subject(&source.topic, part);
+        let is_declared = !fields.is_empty();
         let needs_latest = spec.format.uses_registry() && spec.schema_id.is_none();
         let latest = needs_latest.then(|| self.host.latest_schema(&subject)).transpose()?.flatten();
         let unwrapped = spec.format.has_optional_wrapping()
@@ -223,11 +225,9 @@ impl Planner<'_> {
         with: WithClause<'_>,
         like: Option<TopicInfo>,
     ) -> Result<Option<NewTopic>> {
-        let (name, partitions, replicas) = (
-            &source.topic,
-            with.number::<i32>("PARTITIONS", 1)?,
-            with.number::<i16>("REPLICAS", 1)?,
-        );
+        let name = &source.topic;
+        let partitions = with.number::<i32>("PARTITIONS", 1)?;
+        let replicas = with.number::<i16>("REPLICAS", 1)?;
         let is_legal =
             |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
         if !(1..250).contains(&name.len()) || !name.chars().all(is_legal) {
@@ -288,8 +288,9 @@ impl Planner<'_> {
     }
 
     pub(super) fn check_source(&self, source: &Source) -> Result<()> {
-        let (keys, mut names, mut headers) =
-            (source.fields(Part::Key), BTreeSet::new(), BTreeSet::new());
+        let keys = source.fields(Part::Key);
+        let mut names = BTreeSet::new();
+        let mut headers = BTreeSet::new();
         let has_all_headers =
             source.columns.iter().any(|column| column.role == ColumnRole::Headers);
         if source.columns.len() > MAX_COLUMNS {

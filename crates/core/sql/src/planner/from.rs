@@ -150,8 +150,9 @@ impl Flow {
             .filter(|entry| entry.origin == Origin::Key)
             .map(|entry| KeyColumn::of(&entry.expr))
             .collect();
-        let (pipeline, partitioned_by, fixed_by) =
-            (bare_pipeline(source), own_encoding(source), Some(source.topic.clone()));
+        let pipeline = bare_pipeline(source);
+        let partitioned_by = own_encoding(source);
+        let fixed_by = Some(source.topic.clone());
         Flow {
             width: pipeline.used.len(),
             pipeline,
@@ -334,8 +335,8 @@ impl Planner<'_> {
                 .sources()
                 .map(|source| source.name.as_str())
                 .chain(names.iter().map(String::as_str));
-            let (name, hint) =
-                (&relation.spelling, suggestion_with(&relation.name.text, known, ""));
+            let name = &relation.spelling;
+            let hint = suggestion_with(&relation.name.text, known, "");
             return Err(if mode == Mode::Persistent {
                 missing
             } else {
@@ -374,7 +375,8 @@ impl Planner<'_> {
     }
 
     fn join(&self, left: &mut Flow, mut right: Flow, join: &ast::Join, mode: Mode) -> Result<()> {
-        let (alias, topic) = (&right.scope.sources[0], &right.pipeline.source.topic);
+        let alias = &right.scope.sources[0];
+        let topic = &right.pipeline.source.topic;
         if mode != Mode::History && left.pipeline.all().any(|other| other.source.topic == *topic) {
             return Err(Error::new(format!(
                 "A continuous query cannot read the topic {topic} twice. Copy it with CREATE \
@@ -395,8 +397,8 @@ impl Planner<'_> {
         left.scope.has_inferred_columns |= right.scope.has_inferred_columns;
         left.scope.sources.push(alias.clone());
         left.scope.entries.append(&mut right.scope.entries);
-        let (left_width, at_condition) =
-            (left.width, |message: &str| Error::at(on.position, message));
+        let left_width = left.width;
+        let at_condition = |message: &str| Error::at(on.position, message);
         let JoinPredicates { pairs, mut rest } = JoinPredicates::new(
             &Analyzer::new(&left.scope, self.host).condition(&on, "ON")?,
             left_width,

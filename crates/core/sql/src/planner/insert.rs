@@ -183,7 +183,8 @@ impl Planner<'_> {
         }
         let keys: Vec<Field> =
             shaped.take_keys()?.into_iter().map(|key| Field::new(key.name, key.expr.ty)).collect();
-        let (given, needed) = (shaped.items, sink.fields(Part::Value));
+        let given = shaped.items;
+        let needed = sink.fields(Part::Value);
         let converted = given.iter().zip(&needed).map(|(item, field)| {
             assign(item.expr.clone(), &field.ty).filter(|_| item.name == field.name)
         });

@@ -90,12 +90,13 @@ pub(super) fn items(
     mode: Mode,
     analyzer: &mut Analyzer<'_>,
 ) -> Result<Vec<Item>> {
-    let (mut namer, mut items) =
-        (Namer { scope: &flow.scope, generated: BTreeSet::new(), next: 0 }, Vec::new());
+    let mut namer = Namer { scope: &flow.scope, generated: BTreeSet::new(), next: 0 };
+    let mut items = Vec::new();
     for item in list {
         match item {
             SelectItem::Expr(expr, alias) => {
-                let (typed, position) = (analyzer.expr(expr)?, expr.position);
+                let typed = analyzer.expr(expr)?;
+                let position = expr.position;
                 let name = alias
                     .as_ref()
                     .map_or_else(|| namer.selected(expr, &typed), |alias| alias.text.clone());
@@ -112,7 +113,8 @@ pub(super) fn items(
                 items.push(Item { name, expr: typed, position });
             }
             SelectItem::Fields(expr) => {
-                let (typed, position) = (analyzer.expr(expr)?, expr.position);
+                let typed = analyzer.expr(expr)?;
+                let position = expr.position;
                 let Type::Struct(fields) = &typed.ty else {
                     return Err(Error::at(
                         position,

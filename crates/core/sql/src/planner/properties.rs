@@ -231,7 +231,8 @@ impl Planner<'_> {
         spec: &mut FormatSpec,
         columns: &[Field],
     ) -> Result<()> {
-        let (format, is_single) = (spec.format, columns.len() == 1);
+        let format = spec.format;
+        let is_single = columns.len() == 1;
         match with.wrap_single_value()?.filter(|_| part == Part::Value) {
             Some(_) if !is_single => {
                 return Err(with.error(

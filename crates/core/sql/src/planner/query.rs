@@ -179,7 +179,8 @@ impl Planner<'_> {
         if query.window.is_some() {
             flow.scope.entries.extend(window_bounds(QUERY_WINDOW, Origin::QueryWindow));
         }
-        let (scope, has_new_keys) = (flow.scope.clone(), !new_keys.is_empty());
+        let scope = flow.scope.clone();
+        let has_new_keys = !new_keys.is_empty();
         let new_keys = if matches!(&new_keys[..], [only] if only.ty == Type::Null) {
             Vec::new()
         } else {
@@ -390,7 +391,8 @@ impl AggregateRewriter {
     }
 
     fn result(&mut self, call: Expr) -> Expr {
-        let (label, ty) = (call.to_string(), call.ty.clone());
+        let label = call.to_string();
+        let ty = call.ty.clone();
         let index = self.calls.iter().position(|known| *known == call).unwrap_or_else(|| {
             self.calls.push(call);
             self.calls.len() - 1
@@ -426,8 +428,9 @@ impl QueryBody {
     }
 
     fn explode(&mut self) -> Result<()> {
-        let (width, is_table, mut calls) =
-            (self.flow.width, self.flow.kind == SourceKind::Table, Vec::<Expr>::new());
+        let width = self.flow.width;
+        let is_table = self.flow.kind == SourceKind::Table;
+        let mut calls = Vec::<Expr>::new();
         for item in self.outputs() {
             let mut lift = |expr: &Expr| {
                 if !is_table_function(expr) {

@@ -112,7 +112,8 @@ impl Planner<'_> {
     }
 
     fn create_as(&self, create: &Create, query: &Query, text: &str) -> Result<Prepared> {
-        let (with, name) = (WithClause::new(&create.properties)?, &create.name.text);
+        let with = WithClause::new(&create.properties)?;
+        let name = &create.name.text;
         if with.window()?.is_some() {
             return Err(with.error(
                 "WINDOW_TYPE",
@@ -129,7 +130,8 @@ impl Planner<'_> {
                 kind.to_string().to_uppercase()
             )));
         }
-        let (keys, values) = (fields(&shaped.take_keys()?), fields(&shaped.items));
+        let keys = fields(&shaped.take_keys()?);
+        let values = fields(&shaped.items);
         let pipeline = query::finish(
             shaped.flow.pipeline,
             shaped.items.into_iter().map(|item| item.expr).collect(),
@@ -241,7 +243,8 @@ impl Planner<'_> {
         part: Part,
         with: WithClause<'_>,
     ) -> Result<Option<(String, Schema)>> {
-        let (spec, columns) = (sink.format(part), sink.fields(part));
+        let spec = sink.format(part);
+        let columns = sink.fields(part);
         let Some(id) = spec.schema_id else {
             let derived = format::derive_schema(spec, &columns)?;
             return Ok(derived

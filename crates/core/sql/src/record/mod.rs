@@ -121,8 +121,8 @@ pub fn describe_bytes(
             .ok()?
             .read(topology::Field { topic, part, headers: &[] }, bytes)
             .ok()?;
-        let (value, mut json) =
-            (if spec.unwrapped { row.pop()? } else { Value::structure(row) }, Vec::new());
+        let value = if spec.unwrapped { row.pop()? } else { Value::structure(row) };
+        let mut json = Vec::new();
         write_json(&value, &ty, JsonStyle::Result, &mut json);
         Some((spec.format.name(), String::from_utf8(json).ok()?))
     };

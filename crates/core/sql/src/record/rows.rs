@@ -267,7 +267,8 @@ impl RowWriter {
         subject: &str,
         host: &Arc<dyn Host>,
     ) -> Result<RowWriter> {
-        let (record_type, schema) = (spec.record_type(columns), own_schema(spec, columns)?);
+        let record_type = spec.record_type(columns);
+        let schema = own_schema(spec, columns)?;
         let mut writer = RowWriter { spec: spec.clone(), record_type, schema, prefix: Vec::new() };
         if !spec.format.uses_registry() || columns.is_empty() {
             return Ok(writer);

@@ -77,12 +77,14 @@ fn failed(error: topology::Error) -> Error {
 
 impl Push {
     pub fn new(select: &Select, host: &Arc<dyn Host>, max_bytes: usize) -> Result<Push> {
-        let (partition, stored_bytes) =
-            (Arc::new(AtomicI32::new(0)), Arc::new(AtomicUsize::new(0)));
+        let partition = Arc::new(AtomicI32::new(0));
+        let stored_bytes = Arc::new(AtomicUsize::new(0));
         let mut builder = Builder::for_push(host, partition.clone());
         let rows = builder.pipeline(&select.pipeline)?;
-        let (updates, key_parts, is_table, is_windowed) =
-            (builder.updates(&rows), select.key_parts.clone(), select.is_table, select.is_windowed);
+        let updates = builder.updates(&rows);
+        let key_parts = select.key_parts.clone();
+        let is_table = select.is_table;
+        let is_windowed = select.is_windowed;
         let results = builder.graph.transform(&updates, false, move |record, out| {
             let (key, window) = split_key(record.key.as_ref(), is_windowed);
             let from_key = |part: &Option<KeyPart>| match part {
@@ -243,8 +245,8 @@ impl Push {
                     values,
                 });
             } else {
-                let (key, value) =
-                    (record.key.map(<[u8]>::to_vec), record.value.map(<[u8]>::to_vec));
+                let key = record.key.map(<[u8]>::to_vec);
+                let value = record.value.map(<[u8]>::to_vec);
                 internal.push_back((
                     self.reader(record.topic),
                     RawRecord { key, value, timestamp: record.timestamp, headers: Vec::new() },

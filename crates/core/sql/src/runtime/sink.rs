@@ -115,7 +115,8 @@ pub(super) struct SinkWriter {
 
 impl SinkWriter {
     pub fn new(sink: &Source, host: &Arc<dyn Host>) -> Result<SinkWriter> {
-        let (writer, timestamp) = (RecordWriter::new(sink, host)?, TimestampReader::new(sink)?);
+        let writer = RecordWriter::new(sink, host)?;
+        let timestamp = TimestampReader::new(sink)?;
         Ok(SinkWriter {
             writer,
             timestamp,

@@ -47,7 +47,8 @@ impl TopicFormat {
         let is_time = |name: &String| {
             source.timestamp.as_ref().is_some_and(|timestamp| timestamp.column == *name)
         };
-        let (columns, mut wanted) = (source.fields(Part::Value), used.clone());
+        let columns = source.fields(Part::Value);
+        let mut wanted = used.clone();
         columns
             .iter()
             .zip(&mut wanted)
@@ -132,7 +133,8 @@ pub(super) struct RowBuilder {
 
 impl RowBuilder {
     pub fn new(Pipeline { source, used, .. }: &Pipeline) -> RowBuilder {
-        let (columns, value_count) = (source.row_columns(), source.fields(Part::Value).len());
+        let columns = source.row_columns();
+        let value_count = source.fields(Part::Value).len();
         let appended = (value_count..used.len()).map(|index| {
             match columns.get(index).map(|column| &column.role) {
                 _ if !used[index] => Appended::Unused,

@@ -57,7 +57,8 @@ impl Plan {
         let target = self.sink.as_ref().unwrap_or(&self.pipeline.source);
         let sink = Arc::new(SinkWriter::new(target, host)?);
         if self.sink.is_some() {
-            let (stream, is_windowed) = (builder.updates(&rows), rows.is_windowed);
+            let stream = builder.updates(&rows);
+            let is_windowed = rows.is_windowed;
             let writer = sink.clone();
             let host = host.clone();
             let serialized = builder.graph.transform(&stream, false, move |mut record, out| {
@@ -279,7 +280,8 @@ impl Builder {
     }
 
     fn source(&mut self, pipeline: &Pipeline) -> Result<Rows> {
-        let (source, host) = (&pipeline.source, self.host.clone());
+        let source = &pipeline.source;
+        let host = self.host.clone();
         let key = key_format(
             TopicFormat::key(&source.key_format, source.fields(Part::Key), &host)?,
             source.window,
@@ -311,8 +313,8 @@ impl Builder {
                 let partition = local
                     .as_ref()
                     .map_or(record.partition(), |partition| partition.load(Ordering::Relaxed));
-                let (key, headers) =
-                    (split_key(record.key.as_ref(), is_windowed), record.headers.as_slice());
+                let key = split_key(record.key.as_ref(), is_windowed);
+                let headers = record.headers.as_slice();
                 builder.complete(
                     value.get_mut(),
                     &Envelope {
@@ -398,7 +400,8 @@ impl Builder {
     }
 
     fn table_step(&mut self, mut rows: Rows, step: TableStep) -> Rows {
-        let (step, is_windowed) = (Arc::new(step), rows.is_windowed);
+        let step = Arc::new(step);
+        let is_windowed = rows.is_windowed;
         rows.steps.push(step.clone());
         let flow = if matches!(*step, TableStep::Filter(_)) && !self.plan.has_replaced_filter {
             self.graph.filter_table(
@@ -433,11 +436,9 @@ impl Builder {
         let from_key = from_key
             .iter()
             .map(|key| key.as_ref().map(|key| Program::new(key, &self.host)).transpose());
-        let (from_key, keys, is_windowed) = (
-            from_key.collect::<Result<Vec<_>>>()?,
-            Program::all(keys, &self.host)?,
-            rows.is_windowed,
-        );
+        let from_key = from_key.collect::<Result<Vec<_>>>()?;
+        let keys = Program::all(keys, &self.host)?;
+        let is_windowed = rows.is_windowed;
         let keeps_window = is_windowed && !keys.is_empty();
         let flow = self.graph.transform(&rows.flow, true, move |mut record, out| {
             let (old, window) = split_key(record.key.as_ref(), is_windowed);
@@ -521,11 +522,9 @@ impl Builder {
         let is_windowed = left.is_windowed;
         let [left, right] = self.join_inputs(left, join)?;
         let name = self.name("join");
-        let (widths, is_swapped, options) = (
-            [join.left_width, join.right.used.len()],
-            join.kind == JoinKind::Right,
-            self.options(&name),
-        );
+        let widths = [join.left_width, join.right.used.len()];
+        let is_swapped = join.kind == JoinKind::Right;
+        let options = self.options(&name);
         let joiner: Joiner = Arc::new(move |key, first, second| {
             let mut joined = Row::with_capacity(widths[0] + widths[1] + 1);
             for (side, width) in
@@ -609,8 +608,9 @@ impl Builder {
         let add = accumulator(&aggregation, |it, states, row, offset| {
             it.add(states, row, offset).map(drop)
         });
-        let (initial, format, mut store) =
-            (aggregation.initial(), Some(AnyFormat::new(Internal)), self.options(&name));
+        let initial = aggregation.initial();
+        let format = Some(AnyFormat::new(Internal));
+        let mut store = self.options(&name);
         let init = Arc::new(move || Some(graph::Value::new(initial.clone())));
         let flow = if aggregate.of_table {
             let key_of = self.key_of_table_row(&aggregate.keys)?;
@@ -637,10 +637,8 @@ impl Builder {
             });
             let mut windows = None;
             if let Some(window) = &aggregate.window {
-                let (length, grace) = (
-                    duration(window.shape.length_ms()),
-                    duration(grace_ms(window, aggregate.emit_final)),
-                );
+                let length = duration(window.shape.length_ms());
+                let grace = duration(grace_ms(window, aggregate.emit_final));
                 let windowing = match window.shape {
                     WindowShape::Tumbling { .. } => {
                         Windowing::Fixed(TimeWindows::tumbling(length).grace(grace).into())
@@ -663,7 +661,8 @@ impl Builder {
                 store = store.retention(duration(kept_ms).max(length + grace));
                 windows = Some((windowing, WindowedKeys::of::<Row>()));
             }
-            let (inputs, emit_on_close) = (vec![(input, add)], aggregate.emit_final);
+            let inputs = vec![(input, add)];
+            let emit_on_close = aggregate.emit_final;
             self.graph.aggregate(graph::Aggregation {
                 inputs,
                 init,

@@ -19,7 +19,8 @@ const ROW: &str = r#"true | -7 | 5000000000 | 0.25 | -12.50 | "a,é" | "aGk=" | 
 /// Creates a session with the stream `s` and inserts one row, which has a column of every type that
 /// `format` supports.
 fn filled(format: &str) -> Session {
-    let (mut session, is_flat) = (Session::new(), format == "DELIMITED");
+    let mut session = Session::new();
+    let is_flat = format == "DELIMITED";
     let (columns, values, row) = match is_flat {
         true => ("", "", ""),
         false => (
@@ -132,7 +133,8 @@ fn damaged_records_are_read_or_refused() {
         .expect("a reader");
         let mut refused = 0;
         for seed in seeds(1_000) {
-            let (random, mut bytes) = (&mut Random::new(seed), value(&session).to_vec());
+            let random = &mut Random::new(seed);
+            let mut bytes = value(&session).to_vec();
             for _ in 0..=random.below(3) {
                 let at = random.below(bytes.len());
                 match random.below(3) {
@@ -262,7 +264,8 @@ fn the_last_value_of_a_duplicate_json_key_is_read() {
             ("m MAP<STRING, STRUCT<i INT>>", r#"{"m":{"k":{"i":7},"k":@}}"#, "m['k']->i"),
             ("m MAP<STRING, STRUCT<i INT>>", r#"{"m":{"k":[],"k":@}}"#, "m['k']->i"),
         ] {
-            let (mut session, record) = (Session::new(), record.replace('@', object));
+            let mut session = Session::new();
+            let record = record.replace('@', object);
             session.run(&format!(
                 "CREATE STREAM s ({columns}) WITH (KAFKA_TOPIC='s', VALUE_FORMAT='JSON', \
                  PARTITIONS=1);"

@@ -66,7 +66,9 @@ fn feed(
     for (index, RawRecord { key, value, timestamp, headers }) in
         topic.records.iter().enumerate().skip(from)
     {
-        let (offset, key, value) = ((index / partitions) as i64, key.as_deref(), value.as_deref());
+        let offset = (index / partitions) as i64;
+        let key = key.as_deref();
+        let value = value.as_deref();
         run.feed(
             input,
             (index % partitions) as i32,
@@ -257,10 +259,8 @@ impl Session {
     /// The rows that pull queries get from a table's store, which is read here through its
     /// changelog.
     fn stored_rows(&self, name: &str) -> Vec<String> {
-        let (source, query) = (
-            self.world.catalog.require(name).expect("a table"),
-            self.world.catalog.materializer(name).expect("a query"),
-        );
+        let source = self.world.catalog.require(name).expect("a table");
+        let query = self.world.catalog.materializer(name).expect("a query");
         let running = &self.world.queries[&query.id];
         let Some(table) = &running.table else { return vec!["no store".to_owned()] };
         let changelog = &running.changelogs[&format!("app-{}-changelog", table.name())];

@@ -76,7 +76,9 @@ fn expression(random: &mut Random, depth: usize) -> String {
 
 #[test]
 fn generated_queries_run_or_are_refused() {
-    let (mut session, mut accepted, seeds) = (session(), 0, seeds(800));
+    let mut session = session();
+    let mut accepted = 0;
+    let seeds = seeds(800);
     for seed in seeds.clone() {
         let random = &mut Random::new(seed);
         let (first, second) = (expression(random, 3), expression(random, 1));
@@ -220,7 +222,8 @@ fn a_type_cannot_double_without_bound() {
 #[test]
 fn a_history_query_equals_the_final_state_of_the_continuous_one() {
     for seed in seeds(30) {
-        let (random, mut session) = (&mut Random::new(seed), Session::new());
+        let random = &mut Random::new(seed);
+        let mut session = Session::new();
         session.run(SETUP);
         let window = [
             "",

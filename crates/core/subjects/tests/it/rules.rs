@@ -33,7 +33,8 @@ fn foreign(key: &str, value: &Value) -> Record {
 
 #[test]
 fn a_permanent_delete_removes_every_spelling_of_a_key() {
-    let (mut registry, subject) = (Logged::default(), Subject::new("s"));
+    let mut registry = Logged::default();
+    let subject = Subject::new("s");
     let value = json!({"subject": "s", "version": 1, "id": 7, "schema": "{ \"type\" : \"int\" }"});
     registry
         .append(foreign(r#"{"subject":"s","version":1,"magic":0,"keytype":"SCHEMA"}"#, &value))

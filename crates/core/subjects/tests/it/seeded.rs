@@ -22,12 +22,13 @@ fn entries(state: &Registry) -> Vec<Entry> {
 fn ids_are_never_reused_and_compaction_changes_nothing() {
     let mut registered = 0;
     for seed in seeds(200) {
-        let (mut random, mut registry, mut assigned) =
-            (Random::new(seed), Logged::default(), BTreeMap::new());
+        let mut random = Random::new(seed);
+        let mut registry = Logged::default();
+        let mut assigned = BTreeMap::new();
         for _ in 0..60 {
             let subject = Subject::new(["a", "b", ":.c:a"][random.below(3)]);
-            let (permanent, version) =
-                (random.one_in(2), VersionSelector::Number(1 + random.below(4) as i32));
+            let permanent = random.one_in(2);
+            let version = VersionSelector::Number(1 + random.below(4) as i32);
             match random.below(10) {
                 0..4 => {
                     let request = request(["f", "g", "h", "i"][random.below(4)]);
@@ -79,7 +80,8 @@ fn damaged_records_are_applied_or_skipped() {
     written.write(|state| state.delete_subject(&subject, false)).unwrap();
     written.write(|state| state.set_mode(&subject, Mode::Import, false)).unwrap();
     for seed in seeds(2000) {
-        let (mut random, mut state) = (Random::new(seed), Registry::default());
+        let mut random = Random::new(seed);
+        let mut state = Registry::default();
         for mut record in written.log.iter().cloned() {
             let bytes =
                 record.value.as_mut().filter(|_| random.one_in(2)).unwrap_or(&mut record.key);

@@ -35,7 +35,9 @@ impl Chunks {
         let count = (chunk_bytes > 0).then(|| segment_bytes.div_ceil(chunk_bytes));
         let count = count.filter(|count| *count <= MAX_CHUNKS)? as usize;
         let sizes = decompress(Codec::Zstd, &STANDARD.decode(sizes).ok()?, 9 + 4 * count).ok()?;
-        let (input, mut positions, mut end) = (&mut &sizes[..], vec![0], 0_u32);
+        let input = &mut &sizes[..];
+        let mut positions = vec![0];
+        let mut end = 0_u32;
         take_number(input, 4).filter(|found| *found as usize == count)?;
         if count > 1 {
             let base = take_number(input, 4)?;
@@ -68,7 +70,9 @@ impl Chunks {
         range: &Range<u64>,
         mut stored: &[u8],
     ) -> Result<Vec<u8>, LayoutError> {
-        let (mut scratch, mut chunk, mut bytes) = (Scratch::new(), Vec::new(), Vec::new());
+        let mut scratch = Scratch::new();
+        let mut chunk = Vec::new();
+        let mut bytes = Vec::new();
         for number in self.overlapping(range) {
             let frame_bytes = (self.positions[number + 1] - self.positions[number]) as usize;
             let frame = stored.split_off(..frame_bytes).ok_or(LayoutError::Size)?;

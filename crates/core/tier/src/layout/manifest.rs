@@ -109,8 +109,8 @@ impl Manifest {
             return Err(LayoutError::Encrypted);
         }
         let index = &json["chunkIndex"];
-        let (segment_bytes, chunk_bytes) =
-            (size(index, "originalFileSize")?, size(index, "originalChunkSize")?);
+        let segment_bytes = size(index, "originalFileSize")?;
+        let chunk_bytes = size(index, "originalChunkSize")?;
         let chunks = match (json["compression"].as_bool(), index["type"].as_str()) {
             (Some(false), Some("fixed" | "variable")) => None,
             (Some(true), Some("variable")) => {
@@ -122,7 +122,8 @@ impl Manifest {
             (Some(_), _) => return Err(LayoutError::Field("type")),
             (None, _) => return Err(LayoutError::Field("compression")),
         };
-        let (mut indexes, mut end) = (<[Range<u64>; 5]>::default(), 0);
+        let mut indexes = <[Range<u64>; 5]>::default();
+        let mut end = 0;
         for (name, range) in INDEX_NAMES.into_iter().zip(&mut indexes) {
             let place = json["segmentIndexes"].get(name).ok_or(LayoutError::Field(name))?;
             let start = end;

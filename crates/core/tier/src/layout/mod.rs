@@ -63,7 +63,8 @@ pub enum LayoutError {
 #[must_use]
 pub fn object_key(segment: &RemoteSegment, kind: ObjectKind) -> String {
     let RemoteSegment { id, topic, partition, offsets, .. } = segment;
-    let (topic_id, index) = (partition.topic_id, partition.partition.0);
+    let topic_id = partition.topic_id;
+    let index = partition.partition.0;
     format!("{topic}-{topic_id}/{index}/{:020}-{id}{}", offsets.start.0, kind.suffix())
 }
 

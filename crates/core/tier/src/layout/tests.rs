@@ -46,7 +46,8 @@ fn compressed(segment: &[u8], chunk_bytes: usize, width: usize) -> (Vec<u8>, Vec
 }
 
 fn read(manifest: &[u8], object: &[u8], start: usize, end: usize) -> Result<Vec<u8>, LayoutError> {
-    let (manifest, range) = (Manifest::parse(manifest)?, start as u64..end as u64);
+    let manifest = Manifest::parse(manifest)?;
+    let range = start as u64..end as u64;
     let stored = manifest.stored_range(range.clone())?;
     manifest.decode_range(
         range,
@@ -105,7 +106,8 @@ fn any_range_is_decoded_and_damage_causes_no_panic() {
         );
         for _ in 0..10 {
             let end = random.below(segment.len() + 1);
-            let (start, mut objects) = (random.below(end + 1), [manifest.clone(), object.clone()]);
+            let start = random.below(end + 1);
+            let mut objects = [manifest.clone(), object.clone()];
             let expected = Ok(segment[start..end].to_vec());
             assert_eq!(read(&manifest, &object, start, end), expected, "seed {seed}");
             assert_eq!(read(MANIFEST.as_bytes(), &segment, start, end), expected, "seed {seed}");

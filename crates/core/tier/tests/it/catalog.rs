@@ -28,7 +28,8 @@ fn segments_are_ordered_by_start_offset_and_found_at_every_position() {
 #[test]
 fn duplicate_and_late_records_do_not_revert_a_deletion() {
     let segments = [segment(1, 0..10, &[(0, 0)]), segment(2, 0..5, &[(0, 0)])];
-    let (mut catalog, first) = (catalog_of(&segments), &segments[0]);
+    let mut catalog = catalog_of(&segments);
+    let first = &segments[0];
     advance(&mut catalog, first, DeleteStarted);
     catalog.apply(&copy_started(first));
     advance(&mut catalog, first, CopyFinished);
@@ -42,7 +43,8 @@ fn duplicate_and_late_records_do_not_revert_a_deletion() {
 
 #[test]
 fn a_failed_copy_is_unreadable_and_its_deletion_expires_no_offsets() {
-    let (mut catalog, failed) = (Catalog::default(), segment(1, 0..10, &[(0, 0)]));
+    let mut catalog = Catalog::default();
+    let failed = segment(1, 0..10, &[(0, 0)]);
     catalog.apply(&copy_started(&failed));
     assert_eq!(catalog.partition(PARTITION).finished().count(), 0);
     advance(&mut catalog, &failed, DeleteStarted);
@@ -57,7 +59,8 @@ fn replay_starts_inside_a_batch_and_stops_at_a_partial_or_damaged_one() {
         builder.append(0, None, Some(&copy_started(&segment(id, 0..10, &[(0, 0)]))), &[]);
     }
     let batch = builder.build();
-    let (mut catalog, mut next) = (Catalog::default(), Offset(1));
+    let mut catalog = Catalog::default();
+    let mut next = Offset(1);
     for length in 0..batch.len() {
         assert_eq!(catalog.replay(&mut next, &batch[..length]), Ok(()));
     }

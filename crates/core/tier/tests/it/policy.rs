@@ -66,7 +66,8 @@ fn retention_counts_both_tiers_without_duplicates_and_failed_copies() {
 fn an_old_segment_does_not_expire_before_an_earlier_recent_one() {
     let mut segments = three_segments();
     segments[0].max_timestamp = 5000;
-    let (log, limits) = (remote_log(&catalog_of(&segments)), Limits { ms: 10, bytes: -1 });
+    let log = remote_log(&catalog_of(&segments));
+    let limits = Limits { ms: 10, bytes: -1 };
     assert_eq!(start_after_retention(&log, offsets(0..30), 0, limits, 5000), Offset(0));
 }
 

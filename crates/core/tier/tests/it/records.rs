@@ -69,10 +69,13 @@ fn invalid_records_are_counted_and_skipped() {
 
 #[test]
 fn a_mutated_record_never_serves_offsets_outside_its_segment_or_the_log() {
-    let (valid, log, known) = (bytes(STARTED), offsets(0..30), epochs(&[(2, 5), (4, 15)]));
+    let valid = bytes(STARTED);
+    let log = offsets(0..30);
+    let known = epochs(&[(2, 5), (4, 15)]);
     for seed in seeds(2000) {
-        let (mut random, mut record, mut catalog) =
-            (Random::new(seed), valid.clone(), Catalog::default());
+        let mut random = Random::new(seed);
+        let mut record = valid.clone();
+        let mut catalog = Catalog::default();
         for _ in 0..=random.below(3) {
             record[random.below(valid.len())] = *random.pick(&[0, 1, 12, 0x7f, 0x80, 0xff]);
         }

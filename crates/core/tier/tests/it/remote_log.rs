@@ -56,7 +56,8 @@ fn after_unclean_elections_an_offset_is_readable_exactly_if_a_segment_has_its_re
         let mut random = Random::new(seed);
         // Each new leader extends a prefix of a random earlier leader's log and uploads one
         // segment, whose id is that log's index.
-        let (mut logs, mut uploads) = (vec![vec![0_i32; 10]], Vec::new());
+        let mut logs = vec![vec![0_i32; 10]];
+        let mut uploads = Vec::new();
         for epoch in 1..8 {
             let mut log = random.pick(&logs).clone();
             log.truncate(log.len().saturating_sub(random.below(6)));

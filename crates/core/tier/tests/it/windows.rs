@@ -50,7 +50,8 @@ impl Upload {
     /// A segment with batches of three records, and the timestamp of each offset. The timestamps
     /// are out of order.
     fn random(seed: u64) -> (Self, Vec<i64>) {
-        let (mut random, mut log) = (Random::new(seed), new_log());
+        let mut random = Random::new(seed);
+        let mut log = new_log();
         let timestamps: Vec<i64> = (1..=60).map(|at| at + random.below(30) as i64).collect();
         for batch in timestamps.chunks(3) {
             append(&mut log, BatchOptions::default(), batch);
@@ -105,8 +106,8 @@ fn every_offset_and_timestamp_is_found() {
 #[test]
 fn a_selection_has_whole_batches_within_its_limits() {
     let (upload, _) = Upload::random(0);
-    let (windows, batch_bytes) =
-        (upload.windows(&upload.index()).unwrap(), upload.segment.bytes / 20);
+    let windows = upload.windows(&upload.index()).unwrap();
+    let batch_bytes = upload.segment.bytes / 20;
     let select =
         |end, max_bytes| windows[0].select(offsets(1..end), max_bytes, false).map(|it| it.offsets);
     assert_eq!(select(60, batch_bytes - 1), None);
@@ -131,7 +132,8 @@ fn a_damaged_base_offset_length_or_record_is_detected() {
 fn a_mutated_index_is_rejected_or_still_finds_every_offset() {
     let (upload, _) = Upload::random(0);
     for seed in seeds(500) {
-        let (mut random, mut indexes) = (Random::new(seed), upload.indexes.clone());
+        let mut random = Random::new(seed);
+        let mut indexes = upload.indexes.clone();
         let file = match random.below(5) {
             0 => &mut indexes.times,
             1 => &mut indexes.producer_snapshot,

@@ -227,7 +227,8 @@ impl Context<'_> {
     /// Whether an operator may scan for closed windows now, which is allowed once per emit
     /// interval. A denied scan runs at the next commit.
     pub fn may_emit(&mut self, node: NodeId) -> bool {
-        let (now_ms, interval_ms) = (self.env.now_ms, self.task.emit_interval_ms);
+        let now_ms = self.env.now_ms;
+        let interval_ms = self.task.emit_interval_ms;
         let state = self.node(node);
         let due = now_ms >= state.next_emit_ms;
         state.has_deferred_output = !due;
@@ -333,8 +334,10 @@ impl Context<'_> {
         like: &AnyRecord,
     ) {
         let output = &mut self.task.output;
-        let (key, value) = (key.map(|key| output.copy(key)), Some(output.copy(value)));
-        let (timestamp, headers) = (like.timestamp, like.headers.clone());
+        let key = key.map(|key| output.copy(key));
+        let value = Some(output.copy(value));
+        let timestamp = like.timestamp;
+        let headers = like.headers.clone();
         let destination = self.destination(topic);
         self.task.output.push(Pending { destination, route, key, value, timestamp, headers });
     }

@@ -43,7 +43,8 @@ impl Queue {
 
     /// Removes the punctuation that is due first. The queue must not be empty.
     fn pop(&mut self) -> Entry {
-        let (first, mut at) = (self.0.swap_remove(0), 0);
+        let first = self.0.swap_remove(0);
+        let mut at = 0;
         loop {
             let children = (2 * at + 1..self.0.len()).take(2);
             let child = children.min_by_key(|it| self.0[*it].due_ms);
@@ -102,8 +103,8 @@ impl Schedules {
         self.next_due_ms(clock).filter(|due_ms| *due_ms <= time && *due_ms < i64::MAX)?;
         let queue = &mut self.queues[clock as usize];
         let entry = queue.pop();
-        let (last_ms, due) =
-            (time - (time - entry.due_ms) % entry.interval_ms, (entry.node, entry.schedule));
+        let last_ms = time - (time - entry.due_ms) % entry.interval_ms;
+        let due = (entry.node, entry.schedule);
         queue.push(Entry { due_ms: last_ms.saturating_add(entry.interval_ms), ..entry });
         Some(due)
     }

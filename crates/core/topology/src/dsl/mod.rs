@@ -103,7 +103,8 @@ impl Builder {
         key: impl Format<K>,
         value: impl Format<V>,
     ) -> KeyValueStore<K, V> {
-        let (store, formats) = (store.into(), formats(key, value));
+        let store = store.into();
+        let formats = formats(key, value);
         KeyValueStore(self.graph(|graph| graph.key_value_store(store, formats)), PhantomData)
     }
 

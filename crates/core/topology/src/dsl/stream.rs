@@ -194,7 +194,8 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         self,
         choose: impl Fn(Option<&K>, Option<&V>) -> usize + Send + Sync + 'static,
     ) -> [Self; N] {
-        let (app, flow) = (self.handle.app, self.handle.flow());
+        let app = self.handle.app;
+        let flow = self.handle.flow();
         let choose =
             Arc::new(move |record: &AnyRecord| choose(record.typed_key(), record.typed_value()));
         let branches = app.graph(|graph| graph.branch(&flow, N, choose));

@@ -55,7 +55,8 @@ impl<'a, K: Data, V: Data> Table<'a, K, V> {
     /// Materializes the result of a filter, mapping or join in a state store, so that it can be
     /// queried.
     pub fn materialize(self, store: impl Into<Materialized>) -> Self {
-        let (store, flow) = (store.into(), self.handle.flow());
+        let store = store.into();
+        let flow = self.handle.flow();
         self.handle.app.graph(|graph| graph.materialize(&flow, store));
         self
     }
@@ -111,7 +112,8 @@ impl<'a, K: Data, V: Data> Table<'a, K, V> {
         key_format: impl Format<K2>,
         select: impl Fn(&K, &V) -> (K2, V2) + Send + Sync + 'static,
     ) -> GroupedTable<'a, K2, V2> {
-        let (app, flow) = (self.handle.app, self.handle.flow());
+        let app = self.handle.app;
+        let flow = self.handle.flow();
         let value_format = app.format_of(TypeId::of::<V2>(), flow.value_format.clone());
         let select = Arc::new(move |key: &Value, value: &Value| {
             let (key, value) = select(key.get(), value.get());

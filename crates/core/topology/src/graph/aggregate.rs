@@ -133,7 +133,8 @@ impl Graph {
                 (gap_ms == 0).then_some("need a gap of at least 1 ms"),
             ),
         };
-        let (name, retention_ms) = (&options.name, options.retention_ms.unwrap_or(needed_ms));
+        let name = &options.name;
+        let retention_ms = options.retention_ms.unwrap_or(needed_ms);
         if let Some(flaw) = flaw {
             self.mistake(format!("The windows of \"{name}\" {flaw}."));
         }

@@ -59,7 +59,8 @@ impl Graph {
             unused.remove(name);
             self.renames.get(name).unwrap_or(name).clone()
         };
-        let (mut topics, mut written) = (Vec::<PlannedTopic>::new(), Vec::new());
+        let mut topics = Vec::<PlannedTopic>::new();
+        let mut written = Vec::new();
         for (index, topic) in self.topics.iter().enumerate() {
             let name = match topic.kind {
                 TopicKind::User => topic.name.clone(),

@@ -40,7 +40,8 @@ impl Graph {
         }
 
         let size_ms = within.before_ms + within.after_ms;
-        let (shape, retention_ms) = (Shape::Window { size_ms }, size_ms + within.grace_ms);
+        let shape = Shape::Window { size_ms };
+        let retention_ms = size_ms + within.grace_ms;
         let layout = Layout::Segmented(Segmented { shape, retention_ms, indexed: false });
         let mut window_store = |suffix: &str, formats| {
             let mut options = options.internal(suffix);
@@ -211,7 +212,8 @@ impl Graph {
         );
         let [registration_formats, response_formats] = [&right_formats, &left_formats]
             .map(|formats| Formats { key: formats.key.clone(), value: AnyFormat::raw() });
-        let (left_node, right_node) = (left.node, right.node);
+        let left_node = left.node;
+        let right_node = right.node;
         let join = Arc::new(ForeignKeyJoin {
             left: left_node,
             right: right_node,

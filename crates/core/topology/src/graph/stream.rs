@@ -188,7 +188,8 @@ fn result_of(stream: &Flow, node: NodeId, changes_keys: bool) -> Flow {
 }
 
 fn user_sink(topic: SinkTopic, like: &AnyTopic) -> Sink {
-    let (formats, partitioner) = (like.formats.clone(), like.partitioner.clone());
+    let formats = like.formats.clone();
+    let partitioner = like.partitioner.clone();
     Sink {
         topic,
         key_suffix: formats.key.key_suffix(),

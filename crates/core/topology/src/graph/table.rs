@@ -68,8 +68,8 @@ impl Graph {
                  to_table() on a stream."
             ));
         }
-        let (formats, layout) =
-            (self.formats(table, &format!("The store \"{name}\"")), key_value_layout(&options));
+        let formats = self.formats(table, &format!("The store \"{name}\""));
+        let layout = key_value_layout(&options);
         let store = self.add_store(options, layout, formats);
         self.stores[store.0].spec.emitter = Some(table.node);
         self.nodes[table.node.0].store = Some(store);

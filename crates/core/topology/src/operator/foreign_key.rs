@@ -88,8 +88,8 @@ impl Subscription<'_> {
     fn decode(bytes: &[u8]) -> Result<Subscription<'_>> {
         let parse = || {
             let mut reader = Reader(bytes);
-            let (version, instruction) =
-                (reader.u8()?, reader.u8().filter(|code| *code <= RESPOND_IF_PRESENT)?);
+            let version = reader.u8()?;
+            let instruction = reader.u8().filter(|code| *code <= RESPOND_IF_PRESENT)?;
             let hash = read_hash(version, &mut reader)?;
             let (primary_key, partition) = match version & !NO_HASH {
                 0 => (reader.0, None),

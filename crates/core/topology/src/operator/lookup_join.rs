@@ -109,7 +109,8 @@ impl StreamTableJoin {
 /// Buffers a stream record for the join's grace period. Its store key is a zero byte, the
 /// timestamp, the record key and a sequence number.
 fn buffer(cx: &mut Context<'_>, store: StoreId, record: &AnyRecord) -> Result<()> {
-    let (plan, now_ms) = (cx.plan, cx.env.now_ms);
+    let plan = cx.plan;
+    let now_ms = cx.env.now_ms;
     let (state, output) = cx.store_and_output(store);
     let key = record.key.as_ref().expect("only records with a key are buffered");
     let key = state.spec.formats.key.to_vec(Field::key(&state.spec.topic), key.as_any())?;

@@ -76,8 +76,10 @@ impl Step<'_> {
     /// the first one that ends before the record.
     fn regular(&mut self, cx: &mut Context<'_>, stored: &[(Window, Row)]) -> Result<()> {
         let time = self.record.timestamp;
-        let (mut latest_containing, mut before, mut has_left, mut previous_time) =
-            (None, None, false, None);
+        let mut latest_containing = None;
+        let mut before = None;
+        let mut has_left = false;
+        let mut previous_time = None;
         let mut starts = Vec::new();
         for (window, row) in stored.iter().rev() {
             starts.push(window.start);

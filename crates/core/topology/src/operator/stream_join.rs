@@ -218,7 +218,9 @@ impl StreamJoin {
         {
             return Ok(());
         }
-        let (mut closed, mut last_seen, mut open_sides) = (Vec::new(), None, [false; 2]);
+        let mut closed = Vec::new();
+        let mut last_seen = None;
+        let mut open_sides = [false; 2];
         cx.store(store).scan(&[0], &[1], |key, list| {
             let (timestamp, side, _) = split_unmatched_key(key)?;
             last_seen = Some(timestamp);
@@ -250,8 +252,8 @@ impl StreamJoin {
         let current = cx.task.current.take();
         for (stored_key, list) in closed {
             let (timestamp, side, key) = split_unmatched_key(&stored_key)?;
-            let (topic, formats) =
-                (&cx.plan.stores[store.0].topic, &cx.plan.stores[self.store(side).0].formats);
+            let topic = &cx.plan.stores[store.0].topic;
+            let formats = &cx.plan.stores[self.store(side).0].formats;
             for item in items(&list)? {
                 let key = formats.key.read(Field::key(topic), key)?;
                 let value = formats.value.read(Field::value(topic), item)?;

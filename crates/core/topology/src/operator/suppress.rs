@@ -107,7 +107,8 @@ impl Operator for Suppress {
         let due = cx.node(node.id).stream_time - self.wait_ms;
         loop {
             let buffer = &mut cx.node(node.id).buffer;
-            let (records, bytes) = (buffer.entries.len(), buffer.bytes);
+            let records = buffer.entries.len();
+            let bytes = buffer.bytes;
             if buffer.by_time.first().is_none_or(|(time, _)| *time > due) {
                 if records <= self.options.max_records && bytes <= self.options.max_bytes {
                     return Ok(());
@@ -141,7 +142,8 @@ impl Operator for Suppress {
         key: &Value,
         _: i64,
     ) -> Result<Option<Row>> {
-        let (serialized, spec) = (self.serialize_key(cx.plan, key)?, &cx.plan.stores[self.store.0]);
+        let serialized = self.serialize_key(cx.plan, key)?;
+        let spec = &cx.plan.stores[self.store.0];
         let Some((_, update)) = cx.node(node.id).buffer.entries.get(&serialized) else {
             return cx.lookup(self.parent, key, super::LATEST);
         };
@@ -153,7 +155,8 @@ impl Operator for Suppress {
     }
 
     fn start(&self, cx: &mut Context<'_>, node: &Node) -> Result<()> {
-        let (plan, mut buffer) = (cx.plan, SuppressBuffer::default());
+        let plan = cx.plan;
+        let mut buffer = SuppressBuffer::default();
         cx.store(self.store).scan(&[0], &[1], |key, value| {
             let (update, time) = Buffered::decode(plan, &plan.stores[self.store.0], value)?;
             buffer.put(plan, key[1..].to_vec(), time, update);
@@ -164,7 +167,8 @@ impl Operator for Suppress {
     }
 
     fn flush(&self, cx: &mut Context<'_>, node: &Node) -> Result<()> {
-        let (plan, now_ms) = (cx.plan, cx.env.now_ms);
+        let plan = cx.plan;
+        let now_ms = cx.env.now_ms;
         let version = Headers::from(vec![("v".to_owned(), Some(vec![3]))]);
         for key in std::mem::take(&mut cx.node(node.id).buffer.changed) {
             let value = cx

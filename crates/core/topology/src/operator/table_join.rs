@@ -40,8 +40,8 @@ impl Operator for TableJoin {
     }
 
     fn lookup(&self, cx: &mut Context<'_>, _: &Node, key: &Value, _: i64) -> Result<Option<Row>> {
-        let (left, right) =
-            (cx.lookup(self.left, key, LATEST)?, cx.lookup(self.right, key, LATEST)?);
+        let left = cx.lookup(self.left, key, LATEST)?;
+        let right = cx.lookup(self.right, key, LATEST)?;
         let timestamp = left.iter().chain(&right).map(|row| row.timestamp).max().unwrap_or(-1);
         let value =
             self.join(Side::Left, key, left.map(|row| row.value), right.map(|row| row.value));

@@ -207,7 +207,8 @@ impl Cache {
     pub fn evict(&mut self) -> bool {
         loop {
             self.hand %= self.entries.len();
-            let (slot, entry) = (self.hand, &mut self.entries[self.hand]);
+            let slot = self.hand;
+            let entry = &mut self.entries[self.hand];
             if entry.key.is_empty() || std::mem::take(&mut entry.referenced) {
                 self.hand += 1;
                 continue;

@@ -167,7 +167,8 @@ mod tests {
 
     #[test]
     fn a_range_over_several_keys_is_never_excluded() {
-        let (filter, key) = (filter_of(&[]), stored(0, 1, 0));
+        let filter = filter_of(&[]);
+        let key = stored(0, 1, 0);
         assert!(!filter.excludes(&key, &stored(0, 2, 0)));
         assert!(!filter.excludes(&key, &stored(1, 1, 0)));
         assert!(!filter.excludes(&key[..13], &key));

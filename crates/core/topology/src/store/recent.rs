@@ -26,7 +26,8 @@ pub(super) struct Item {
 
 impl Item {
     pub fn new(layout: Segmented, stored_key: &[u8], row: Row, value_size: usize) -> Item {
-        let (position, window) = (position(layout, stored_key), layout.window(stored_key));
+        let position = position(layout, stored_key);
+        let window = layout.window(stored_key);
         Item { position, window, row, size: size_of::<Item>() + value_size }
     }
 
@@ -38,7 +39,8 @@ impl Item {
 }
 
 fn position(layout: Segmented, stored_key: &[u8]) -> Position {
-    let (rest, mut padded) = (&layout.split(stored_key).1[8..], [0; 8]);
+    let rest = &layout.split(stored_key).1[8..];
+    let mut padded = [0; 8];
     padded[..rest.len()].copy_from_slice(rest);
     (layout.time(stored_key), padded)
 }
@@ -165,7 +167,8 @@ impl RecentWindows {
             .as_mut()
             .map(Value::get_mut::<List>)
             .filter(|list| list.from <= time)?;
-        let (result, size) = (work(list), list.size);
+        let result = work(list);
+        let size = list.size;
         self.lists.resize(slot, size);
         Some(result)
     }

@@ -157,7 +157,8 @@ impl State {
         if !self.is_cached() || self.is_expired(key) {
             return self.get(key);
         }
-        let (slot, keep_old) = (self.load(key.stored())?, self.keep_old);
+        let slot = self.load(key.stored())?;
+        let keep_old = self.keep_old;
         let entry = self.cache().begin_update(slot, keep_old);
         Ok(entry.value.take().map(|value| Row { value, timestamp: entry.timestamp }))
     }
@@ -174,7 +175,8 @@ impl State {
         if self.is_cached() {
             return self.put_in_cache(key, record).map(|()| Put::Cached);
         }
-        let (timestamp, present) = (record.timestamp, record.value.is_some());
+        let timestamp = record.timestamp;
+        let present = record.value.is_some();
         self.encode(record.value.as_ref(), timestamp)?;
         // Write record headers to the changelog only for internal stores, because Kafka Streams
         // does so only for join stores.
@@ -246,7 +248,9 @@ impl State {
         key: &mut StoreKey,
         times: RangeInclusive<i64>,
     ) -> Result<Vec<(Window, Row)>> {
-        let (from, to, readable_from) = (0.max(*times.start()), *times.end(), self.readable_from());
+        let from = 0.max(*times.start());
+        let to = *times.end();
+        let readable_from = self.readable_from();
         let retained = self.fetch_retained(key, from.max(readable_from)..=to)?;
         if from >= readable_from || from > to || !self.is_cached_table() {
             return Ok(retained);
@@ -311,7 +315,8 @@ impl State {
         self.write_through()?;
         let layout = self.spec.segmented();
         let mut from = std::mem::take(&mut self.scratch);
-        let (mut found, mut outcome) = (Vec::new(), Ok(true));
+        let mut found = Vec::new();
+        let mut outcome = Ok(true);
         for segment in self
             .segments
             .range(times.start() / layout.segment_ms()..=times.end() / layout.segment_ms())
@@ -337,7 +342,8 @@ impl State {
     pub fn indexed_keys(&mut self, times: RangeInclusive<i64>) -> Result<Vec<StoreKey>> {
         self.write_through()?;
         let layout = self.spec.segmented();
-        let (from, to) = (bound(INDEX, *times.start()), bound(INDEX, times.end() + 1));
+        let from = bound(INDEX, *times.start());
+        let to = bound(INDEX, times.end() + 1);
         let mut keys = Vec::new();
         self.store.scan(&from, Some(&to), Order::Ascending, &mut |entry, _| {
             let (tail, serialized) = entry[1..].split_at(layout.tail_len());

@@ -144,7 +144,8 @@ impl Restorer {
 
     /// Creates a restorer for one partition of a store.
     pub fn new(spec: &StoreSpec) -> Restorer {
-        let (layout, topic) = (spec.layout, spec.topic.clone());
+        let layout = spec.layout;
+        let topic = spec.topic.clone();
         let margin_ms = match layout {
             Layout::Segmented(layout) if layout.indexed => Self::UNEMITTED_MS,
             _ => spec.cache_margin_ms(),

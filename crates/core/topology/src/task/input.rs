@@ -105,7 +105,8 @@ impl Queue {
             self.bytes.extend_from_slice(bytes);
             bytes.len() as u32
         };
-        let (key_len, value_len) = (record.key.map(&mut copy), record.value.map(&mut copy));
+        let key_len = record.key.map(&mut copy);
+        let value_len = record.value.map(&mut copy);
         let InputRecord { offset, timestamp, headers, .. } = record;
         self.records.push_back(Queued {
             offset,
@@ -127,7 +128,8 @@ impl Queue {
             read += length as usize;
             &self.bytes[read - length as usize..read]
         };
-        let (key, value) = (queued.key_len.map(&mut field), queued.value_len.map(&mut field));
+        let key = queued.key_len.map(&mut field);
+        let value = queued.value_len.map(&mut field);
         let origin = Origin { topic: Some(source.topic), partition, offset: queued.offset };
         let mut record = AnyRecord::new(None, None, queued.timestamp, origin);
         record.headers = queued.headers.clone();

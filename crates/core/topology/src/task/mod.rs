@@ -101,7 +101,8 @@ impl Task {
                 Task::of(topology, part, partition, stores, config)
             }
             Some(part) => {
-                let (needed, given) = (part.stores.len(), stores.len());
+                let needed = part.stores.len();
+                let given = stores.len();
                 Err(Error::Usage(format!(
                     "Subtopology {subtopology} has {needed} stores, not {given}."
                 )))

@@ -130,7 +130,8 @@ fn joins_say_what_they_need() {
         );
     }
     let unstored = mistakes(|app| {
-        let (left, right) = (app.table("l", &topic("a")), app.table("r", &topic("b")));
+        let left = app.table("l", &topic("a"));
+        let right = app.table("r", &topic("b"));
         let joined = left.foreign_key_join(
             "j",
             right,

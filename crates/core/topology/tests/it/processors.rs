@@ -34,7 +34,8 @@ fn window_and_session_stores_read_cached_writes_and_expire() -> Result<(), Error
     let windows = app.window_store::<String, i64>(retained("w"), millis(10), Text, Number);
     let sessions = app.session_store::<String, i64>(retained("s"), Text, Number);
     let report = move |cx: &mut Context<'_, '_>, key: &String| {
-        let (time, start) = (cx.timestamp(), cx.timestamp() / 10 * 10);
+        let time = cx.timestamp();
+        let start = cx.timestamp() / 10 * 10;
         let count = windows.get(cx, key, start)?.unwrap_or(0);
         windows.put(cx, key, start, count + 1)?;
         sessions.put(cx, key, Window { start, end: time }, time)?;

@@ -206,10 +206,8 @@ fn stream_operator<'a>(
         ("repartition", _) => stream.repartition(line.name()),
         ("process", _) => {
             let store = app.key_value_store(line.store().without_cache(), Text, Text);
-            let (every, clock) = (
-                line.ms("every"),
-                if line.has("wall") { Clock::WallClock } else { Clock::StreamTime },
-            );
+            let every = line.ms("every");
+            let clock = if line.has("wall") { Clock::WallClock } else { Clock::StreamTime };
             stream.process(&[&store], move || Batch { store, every, clock })
         }
         (operator, _) => panic!("unknown operator {operator}"),
@@ -262,8 +260,8 @@ fn join_stream<'a>(
     line: &Line<'_>,
 ) -> Strings<'a> {
     let name = line.name();
-    let (inner, left) =
-        (|a: String, b: &String| mix(&a, b), |a: String, b: Option<&String>| mix(&a, text(b)));
+    let inner = |a: String, b: &String| mix(&a, b);
+    let left = |a: String, b: Option<&String>| mix(&a, text(b));
     match other {
         Defined::Stream(other) => {
             let within = Within::new(line.ms("before"), line.ms("after")).grace(line.ms("grace"));
@@ -298,8 +296,8 @@ fn join_stream<'a>(
 }
 
 fn table_operator<'a>(table: Rows<'a>, other: Option<Defined<'a>>, line: &Line<'_>) -> Defined<'a> {
-    let (inner, left) =
-        (|a: &String, b: &String| mix(a, b), |a: &String, b: Option<&String>| mix(a, text(b)));
+    let inner = |a: &String, b: &String| mix(a, b);
+    let left = |a: &String, b: Option<&String>| mix(a, text(b));
     let select = |_: &String, value: &String| key_of(value);
     let result = match (line.words[0], other) {
         ("to-stream", _) => return Defined::Stream(table.to_stream()),
@@ -376,7 +374,8 @@ fn regroup<'a, K: headwater_topology::Data>(
 }
 
 fn aggregate<'a>(stream: Strings<'a>, other: Option<Defined<'a>>, line: &Line<'_>) -> Defined<'a> {
-    let (grouped, store) = (stream.group_by_key(), line.store());
+    let grouped = stream.group_by_key();
+    let store = line.store();
     let both = other.map(|other| {
         let Defined::Stream(other) = other else { panic!("only streams are cogrouped") };
         grouped.cogroup(add).with(other.group_by_key(), subtract)

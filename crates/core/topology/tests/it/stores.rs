@@ -121,7 +121,8 @@ fn a_restart_from_the_changelogs_changes_no_output() {
 #[test]
 fn records_that_wait_in_joins_survive_a_restart() -> Result<(), Error> {
     let app = Builder::new("app");
-    let (left, right) = (app.stream(&topic("left")), app.stream(&topic("right")));
+    let left = app.stream(&topic("left"));
+    let right = app.stream(&topic("right"));
     left.left_join("j", right, Within::of(millis(10)))
         .map_values(|pair| format!("{pair:?}"))
         .to(&topic("pairs"));
@@ -347,8 +348,8 @@ fn entries(store: &dyn ReadStore) -> Vec<String> {
 }
 
 fn restored(task: &Task, topology: &Topology, index: usize) -> MemoryStore {
-    let (mut store, mut restorer) =
-        (MemoryStore::default(), Restorer::new(&topology.stores()[index]));
+    let mut store = MemoryStore::default();
+    let mut restorer = Restorer::new(&topology.stores()[index]);
     for record in task.output().filter(|record| record.changelog_of == Some(index)) {
         restorer
             .apply(
@@ -388,8 +389,8 @@ fn the_stored_bytes_are_those_of_the_fixture_and_a_restore_gives_the_same() {
 fn stores_do_not_grow_with_stream_time() {
     let (task, topology) = task_with_all_layouts((0..1000).map(|step| step * 10_000));
     for (index, spec) in topology.stores().iter().enumerate() {
-        let (active, standby) =
-            (entries(task.store(index)).len(), entries(&restored(&task, &topology, index)).len());
+        let active = entries(task.store(index)).len();
+        let standby = entries(&restored(&task, &topology, index)).len();
         assert!(
             active <= 26 && (standby <= 26 || spec.name == "indexed"),
             "{}: {active} and {standby} entries",
@@ -452,7 +453,8 @@ fn queries_find_windows_sessions_versions_and_ranges() -> Result<(), Error> {
 #[test]
 fn damaged_internal_records_are_errors_and_never_panics() {
     for seed in seeds(300) {
-        let (case, mut random) = (generate::case(seed), Random::new(seed));
+        let case = generate::case(seed);
+        let mut random = Random::new(seed);
         let topology = script::build(&case.definitions);
         let mut driver = TestDriver::new(topology.clone());
         case.input.iter().take(20).for_each(|line| script::feed(&mut driver, &Line::new(line)));
@@ -468,7 +470,8 @@ fn damaged_internal_records_are_errors_and_never_panics() {
         for (id, part) in topology.subtopologies().iter().enumerate() {
             let mut stores: Vec<Box<dyn headwater_topology::Store>> = Vec::new();
             for spec in part.stores.iter().map(|store| &topology.stores()[*store]) {
-                let (mut store, mut restorer) = (MemoryStore::default(), Restorer::new(spec));
+                let mut store = MemoryStore::default();
+                let mut restorer = Restorer::new(spec);
                 for mut record in driver.read_raw(spec.changelog.as_deref().expect("a changelog")) {
                     [&mut record.key, &mut record.value].into_iter().for_each(&mut damage);
                     _ = restorer.apply(
@@ -493,8 +496,9 @@ fn damaged_internal_records_are_errors_and_never_panics() {
                 add(&mut task, input, 0, 5_000_000, b"v1");
                 for (mut record, offset) in driver.read_raw(name).into_iter().zip(1..) {
                     damage(&mut record.value);
-                    let (key, value, timestamp) =
-                        (record.key.as_deref(), record.value.as_deref(), record.timestamp);
+                    let key = record.key.as_deref();
+                    let value = record.value.as_deref();
+                    let timestamp = record.timestamp;
                     task.add(
                         input,
                         InputRecord { offset, timestamp, key, value, headers: Vec::new() },

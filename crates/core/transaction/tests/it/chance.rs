@@ -26,7 +26,8 @@ fn newer(one: ProducerIdAndEpoch, other: ProducerIdAndEpoch) -> bool {
 /// Runs the randomized test for one seed: two clients share a transactional id, with restarts,
 /// failed appends and delayed markers.
 fn play(seed: u64, version: i16) -> usize {
-    let (mut random, mut world) = (Random(seed), World::new(version));
+    let mut random = Random(seed);
+    let mut world = World::new(version);
     let mut clients: [Option<ProducerIdAndEpoch>; 2] = [None, None];
     let mut markers: Vec<WriteMarkers> = Vec::new();
     // The transaction outcome for each producer id and epoch that wrote.

@@ -19,7 +19,8 @@ const PACKAGE: &str = "org.apache.kafka.common.config.provider";
 /// Resolves the config provider variables in a connector's settings. A setting that fails is left
 /// unchanged and reported as a problem.
 pub(crate) fn resolve(worker: &WorkerConfig, raw: &Properties) -> (Properties, Vec<Problem>) {
-    let (mut resolved, mut problems) = (raw.clone(), Vec::new());
+    let mut resolved = raw.clone();
+    let mut problems = Vec::new();
     for (name, value) in &mut resolved {
         match resolve_one(worker, name, value)
             .and_then(|value| check_client_file(worker, name, value))
@@ -54,7 +55,8 @@ fn resolve_one(worker: &WorkerConfig, name: &str, value: &str) -> Result<String>
 }
 
 pub(crate) fn provider_settings(worker: &WorkerConfig) -> Properties {
-    let (mut names, mut texts) = (worker.settings.list(PROVIDERS).join(","), Properties::new());
+    let mut names = worker.settings.list(PROVIDERS).join(",");
+    let mut texts = Properties::new();
     if names.is_empty() && worker.mode != Mode::Distributed && worker.mode != Mode::Standalone {
         names = "file,directory,env".to_owned();
         texts = properties([
@@ -72,7 +74,8 @@ pub(crate) fn provider_settings(worker: &WorkerConfig) -> Properties {
 /// Checks that the config variables in a value are allowed, and returns the value with their paths
 /// resolved. It parses variables the same way as `providers::resolve_value`.
 fn check_variables(worker: &WorkerConfig, providers: &Properties, value: &str) -> Result<String> {
-    let (mut checked, mut rest) = (String::new(), value);
+    let mut checked = String::new();
+    let mut rest = value;
     while let Some((before, (variable, after))) =
         rest.split_once("${").and_then(|(before, it)| Some((before, it.split_once('}')?)))
     {

@@ -82,7 +82,8 @@ fn revoke_excess(members: &mut BTreeMap<String, Member>) -> BTreeSet<TaskId> {
     let total: usize = members.values().map(|member| member.tasks.len()).sum();
     let mut fullest_first: Vec<_> = members.values_mut().collect();
     fullest_first.sort_by_key(|member| std::cmp::Reverse(member.tasks.len()));
-    let (count, mut moving) = (fullest_first.len(), BTreeSet::new());
+    let count = fullest_first.len();
+    let mut moving = BTreeSet::new();
     for (rank, member) in fullest_first.into_iter().enumerate() {
         let share = total / count + usize::from(rank < total % count);
         // Revoke the tasks with the highest task numbers, which spreads each connector's tasks
@@ -122,7 +123,8 @@ mod tests {
     #[test]
     fn two_rebalances_reach_a_balance_and_no_task_changes_its_owner_in_one() {
         for seed in seeds(200) {
-            let (mut random, mut plan) = (Random::new(seed), Plan::default());
+            let mut random = Random::new(seed);
+            let mut plan = Plan::default();
             for _ in 0..10 {
                 let names: Vec<_> = (0..6).filter(|name| *name == 0 || random.one_in(2)).collect();
                 let all = tasks(random.below(25));

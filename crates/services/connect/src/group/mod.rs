@@ -206,7 +206,8 @@ impl<'a> Membership<'a> {
 /// Completes when the task assignment needs a rebalance: the set of tasks has changed, or a
 /// departed worker has not returned by its deadline.
 async fn outdated(worker: &Worker, plan: &Plan) {
-    let (planned, mut configs) = (plan.all_tasks(), worker.configs.table.state.subscribe());
+    let planned = plan.all_tasks();
+    let mut configs = worker.configs.table.state.subscribe();
     let first_deadline_ms = plan.absent.iter().map(|(_, until_ms)| *until_ms).min();
     let delay = Duration::from_millis(
         first_deadline_ms
@@ -221,10 +222,8 @@ async fn outdated(worker: &Worker, plan: &Plan) {
 }
 
 async fn describe(admin: &SharedAdmin, group: &str) -> Option<DescribedGroup> {
-    let (target, request) = (
-        Target::Group(group.to_owned()),
-        DescribeGroupsRequest { groups: vec![group.to_owned()], ..Default::default() },
-    );
+    let target = Target::Group(group.to_owned());
+    let request = DescribeGroupsRequest { groups: vec![group.to_owned()], ..Default::default() };
     admin
         .run(async move |admin| admin.call(&target, &request).await)
         .await

@@ -251,8 +251,8 @@ impl JavaWorker {
                 format!("The Java worker is not available. {cause}"),
             )
         };
-        let (mut endpoint, mut assignment) =
-            (self.endpoint.subscribe(), worker.assignment.subscribe());
+        let mut endpoint = self.endpoint.subscribe();
+        let mut assignment = worker.assignment.subscribe();
         let deadline = sleep(if waits { START_TIMEOUT } else { Duration::ZERO });
         tokio::pin!(deadline);
         loop {
@@ -328,7 +328,8 @@ impl JavaWorker {
         let brokers = cluster.map_err(RunError::NoBroker)?.brokers.len();
         let file = settings::worker_file(&worker.config, self.context.client_properties(), brokers);
         let mut process = Process::spawn(&worker.config, file, initial).map_err(RunError::Spawn)?;
-        let (child, mut assignment) = (process.endpoint.clone(), worker.assignment.subscribe());
+        let child = process.endpoint.clone();
+        let mut assignment = worker.assignment.subscribe();
         let serve = async {
             let health = Call {
                 method: Method::GET,

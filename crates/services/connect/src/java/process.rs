@@ -79,11 +79,9 @@ impl Process {
                 file["offset.storage.file.filename"].as_ref(),
             )?;
         }
-        let (password, directory) = (
-            random_text()?,
-            std::path::absolute(std::env::temp_dir())?
-                .join(format!("headwater-java-{}", random_text()?)),
-        );
+        let password = random_text()?;
+        let directory = std::path::absolute(std::env::temp_dir())?
+            .join(format!("headwater-java-{}", random_text()?));
         DirBuilder::new().mode(0o700).create(&directory)?;
         let mut spawn = || {
             command.extend(write_files(&directory, config.mode, &file, &password, initial)?);
@@ -211,7 +209,8 @@ fn random_text() -> io::Result<String> {
 }
 
 async fn log_output(output: ChildStdout) {
-    let (mut output, mut line) = (BufReader::new(output), Vec::new());
+    let mut output = BufReader::new(output);
+    let mut line = Vec::new();
     while (&mut output)
         .take(MAX_LOG_LINE_BYTES)
         .read_until(b'\n', &mut line)

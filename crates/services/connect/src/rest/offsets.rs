@@ -292,11 +292,9 @@ pub(super) async fn lag(worker: &Worker, stored: &StoredConnector) -> Option<i64
                 .map(|(key, it)| Some((key, it.ok()?.offset)))
                 .collect::<Option<BTreeMap<_, _>>>()
         };
-        let (next, starts, ends) = (
-            committed(&admin, &group).await.ok()?,
-            list(OffsetSpec::Earliest).await?,
-            list(OffsetSpec::Latest).await?,
-        );
+        let next = committed(&admin, &group).await.ok()?;
+        let starts = list(OffsetSpec::Earliest).await?;
+        let ends = list(OffsetSpec::Latest).await?;
         Some(
             ends.iter()
                 .map(|(key, end)| (end - next.get(key).max(starts.get(key)).unwrap_or(end)).max(0))

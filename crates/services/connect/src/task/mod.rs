@@ -64,8 +64,9 @@ impl Task {
     /// Runs a connector task until it has stopped or failed. A panic counts as a failure. A task
     /// that does not stop within `task.shutdown.graceful.timeout.ms` is cancelled.
     pub(crate) async fn supervise(self) {
-        let (id, status, mut command) =
-            (self.id.clone(), Arc::clone(&self.status), self.command.clone());
+        let id = self.id.clone();
+        let status = Arc::clone(&self.status);
+        let mut command = self.command.clone();
         let grace = self.worker.config.settings.millis("task.shutdown.graceful.timeout.ms");
         // Give the tracing span the ERROR level, so that the task's log lines name the connector
         // and task at any log level.

@@ -27,7 +27,8 @@ const LAST_POLL: Duration = Duration::from_secs(1);
 const MIN_IDLE: Duration = Duration::from_millis(5);
 
 pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnector) -> Result<()> {
-    let (task, worker) = (attempt.task, &attempt.task.worker);
+    let task = attempt.task;
+    let worker = &attempt.task.worker;
     let pipeline = Pipeline::new(&worker.config, attempt.connector)?;
     let topics = TopicCreation::new(worker, attempt.connector)?;
     let start = async {
@@ -218,7 +219,8 @@ impl Running<'_, '_> {
 
     async fn process(&mut self, batch: SourceBatch) -> Result<()> {
         let SourceBatch { records, offsets, boundary, confirm } = batch;
-        let (mut encoded, mut failures) = (EncodedRecords::default(), Vec::new());
+        let mut encoded = EncodedRecords::default();
+        let mut failures = Vec::new();
         encoded.records.reserve(records.len());
         let is_idle = records.is_empty() && offsets.is_empty() && !confirm;
         for (index, record) in records.into_iter().enumerate() {
@@ -300,8 +302,8 @@ impl Running<'_, '_> {
             }
             Event::Rejected(failures) => self.source.rejected(&failures).await,
             Event::Skipped(message) => {
-                let (stage, class) =
-                    ("KAFKA_PRODUCE", "org.apache.kafka.clients.producer.KafkaProducer");
+                let stage = "KAFKA_PRODUCE";
+                let class = "org.apache.kafka.clients.producer.KafkaProducer";
                 self.attempt.tolerate(
                     &StageError { stage, class, error: ConnectError::data(message) },
                     "a record",

@@ -105,7 +105,8 @@ impl Writer {
         let mut settings =
             ClientSettings::new(&worker.base, &worker.config, attempt.connector, "producer")?;
         settings.set_default("client.id", format!("connector-producer-{id}"));
-        let (policy, is_transactional) = (policy(attempt), worker.config.is_exactly_once());
+        let policy = policy(attempt);
+        let is_transactional = worker.config.is_exactly_once();
         if is_transactional {
             let timeout = if policy.follows_source {
                 MAX_TRANSACTION_TIMEOUT
@@ -257,8 +258,9 @@ impl Session<'_> {
                     .iter()
                     .map(|(name, value)| Header { key: name.as_bytes(), value: part(value) }),
             );
-            let (topic, partition, timestamp) =
-                (&*record.topic, record.partition, record.timestamp_ms);
+            let topic = &*record.topic;
+            let partition = record.partition;
+            let timestamp = record.timestamp_ms;
             let borrowed = RecordRef {
                 topic,
                 partition,
@@ -300,7 +302,8 @@ impl Session<'_> {
                     Poll::Pending if waits => delivery.await,
                     Poll::Pending => break,
                 };
-            let (index, source_offset) = (*index, *source_offset);
+            let index = *index;
+            let source_offset = *source_offset;
             self.deliveries.pop_front();
             match (outcome, source_offset) {
                 (Err(error), _) => return Some(RejectedRecord { index, error, is_local: false }),
@@ -413,7 +416,9 @@ impl ProducerLoop {
         mut session: Session<'_>,
         mut batch: Batch,
     ) -> Result<Option<Batch>> {
-        let (started, mut may_end, mut offsets) = (Instant::now(), true, SourceOffsets::new());
+        let started = Instant::now();
+        let mut may_end = true;
+        let mut offsets = SourceOffsets::new();
         let carried = loop {
             let mut records = batch.encoded.records.iter();
             while let Some(refusal) = session.enqueue(&batch.encoded.bytes, &mut records).await {
@@ -462,9 +467,11 @@ impl ProducerLoop {
         if !refusal.is_local && matches!(producer, AnyProducer::Transactional(_)) {
             // Find the rejected record by binary search over prefixes of the batch, each sent in a
             // transaction that is then aborted.
-            let (mut accepted, mut refused) = (0, records.len());
+            let mut accepted = 0;
+            let mut refused = records.len();
             while refused - accepted > 1 {
-                let (middle, mut session) = (accepted.midpoint(refused), producer.begin().await?);
+                let middle = accepted.midpoint(refused);
+                let mut session = producer.begin().await?;
                 match session.try_records(bytes, &records[..middle]).await? {
                     Some(found) => (refused, refusal) = (middle, found),
                     None => accepted = middle,
@@ -497,7 +504,8 @@ impl ProducerLoop {
             Channel::Transaction(transaction) => {
                 let store = self.offsets.primary();
                 for entry in store.entries(&self.offsets.connector, &offsets) {
-                    let (key, value) = (Some(&entry.key[..]), entry.value.as_deref());
+                    let key = Some(&entry.key[..]);
+                    let value = entry.value.as_deref();
                     drop(
                         transaction
                             .enqueue_ref(RecordRef {

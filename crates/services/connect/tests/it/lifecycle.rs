@@ -29,7 +29,8 @@ fn a_source_and_a_sink_continue_after_pause_restart_and_a_new_worker() {
         let broker = broker();
         let options =
             options(&broker).set("headwater.connect.exactly.once.source.support", exactly_once);
-        let (source, sink) = (&format!("in-{exactly_once}"), &format!("out-{exactly_once}"));
+        let source = &format!("in-{exactly_once}");
+        let sink = &format!("out-{exactly_once}");
         let advance = |available| {
             with(source, |system| system.available = available);
             eventually(|| with(sink, |system| system.stored.clone()), numbers(0..available));

@@ -28,8 +28,8 @@ fn files_and_variables_must_be_allowed_and_are_not_shown() {
     let worker = Worker::open(
         &options.set("headwater.connect.denied.paths", files.join("log").to_str().unwrap()),
     );
-    let (outside, directory) =
-        (root.join("outside").display().to_string(), files.display().to_string());
+    let outside = root.join("outside").display().to_string();
+    let directory = files.display().to_string();
     let source =
         |more| merged(json!({"name": "v", "connector.class": "Numbers", "topic": "t"}), more);
     for (name, value, refusal) in [
@@ -92,7 +92,8 @@ fn managing_connectors_and_reading_their_settings_needs_alter_on_the_cluster() {
         .set("super.users", "User:admin;User:ANONYMOUS")
         .start()
         .unwrap();
-    let (mut options, jaas) = (options(&broker), format!("{PLAIN};"));
+    let mut options = options(&broker);
+    let jaas = format!("{PLAIN};");
     options.client.extend(properties([
         ("security.protocol", "SASL_PLAINTEXT"),
         ("sasl.mechanism", "PLAIN"),

@@ -124,7 +124,8 @@ impl History {
 
     /// Summarizes a group from its current lag and its sampled history.
     pub(crate) fn summarize(&self, group: &GroupState) -> (GroupSummary, Vec<GroupPartition>) {
-        let (now, sparkline) = (now_ms(), self.sparkline((Scope::Group, &group.id), "lag"));
+        let now = now_ms();
+        let sparkline = self.sparkline((Scope::Group, &group.id), "lag");
         let recent = lock(&self.recent);
         let tracks = recent.tracks.get(&group.id);
         let tracked: Vec<_> = group

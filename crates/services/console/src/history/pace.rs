@@ -129,7 +129,8 @@ mod tests {
     /// taken 30 s apart.
     fn judge(partitions: &[&[(i64, i64)]]) -> String {
         let follow = |(index, samples): (i32, &&[(i64, i64)])| {
-            let (mut track, mut position) = (Track::default(), Position::default());
+            let mut track = Track::default();
+            let mut position = Position::default();
             for (step, (committed, end)) in (0..).zip(*samples) {
                 position = Position {
                     committed: Some(*committed),

@@ -44,7 +44,8 @@ pub(super) async fn run(history: Arc<History>, stop: CancellationToken) -> TaskR
     let work = async {
         let mut saved = Instant::now();
         loop {
-            let (started, interval) = (Instant::now(), sampler.history.interval);
+            let started = Instant::now();
+            let interval = sampler.history.interval;
             if let Err(error) = sampler.sample().await {
                 tracing::debug!(error = error.message, "the console cannot sample the cluster");
             }
@@ -69,7 +70,8 @@ impl Sampler {
     /// kept only in memory.
     async fn load(&mut self) {
         let Ok(directory) = self.history.context.state_directory().await else { return };
-        let (path, history) = (directory.join(FILE), Arc::clone(&self.history));
+        let path = directory.join(FILE);
+        let history = Arc::clone(&self.history);
         let read = move || {
             match std::fs::read(&path).ok().map(|file| Store::decode(&file, now_ms())) {
                 Some(Some(store)) => *lock(&history.store) = store,
@@ -125,9 +127,10 @@ impl Sampler {
         let directories = kafka
             .log_directories(metadata.brokers.iter().map(|it| it.node_id).collect(), None)
             .await;
-        let (sizes, seconds) =
-            (partition_sizes(&directories), (times.end() - times.start()) as f64 / 1_000.0);
-        let (history, mut rates) = (&self.history, HashMap::new());
+        let sizes = partition_sizes(&directories);
+        let seconds = (times.end() - times.start()) as f64 / 1_000.0;
+        let history = &self.history;
+        let mut rates = HashMap::new();
         let mut store = lock(&history.store);
         let names: HashSet<_> = metadata.topics.iter().map(name_of).collect();
         store.retain(Scope::Topic, |name| names.contains(name));

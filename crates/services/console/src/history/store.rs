@@ -252,7 +252,8 @@ mod tests {
 
     #[test]
     fn the_file_is_bounded() {
-        let (mut store, mut random) = (Store::default(), Random::new(1));
+        let mut store = Store::default();
+        let mut random = Random::new(1);
         let week = (0..200)
             .map(|hour| hour * 3_600_000)
             .chain((0..300).map(|it| 720_000_000 + it * 300_000));

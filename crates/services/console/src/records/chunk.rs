@@ -58,7 +58,8 @@ impl Source {
             ))
         };
         let leader = topic.partitions[found.map_err(absent)?].leader_id;
-        let (name, topic_id) = (name_of(topic).into(), topic.topic_id);
+        let name = name_of(topic).into();
+        let topic_id = topic.topic_id;
         Ok(Self {
             kafka: kafka.clone(),
             topic: name,
@@ -249,7 +250,8 @@ impl Chunk {
         let mut rest = &self.bytes[entry.start - self.dropped..];
         let mut take =
             |length: u32| rest.split_off(..length as usize).expect("the entry is of this chunk");
-        let (key, value) = (entry.key.map(&mut take), entry.value.map(&mut take));
+        let key = entry.key.map(&mut take);
+        let value = entry.value.map(&mut take);
         Stored { key, value, headers: take(entry.header_bytes) }
     }
 
@@ -260,7 +262,8 @@ impl Chunk {
     /// Drops decoded records from the front or back of the chunk until it uses about `max_bytes`,
     /// keeping at least one. Returns whether any were dropped.
     pub(crate) fn trim(&mut self, max_bytes: usize, is_front: bool) -> bool {
-        let (mut memory, count) = (self.memory(), self.entries.len());
+        let mut memory = self.memory();
+        let count = self.entries.len();
         while memory > max_bytes && self.entries.len() > 1 {
             let entry = if is_front { self.entries.pop_front() } else { self.entries.pop_back() };
             memory -= entry.map_or(0, |entry| entry.bytes() + size_of::<Entry>());
@@ -285,8 +288,11 @@ impl Chunk {
         let region = data.records.bytes().unwrap_or_default();
         let mut aborted: Vec<_> = data.aborted_transactions.iter().flatten().collect();
         aborted.sort_by_key(|it| std::cmp::Reverse(it.first_offset));
-        let (mut aborting, mut span) = (HashSet::new(), None::<Span>);
-        let (mut scratch, mut space, before) = (Scratch::default(), Vec::new(), self.memory());
+        let mut aborting = HashSet::new();
+        let mut span = None::<Span>;
+        let mut scratch = Scratch::default();
+        let mut space = Vec::new();
+        let before = self.memory();
         self.bytes.reserve(region.len());
         for batch in batches(region) {
             let batch = match batch {
@@ -338,7 +344,8 @@ impl Chunk {
     ) -> std::result::Result<bool, DamagedBatch> {
         batch.verify_crc()?;
         self.batch = Some(*batch.header());
-        let (is_marker, mut is_abort) = (batch.is_control(), false);
+        let is_marker = batch.is_control();
+        let mut is_abort = false;
         for record in batch.records(scratch, space, MAX_BATCH_BYTES)? {
             let record = record?;
             is_abort |=
@@ -351,13 +358,15 @@ impl Chunk {
                 self.bytes.extend_from_slice(bytes);
                 bytes.len() as u32
             };
-            let (key, value) = (record.key.map(&mut push), record.value.map(&mut push));
+            let key = record.key.map(&mut push);
+            let value = record.value.map(&mut push);
             let mut header_bytes = 0;
             for part in record.headers().flat_map(|header| [Some(header.key), header.value]) {
                 header_bytes += push(&part.map_or(-1, |part| part.len() as i32).to_ne_bytes());
                 header_bytes += push(part.unwrap_or_default());
             }
-            let (offset, timestamp) = (record.offset.0, record.timestamp);
+            let offset = record.offset.0;
+            let timestamp = record.timestamp;
             self.entries.push_back(Entry {
                 offset,
                 timestamp,

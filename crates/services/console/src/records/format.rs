@@ -71,8 +71,8 @@ impl<'a> Decoded<'a> {
         let Self { format, text, prefix_bytes, schema, error } = self;
         let text =
             if format == Format::Hex { hex(bytes.unwrap_or_default()) } else { text.into_owned() };
-        let (size, base64) =
-            (bytes.map_or(0, <[u8]>::len), bytes.map(|bytes| BASE64_STANDARD.encode(bytes)));
+        let size = bytes.map_or(0, <[u8]>::len);
+        let base64 = bytes.map(|bytes| BASE64_STANDARD.encode(bytes));
         Content { format, size, text, base64, prefix_bytes, schema, error }
     }
 }

@@ -94,7 +94,9 @@ impl Loader {
         let local_start = self.source.local_start_offset;
         let floor = if end > local_start { floor.max(local_start) } else { floor };
         let mut start = end.saturating_sub(self.window).max(floor);
-        let (mut chunk, mut next, mut fetched_bytes) = (Chunk::default(), start, 0);
+        let mut chunk = Chunk::default();
+        let mut next = start;
+        let mut fetched_bytes = 0;
         while next < end {
             if fetched_bytes > 2 * self.max_bytes && end - next > 1 {
                 self.window = (end - next) / 2;

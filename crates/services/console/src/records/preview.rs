@@ -40,7 +40,8 @@ impl Decoder {
             }),
         };
         let headers = stored.headers().take(MAX_HEADERS).map(header).collect();
-        let (offset, timestamp) = (Int64(entry.offset), entry.timestamp);
+        let offset = Int64(entry.offset);
+        let timestamp = entry.timestamp;
         Row { partition, offset, timestamp, key, value, headers, transaction: entry.transaction }
     }
 }

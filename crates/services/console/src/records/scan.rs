@@ -154,7 +154,8 @@ impl<'a> Scan<'a> {
         // record. An expression filter can be slow, so it is checked after each record.
         let clock_stride =
             if matches!(*self.selection.filter, Filter::Expression(_)) { 1 } else { 64 };
-        let (mut reported, mut steps) = (Instant::now(), 0_u64);
+        let mut reported = Instant::now();
+        let mut steps = 0_u64;
         while let Some((_, index)) = self.heads.pop() {
             if self.progress.matched >= limits.rows as u64 {
                 return Ok(EndReason::Limit);
@@ -309,7 +310,8 @@ impl<'a> Scan<'a> {
         self.skip_to(index, entry.offset + before, sink)?;
         self.readers[index].position = entry.offset + after;
         let Self { readers, selection, progress, decoder, .. } = self;
-        let (reader, partition) = (&readers[index], readers[index].partition);
+        let reader = &readers[index];
+        let partition = readers[index].partition;
         if entry.is_marker || !(selection.uncommitted || entry.is_committed()) {
             return ControlFlow::Continue(());
         }

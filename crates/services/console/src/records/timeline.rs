@@ -47,7 +47,8 @@ impl Timelines {
         let bounds = LogBounds::of(kafka, std::slice::from_ref(&topic)).await;
         let topics = Arc::new([bounds.local_partitions(&topic)]);
         let list = |spec| {
-            let (kafka, topics) = (kafka.clone(), Arc::clone(&topics));
+            let kafka = kafka.clone();
+            let topics = Arc::clone(&topics);
             async move { kafka.offsets(&*topics, spec, IsolationLevel::ReadUncommitted).await }
         };
         let LogBounds { starts, ends, .. } = &bounds;

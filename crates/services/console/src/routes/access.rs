@@ -261,8 +261,8 @@ async fn authorizer(call: &Call) -> (AuthorizerConfig, ProtectedResources, Optio
     };
     let settings = settings.await.unwrap_or_default();
     let find = |name: &str| settings.iter().find(|it| it.name == name);
-    let (super_users, allow_everyone) =
-        (find("super.users"), find("allow.everyone.if.no.acl.found"));
+    let super_users = find("super.users");
+    let allow_everyone = find("allow.everyone.if.no.acl.found");
     let super_user_names =
         super_users.and_then(|it| it.value.as_deref()).unwrap_or_default().split(';');
     let config = AuthorizerConfig {

@@ -74,8 +74,9 @@ async fn run(
     sends: bool,
     sender: &Sender,
 ) -> Result<Report> {
-    let (clients, started, mut next_event) =
-        (call.caller.clients().config()?, Instant::now(), Instant::now());
+    let clients = call.caller.clients().config()?;
+    let started = Instant::now();
+    let mut next_event = Instant::now();
     let on_progress = |headwater_redrive::Progress { read_offsets, total_offsets, sent }| {
         // Drop progress events if the browser does not keep up, so that it cannot delay the
         // redrive.

@@ -82,8 +82,9 @@ async fn find(call: &Call, id: &str) -> Result<GroupState> {
 /// Requests the operations that the caller is authorized to perform on a group, as Kafka's bit set.
 async fn authorized_operations(call: &Call, group: &GroupState) -> Result<i32> {
     use headwater_client::messages::consumer_group_describe_request::ConsumerGroupDescribeRequest;
-    let (target, ids, is_consumer) =
-        (Target::Group(group.id.clone()), vec![group.id.clone()], group.kind == "consumer");
+    let target = Target::Group(group.id.clone());
+    let ids = vec![group.id.clone()];
+    let is_consumer = group.kind == "consumer";
     let work = async move |admin: &Admin| {
         Ok(if is_consumer {
             let request = ConsumerGroupDescribeRequest {
@@ -131,7 +132,8 @@ pub(super) async fn one(
         client_id: it.client_id,
         host: it.host,
     });
-    let (coordinator, assignor) = (coordinator.ok(), group.assignor);
+    let coordinator = coordinator.ok();
+    let assignor = group.assignor;
     Ok(Json(Group {
         summary,
         coordinator,
@@ -273,7 +275,9 @@ async fn write_offsets(
     let deleted: Vec<_> =
         offsets.iter().filter(|(_, new)| new.is_none()).map(|(key, _)| key.clone()).collect();
     let topics: BTreeSet<_> = deleted.iter().map(|key| key.topic.clone()).collect();
-    let (id, is_share, resource) = (group.id.clone(), group.is_share(), Resource::Group(&group.id));
+    let id = group.id.clone();
+    let is_share = group.is_share();
+    let resource = Resource::Group(&group.id);
     if is_share
         && group.partitions.keys().any(|key| topics.contains(&key.topic) && !deleted.contains(key))
     {

@@ -78,7 +78,8 @@ fn reported_problems(report: &Report) -> impl Iterator<Item = Problem> {
 }
 
 fn node_problems(snapshot: &Snapshot) -> Vec<Problem> {
-    let (view, mut problems) = (&snapshot.view, Vec::new());
+    let view = &snapshot.view;
+    let mut problems = Vec::new();
     if snapshot.quorum.as_ref().is_err_and(|error| error.kind == ErrorKind::Unavailable) {
         let cause = "most voters of the quorum are down or cannot reach each other; no leader can \
                      be elected and no topic created";
@@ -234,7 +235,8 @@ async fn problems(call: &Call, snapshot: &Snapshot, report: &Report) -> Result<V
         problems.extend(tier_problems(call, snapshot).await);
     }
     problems.extend(reported_problems(report));
-    let (states, longer_than_ms) = (vec![TransactionState::Ongoing], Some(LONG_TRANSACTION_MS));
+    let states = vec![TransactionState::Ongoing];
+    let longer_than_ms = Some(LONG_TRANSACTION_MS);
     for it in transactions::describe(
         call,
         TransactionFilter { states, longer_than_ms, ..Default::default() },
@@ -305,7 +307,8 @@ pub(super) async fn cluster(call: Call) -> Result<Json<Cluster>> {
         .kafka
         .run(async move |admin: &Admin| admin.call(&headwater_client::Target::Any, &request).await)
         .await?;
-    let (view, wanted) = (&snapshot.view, [Create, Describe, Alter, DescribeConfigs, AlterConfigs]);
+    let view = &snapshot.view;
+    let wanted = [Create, Describe, Alter, DescribeConfigs, AlterConfigs];
     let addresses: Vec<_> =
         view.members.values().filter_map(|it| Some(it.broker.as_ref()?.to_string())).collect();
     Ok(Json(Cluster {
@@ -395,7 +398,8 @@ fn growth_per_day(chart: &Chart) -> Option<f64> {
         .iter()
         .zip(&chart.series.first()?.values)
         .filter_map(|(time, value)| Some((*time, (*value)?)));
-    let (first, last) = (points.next()?, points.next_back()?);
+    let first = points.next()?;
+    let last = points.next_back()?;
     (last.0 - first.0 >= MIN_GROWTH_MS && last.1 > first.1)
         .then(|| (last.1 - first.1) * DAY_MS as f64 / (last.0 - first.0) as f64)
 }

@@ -112,7 +112,8 @@ pub(super) async fn copy(
     }
     let _permit = call.console.budget.scan().await?;
     let source = sources(&call, &request.source_topic, None).await?;
-    let (mut records, mut bytes) = (Vec::new(), 0);
+    let mut records = Vec::new();
+    let mut bytes = 0;
     for id in &request.records {
         let chunk = source(id.partition)?.record(id.offset.0).await?;
         bytes += chunk.memory();
@@ -207,7 +208,8 @@ async fn send(call: &Call, name: &str, mut records: Vec<Record>) -> Result<Produ
     let producer =
         builder.set("max.request.size", MAX_REQUEST_BYTES).set("max.block.ms", 5_000).build()?;
     let mut outcome = ProducedMany { records: records.len(), ..ProducedMany::default() };
-    let (mut deliveries, mut failure) = (Vec::new(), None);
+    let mut deliveries = Vec::new();
+    let mut failure = None;
     for record in records {
         match producer.enqueue(record).await {
             Ok(delivery) => deliveries.push(delivery),

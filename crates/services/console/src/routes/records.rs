@@ -99,8 +99,11 @@ pub(super) async fn scan(
         Limits { rows: query.limit.unwrap_or(DEFAULT_ROWS).clamp(1, MAX_ROWS), ..budget.limits };
     let (sender, response) = stream::response(stream::JSON_LINES);
     let mut out = Output { call, sender, buffer: Vec::new() };
-    let (cursor, direction, total) = (plan.cursor(), plan.direction, plan.total());
-    let (filter, key_partitions) = (filter_info(&selection.filter), plan.key_partitions.take());
+    let cursor = plan.cursor();
+    let direction = plan.direction;
+    let total = plan.total();
+    let filter = filter_info(&selection.filter);
+    let key_partitions = plan.key_partitions.take();
     push_line(
         &mut out.buffer,
         &ScanEvent::Start { cursor, direction, filter, total, key_partitions },
@@ -249,7 +252,8 @@ pub(super) async fn detail(
     let mut decoder = Decoder::new(&topic, call.registry(), query.key_format, query.value_format);
     let describe = move || {
         let _permit = permit;
-        let (entry, batch) = (&chunk.entries[0], chunk.batch.expect("a record has a batch"));
+        let entry = &chunk.entries[0];
+        let batch = chunk.batch.expect("a record has a batch");
         let stored = chunk.stored(entry);
         let header = |(name, value)| Header {
             name: String::from_utf8_lossy(name).into_owned(),

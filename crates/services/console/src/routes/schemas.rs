@@ -45,8 +45,8 @@ pub(super) async fn forward(
 
 async fn outline_of(call: &Call, subject: &str, id: i32) -> Result<SchemaOutline> {
     let schema = call.registry()?.client.schema_in(subject, SchemaId::Id(id)).await?;
-    let (schema_type, name) =
-        (schema.format().as_str().to_owned(), schema.codec()?.record_name().map(str::to_owned));
+    let schema_type = schema.format().as_str().to_owned();
+    let name = schema.codec()?.record_name().map(str::to_owned);
     let outline = tokio::task::spawn_blocking(move || schema.parsed().outline()).await?;
     let outline = outline.map_err(|error| ApiError::invalid(error.to_string()))?;
     let field = |OutlineField { path, type_name, logical_type, default, doc }| SchemaField {

@@ -115,7 +115,8 @@ fn setting(entry: DescribeConfigsResourceResult, own_source: i8) -> Setting {
 
 /// Strips the HTML tags from one of Apache Kafka's setting descriptions.
 fn without_tags(html: &str) -> String {
-    let (mut text, mut rest) = (String::new(), html);
+    let mut text = String::new();
+    let mut rest = html;
     while let Some((before, after)) = rest.split_once('<') {
         text.push_str(before);
         let tag = after

@@ -110,7 +110,8 @@ impl Tail {
             (it.bounds.start, it.position) =
                 (next.clamp(it.bounds.start, it.bounds.end), it.bounds.end);
         }
-        let (mut rows, mut refusal) = (Vec::new(), None);
+        let mut rows = Vec::new();
+        let mut refusal = None;
         let columns = self.query.columns.as_deref().unwrap_or_default();
         let mut scan = Scan::new(plan, self.selection.clone(), &mut self.decoder);
         scan.run(STEP_LIMITS, &mut |event| {

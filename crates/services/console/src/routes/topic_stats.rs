@@ -53,16 +53,15 @@ impl BrokerTopicStats {
             settings(call, topics),
             readers(call, topics),
         );
-        let (sizes, settings, readers) = (
-            partition_sizes(&directories),
-            settings.unwrap_or_default(),
-            readers.unwrap_or_default(),
-        );
+        let sizes = partition_sizes(&directories);
+        let settings = settings.unwrap_or_default();
+        let readers = readers.unwrap_or_default();
         Self { starts, ends, newest, sizes, settings, readers }
     }
 
     fn stats(&self, call: &Call, topic: &TopicMetadata) -> TopicStats {
-        let (name, history) = (name_of(topic), &call.console.history);
+        let name = name_of(topic);
+        let history = &call.console.history;
         let setting = |key: &str| self.settings.get(name)?.get(key);
         let records =
             |key| Some((offset_in(&self.ends, &key)? - offset_in(&self.starts, &key)?).max(0));

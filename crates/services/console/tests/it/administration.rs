@@ -147,7 +147,8 @@ fn every_address_has_the_page_under_a_strict_policy() {
         page.header("content-type").starts_with("text/html")
             && page.header("content-security-policy").contains("frame-ancestors 'none'")
     );
-    let (html, tag) = (page.text(), page.header("etag"));
+    let html = page.text();
+    let tag = page.header("etag");
     let policy = html
         .split("content=\"")
         .find(|text| text.starts_with("default-src"))
@@ -167,8 +168,8 @@ fn every_address_has_the_page_under_a_strict_policy() {
         .split('"')
         .find(|text| text.starts_with("/_app/immutable/") && text.ends_with(".js"))
         .unwrap();
-    let (compressed, mut script) =
-        (world.raw(&format!("GET {path}"), "Accept-Encoding: br, gzip\r\n", b""), Vec::new());
+    let compressed = world.raw(&format!("GET {path}"), "Accept-Encoding: br, gzip\r\n", b"");
+    let mut script = Vec::new();
     flate2::read::GzDecoder::new(&*compressed.body).read_to_end(&mut script).unwrap();
     assert!(
         script == world.raw(&format!("GET {path}"), "", b"").body

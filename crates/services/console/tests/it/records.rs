@@ -17,15 +17,15 @@ use crate::support::{World, block_on, encoded, now_ms, number};
 #[test]
 fn pages_in_either_direction_have_every_record_once_in_the_order_of_time() {
     for seed in seeds(2) {
-        let (world, mut random) =
-            (World::new(TestBroker::builder().topic("t", 64), &[]), Random::new(seed));
-        let (mut expected, mut next, base) = (Vec::new(), [0; 3], now_ms() - 10_000);
+        let world = World::new(TestBroker::builder().topic("t", 64), &[]);
+        let mut random = Random::new(seed);
+        let mut expected = Vec::new();
+        let mut next = [0; 3];
+        let base = now_ms() - 10_000;
         for codec in [Codec::None, Codec::Zstd, Codec::Lz4] {
             let record = |_| {
-                let (partition, size) = (
-                    random.below(3),
-                    if random.one_in(60) { 300_000 } else { random.below(1_500) },
-                );
+                let partition = random.below(3);
+                let size = if random.one_in(60) { 300_000 } else { random.below(1_500) };
                 expected.push((partition as i64, next[partition]));
                 next[partition] += 1;
                 Record::new("t", vec![b'x'; size])

@@ -254,7 +254,8 @@ fn a_redrive_has_the_rights_of_its_caller() {
         ["READ", "WRITE", "CREATE"].map(|operation| allow(operation, "_headwater_redrives"));
     grant(&mut world, json!([transactional_id, read, write, create]));
     let end = outcome(&world, "POST /topics/dlq/redrive", json!({}));
-    let (sent, skipped) = (&end["report"]["sent"], &end["report"]["skipped"][0]);
+    let sent = &end["report"]["sent"];
+    let skipped = &end["report"]["skipped"][0];
     assert_eq!(
         (sent, &skipped["reason"], &skipped["letters"]),
         (&json!(1), &json!("not_authorized"), &json!(2)),

@@ -150,7 +150,8 @@ impl World {
             self.headers
         );
         stream.write_all(&[head.as_bytes(), body].concat()).unwrap();
-        let (mut head, mut reader) = (String::new(), BufReader::new(stream));
+        let mut head = String::new();
+        let mut reader = BufReader::new(stream);
         while !head.ends_with("\r\n\r\n") {
             assert_ne!(reader.read_line(&mut head).unwrap(), 0, "{line}: {head}");
         }
@@ -209,8 +210,8 @@ impl World {
         block_on(async {
             let builder = SharedProducer::builder(self.broker.bootstrap_servers())
                 .set_all(&self.options.client);
-            let (producer, mut deliveries) =
-                (builder.compression(codec).build().unwrap(), Vec::new());
+            let producer = builder.compression(codec).build().unwrap();
+            let mut deliveries = Vec::new();
             for record in records {
                 deliveries.push(producer.enqueue(record).await.unwrap());
             }

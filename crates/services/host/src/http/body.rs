@@ -42,7 +42,8 @@ impl BodyReader {
         if body.size_hint().lower() > self.max_bytes as u64 {
             return Err(too_large());
         }
-        let (mut bytes, mut reservation) = (Vec::new(), Reservation::None);
+        let mut bytes = Vec::new();
+        let mut reservation = Reservation::None;
         while let Some(frame) = body.frame().await {
             let incomplete = |error| {
                 HttpError::new(
@@ -83,7 +84,9 @@ pub(super) fn check_nesting(json: &[u8]) -> Result<(), HttpError> {
 }
 
 fn depth(json: &[u8]) -> usize {
-    let (mut depth, mut deepest, mut in_string) = (0_usize, 0, false);
+    let mut depth = 0_usize;
+    let mut deepest = 0;
+    let mut in_string = false;
     let mut bytes = json.iter();
     while let Some(byte) = bytes.next() {
         match (byte, in_string) {

@@ -73,7 +73,8 @@ impl Server {
     /// Returns a metrics collector that reports the number of open HTTP connections. Call it before
     /// the first connection is accepted.
     pub(crate) fn collector(&self) -> impl Fn(&mut Text) + Send + Sync + use<> {
-        let (slots, all) = (Arc::clone(&self.slots), self.slots.available_permits());
+        let slots = Arc::clone(&self.slots);
+        let all = self.slots.available_permits();
         move |text| {
             let open = all - slots.available_permits();
             text.single(
@@ -92,8 +93,9 @@ impl Server {
         routes: Routes,
     ) -> io::Result<()> {
         listener.set_nonblocking(true)?;
-        let (server, listener, routes) =
-            (Arc::clone(self), TcpListener::from_std(listener)?, Arc::new(routes));
+        let server = Arc::clone(self);
+        let listener = TcpListener::from_std(listener)?;
+        let routes = Arc::new(routes);
         self.handler.tracker.spawn(async move {
             while let Some(accepted) = server.stopping.run_until_cancelled(listener.accept()).await
             {
@@ -122,7 +124,8 @@ impl Server {
         let Ok(slot) = slot.or_else(|_| Arc::clone(&self.excess_slots).try_acquire_owned()) else {
             return;
         };
-        let (server, routes) = (Arc::clone(self), Arc::clone(routes));
+        let server = Arc::clone(self);
+        let routes = Arc::clone(routes);
         self.handler.tracker.spawn(async move {
             let _slot = slot;
             if let Err(error) = server.serve(&mut stream, &routes, is_excess).await {
@@ -193,8 +196,9 @@ impl Server {
         // connection is idle.
         let was_used = Arc::new(AtomicBool::new(false));
         let service = service_fn(|request: Request<Incoming>| {
-            let (server, routes, open) =
-                (Arc::clone(self), Arc::clone(routes), Arc::clone(&was_used));
+            let server = Arc::clone(self);
+            let routes = Arc::clone(routes);
+            let open = Arc::clone(&was_used);
             open.store(true, Ordering::Relaxed);
             async move {
                 let response =

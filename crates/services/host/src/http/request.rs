@@ -88,7 +88,8 @@ impl Handler {
     ) -> Response {
         let start = Instant::now();
         let request = crate::base_path::strip(&self.common.base_path, request);
-        let (method, uri) = (request.method().clone(), request.uri().clone());
+        let method = request.method().clone();
+        let uri = request.uri().clone();
         let accept = request.headers().get(header::ACCEPT).and_then(|accept| accept.to_str().ok());
         let (mount, prefix) = routes.find(uri.path(), accept.unwrap_or_default());
         let deadline = start + self.timeout;
@@ -106,7 +107,8 @@ impl Handler {
         };
         let response = outcome.await.unwrap_or_else(HttpError::into_response);
         let mut response = render_error(mount, response).await;
-        let (service, status) = (mount.service.name, response.status());
+        let service = mount.service.name;
+        let status = response.status();
         let headers = response.headers_mut();
         headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
         if status == StatusCode::UNAUTHORIZED {

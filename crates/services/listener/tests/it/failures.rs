@@ -27,7 +27,8 @@ fn handler(
 
 #[tokio::test]
 async fn retries_in_place_keep_the_order_and_end_in_a_dead_letter() {
-    let (cluster, calls) = (Cluster::new(2), Calls::default());
+    let cluster = Cluster::new(2);
+    let calls = Calls::default();
     let record = |value: &[u8]| {
         Record::new("t", value).with_partition(1).with_key("k").with_header("own", "kept")
     };
@@ -64,7 +65,8 @@ async fn retries_in_place_keep_the_order_and_end_in_a_dead_letter() {
 
 #[tokio::test]
 async fn retry_topics_delay_a_record_and_block_no_other() {
-    let (cluster, calls) = (Cluster::new(1), Calls::default());
+    let cluster = Cluster::new(1);
+    let calls = Calls::default();
     cluster.produce_values(&["fail", "never", "ok"]).await;
     let backoff = Backoff::exponential(Duration::from_millis(200), 2.0, 2);
     let running =
@@ -98,7 +100,8 @@ async fn retry_topics_delay_a_record_and_block_no_other() {
 
 #[tokio::test]
 async fn an_error_of_a_type_that_is_never_retried_skips_the_retry_topics() {
-    let (cluster, calls) = (Cluster::new(1), Calls::default());
+    let cluster = Cluster::new(1);
+    let calls = Calls::default();
     cluster.produce_values(&["number"]).await;
     let listener =
         cluster.listener().retry(Backoff::fixed(HOUR, 1)).retry_topics(Backoff::fixed(HOUR, 1));
@@ -124,7 +127,8 @@ async fn a_failed_record_of_any_size_becomes_a_dead_letter() {
 
 #[tokio::test]
 async fn a_failed_batch_is_split_and_only_its_bad_record_is_a_dead_letter() {
-    let (cluster, calls) = (Cluster::new(1), Calls::default());
+    let cluster = Cluster::new(1);
+    let calls = Calls::default();
     cluster.produce_values(&["a", "bad", "c"]).await;
     let seen = calls.clone();
     let handler = move |messages: Vec<Message<String>>| {
@@ -142,7 +146,8 @@ async fn a_failed_batch_is_split_and_only_its_bad_record_is_a_dead_letter() {
 
 #[tokio::test]
 async fn a_waiting_key_holds_back_only_itself_and_the_commit() {
-    let (cluster, calls) = (Cluster::new(1), Calls::default());
+    let cluster = Cluster::new(1);
+    let calls = Calls::default();
     cluster.produce_values(&["a1", "fail", "f2", "b1", "a2"]).await;
     let listener = cluster.listener().retry(Backoff::fixed(HOUR, 1)).parallel_keys(1);
     let running = listener.start(TEXT, handler(&calls)).await.unwrap();

@@ -34,7 +34,8 @@ async fn copied(cluster: &Cluster, count: usize) -> Vec<String> {
 
 #[tokio::test]
 async fn exactly_once_holds_back_the_output_of_records_after_an_unfinished_one() {
-    let (cluster, calls) = (Cluster::new(1), Calls::default());
+    let cluster = Cluster::new(1);
+    let calls = Calls::default();
     cluster.produce_values(&["a", "b", "c"]).await;
     let first = copier(&cluster, &calls, "b").await;
     calls.wait_for(3).await;
@@ -52,7 +53,8 @@ async fn exactly_once_holds_back_the_output_of_records_after_an_unfinished_one()
 #[tokio::test]
 async fn members_join_and_leave_and_each_key_is_copied_once_and_in_order() {
     const COUNT: usize = 1_500;
-    let (cluster, calls) = (Cluster::new(3), Calls::default());
+    let cluster = Cluster::new(3);
+    let calls = Calls::default();
     cluster
         .produce(
             (0..COUNT).map(|number| {
@@ -80,7 +82,8 @@ async fn members_join_and_leave_and_each_key_is_copied_once_and_in_order() {
 
 #[tokio::test]
 async fn at_most_once_commits_before_the_handler_ends() {
-    let (cluster, calls) = (Cluster::new(1), Calls::default());
+    let cluster = Cluster::new(1);
+    let calls = Calls::default();
     cluster.produce_values(&["a"]).await;
     let seen = calls.clone();
     let handler = move |_: Message<String>| {
@@ -96,7 +99,8 @@ async fn at_most_once_commits_before_the_handler_ends() {
 #[tokio::test]
 async fn at_most_once_skips_nothing_at_a_shutdown() {
     const COUNT: usize = 2_000;
-    let (cluster, calls) = (Cluster::new(1), Calls::default());
+    let cluster = Cluster::new(1);
+    let calls = Calls::default();
     cluster.produce((0..COUNT).map(|number| Record::new("t", number.to_string()))).await;
     let seen = calls.clone();
     let handler = move |_: Message<String>| {
@@ -115,7 +119,8 @@ async fn at_most_once_skips_nothing_at_a_shutdown() {
 #[tokio::test]
 async fn a_retry_longer_than_the_poll_interval_keeps_the_membership_and_resumes_a_full_partition() {
     const COUNT: usize = 12_000;
-    let (cluster, calls) = (Cluster::new(1), Calls::default());
+    let cluster = Cluster::new(1);
+    let calls = Calls::default();
     cluster.produce((0..COUNT).map(|number| Record::new("t", number.to_string()))).await;
     let seen = calls.clone();
     let handler = move |message: Message<String>| {

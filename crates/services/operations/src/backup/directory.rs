@@ -53,7 +53,8 @@ impl BackupDirectory {
     /// Creates the directory if necessary, and locks it.
     pub(super) fn for_writing(root: &Path) -> Result<Self> {
         create_directories(root)?;
-        let (lock_path, shown) = (root.join(LOCK), root.display());
+        let lock_path = root.join(LOCK);
+        let shown = root.display();
         let is_empty = fs::read_dir(root).map_err(Error::of_file(root))?.next().is_none();
         if !is_empty && !lock_path.exists() && !root.join(MANIFEST).exists() {
             return Err(Error::Refused(format!(
@@ -139,7 +140,8 @@ impl BackupDirectory {
         let envelope: Envelope =
             serde_json::from_slice(&text).map_err(|error| damaged(&path, error))?;
         if !(1..=FORMAT).contains(&envelope.format) {
-            let (path, format) = (path.display(), envelope.format);
+            let path = path.display();
+            let format = envelope.format;
             return Err(Error::Refused(format!(
                 "{path} has backup format {format}; this release reads formats 1 to {FORMAT}."
             )));

@@ -181,8 +181,8 @@ fn best_step(
     allows_single_move: bool,
 ) -> Option<(Replica, Option<Replica>)> {
     let (surplus, deficit) = (mean.surplus(from), mean.surplus(to));
-    let (replicas, bytes) =
-        (surplus.0.min(-deficit.0).max(1.0), surplus.1.min(-deficit.1).max(0.0));
+    let replicas = surplus.0.min(-deficit.0).max(1.0);
+    let bytes = surplus.1.min(-deficit.1).max(0.0);
     let best = |steps: &mut dyn Iterator<Item = (Replica, Option<Replica>)>| {
         let gain = |(out, back): &(Replica, Option<Replica>)| {
             let change =

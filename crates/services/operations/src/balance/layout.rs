@@ -34,7 +34,8 @@ pub(super) struct Layout<'a> {
 
 impl<'a> Layout<'a> {
     pub(super) fn of(inventory: &'a Inventory) -> Self {
-        let (view, sizes) = (&inventory.view, inventory.sizes());
+        let view = &inventory.view;
+        let sizes = inventory.sizes();
         let mut layout = Self { partitions: Vec::new(), brokers: BTreeMap::new() };
         for id in view.brokers() {
             let is_open =

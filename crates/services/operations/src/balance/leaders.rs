@@ -21,8 +21,8 @@ pub(super) fn even_out(layout: &mut Layout<'_>) {
         let mut has_changed = true;
         while std::mem::take(&mut has_changed) {
             for &index in &order {
-                let (topic, replicas) =
-                    (layout.partitions[index].topic, &layout.partitions[index].replicas);
+                let topic = layout.partitions[index].topic;
+                let replicas = &layout.partitions[index].replicas;
                 let Some(&leader) = replicas.first() else { continue };
                 let led = |id: i32| of_topic.get(&(topic, id)).copied().unwrap_or(0);
                 let is_better = |id: &i32| {

@@ -135,7 +135,8 @@ impl Plan {
             plan.loads.entry(before.leader).and_modify(|(load, _)| load.leaders += 1);
             let partition = before.name.clone();
             if before.replicas != after.replicas {
-                let (from, to) = (before.replicas.clone(), after.replicas.clone());
+                let from = before.replicas.clone();
+                let to = after.replicas.clone();
                 plan.reassignments.push(Reassignment { partition, from, to, bytes: after.bytes });
             } else if before
                 .replicas

@@ -129,7 +129,8 @@ fn directories_get_bytes_in_proportion_to_their_file_systems() {
     let mut cluster = inventory("-", &vec![(10 * MIB, vec![1]); 12]);
     let directories = cluster.directories.get_mut(&1).expect("a broker");
     directories[0].total_bytes = Some(1_000 * MIB);
-    let (path, total_bytes) = ("/large".to_owned(), Some(3_000 * MIB));
+    let path = "/large".to_owned();
+    let total_bytes = Some(3_000 * MIB);
     directories.push(LogDirectory {
         path,
         total_bytes,
@@ -145,11 +146,13 @@ fn directories_get_bytes_in_proportion_to_their_file_systems() {
 fn random_clusters_become_even_with_little_more_than_the_least_copying() {
     for seed in 0..headwater_testkit::seed_count(40) {
         let mut random = Random::new(seed);
-        let (old, new) = (random.between(3, 8) as usize, random.between(1, 4) as usize);
+        let old = random.between(3, 8) as usize;
+        let new = random.between(1, 4) as usize;
         let sizes: Vec<_> = (0..random.between(300, 600))
             .map(|_| random.below(4).pow(3) * random.below(MIB))
             .collect();
-        let (partitions, racks) = (dealt(old as i32, sizes), "-".repeat(old + new));
+        let partitions = dealt(old as i32, sizes);
+        let racks = "-".repeat(old + new);
         let plan = Plan::of(&inventory(&racks, &partitions)).expect("a plan");
         assert_even(&plan);
         let least: u64 = plan

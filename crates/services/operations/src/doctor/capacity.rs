@@ -69,7 +69,8 @@ fn filling_disk(facts: &Facts, broker: i32, directory: &LogDirectory) -> Option<
     if !is_full(DISK_WARNING_DAYS) {
         return None;
     }
-    let (mut early, mut days) = (0.0, DISK_WARNING_DAYS);
+    let mut early = 0.0;
+    let mut days = DISK_WARNING_DAYS;
     for _ in 0..24 {
         let middle = f64::midpoint(early, days);
         *(if is_full(middle) { &mut days } else { &mut early }) = middle;

@@ -21,7 +21,8 @@ const BUSY_BATCH_RATE: f64 = 200.0;
 
 pub(super) fn hanging_transactions(facts: &Facts) -> Vec<Finding> {
     let findings = facts.transactions.iter().filter_map(|it| {
-        let (age_ms, partition) = (facts.now_ms - it.since_ms, &it.partition);
+        let age_ms = facts.now_ms - it.since_ms;
+        let partition = &it.partition;
         let (limit_ms, owner, arguments) = match &it.transactional_id {
             Some(id) => (
                 LONG_TRANSACTION_MS,
@@ -146,8 +147,8 @@ pub(super) fn tiny_batches(facts: &Facts) -> Vec<Finding> {
     let findings = facts.topics().filter_map(|(topic, partitions)| {
         let sample =
             facts.samples.get(topic).filter(|it| it.batches > 0 && facts.interval_ms >= 1_000)?;
-        let (records, bytes) =
-            (sample.records as f64 / sample.batches as f64, sample.bytes / sample.batches);
+        let records = sample.records as f64 / sample.batches as f64;
+        let bytes = sample.bytes / sample.batches;
         let new_records: u64 = partitions.iter().map(|it| facts.log(&it.name).new_records).sum();
         let rate = new_records as f64 / records * 1_000.0 / facts.interval_ms as f64;
         (records < 2.0 && bytes < TINY_BATCH_BYTES && rate >= BUSY_BATCH_RATE).then(|| Finding {

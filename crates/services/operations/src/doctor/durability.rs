@@ -131,7 +131,8 @@ pub(super) fn min_in_sync(facts: &Facts) -> Vec<Finding> {
     let (mut findings, mut inherited) = (Vec::new(), Vec::new());
     for (topic, partitions) in facts.topics().filter(|(_, all)| replicas(all) >= REPLICAS) {
         let Some(settings) = facts.settings.get(topic) else { continue };
-        let (needed, replicas) = (settings.min_in_sync(), replicas(partitions));
+        let needed = settings.min_in_sync();
+        let replicas = replicas(partitions);
         let evidence = match needed {
             1 if !settings.overridden.contains("min.insync.replicas") => {
                 inherited.push(topic);

@@ -207,7 +207,8 @@ impl<'a> Reader<'a> {
         local_starts: &Offsets,
         now_ms: i64,
     ) -> BTreeMap<TopicPartition, Log> {
-        let (sizes, mut logs) = (inventory.sizes(), BTreeMap::new());
+        let sizes = inventory.sizes();
+        let mut logs = BTreeMap::new();
         let mut fully_local = Reader { partitions: Vec::new(), ..*self };
         for (name, start) in
             self.offsets(OffsetSpec::Earliest, IsolationLevel::ReadUncommitted).await
@@ -440,8 +441,8 @@ fn distance(from: i64, to: i64) -> u64 {
 fn sample(bytes: &[u8]) -> Sample {
     let mut sample = Sample::default();
     for batch in headwater_records::batches(bytes).map_while(std::result::Result::ok) {
-        let (records, bytes) =
-            (u64::try_from(batch.header().record_count).unwrap_or(0), batch.bytes().len() as u64);
+        let records = u64::try_from(batch.header().record_count).unwrap_or(0);
+        let bytes = batch.bytes().len() as u64;
         if records > 0 && !batch.header().is_control() {
             sample = Sample {
                 batches: sample.batches + 1,

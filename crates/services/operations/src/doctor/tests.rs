@@ -77,7 +77,8 @@ fn set(facts: &mut Facts, name: &str, value: i64) {
 }
 
 fn transaction(id: Option<&str>, age_ms: i64) -> OpenTransaction {
-    let (since_ms, transactional_id) = (1_000 * DAY_MS - age_ms, id.map(str::to_owned));
+    let since_ms = 1_000 * DAY_MS - age_ms;
+    let transactional_id = id.map(str::to_owned);
     OpenTransaction {
         partition: partition("t", 2),
         first_offset: 42,

@@ -70,7 +70,8 @@ impl Server {
             service_id,
             context,
         });
-        let (resumed, measured) = (Arc::clone(&server), Arc::downgrade(&server));
+        let resumed = Arc::clone(&server);
+        let measured = Arc::downgrade(&server);
         let resume = async move |stop: headwater_host::CancellationToken| {
             while let Some(Err(failure)) = stop.run_until_cancelled(resumed.catalog()).await {
                 tracing::warn!(error = failure.message, "cannot read the SQL catalog; retrying");

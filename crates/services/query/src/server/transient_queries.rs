@@ -105,7 +105,8 @@ impl TransientQueries {
                 })?)
             }
         };
-        let (user, cancel) = (call.caller.name().to_owned(), CancellationToken::new());
+        let user = call.caller.name().to_owned();
+        let cancel = CancellationToken::new();
         let description = Description {
             statement: statement.to_owned(),
             is_push: kind == QueryKind::Push,

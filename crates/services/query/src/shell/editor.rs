@@ -88,7 +88,8 @@ fn is_complete(mut text: &str) -> bool {
 fn candidates(names: &Names, text: &str, position: usize) -> (usize, Vec<String>) {
     let before = text[..position]
         .trim_end_matches(|it: char| it.is_alphanumeric() || it == '_' || it == '`');
-    let (word, upper) = (&text[before.len()..position], text.to_uppercase());
+    let word = &text[before.len()..position];
+    let upper = text.to_uppercase();
     let sources = names.sources.iter().map(|source| &source.name);
     let named = names.sources.iter().filter(|source| upper.contains(&source.name.to_uppercase()));
     let all: Vec<&String> =

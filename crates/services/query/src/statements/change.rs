@@ -211,10 +211,8 @@ impl Execution<'_> {
         for (operation, topic) in needed {
             self.call.require(operation, topic).await?;
         }
-        let (count, limit) = (
-            after.queries().count(),
-            self.call.server.context.settings().size("query.persistent.active.limit"),
-        );
+        let count = after.queries().count();
+        let limit = self.call.server.context.settings().size("query.persistent.active.limit");
         if count > limit && count > state.catalog.queries().count() {
             let setting = "headwater.sql.query.persistent.active.limit";
             return Err(Failure::statement(format!(
@@ -240,7 +238,8 @@ impl Execution<'_> {
                 .iter()
                 .map(|(name, value)| (name.clone(), Some(value.clone())))
                 .collect();
-            let (partitions, replication_factor) = (Some(topic.partitions), topic.replicas);
+            let partitions = Some(topic.partitions);
+            let replication_factor = topic.replicas;
             let admin = self.call.caller.clients().admin()?;
             match admin
                 .create_topic(NewTopic {

@@ -66,7 +66,9 @@ pub(crate) async fn objects(
     let ty = Type::Struct(
         source.columns.iter().map(|column| Field::new(&column.name, column.ty.clone())).collect(),
     );
-    let (producer, mut deliveries, mut refusal) = (call.producer().await?, Vec::new(), None);
+    let producer = call.producer().await?;
+    let mut deliveries = Vec::new();
+    let mut refusal = None;
     let convert = |object: &RawValue| {
         let row = read_json(object.get(), &ty).map_err(headwater_sql::Error::from)?;
         let row = row.as_slice().ok_or_else(|| Failure::statement("A row is a JSON object."))?;

@@ -101,7 +101,8 @@ fn running(call: &Call, state: &State, query: &PersistentQuery) -> RunningQuery 
 }
 
 async fn with_lag(call: &Call, state: &State, queries: &[&PersistentQuery]) -> Vec<RunningQuery> {
-    let (deadline, mut all) = (tokio::time::Instant::now() + LAG_TIMEOUT, Vec::new());
+    let deadline = tokio::time::Instant::now() + LAG_TIMEOUT;
+    let mut all = Vec::new();
     for query in queries {
         let progress = tokio::time::timeout_at(
             deadline,
@@ -381,7 +382,8 @@ pub(super) async fn describe_all(
     kind: SourceKind,
     extended: bool,
 ) -> Result<Entity> {
-    let (visible, mut descriptions) = (call.visible_topics(state).await?, Vec::new());
+    let visible = call.visible_topics(state).await?;
+    let mut descriptions = Vec::new();
     for source in visible_sources(call, state, kind, &visible) {
         descriptions.push(source_description(call, state, &source, &visible, extended).await?);
     }

@@ -291,7 +291,8 @@ impl Scan {
         if !resumed.is_empty() {
             self.consumer.resume(&resumed).await?;
         }
-        let (began, read_before) = (Instant::now(), self.offsets_read());
+        let began = Instant::now();
+        let read_before = self.offsets_read();
         let polled = match self.consumer.poll_batch(timeout).await {
             Ok(polled) => polled,
             Err(error) => {
@@ -393,7 +394,8 @@ pub(crate) async fn sample(call: &Call, topic: &str, count: usize) -> Result<Vec
     let mut sampled = Vec::new();
     let local_ends = offsets::local_parts(&call.caller.clients().admin()?, &ends).await;
     for ranges in local_ends.into_iter().chain([ends, whole]) {
-        let (mut scan, mut bytes) = (Scan::open(call, ranges, false).await?, 0);
+        let mut scan = Scan::open(call, ranges, false).await?;
+        let mut bytes = 0;
         while sampled.len() < count
             && bytes < MAX_BUFFERED_BYTES
             && let Some(records) = scan.next().await?

@@ -27,8 +27,8 @@ fn secured() -> (TestBroker, Options) {
         .set("super.users", "User:admin;User:ANONYMOUS")
         .start()
         .unwrap();
-    let (mut options, jaas) =
-        (options(&broker).set("headwater.services.basic.mechanisms", "PLAIN"), format!("{PLAIN};"));
+    let mut options = options(&broker).set("headwater.services.basic.mechanisms", "PLAIN");
+    let jaas = format!("{PLAIN};");
     options.client.extend(properties([
         ("security.protocol", "SASL_PLAINTEXT"),
         ("sasl.mechanism", "PLAIN"),

@@ -144,7 +144,8 @@ impl<'a> Client<'a> {
     #[track_caller]
     pub fn run(&self, statements: &str) -> Value {
         let reply = self.post("/sql/ksql", statements);
-        let (status, body) = (reply.status, reply.json());
+        let status = reply.status;
+        let body = reply.json();
         assert_eq!(status, 200, "{body}");
         body
     }
@@ -153,7 +154,8 @@ impl<'a> Client<'a> {
     #[track_caller]
     pub fn rows(&self, query: &str) -> String {
         let reply = self.post("/sql/query-stream", query);
-        let (status, text) = (reply.status, reply.text());
+        let status = reply.status;
+        let text = reply.text();
         assert_eq!(status, 200, "{text}");
         text.lines().skip(1).collect::<Vec<_>>().join(" ")
     }

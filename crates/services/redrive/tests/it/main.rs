@@ -224,7 +224,8 @@ async fn a_letter_without_a_copy_is_read_from_its_source_and_does_not_loop() {
 
 #[tokio::test]
 async fn a_listeners_letter_without_a_copy_is_of_the_record_with_its_timestamp() {
-    let (cluster, timestamp) = (Cluster::new(), now_ms());
+    let cluster = Cluster::new();
+    let timestamp = now_ms();
     cluster.produce([Record::new("t", "large").with_partition(0).with_timestamp(timestamp)]).await;
     let letter = |timestamp: i64| {
         (Record { topic: "dlt".to_owned(), ..Record::default() })
@@ -299,7 +300,8 @@ async fn letters_that_cannot_be_sent_are_reported_and_block_no_other() {
 
 #[tokio::test]
 async fn edits_apply_on_the_way_and_a_record_that_they_do_not_fit_is_skipped() {
-    let (cluster, timestamp) = (Cluster::new(), now_ms() - 60_000);
+    let cluster = Cluster::new();
+    let timestamp = now_ms() - 60_000;
     cluster
         .produce(
             [r#"{"count":x,"b":1}"#, "plain"]

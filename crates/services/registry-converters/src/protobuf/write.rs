@@ -70,8 +70,9 @@ impl File<'_> {
     }
 
     fn message(&mut self, name: &str, fields: &[Field]) -> Result<String> {
-        let (mut text, mut nested, mut seen) =
-            (format!("message {name} {{\n"), Nested::new(), BTreeSet::new());
+        let mut text = format!("message {name} {{\n");
+        let mut nested = Nested::new();
+        let mut seen = BTreeSet::new();
         for (number, field) in (1..).zip(fields) {
             let name = names::identifier(&field.name, self.options.scrubs_names)?;
             if !seen.insert(name.clone()) {

@@ -22,8 +22,8 @@ impl Registry {
         let id = block_on(self.client.register(subject, &schema, false)).unwrap().id;
         let codec = block_on(self.client.resolve(schema)).unwrap().codec().unwrap().clone();
         let codec = codec.with_message("Order").unwrap_or(codec);
-        let (mut bytes, converter) =
-            (codec.prefix(SchemaId::Id(id)), &mut self.converter(class, settings));
+        let mut bytes = codec.prefix(SchemaId::Id(id));
+        let converter = &mut self.converter(class, settings);
         let prefix_length = bytes.len();
         codec.from_json(json, &mut bytes).unwrap();
         let data = read(converter, &bytes)?;

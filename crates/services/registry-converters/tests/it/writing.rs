@@ -69,7 +69,9 @@ impl Registry {
 
 #[test]
 fn each_format_writes_a_change_event_and_reads_it_back() {
-    let (registry, event, mut report) = (Registry::start(), event(), String::new());
+    let registry = Registry::start();
+    let event = event();
+    let mut report = String::new();
     let cases: [(_, _, &[_]); 5] = [
         ("avro", "io.confluent.connect.avro.AvroConverter", &[]),
         ("json", "JsonSchemaConverter", &[("json.fail.invalid.schema", "true")]),
@@ -96,7 +98,8 @@ fn each_format_writes_a_change_event_and_reads_it_back() {
         );
         assert!(class == "Protobuf" || read_back == event, "{read_back:?}");
         for seed in seeds(100) {
-            let (random, mut damaged) = (&mut Random::new(seed), bytes.clone());
+            let random = &mut Random::new(seed);
+            let mut damaged = bytes.clone();
             damaged[5 + random.below(bytes.len() - 5)] = random.next_u64() as u8;
             let checked = read(converter, &damaged)
                 .map(|data| data.value.validate(&data.schema.unwrap()).unwrap());

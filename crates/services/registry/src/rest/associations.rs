@@ -7,7 +7,8 @@ use super::Reply;
 use super::call::Call;
 
 pub(super) async fn list(call: Call) -> Reply {
-    let (state, subject) = (call.instance.store().await?.snapshot(), call.scope());
+    let state = call.instance.store().await?.snapshot();
+    let subject = call.scope();
     // The path segment `-` is a wildcard that matches any name.
     let named = |name| call.path(name).filter(|value| *value != "-");
     let filter = AssociationFilter {

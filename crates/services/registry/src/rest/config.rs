@@ -12,7 +12,8 @@ use super::call::Call;
 use crate::failure::Failure;
 
 pub(super) async fn get_config(call: Call) -> Reply {
-    let (scope, state) = (call.scope(), call.latest().await?);
+    let scope = call.scope();
+    let state = call.latest().await?;
     call.require_read(&scope).await?;
     call.json(&if call.flag("defaultToGlobal") {
         state.effective_config(&scope)
@@ -54,7 +55,8 @@ pub(super) async fn delete_config(call: Call) -> Reply {
 }
 
 pub(super) async fn get_mode(call: Call) -> Reply {
-    let (scope, state) = (call.scope(), call.latest().await?);
+    let scope = call.scope();
+    let state = call.latest().await?;
     call.require_read(&scope).await?;
     let mode = if call.flag("defaultToGlobal") {
         state.effective_mode(&scope)
@@ -70,7 +72,8 @@ pub(super) async fn put_mode(call: Call) -> Reply {
         mode: Option<String>,
     }
     let mode: Mode = call.body::<Update>()?.mode.unwrap_or_default().parse()?;
-    let (scope, force) = (mode_scope(&call).await?, call.flag("force"));
+    let scope = mode_scope(&call).await?;
+    let force = call.flag("force");
     call.write(
         call.latest().await?,
         move |state| state.set_mode(&scope, mode, force),
@@ -80,7 +83,8 @@ pub(super) async fn put_mode(call: Call) -> Reply {
 }
 
 pub(super) async fn delete_mode(call: Call) -> Reply {
-    let (scope, recursive) = (mode_scope(&call).await?, call.flag("recursive"));
+    let scope = mode_scope(&call).await?;
+    let recursive = call.flag("recursive");
     call.write(
         call.latest().await?,
         move |state| state.delete_mode(&scope, recursive),

@@ -17,7 +17,9 @@ impl Call {
     ) -> Result<Entry, Failure> {
         entry.guid();
         if let Some(format) = self.query("format").filter(|format| !format.trim().is_empty()) {
-            let (state, stored, format) = (Arc::clone(state), entry.clone(), format.to_owned());
+            let state = Arc::clone(state);
+            let stored = entry.clone();
+            let format = format.to_owned();
             let print = move || {
                 state
                     .parse(&stored.subject, &stored.definition)

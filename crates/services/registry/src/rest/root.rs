@@ -43,7 +43,8 @@ pub(super) async fn index(call: Call) -> Reply {
 }
 
 pub(super) async fn contexts(call: Call) -> Reply {
-    let (state, prefix) = (call.latest().await?, call.query("contextPrefix").unwrap_or_default());
+    let state = call.latest().await?;
+    let prefix = call.query("contextPrefix").unwrap_or_default();
     call.json(&call.page(state.contexts().filter(|context| context.starts_with(prefix))))
 }
 

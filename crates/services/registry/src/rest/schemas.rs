@@ -77,7 +77,8 @@ pub(super) async fn text(call: Call) -> Reply {
 /// The subject versions that use the schema id in the request path, limited to those that the
 /// caller may read.
 async fn users(call: &Call) -> Result<Vec<Entry>, Failure> {
-    let (id, state) = (id(call)?, call.latest().await?);
+    let id = id(call)?;
+    let state = call.latest().await?;
     let mut entries = call
         .readable_versions(
             &state,

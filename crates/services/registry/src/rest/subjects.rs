@@ -34,7 +34,8 @@ pub(super) async fn versions(call: Call) -> Reply {
 
 /// The version that the path names.
 async fn find_version(call: &Call) -> Result<(Arc<Registry>, Entry), Failure> {
-    let (version, state) = (call.version()?, call.latest().await?);
+    let version = call.version()?;
+    let state = call.latest().await?;
     let subject = state.resolve_alias(call.scope());
     let found = state.version(&subject, version, call.flag("deleted")).cloned();
     let entry = call.readable_version(&state, &subject, found).await?;
@@ -68,8 +69,9 @@ pub(super) async fn lookup(call: Call) -> Reply {
     let (request, state): (SchemaRequest, _) = (call.body()?, call.latest().await?);
     let subject = state.resolve_alias(call.scope());
     call.require_references(&state, &subject, &request.references).await?;
-    let (snapshot, normalize, deleted) =
-        (Arc::clone(&state), call.flag("normalize"), call.flag("deleted"));
+    let snapshot = Arc::clone(&state);
+    let normalize = call.flag("normalize");
+    let deleted = call.flag("deleted");
     let searched = subject.clone();
     let found = call
         .instance
@@ -125,8 +127,8 @@ pub(super) async fn edit_tags(call: Call) -> Reply {
 
 pub(super) async fn delete(call: Call) -> Reply {
     let state = call.latest().await?;
-    let (subject, permanent) =
-        (call.changeable_subject(Change::Delete, &state).await?, call.flag("permanent"));
+    let subject = call.changeable_subject(Change::Delete, &state).await?;
+    let permanent = call.flag("permanent");
     call.write(
         state,
         move |state| state.delete_subject(&subject, permanent),
@@ -137,8 +139,8 @@ pub(super) async fn delete(call: Call) -> Reply {
 
 pub(super) async fn delete_version(call: Call) -> Reply {
     let (version, state): (VersionSelector, _) = (call.version()?, call.latest().await?);
-    let (subject, permanent) =
-        (call.changeable_subject(Change::Delete, &state).await?, call.flag("permanent"));
+    let subject = call.changeable_subject(Change::Delete, &state).await?;
+    let permanent = call.flag("permanent");
     call.write(
         state,
         move |state| state.delete_version(&subject, version, permanent),

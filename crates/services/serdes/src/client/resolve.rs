@@ -142,7 +142,9 @@ impl RegistryClient {
         }
         let mut steps: Vec<Step> =
             references.iter().rev().map(|it| Step::Fetch(qualified(owner, it))).collect();
-        let (mut seen, mut dependencies, mut bytes) = (HashSet::new(), Vec::new(), 0);
+        let mut seen = HashSet::new();
+        let mut dependencies = Vec::new();
+        let mut bytes = 0;
         while let Some(step) = steps.pop() {
             match step {
                 Step::Add(name, text) => dependencies.push((name, text)),

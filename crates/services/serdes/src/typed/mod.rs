@@ -279,7 +279,8 @@ impl<M: Mapping> Serde<M> {
             if !writer.converts {
                 return self.mapping.write(&self.own.codec, value, out);
             }
-            let (mut record, target) = (Vec::new(), writer.encoder.codec());
+            let mut record = Vec::new();
+            let target = writer.encoder.codec();
             self.mapping.write(&self.own.codec, value, &mut record)?;
             if target.kind() == crate::SchemaType::Avro {
                 return Ok(target.resolve(&self.own.codec, &record, out)?);
@@ -301,7 +302,9 @@ impl<M: Mapping> Serde<M> {
                     .to_owned(),
             )
             })?;
-        let (mut codec, mut converts, mut expires) = (self.own.codec.clone(), false, None);
+        let mut codec = self.own.codec.clone();
+        let mut converts = false;
+        let mut expires = None;
         let registration = match selection {
             SchemaSelection::Latest => {
                 let latest = self.client.version(&subject, Version::Latest).await?;
@@ -408,7 +411,8 @@ impl<M: Mapping> Serde<M> {
     }
 
     fn check_format(&self, schema: &ResolvedSchema) -> Result<()> {
-        let (found, expected) = (schema.format(), self.own.schema.format());
+        let found = schema.format();
+        let expected = self.own.schema.format();
         if found == expected {
             return Ok(());
         }

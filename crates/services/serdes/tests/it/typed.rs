@@ -36,8 +36,8 @@ fn tea() -> Order {
 fn avro_records_are_resolved_through_an_evolution_and_a_refusal() {
     let cluster = Cluster::start();
     let client = cluster.client();
-    let (old, new) =
-        (AvroSerde::<Order>::new(&client).unwrap(), AvroSerde::<NewOrder>::new(&client).unwrap());
+    let old = AvroSerde::<Order>::new(&client).unwrap();
+    let new = AvroSerde::<NewOrder>::new(&client).unwrap();
     let lookup = old.clone().schema_selection(SchemaSelection::Lookup);
     assert!(lookup.serialize("orders", &tea()).unwrap_err().0.contains("40401"));
     let first = old.serialize("orders", &tea()).unwrap();
@@ -100,7 +100,8 @@ fn json_with_each_strategy_and_the_guid_in_a_header() {
             SubjectNameStrategy::Record,
             SubjectNameStrategy::TopicRecord,
         ] {
-            let (serde, mut headers) = (serde.clone().subject_name_strategy(strategy), Vec::new());
+            let serde = serde.clone().subject_name_strategy(strategy);
+            let mut headers = Vec::new();
             let key = serde.encode(field, &tea(), &mut headers).await.unwrap();
             assert_eq!(
                 (&key[..], headers[0].0.as_str()),
@@ -161,10 +162,8 @@ impl ReflectMessage for Invoice {
 fn protobuf_registers_its_imports_and_names_its_message() {
     let cluster = Cluster::start();
     let client = cluster.client();
-    let (invoices, invoice) = (
-        ProtobufSerde::<Invoice>::new(&client).unwrap(),
-        Invoice { sum: Some(Money { cents: 5 }) },
-    );
+    let invoices = ProtobufSerde::<Invoice>::new(&client).unwrap();
+    let invoice = Invoice { sum: Some(Money { cents: 5 }) };
     let value = invoices.serialize("invoices", &invoice).unwrap();
     assert_eq!(value, [0, 0, 0, 0, 2, 2, 2, 10, 2, 8, 5]);
     assert_eq!(invoices.deserialize("invoices", &value), Ok(invoice));

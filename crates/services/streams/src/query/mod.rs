@@ -210,7 +210,8 @@ impl StoreReader {
     }
 
     fn query_local(&self, query: &Query) -> Result<Vec<Entry>> {
-        let (partitions, mut entries) = (self.partitions(query.key())?, Vec::new());
+        let partitions = self.partitions(query.key())?;
+        let mut entries = Vec::new();
         let may_skip =
             query.key().is_none() && self.partition.is_none() && self.spec.subtopology.is_some();
         for partition in partitions {

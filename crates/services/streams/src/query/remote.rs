@@ -27,7 +27,8 @@ pub(super) async fn write_frame(stream: &Stream, body: &[u8]) -> io::Result<()> 
 pub(super) async fn read_frame(stream: &Stream, max_bytes: usize) -> io::Result<Vec<u8>> {
     let mut length = [0; 4];
     stream.read_exact(&mut length).await?;
-    let (length, mut body) = (u32::from_be_bytes(length) as usize, Vec::new());
+    let length = u32::from_be_bytes(length) as usize;
+    let mut body = Vec::new();
     if length > max_bytes {
         return Err(io::ErrorKind::InvalidData.into());
     }
@@ -44,8 +45,8 @@ pub(super) async fn execute(
     endpoint: &Endpoint,
     request: &Request,
 ) -> Result<Vec<Entry>> {
-    let (secret, application_id) =
-        (&instance.config.queries.secret, instance.topology.application_id());
+    let secret = &instance.config.queries.secret;
+    let application_id = instance.topology.application_id();
     let caller = Caller { secret: secret.as_bytes(), application_id: application_id.as_bytes() };
     let body = wire::encode_request(&caller, request);
     let exchanged =

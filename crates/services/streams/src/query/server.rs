@@ -86,7 +86,8 @@ pub(crate) async fn accept(instance: &Arc<Instance>, listener: Listener) {
 /// Serves interactive queries on one connection, until it closes, sends an invalid request or
 /// becomes idle.
 async fn serve(instance: &Instance, connection: Incoming) -> io::Result<()> {
-    let (runtime, timed_out) = (&instance.runtime, |_| io::ErrorKind::TimedOut);
+    let runtime = &instance.runtime;
+    let timed_out = |_| io::ErrorKind::TimedOut;
     let stream = connection.open(runtime)?;
     loop {
         let body = runtime

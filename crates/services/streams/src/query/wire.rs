@@ -156,7 +156,8 @@ pub(super) fn decode_request(body: &[u8]) -> Option<(Caller<'_>, Request)> {
     let mut reader = Reader(body.strip_prefix(&[VERSION])?);
     let caller = Caller { secret: reader.bytes()?, application_id: reader.bytes()? };
     let store = String::from_utf8(reader.bytes()?.to_vec()).ok()?;
-    let (partition, allows_standby) = (reader.integer()?.try_into().ok()?, reader.byte()? != 0);
+    let partition = reader.integer()?.try_into().ok()?;
+    let allows_standby = reader.byte()? != 0;
     let query = match reader.byte()? {
         0 => Query::Get { key: reader.bytes()?.to_vec() },
         1 => Query::Range {
@@ -206,8 +207,9 @@ pub(super) fn decode_response(body: &[u8]) -> Option<Result<Vec<Entry>>> {
     }
     let mut entries = Vec::new();
     while !reader.0.is_empty() {
-        let (key, value, timestamp) =
-            (reader.bytes()?.to_vec(), reader.bytes()?.to_vec(), reader.integer()?);
+        let key = reader.bytes()?.to_vec();
+        let value = reader.bytes()?.to_vec();
+        let timestamp = reader.integer()?;
         let window = reader
             .optional(|reader| Some(Window { start: reader.integer()?, end: reader.integer()? }))?;
         entries.push(Entry { key, window, value, timestamp });

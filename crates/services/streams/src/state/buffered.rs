@@ -106,7 +106,8 @@ impl BufferedStore {
     fn write(&mut self, key: &[u8], value: Option<&[u8]>) -> Result<(), StoreError> {
         let limit = self.lease.store.max_key_bytes();
         if key.len() > limit {
-            let (name, length) = (&self.lease.store.id.name, key.len());
+            let name = &self.lease.store.id.name;
+            let length = key.len();
             return Err(StoreError(format!(
                 "a key of the store {name} has {length} bytes, but a store on disk allows at most \
                  {limit}"
@@ -156,7 +157,8 @@ impl BufferedStore {
             Order::Ascending => a > b,
             Order::Descending => a < b,
         };
-        let (mut writes, mut wants_more) = (writes.peekable(), true);
+        let mut writes = writes.peekable();
+        let mut wants_more = true;
         self.scan_committed(range, order, &mut |key, value| {
             while let Some((written_key, written)) = writes.next_if(|(it, _)| !is_after(it, key)) {
                 wants_more = written.as_ref().is_none_or(|written| visit(written_key, written));
@@ -222,7 +224,8 @@ impl Store for BufferedStore {
         }
         // Merge the deleted key range with those that overlap or adjoin it. This keeps the list
         // short, because expiry repeatedly deletes a growing prefix.
-        let (first, last) = (from.clone(), to.clone());
+        let first = from.clone();
+        let last = to.clone();
         for (start, end) in self
             .changes
             .deleted_ranges

@@ -211,7 +211,8 @@ impl Disk {
                 .index_block_partitioning_policy(partitioned())
         })?;
         let invalid = || OpenError::Unreadable("its list of stores is invalid".to_owned());
-        let (mut found, mut numbers) = (Vec::new(), Numbers::default());
+        let mut found = Vec::new();
+        let mut numbers = Numbers::default();
         for entry in keyspace.prefix(STORES) {
             let (key, value) = entry.into_inner()?;
             found.push(decode_store(&key, &value).ok_or_else(invalid)?);
@@ -304,7 +305,8 @@ impl Disk {
         &self,
         range: (Bound<Vec<u8>>, Bound<Vec<u8>>),
     ) -> Result<Option<Vec<u8>>, StoreError> {
-        let (mut batch, mut last) = (self.database.fjall.batch(), None);
+        let mut batch = self.database.fjall.batch();
+        let mut last = None;
         for entry in self.keyspace.range(range).take(DELETES_PER_BATCH) {
             let key = entry.key().map_err(failed)?;
             batch.remove(&self.keyspace, key.clone());

@@ -153,7 +153,8 @@ impl State {
                 Slot::new(CommittedStore::on_disk(it.id, &disk, it.number, it.checkpoint)),
             )
         };
-        let (slots, process_id) = (found.into_iter().map(slot).collect(), directory.process_id);
+        let slots = found.into_iter().map(slot).collect();
+        let process_id = directory.process_id;
         let registry = Registry { slots, disk: Some(disk), directory: Some(directory) };
         Ok(State { process_id, registry: Arc::new(Mutex::new(registry)) })
     }

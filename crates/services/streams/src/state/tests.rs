@@ -62,14 +62,16 @@ fn stores_behave_like_a_map_with_commit_and_rollback() {
 }
 
 fn compare_with_model(state: &State, seed: u64) {
-    let (name, mut random) = (format!("s{seed}"), headwater_runtime::Random::new(seed));
+    let name = format!("s{seed}");
+    let mut random = headwater_runtime::Random::new(seed);
     let mut store = acquire(state, &name);
     let (mut model, mut committed) = (MemoryStore::default(), MemoryStore::default());
     for step in 0..400_u32 {
         let mut key =
             || (0..=random.below(2)).map(|_| random.pick(&[0, 1, 2, 3, 255])).collect::<Vec<u8>>();
         let (a, b) = (key(), key());
-        let (from, to) = (a.clone().min(b.clone()), a.clone().max(b));
+        let from = a.clone().min(b.clone());
+        let to = a.clone().max(b);
         match random.below(20) {
             0..10 => [&mut store as &mut dyn Store, &mut model]
                 .map(|it| it.put(&a, &step.to_be_bytes()).unwrap()),
@@ -84,7 +86,8 @@ fn compare_with_model(state: &State, seed: u64) {
             }
         };
         assert_eq!(store.get(&to).unwrap(), model.get(&to).unwrap(), "seed {seed}");
-        let (to, limit) = (Some(&*to).filter(|_| !random.chance(4)), 1 + random.below(12) as usize);
+        let to = Some(&*to).filter(|_| !random.chance(4));
+        let limit = 1 + random.below(12) as usize;
         for order in [Order::Ascending, Order::Descending] {
             assert_eq!(
                 scan(&store, &from, to, order, limit),
@@ -177,7 +180,8 @@ fn an_unreadable_database_is_replaced() {
 fn a_key_that_is_too_long_for_the_disk_is_refused() {
     let directory = StateDir::new("long-key");
     let state = directory.open(1);
-    let (mut store, key) = (acquire(&state, "counts"), vec![7; 70_000]);
+    let mut store = acquire(&state, "counts");
+    let key = vec![7; 70_000];
     assert!(store.put(&key, b"").unwrap_err().0.contains("has 70000 bytes"));
     store.put(&key[..disk::MAX_KEY_BYTES], b"").unwrap();
     store.commit().unwrap();

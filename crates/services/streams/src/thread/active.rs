@@ -98,7 +98,8 @@ impl ActiveTask {
         mut stores: Vec<BufferedStore>,
         inputs: Vec<TaskInput>,
     ) -> Result<Self> {
-        let (config, store_count) = (&instance.config, stores.len());
+        let config = &instance.config;
+        let store_count = stores.len();
         let task_config = TaskConfig {
             cache_bytes: config.cache_bytes,
             max_idle_ms: config.max_idle_ms,
@@ -289,9 +290,11 @@ impl ActiveTask {
                             count,
                         ));
                     }
-                    let (key, value, headers) =
-                        (record.key(), record.value(), record.owned_headers());
-                    let (offset, timestamp) = (record.offset(), record.timestamp());
+                    let key = record.key();
+                    let value = record.value();
+                    let headers = record.owned_headers();
+                    let offset = record.offset();
+                    let timestamp = record.timestamp();
                     self.task.add(index, InputRecord { offset, timestamp, key, value, headers });
                 }
                 self.task.set_position(index, position, batch.end_offset);
@@ -330,7 +333,8 @@ impl ActiveTask {
         }
         self.handle_unusable(instance, output).await?;
         self.has_run = true;
-        let (mut has_consumed, began) = (false, instance.runtime.now());
+        let mut has_consumed = false;
+        let began = instance.runtime.now();
         // Check the clock after 1 record, then 2, 4 and so on, so that slow user code is noticed
         // early and fast code rarely reads the clock.
         let mut step = 1;
@@ -413,7 +417,8 @@ impl ActiveTask {
     async fn send_output(&mut self, instance: &Instance, output: &mut Output<'_>) -> Result<()> {
         self.handle_unusable(instance, output).await?;
         let records: Vec<OutputRecord<'_>> = self.task.output().collect();
-        let (produced, current) = (records.len(), self.task.metrics());
+        let produced = records.len();
+        let current = self.task.metrics();
         if produced > 0 {
             self.has_uncommitted_output = true;
             output.send(&records, &mut self.deliveries).await?;

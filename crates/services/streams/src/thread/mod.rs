@@ -40,7 +40,8 @@ impl Drop for AbortOnDrop {
 
 /// Runs until the instance stops, or until an error that a retry cannot fix.
 pub(crate) async fn run(instance: &Arc<Instance>, index: usize) -> Result<()> {
-    let (runtime, link) = (&instance.runtime, &instance.threads[index]);
+    let runtime = &instance.runtime;
+    let link = &instance.threads[index];
     let mut delays = Delays::new(MIN_BACKOFF, MAX_BACKOFF);
     loop {
         let began = runtime.now();

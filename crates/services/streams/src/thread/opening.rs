@@ -223,7 +223,8 @@ impl Opening {
         admin: Admin,
         consumer: Consumer,
     ) -> Opening {
-        let (consumer, waiting) = (Rc::new(consumer), Assignment::new());
+        let consumer = Rc::new(consumer);
+        let waiting = Assignment::new();
         Opening { instance, thread, admin, consumer, waiting, lookup: None, restoring: Vec::new() }
     }
 
@@ -300,8 +301,9 @@ impl Opening {
             return Ok(());
         }
         let ids: Vec<_> = tasks.iter().map(|(id, role, _)| (*id, *role)).collect();
-        let (instance, admin, thread) =
-            (Arc::clone(&self.instance), self.admin.clone(), self.thread);
+        let instance = Arc::clone(&self.instance);
+        let admin = self.admin.clone();
+        let thread = self.thread;
         let (sender, result) = oneshot::channel();
         let running = self.instance.runtime.spawn_local("streams-lookup", async move {
             let attempt = async || look_up(&instance, &admin, &ids).await;

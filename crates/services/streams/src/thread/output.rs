@@ -27,7 +27,8 @@ impl ThreadProducer {
     /// Creates a stream thread's producer. With exactly-once processing, this also completes or
     /// aborts any transaction that the thread's previous producer left open.
     pub(super) async fn connect(instance: &Arc<Instance>, index: usize) -> Result<ThreadProducer> {
-        let (clients, number) = (&instance.config.clients, index + 1);
+        let clients = &instance.config.clients;
+        let number = index + 1;
         let mut overrides = with_client_id(
             &clients.producer,
             instance.client_id(&format!("StreamThread-{number}-producer")),
@@ -119,7 +120,8 @@ impl Output<'_> {
         let headers: Vec<Header<'_>> = headers
             .map(|(name, value)| Header { key: name.as_bytes(), value: value.as_deref() })
             .collect();
-        let (mut topics, mut later_headers) = (Vec::<TopicRecords<'_>>::new(), &headers[..]);
+        let mut topics = Vec::<TopicRecords<'_>>::new();
+        let mut later_headers = &headers[..];
         for record in records {
             let index = topics
                 .iter()

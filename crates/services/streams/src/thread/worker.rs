@@ -74,7 +74,8 @@ fn as_read_stores(stores: &[Arc<CommittedStore>]) -> Vec<&dyn ReadStore> {
 
 impl Worker {
     pub(super) fn new(instance: &Arc<Instance>, index: usize) -> Result<Worker> {
-        let (clients, name) = (&instance.config.clients, format!("StreamThread-{}", index + 1));
+        let clients = &instance.config.clients;
+        let name = format!("StreamThread-{}", index + 1);
         let consumer = |overrides, role: &str| {
             let overrides =
                 with_client_id(overrides, instance.client_id(&format!("{name}-{role}")));
@@ -162,12 +163,14 @@ impl Worker {
 
     async fn process(&mut self, output: &mut Output<'_>) -> Result<()> {
         let instance = Arc::clone(&self.instance);
-        let (runtime, link) = (&instance.runtime, &instance.threads[self.index]);
-        let (consumer, restore_consumer) =
-            (Rc::clone(&self.consumer), Rc::clone(&self.opening.consumer));
+        let runtime = &instance.runtime;
+        let link = &instance.threads[self.index];
+        let consumer = Rc::clone(&self.consumer);
+        let restore_consumer = Rc::clone(&self.opening.consumer);
         let commit_at = runtime.now() + instance.config.commit_interval;
         while !self.must_pause()? {
-            let (fetched, restore_fetched) = (consumer.next_fetch(), restore_consumer.next_fetch());
+            let fetched = consumer.next_fetch();
+            let restore_fetched = restore_consumer.next_fetch();
             let has_progressed = self.restore()?
                 | self.run_turns(output, commit_at).await?
                 | self.watermarks.advance(&mut self.active)?;
@@ -307,7 +310,8 @@ impl Worker {
         if !self.global_tables_are_loaded() {
             return Ok(false);
         }
-        let (runtime, global_stores) = (&self.instance.runtime, &as_read_stores(&self.globals)[..]);
+        let runtime = &self.instance.runtime;
+        let global_stores = &as_read_stores(&self.globals)[..];
         let mut has_consumed = false;
         let mut turn_began = runtime.now();
         for _ in 0..self.active.len() {
@@ -374,7 +378,8 @@ impl Worker {
         if !self.active.iter_mut().any(is_dirty) {
             return Ok(None);
         }
-        let (mut offsets, global_stores) = (Offsets::new(), &as_read_stores(&self.globals)[..]);
+        let mut offsets = Offsets::new();
+        let global_stores = &as_read_stores(&self.globals)[..];
         for task in &mut self.active {
             if is_dirty(task) {
                 let environment =

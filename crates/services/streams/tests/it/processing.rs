@@ -166,7 +166,8 @@ async fn repartition_topics_are_purged_after_the_commit() {
 /// A topology that copies `lines` to `copies`, and blocks its thread on the first record until
 /// `release` is set.
 fn blocking_copy(is_blocked: &Arc<AtomicBool>, release: &Arc<AtomicBool>) -> Topology {
-    let (is_blocked, release) = (Arc::clone(is_blocked), Arc::clone(release));
+    let is_blocked = Arc::clone(is_blocked);
+    let release = Arc::clone(release);
     let app = Builder::new("app");
     let block_once = move |line| {
         if !is_blocked.swap(true, Ordering::SeqCst) {

@@ -57,8 +57,8 @@ async fn local_state_is_discarded_after_the_application_was_reset() {
 async fn a_standby_takes_over_without_restoring_again() {
     let cluster = with_words(0).await;
     let application = cluster.application(word_count()).exactly_once().standby_replicas(1);
-    let (first, second) =
-        (application.clone().start().await.unwrap(), application.start().await.unwrap());
+    let first = application.clone().start().await.unwrap();
+    let second = application.start().await.unwrap();
     let states = || {
         second
             .metrics()

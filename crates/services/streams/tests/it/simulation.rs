@@ -77,7 +77,8 @@ struct World {
 
 impl World {
     fn new(seed: u64, guarantee: &str) -> World {
-        let (sim, mut random) = (Sim::new(seed), Random::new(seed));
+        let sim = Sim::new(seed);
+        let mut random = Random::new(seed);
         let features = BTreeMap::from([("streams.version".to_owned(), 1)]);
         let roles =
             Roles { voters: vec![1, 2, 3], brokers: vec![1, 2, 3], static_voters: false, features };
@@ -164,7 +165,8 @@ impl World {
         &self,
         work: impl AsyncFnOnce(Runtime, Properties) -> T + 'static,
     ) -> T {
-        let (runtime, settings) = (self.clients.1.clone(), self.client_settings.clone());
+        let runtime = self.clients.1.clone();
+        let settings = self.client_settings.clone();
         self.sim.run_until(async move {
             runtime.spawn_local("test", work(runtime.clone(), settings)).await.unwrap()
         })
@@ -211,7 +213,8 @@ impl World {
         let Machine { node, state, running } = &self.machines[index];
         let application =
             self.application.clone().serve_queries(&self.sim.address(*node, 7070).to_string());
-        let (state, running) = (state.clone(), Rc::clone(running));
+        let state = state.clone();
+        let running = Rc::clone(running);
         self.sim.start(*node, |runtime| async move {
             while running.borrow().is_none() {
                 running.replace(
@@ -225,7 +228,8 @@ impl World {
     /// Starts a task that produces events until the caller sets the returned flag. The task clears
     /// the flag when it stops.
     fn start_writing(&self) -> Rc<Cell<bool>> {
-        let (stop, written) = (Rc::new(Cell::new(false)), Rc::clone(&self.written));
+        let stop = Rc::new(Cell::new(false));
+        let written = Rc::clone(&self.written);
         let stops = Rc::clone(&stop);
         self.on_clients(async move |runtime, settings| {
             let producer = Producer::from_properties(&runtime, &settings).unwrap();
@@ -247,10 +251,10 @@ impl World {
     }
 
     fn inject_fault(&mut self) {
-        let (index, broker) =
-            (self.random.below(4) as usize, &self.brokers[self.random.below(3) as usize]);
-        let (node, duration) =
-            (self.machines[index].node, Duration::from_millis(self.random.between(200, 6_000)));
+        let index = self.random.below(4) as usize;
+        let broker = &self.brokers[self.random.below(3) as usize];
+        let node = self.machines[index].node;
+        let duration = Duration::from_millis(self.random.between(200, 6_000));
         match self.random.below(4) {
             0 => broker.kill(),
             1 => broker.power_loss(),
@@ -430,7 +434,8 @@ fn at_least_once_loses_nothing_under_faults() {
         let mut joined = world.joined_events();
         joined.dedup();
         assert_eq!(joined, (0..world.written.get()).collect::<Vec<_>>(), "seed {seed}");
-        let (counts, expected) = (world.counts(), world.expected_counts());
+        let counts = world.counts();
+        let expected = world.expected_counts();
         for (word, count) in &expected {
             assert!(
                 counts[word] >= *count,

@@ -124,7 +124,8 @@ impl Cluster {
             .assign((0..partitions).map(|index| partition(topic, index)).collect())
             .await
             .unwrap();
-        let (mut records, began) = (Vec::new(), Instant::now());
+        let mut records = Vec::new();
+        let began = Instant::now();
         while records.len() < count {
             assert!(
                 began.elapsed() < TIME_LIMIT,
@@ -139,7 +140,8 @@ impl Cluster {
 
     /// The sum of the group's committed offsets in a topic.
     pub async fn committed(&self, topic: &str) -> i64 {
-        let (admin, began) = (self.admin(), Instant::now());
+        let admin = self.admin();
+        let began = Instant::now();
         let offsets = loop {
             match admin.list_group_offsets("app").await {
                 Err(error)

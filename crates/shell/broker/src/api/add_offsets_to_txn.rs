@@ -26,8 +26,8 @@ const FENCED_FROM: i16 = 2;
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: AddOffsetsToTxnRequest = request.decode(body)?;
-    let (id, group) =
-        (Resource::TransactionalId(&message.transactional_id), Resource::Group(&message.group_id));
+    let id = Resource::TransactionalId(&message.transactional_id);
+    let group = Resource::Group(&message.group_id);
     let refusal = if !request.allows(AclOperation::Write, id) {
         Some(id.authorization_error())
     } else if !request.allows(AclOperation::Read, group) {
@@ -40,7 +40,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if let Some(error) = refusal {
         return Ok(request.answerer.now(&response(error)));
     }
-    let (broker, version) = (Arc::clone(request.broker), request.version);
+    let broker = Arc::clone(request.broker);
+    let version = request.version;
     let last_heard = request.peer.last_heard.clone();
     Ok(request.answerer.later(async move {
         let error = add(&broker, message).await.unwrap_or_else(|error| error);

@@ -61,7 +61,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }
     let refused: Vec<Option<Verdicts>> =
         message.transactions.iter().map(|transaction| refuse(request, transaction)).collect();
-    let (broker, last_heard) = (Arc::clone(request.broker), request.peer.last_heard.clone());
+    let broker = Arc::clone(request.broker);
+    let last_heard = request.peer.last_heard.clone();
     Ok(
         request.answerer.later(async move {
             let broker = &broker;

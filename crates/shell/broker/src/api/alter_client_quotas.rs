@@ -26,7 +26,8 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
         let code = Resource::Cluster.authorization_error();
         return Ok(request.answerer.now(&AlterClientQuotas::refused(&message, code)));
     }
-    let (controller, runtime) = (request.controller(), request.server.runtime.clone());
+    let controller = request.controller();
+    let runtime = request.server.runtime.clone();
     Ok(request.answerer.later(async move {
         let unknown_hosts = unknown_hosts(&runtime, &message).await;
         let operation = AlterClientQuotas { request: message.clone(), unknown_hosts };

@@ -31,7 +31,8 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
         if message.topics.is_empty() {
             return AlterPartitionReassignmentsResponse::default();
         }
-        let (asked, timeout_ms) = (message.topics.clone(), message.timeout_ms);
+        let asked = message.topics.clone();
+        let timeout_ms = message.timeout_ms;
         match controller.ask(message, Some(timeout_ms)).await {
             Ok(answer) => answer,
             Err(error) => failed(asked, &error),
@@ -40,7 +41,8 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
 }
 
 fn failed(asked: Vec<ReassignableTopic>, error: &ApiError) -> AlterPartitionReassignmentsResponse {
-    let (error_code, error_message) = (error.code.code(), error.message.clone());
+    let error_code = error.code.code();
+    let error_message = error.message.clone();
     let topic = |topic: ReassignableTopic| ReassignableTopicResponse {
         name: topic.name,
         partitions: topic

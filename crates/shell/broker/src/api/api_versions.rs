@@ -28,7 +28,8 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
             .answerer
             .now(&ApiVersionsResponse { error_code, ..ApiVersionsResponse::default() }));
     }
-    let (image, quorum) = (request.server.image(), &request.server.quorum);
+    let image = request.server.image();
+    let quorum = &request.server.quorum;
     let mut answer =
         answer(request.peer.scope, request.version, &image, quorum.status().kraft_version);
     if let Some(controller) = quorum.controller().filter(|_| request.peer.scope == Scope::Broker) {

@@ -57,7 +57,8 @@ impl<B> Request<'_, B> {
         if self.allows(operation, Resource::Cluster) {
             return Ok(());
         }
-        let (name, operation) = (self.answerer.key.row().name, operation.name());
+        let name = self.answerer.key.row().name;
+        let operation = operation.name();
         let message = format!("{name} needs {operation} permission on the cluster.");
         Err(ApiError::new(ErrorCode::ClusterAuthorizationFailed, message))
     }

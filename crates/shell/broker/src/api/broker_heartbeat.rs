@@ -27,7 +27,8 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
         return Ok(request.answerer.now(&failed(error.code)));
     }
     let incarnation = (NodeId(message.broker_id), message.broker_epoch);
-    let (server, heard) = (Arc::clone(request.server), request.peer.heard_brokers.clone());
+    let server = Arc::clone(request.server);
+    let heard = request.peer.heard_brokers.clone();
     let pending = server.heartbeat_ages.heartbeat(incarnation.0);
     Ok(request.answerer.later(async move {
         let answer =

@@ -30,9 +30,11 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     if let Err(error) = request.check_cluster(AclOperation::ClusterAction) {
         return Ok(request.answerer.now(&failed(error.code)));
     }
-    let (broker, address) = (message.broker_id, request.peer.address);
+    let broker = message.broker_id;
+    let address = request.peer.address;
     let connected_epoch = request.server.broker_connections.epoch_of(NodeId(broker));
-    let (quorum, runtime) = (request.server.quorum.clone(), request.server.runtime.clone());
+    let quorum = request.server.quorum.clone();
+    let runtime = request.server.runtime.clone();
     Ok(request.answerer.later(async move {
         match quorum.submit(RegisterRemoteBroker { request: message, connected_epoch }).await {
             Ok((answer, refusal)) => {

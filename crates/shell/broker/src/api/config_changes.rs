@@ -163,7 +163,8 @@ fn examine(
             if !asked.name.is_empty() {
                 let id = node_id(&asked.name)?;
                 if id != broker.node_id.0 {
-                    let (ours, name) = (broker.node_id, &asked.name);
+                    let ours = broker.node_id;
+                    let name = &asked.name;
                     return Err(invalid_request(format!(
                         "Unexpected broker id, expected {ours}, but received {name}"
                     )));
@@ -199,7 +200,8 @@ fn check_broker(
     let broker = request.server;
     let image = broker.image();
     let of_one = !asked.name.is_empty();
-    let (all, own) = (ConfigResource::cluster(), ConfigResource::broker(broker.node_id));
+    let all = ConfigResource::cluster();
+    let own = ConfigResource::broker(broker.node_id);
     let is_read_only =
         |name: &str| node::definition(name).is_some_and(|row| row.scope == Scope::ReadOnly);
     let held = |resource: &ConfigResource, of_one| {
@@ -260,7 +262,8 @@ fn has_duplicates(list: &str) -> bool {
 /// Applies one SET, DELETE, APPEND or SUBTRACT operation to a broker's dynamic settings
 /// (`ConfigAdminManager.prepareIncrementalConfigs`).
 fn operate(entries: &mut Configs, key: &Key) -> Result<(), ApiError> {
-    let (name, value) = (&key.name, key.value.as_deref().unwrap_or_default());
+    let name = &key.name;
+    let value = key.value.as_deref().unwrap_or_default();
     let operation = AlterConfigOp::from_code(key.operation);
     match operation {
         Some(AlterConfigOp::Append | AlterConfigOp::Subtract) => {}

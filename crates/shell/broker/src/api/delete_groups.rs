@@ -51,8 +51,8 @@ fn delete(
     group: String,
 ) -> impl Future<Output = DeletableGroupResult> + use<> {
     let share_state = broker.groups.ask(BeginStateDeletion { group: group.clone(), topics: None });
-    let (deleted, broker) =
-        (broker.groups.ask(DeleteGroup { group: group.clone() }), Arc::clone(broker));
+    let deleted = broker.groups.ask(DeleteGroup { group: group.clone() });
+    let broker = Arc::clone(broker);
     async move {
         let outcome = async {
             let Ok(partitions) = share_state.await? else { return deleted.await };

@@ -166,8 +166,9 @@ async fn keep_starts(deletions: Vec<Deletion>, outcomes: &mut Outcomes) {
         let (here, elsewhere): (Vec<_>, Vec<_>) =
             moved.into_iter().partition(|it| Arc::ptr_eq(&it.directory(), &directory));
         moved = elsewhere;
-        let (disk, of_job, partitions) =
-            (Arc::clone(&directory.disk), Arc::clone(&directory), here.clone());
+        let disk = Arc::clone(&directory.disk);
+        let of_job = Arc::clone(&directory);
+        let partitions = here.clone();
         let write = move || {
             // First wait for any abandoned switch to a future replica to roll back. A crash during
             // that switch would promote the future replica, which has the old log start offset.

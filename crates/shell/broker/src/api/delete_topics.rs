@@ -27,7 +27,8 @@ const QUOTA_REFUSES_FROM: i16 = 5;
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let mut message: DeleteTopicsRequest = request.decode(body)?;
     let denied = take_denied(request, &mut message);
-    let (controller, version) = (request.controller(), request.version);
+    let controller = request.controller();
+    let version = request.version;
     let OfClient { operation: message, client } = request.of_client(message, QUOTA_REFUSES_FROM);
     Ok(request.answerer.later(async move {
         let asked = message.clone();
@@ -68,8 +69,8 @@ fn take_denied(
     let names = message.topic_names.iter().chain(by_name.filter_map(|topic| topic.name.as_ref()));
     let mut denied_names = BTreeSet::new();
     for (name, count) in occurrences(names.map(String::as_str)) {
-        let (may_delete, may_describe) =
-            (may(AclOperation::Delete, name), may(AclOperation::Describe, name));
+        let may_delete = may(AclOperation::Delete, name);
+        let may_describe = may(AclOperation::Describe, name);
         let error = match image.topics.id_of(name) {
             _ if may_delete && may_describe => continue,
             _ if count > 1 => ApiError::new(ErrorCode::InvalidRequest, DUPLICATE_NAME),

@@ -56,7 +56,8 @@ fn filter(components: &[ComponentData]) -> Result<BTreeMap<&str, Match<'_>>, Api
     let invalid = |message: String| ApiError::new(ErrorCode::InvalidRequest, message);
     let mut filter = BTreeMap::new();
     for component in components {
-        let (kind, name) = (component.entity_type.as_str(), component.match_.as_deref());
+        let kind = component.entity_type.as_str();
+        let name = component.match_.as_deref();
         if kind.is_empty() {
             return Err(invalid("Invalid empty entity type.".to_owned()));
         }

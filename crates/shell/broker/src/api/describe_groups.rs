@@ -21,7 +21,8 @@ pub const ROW: Row = Row { key: ApiKey::DescribeGroups, decides: ApiHandler::Bro
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DescribeGroupsRequest = request.decode(body)?;
-    let (version, broker) = (request.version, Arc::clone(request.broker));
+    let version = request.version;
+    let broker = Arc::clone(request.broker);
     let include_operations = message.include_authorized_operations;
     let (allowed, denied): (Vec<_>, Vec<_>) = message
         .groups

@@ -62,8 +62,9 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         let wanted: Arc<Vec<_>> =
             Arc::new(wanted.map(|partition| ReplicaLocation::find(&broker, partition)).collect());
         let described = broker.data.all().map(|directory| {
-            let (of_job, wanted, broker_of_job) =
-                (Arc::clone(directory), Arc::clone(&wanted), Arc::clone(&broker));
+            let of_job = Arc::clone(directory);
+            let wanted = Arc::clone(&wanted);
+            let broker_of_job = Arc::clone(&broker);
             directory.background.run(move || describe(&broker_of_job, &of_job, &wanted))
         });
         let mut results = join_all(described).await;

@@ -33,8 +33,9 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     if !is_metadata_partition(&message) {
         return Ok(request.answerer.now(&unknown(&message)));
     }
-    let (server, scope, version) =
-        (Arc::clone(request.server), request.peer.scope, request.version);
+    let server = Arc::clone(request.server);
+    let scope = request.peer.scope;
+    let version = request.version;
     Ok(request.answerer.later(async move {
         match server.quorum.describe().await {
             Some(description) => describe(server.node_id, &description, version),

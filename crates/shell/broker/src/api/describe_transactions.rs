@@ -21,7 +21,8 @@ pub const ROW: Row = Row { key: ApiKey::DescribeTransactions, decides: ApiHandle
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DescribeTransactionsRequest = request.decode(body)?;
-    let (broker, peer) = (Arc::clone(request.broker), Rc::clone(request.peer));
+    let broker = Arc::clone(request.broker);
+    let peer = Rc::clone(request.peer);
     Ok(request.answerer.later(async move {
         let described =
             message.transactional_ids.into_iter().map(|id| describe(&broker, &peer, id));

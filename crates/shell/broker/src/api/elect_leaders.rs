@@ -18,7 +18,8 @@ pub const ROW: Row = Row { key: ApiKey::ElectLeaders, decides: ApiHandler::Contr
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: ElectLeadersRequest = request.decode(body)?;
-    let (controller, version) = (request.controller(), request.version);
+    let controller = request.controller();
+    let version = request.version;
     if let Err(error) = request.check_cluster(AclOperation::Alter) {
         let answer = elect_leaders::failed(&message, &error);
         return Ok(request.answerer.now(&for_version(version, answer)));
@@ -29,7 +30,8 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
         if message.topic_partitions.as_ref().is_some_and(Vec::is_empty) {
             return ElectLeadersResponse::default();
         }
-        let (asked, timeout_ms) = (message.clone(), message.timeout_ms);
+        let asked = message.clone();
+        let timeout_ms = message.timeout_ms;
         let answer = controller.ask(message, Some(timeout_ms)).await;
         for_version(version, answer.unwrap_or_else(|error| elect_leaders::failed(&asked, &error)))
     }))

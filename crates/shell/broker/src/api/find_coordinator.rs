@@ -38,8 +38,9 @@ const SHARE: i8 = 2;
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: FindCoordinatorRequest = request.decode(body)?;
-    let (version, broker, peer) =
-        (request.version, Arc::clone(request.broker), Rc::clone(request.peer));
+    let version = request.version;
+    let broker = Arc::clone(request.broker);
+    let peer = Rc::clone(request.peer);
     Ok(request.answerer.later(async move {
         let key_type = message.key_type;
         let keys = if version < 4 { vec![message.key] } else { message.coordinator_keys };

@@ -46,7 +46,8 @@ pub(super) fn forward(
             return Reply::Later(unreached);
         }
     };
-    let (controller, server) = (controller.clone(), Arc::clone(server));
+    let controller = controller.clone();
+    let server = Arc::clone(server);
     Reply::Later(Box::pin(async move {
         match controller.ask(envelope).await {
             Ok(answer) if answer.error_code == 0 => match answer.response_data {

@@ -70,7 +70,8 @@ fn transactional(
         Ok(expected) => expected,
         Err(error) => return request.answerer.now(&refusal(error)),
     };
-    let (broker, version) = (Arc::clone(request.broker), request.version);
+    let broker = Arc::clone(request.broker);
+    let version = request.version;
     let timeout_ms = message.transaction_timeout_ms;
     request.answerer.later(async move {
         let operation = |new_producer_id| InitProducerId {

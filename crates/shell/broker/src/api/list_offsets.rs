@@ -94,7 +94,8 @@ async fn look_up_tiered(
     request: &ListOffsetsRequest,
     denied: &BTreeSet<String>,
 ) -> BTreeMap<TopicIdPartition, Tiered> {
-    let (mut results, mut searches) = (BTreeMap::new(), Vec::new());
+    let mut results = BTreeMap::new();
+    let mut searches = Vec::new();
     let Some(remote) = &broker.remote else { return results };
     let timeout =
         u64::try_from(request.timeout_ms).ok().filter(|ms| *ms > 0).map(Duration::from_millis);
@@ -305,7 +306,8 @@ mod tests {
         let sim = Sim::new(1);
         let node = sim.add_node("node", 1);
         let runtime = sim.start(node, |_| async {});
-        let (directory, settings) = (sample::directory(&runtime, "data"), sample::settings(&[]));
+        let directory = sample::directory(&runtime, "data");
+        let settings = sample::settings(&[]);
         drop(sample::log(&directory, &settings));
         let killed = OpenContext::unclean(Offset::ZERO, false, 1);
         let (log, _) =

@@ -54,7 +54,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         duration_ms: message.duration_filter,
         pattern,
     };
-    let (broker, peer) = (Arc::clone(request.broker), Rc::clone(request.peer));
+    let broker = Arc::clone(request.broker);
+    let peer = Rc::clone(request.peer);
     Ok(request.answerer.later(async move {
         let listed = match broker.transactions.ask_all(&operation).await {
             Ok(listed) => listed,

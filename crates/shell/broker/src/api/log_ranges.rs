@@ -36,8 +36,8 @@ impl RecordPayload {
             RecordPayload::Nothing => Records::Bytes(Vec::new()),
             RecordPayload::Copied(bytes) => Records::Bytes(bytes),
             RecordPayload::Range(slice) => {
-                let (len, token) =
-                    (u32::try_from(slice.len).unwrap_or(u32::MAX), slices.len() as u64);
+                let len = u32::try_from(slice.len).unwrap_or(u32::MAX);
+                let token = slices.len() as u64;
                 slices.push(slice);
                 Records::External { len, token }
             }

@@ -41,7 +41,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         let answer = OffsetCommitResponse { topics: refused, ..OffsetCommitResponse::default() };
         return Ok(request.answerer.now(&answer));
     }
-    let (broker, asked_for) = (Arc::clone(request.broker), message.topics.clone());
+    let broker = Arc::clone(request.broker);
+    let asked_for = message.topics.clone();
     let asked = broker.groups.ask_confirmed(CommitOffsets { request: message, version }, None);
     Ok(request.answerer.later(async move {
         let patience = broker.config.groups().commit_timeout;

@@ -77,7 +77,8 @@ fn ask(
     mut group: OffsetFetchRequestGroup,
     stable: bool,
 ) -> impl Future<Output = OffsetFetchResponseGroup> + 'static + use<> {
-    let (broker, peer) = (Arc::clone(request.broker), Rc::clone(request.peer));
+    let broker = Arc::clone(request.broker);
+    let peer = Rc::clone(request.peer);
     let version = request.version;
     let by_id = version >= TOPIC_IDS_FROM;
     let allows_group = request.allows(AclOperation::Describe, Resource::Group(&group.group_id));
@@ -90,7 +91,8 @@ fn ask(
         let refuse = |topic| without_offsets(&topic, ErrorCode::TopicAuthorizationFailed);
         refused_topics.extend(denied.map(refuse));
     }
-    let (group_id, wanted) = (group.group_id.clone(), group.topics.clone());
+    let group_id = group.group_id.clone();
+    let wanted = group.topics.clone();
     let asked = allows_group.then(|| broker.groups.ask(FetchOffsets { request: group, stable }));
     async move {
         let Some(asked) = asked else {

@@ -44,8 +44,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
 
 fn find(broker: &Broker, topic: &str, wanted: &OffsetForLeaderPartition) -> EpochEndOffset {
     let found = broker.partition(topic, wanted.partition).and_then(|partition| {
-        let (client, epoch) =
-            (LeaderEpoch(wanted.current_leader_epoch), LeaderEpoch(wanted.leader_epoch));
+        let client = LeaderEpoch(wanted.current_leader_epoch);
+        let epoch = LeaderEpoch(wanted.leader_epoch);
         partition.end_offset_for_epoch(client, epoch)
     });
     let answer = EpochEndOffset { partition: wanted.partition, ..EpochEndOffset::default() };

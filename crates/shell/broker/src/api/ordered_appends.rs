@@ -54,7 +54,8 @@ impl OrderedAppends {
         }
         let (before, made) = self.enqueue(partition.id);
         let (sender, result) = oneshot::channel();
-        let (broker, mut batch) = (Arc::clone(broker), batch.to_vec());
+        let broker = Arc::clone(broker);
+        let mut batch = batch.to_vec();
         broker.clone().runtime.spawn_detached("ordered append", async move {
             if let Some(before) = before {
                 // Proceed whether the previous append succeeded or failed.

@@ -115,8 +115,9 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         )));
     }
     let timeout = Duration::from_millis(u64::try_from(view.timeout_ms).unwrap_or(0));
-    let (broker, peer, version) =
-        (Arc::clone(request.broker), Rc::clone(request.peer), request.version);
+    let broker = Arc::clone(request.broker);
+    let peer = Rc::clone(request.peer);
+    let version = request.version;
     let deadline = broker.runtime.now() + timeout;
     Ok(request.answerer.later(async move {
         let mut responses = Vec::with_capacity(topics.len());
@@ -160,7 +161,8 @@ fn response(
                 && let Some(endpoint) = leader.listeners.get(&*peer.listener)
                 && node_endpoints.iter().all(|named| named.node_id != node_id)
             {
-                let (host, port) = (endpoint.host.clone(), endpoint.port.into());
+                let host = endpoint.host.clone();
+                let port = endpoint.port.into();
                 node_endpoints.push(NodeEndpoint {
                     node_id,
                     host,

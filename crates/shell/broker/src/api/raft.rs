@@ -65,7 +65,9 @@ impl ControllerRequest<'_> {
         R: Request + Into<raft::Request> + 'static,
         R::Response: TryFrom<raft::Response>,
     {
-        let (quorum, version, scope) = (self.server.quorum.clone(), self.version, self.peer.scope);
+        let quorum = self.server.quorum.clone();
+        let version = self.version;
+        let scope = self.peer.scope;
         let listener = Arc::clone(&self.peer.listener);
         self.answerer.later(async move {
             if scope == Scope::Broker && !quorum.status().is_active {

@@ -82,7 +82,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         caller,
         version: request.version,
     });
-    let (broker, peer) = (Arc::clone(request.broker), Rc::clone(request.peer));
+    let broker = Arc::clone(request.broker);
+    let peer = Rc::clone(request.peer);
     let client_id = request.client_id.clone();
     Ok(request.answerer.later(async move {
         let HeartbeatResult { mut response, missing_topics } =
@@ -203,7 +204,8 @@ async fn send_as_client(
     client_id: Option<String>,
     request: &CreateTopicsRequest,
 ) -> Option<CreateTopicsResponse> {
-    let (key, version) = (ApiKey::CreateTopics, CREATE_TOPICS_VERSION);
+    let key = ApiKey::CreateTopics;
+    let version = CREATE_TOPICS_VERSION;
     let mut body = Writer::new();
     request.encode_message(&mut body, version).ok()?;
     let header =

@@ -155,7 +155,8 @@ impl VerificationRequest {
     }
 
     async fn ask_here(&self, broker: &Broker) -> ErrorCode {
-        let (transactional_id, producer) = (self.transactional_id.clone(), self.producer);
+        let transactional_id = self.transactional_id.clone();
+        let producer = self.producer;
         let partitions = [self.partition.clone()].into();
         if self.adds {
             let operation =

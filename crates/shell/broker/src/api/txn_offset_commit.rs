@@ -60,7 +60,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if message.topics.is_empty() {
         return Ok(request.answerer.now(&response(topics)));
     }
-    let (broker, version) = (Arc::clone(request.broker), request.version);
+    let broker = Arc::clone(request.broker);
+    let version = request.version;
     Ok(request.answerer.later(async move {
         let wanted = message.topics.clone();
         let answered = match commit(&broker, message, version).await {

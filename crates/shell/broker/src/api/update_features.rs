@@ -22,7 +22,8 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     if let Err(error) = request.check_cluster(AclOperation::Alter) {
         return Ok(request.answerer.now(&failed(error)));
     }
-    let (controller, version) = (request.controller(), request.version);
+    let controller = request.controller();
+    let version = request.version;
     Ok(request.answerer.later(async move {
         // Wait for the controller without a timeout, because Kafka ignores this request's
         // `timeout_ms`.

@@ -44,7 +44,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             .flat_map(|it| it.partition_indexes.iter().map(|index| of(&it.name, *index)))
             .collect()
     };
-    let (broker, last_heard) = (Arc::clone(request.broker), request.peer.last_heard.clone());
+    let broker = Arc::clone(request.broker);
+    let last_heard = request.peer.last_heard.clone();
     let may_be_late = may_be_late(&broker, &last_heard);
     Ok(request.answerer.later(async move {
         // Start all appends before awaiting any: a coordinator sends many markers, and each waits

@@ -41,7 +41,8 @@ pub fn change(runtime: &Runtime, current: &Arc<ArcSwap<AddressRates>>, quotas: &
     if hosts.is_empty() {
         return;
     }
-    let (resolver, current) = (runtime.clone(), Arc::clone(current));
+    let resolver = runtime.clone();
+    let current = Arc::clone(current);
     runtime.spawn_detached("hosts with quotas", async move {
         let mut all = AddressRates::clone(&rates);
         for (host, rate) in hosts {

@@ -122,7 +122,8 @@ impl ClientQuotas {
             return Some(Arc::clone(&it.limits));
         }
         let limits = Arc::new(self.look_up(user, client_id));
-        let (user, client_id) = (user.to_owned(), client_id.to_owned());
+        let user = user.to_owned();
+        let client_id = client_id.to_owned();
         *known = Some(CachedLimits { generation, user, client_id, limits: Arc::clone(&limits) });
         Some(limits)
     }

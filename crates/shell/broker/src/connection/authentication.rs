@@ -127,7 +127,8 @@ impl Login {
     /// The reason to close the connection without responding.
     pub fn request(&mut self, request: &LoginRequest<'_>, body: &[u8]) -> Result<Progress, Close> {
         let ResponseEncoder { key, version, .. } = request.answerer;
-        let (min, max) = (key.row().min_version, key.row().max_version);
+        let min = key.row().min_version;
+        let max = key.row().max_version;
         if key != ApiKey::ApiVersions && !(min..=max).contains(&version) {
             return Err(Close(format!(
                 "{} v{version} is not served, only v{min} to v{max}",
@@ -200,7 +201,8 @@ impl Login {
                 "no mechanism is chosen".to_owned(),
             );
         };
-        let (is_bare, mechanism) = (*is_bare, exchange.mechanism());
+        let is_bare = *is_bare;
+        let mechanism = exchange.mechanism();
         let mut random = [0; 16];
         request.server.runtime.random_bytes(&mut random);
         let image = request.server.image();
@@ -219,7 +221,8 @@ impl Login {
                 let length = u32::try_from(auth_bytes.len()).unwrap_or(0).to_be_bytes();
                 return Response::bytes([&length[..], &auth_bytes].concat());
             }
-            let (error_code, error_message) = (ErrorCode::None.code(), None);
+            let error_code = ErrorCode::None.code();
+            let error_message = None;
             request.answerer.answer(&SaslAuthenticateResponse {
                 error_code,
                 error_message,

@@ -35,7 +35,8 @@ pub(crate) async fn accept(
                 // later ones.
                 quotas.wait_for_slot(&shared, &name).await;
                 if let Some((incoming, admission)) = admit(&shared, incoming, &name, &quotas) {
-                    let (address, listener) = (incoming.peer_addr(), Arc::clone(&name));
+                    let address = incoming.peer_addr();
+                    let listener = Arc::clone(&name);
                     let peer = Peer::accepted(
                         address,
                         listener,

@@ -136,7 +136,8 @@ impl Connection {
     ) -> io::Result<Self> {
         let ConnectionHandoff { incoming, peer, slot, unread, has_request, tls } = handoff;
         let shared = Arc::clone(server.shared());
-        let (meter, now) = (Meter::new(&shared, &peer), shared.runtime.now());
+        let meter = Meter::new(&shared, &peer);
+        let now = shared.runtime.now();
         let logins = shared.config.current().logins(&peer.listener).cloned();
         let login = logins
             .filter(|_| peer.session.is_none())
@@ -457,7 +458,8 @@ impl Connection {
             let progress = login.message(&request, frame);
             return self.log_in(answerer, frame.len(), progress);
         }
-        let (started, bytes) = (self.clock, frame.len());
+        let started = self.clock;
+        let bytes = frame.len();
         let (header, body) = RequestHeader::read(frame).map_err(refused)?;
         let request = header.answerer;
         self.renew_login(request.key)?;
@@ -498,7 +500,8 @@ impl Connection {
     /// The client quotas that apply to a request; `None` if no quotas are configured or the request
     /// is inter-node traffic.
     fn limits(&self, header: &RequestHeader) -> Option<Arc<ClientLimits>> {
-        let (peer, client_id) = (&self.peer, header.client_id.as_deref());
+        let peer = &self.peer;
+        let client_id = header.client_id.as_deref();
         let limits = self.shared.client_quotas.of(&peer.limits, &peer.principal.name, client_id)?;
         (!throttle::is_of_nodes(header.answerer.key, peer.scope)).then_some(limits)
     }
@@ -559,8 +562,8 @@ impl Connection {
             Progress::ApiVersions => return Ok(()),
             Progress::Answer(response) => response,
             Progress::Complete(response, session, client) => {
-                let (principal, by_delegation_token) =
-                    (Principal::user(client.user), client.by_delegation_token);
+                let principal = Principal::user(client.user);
+                let by_delegation_token = client.by_delegation_token;
                 let peer = Peer::clone(&self.peer);
                 let groups =
                     self.login.take().map(|(login, _)| login.into_groups()).unwrap_or_default();
@@ -590,7 +593,8 @@ impl Connection {
             }
         };
         self.meter.started(request, bytes);
-        let (started, handled) = (self.clock, self.shared.runtime.now());
+        let started = self.clock;
+        let handled = self.shared.runtime.now();
         self.clock = handled;
         let timings = RequestTimings {
             read: self.read_at,

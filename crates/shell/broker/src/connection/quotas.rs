@@ -209,7 +209,8 @@ impl ConnectionQuotas {
         address: IpAddr,
         limit: f64,
     ) -> Result<(), NotAdmitted> {
-        let (windows, now_ms) = (server.client_quotas.windows(), server.runtime.now().as_millis());
+        let windows = server.client_quotas.windows();
+        let now_ms = server.runtime.now().as_millis();
         let mut counts = self.counts();
         if counts.address_rates.len() >= SWEEP_FROM {
             counts.address_rates.retain(|_, rate| !rate.is_idle(windows, now_ms));

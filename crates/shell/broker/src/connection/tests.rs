@@ -85,7 +85,8 @@ fn message<R: Request>(version: i16, body: &[u8]) -> R::Response {
 fn a_delayed_response_delays_later_responses() {
     with_node(|broker| async move {
         let (mut connection, client) = connect(&broker, "PLAINTEXT").await;
-        let (now, delay) = (broker.runtime.now(), Duration::from_millis(700));
+        let now = broker.runtime.now();
+        let delay = Duration::from_millis(700);
         let request = ResponseEncoder { key: ApiKey::ApiVersions, version: 0, correlation_id: 6 };
         let timings =
             RequestTimings { read: now, started: now, handled: now, ready: now, queued: now };

@@ -29,7 +29,8 @@ pub(crate) async fn heartbeat(
     broker: &Broker,
     want_shut_down: bool,
 ) -> Result<BrokerHeartbeatResponse, ControllerError> {
-    let (image, config) = (broker.image(), broker.config.current());
+    let image = broker.image();
+    let config = broker.config.current();
     let cordoned = broker.data.all().filter(|directory| config.is_cordoned(&directory.path));
     let cordoned = broker.knows_cordons().then(|| cordoned.map(|it| it.id).collect());
     let request = BrokerHeartbeatRequest {
@@ -54,8 +55,10 @@ pub(crate) async fn heartbeat(
 /// after a new active controller is elected, and after a metadata update while this broker is
 /// fenced or another broker is in controlled shutdown.
 pub(crate) async fn run(broker: Arc<Broker>, interval: Duration) {
-    let (mut statuses, mut images) = (broker.quorum.statuses(), broker.quorum.images());
-    let (mut told_epoch, mut told_offset) = (statuses.get().epoch, Offset::NONE);
+    let mut statuses = broker.quorum.statuses();
+    let mut images = broker.quorum.images();
+    let mut told_epoch = statuses.get().epoch;
+    let mut told_offset = Offset::NONE;
     let short_interval = silent_brokers::heartbeat_interval(broker.config.file())
         .map_or(interval, |it| it.min(interval));
     loop {

@@ -131,7 +131,8 @@ pub(super) async fn run<S: CoordinatorService>(
     start: Start<S>,
     mut messages: mpsc::Receiver<Message<S::Machine>>,
 ) {
-    let (partition, status) = (Arc::clone(&start.partition), Arc::clone(&start.status));
+    let partition = Arc::clone(&start.partition);
+    let status = Arc::clone(&start.status);
     let began = runtime.now();
     let Some(machine) = load(&runtime, &start, &mut messages).await else { return };
     let took = runtime.now().since(began);
@@ -168,7 +169,8 @@ impl<S: CoordinatorService> Driver<S> {
         &mut self,
         work: impl FnOnce(&mut S::Machine, &Context<'_, S::Machine>) -> T,
     ) -> T {
-        let (config, image) = (self.start.service.config(), self.start.image.get());
+        let config = self.start.service.config();
+        let image = self.start.image.get();
         let random =
             (u128::from(self.runtime.random_u64()) << 64) | u128::from(self.runtime.random_u64());
         let (now_ms, wall_ms) = (self.now_ms(), self.runtime.wall_clock_ms());
@@ -339,7 +341,8 @@ impl<S: CoordinatorService> Driver<S> {
                 Failure::Refused(ErrorCode::UnknownServerError)
             })?;
         for (mut batch, records) in self.encode(&records, independent, transaction)? {
-            let (partition, runtime) = (&self.start.partition, &self.runtime);
+            let partition = &self.start.partition;
+            let runtime = &self.runtime;
             let append = match transaction {
                 None => {
                     let terms =
@@ -480,9 +483,11 @@ fn encode<M: Machine>(
     if let Some(TransactionalWrite { producer_id, producer_epoch }) = transaction {
         options = BatchOptions { producer_id, producer_epoch, transactional: true, ..options };
     }
-    let (mut batches, mut start) = (Vec::new(), 0);
+    let mut batches = Vec::new();
+    let mut start = 0;
     while start < records.len() {
-        let (mut builder, mut end) = (BatchBuilder::new(options.clone()), start);
+        let mut builder = BatchBuilder::new(options.clone());
+        let mut end = start;
         for record in &records[start..] {
             let (key, value) = M::encode(record)?;
             builder.append(wall_ms, Some(&key), value.as_deref(), &[]);

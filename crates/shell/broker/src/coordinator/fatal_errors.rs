@@ -99,7 +99,8 @@ impl GroupCoordinators {
     where
         O: Operation<headwater_group::Shard, Answer: MayBeFatal>,
     {
-        let (coordinators, group) = (Arc::clone(self), operation.key().map(str::to_owned));
+        let coordinators = Arc::clone(self);
+        let group = operation.key().map(str::to_owned);
         let asked = self.ask_verified(operation, verification);
         async move {
             let answer = asked.await?;

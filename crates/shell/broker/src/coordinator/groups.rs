@@ -85,8 +85,10 @@ impl GroupService {
 
     /// Logs a group event and its reason. Events over the rate limit are logged at debug level.
     fn log(event: &GroupEvent, lines: &LineLimit, now: Tick) {
-        let (group, generation, kind, why) =
-            (&*event.group, event.generation, event.kind.name(), &event.reason);
+        let group = &*event.group;
+        let generation = event.generation;
+        let kind = event.kind.name();
+        let why = &event.reason;
         let eviction = event.eviction.as_deref();
         // `limit` and `silent_ms` are set only when a member is evicted; otherwise they are omitted
         // from the log line.
@@ -164,8 +166,8 @@ impl CoordinatorService for GroupService {
     }
 
     fn loaded(&self, partition: &Partition, machine: &Shard, took: Duration) {
-        let (groups, offsets) =
-            (machine.group_counts().values().sum::<usize>(), machine.offset_count());
+        let groups = machine.group_counts().values().sum::<usize>();
+        let offsets = machine.offset_count();
         let took_ms = took.as_millis() as u64;
         if groups > 0 {
             tracing::info!(partition = %partition.name, groups, offsets, took_ms, "groups loaded");

@@ -137,7 +137,8 @@ fn apply_slice<R: Replay>(
     let mut bytes = vec![0; length];
     slice.file.read_at(&mut bytes, slice.position)?;
     let mut next = from;
-    let (mut scratch, mut space) = (Scratch::new(), Vec::new());
+    let mut scratch = Scratch::new();
+    let mut space = Vec::new();
     for batch in batches(&bytes) {
         let batch = match batch {
             Ok(batch) => batch,

@@ -31,7 +31,8 @@ mod tests {
         for (key, count) in
             keys.filter(|key| string_hash(key) < 0).zip([1, 2, 3, 7, 50, 64].into_iter().cycle())
         {
-            let (now, before) = (place(&key, count), former_place(&key, count));
+            let now = place(&key, count);
+            let before = former_place(&key, count);
             assert_eq!(
                 (partner(before, count), partner(now, count)),
                 (now, before),

@@ -79,7 +79,8 @@ mod tests {
         let log = RebalanceLog::default();
         let at = |ms: usize| Tick::default() + Duration::from_millis(ms as u64);
         let record = |group: &str, ms| {
-            let (kind, reason) = (EventKind::Rebalance, "ä".repeat(MAX_TEXT_BYTES));
+            let kind = EventKind::Rebalance;
+            let reason = "ä".repeat(MAX_TEXT_BYTES);
             log.record(
                 &GroupEvent { kind, group: group.into(), generation: 1, eviction: None, reason },
                 at(ms),

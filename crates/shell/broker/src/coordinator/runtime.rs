@@ -178,7 +178,8 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
         verification: Option<Verification>,
     ) -> impl Future<Output = Result<O::Answer, ErrorCode>> + 'static + use<S, O> {
         let (sender, reply) = oneshot::channel();
-        let (operation, sent) = (Box::new(operation), self.runtime.now());
+        let operation = Box::new(operation);
+        let sent = self.runtime.now();
         let queued = self
             .send(partition, Message::Request(Request { operation, sender, sent, verification }));
         async move {
@@ -220,7 +221,8 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
         &self,
         look: fn(&S::Machine) -> T,
     ) -> (CoordinatorCounts, Vec<T>) {
-        let (mut counts, mut asked) = (CoordinatorCounts::default(), Vec::new());
+        let mut counts = CoordinatorCounts::default();
+        let mut asked = Vec::new();
         for shard in lock(&self.shards).values() {
             let (sender, seen) = oneshot::channel();
             counts.queued += shard.status.queued.load(Ordering::Relaxed);

@@ -111,8 +111,8 @@ impl CoordinatorService for ShareService {
     }
 
     fn loaded(&self, partition: &Partition, machine: &Shard, took: Duration) {
-        let (share_partitions, took_ms) =
-            (machine.share_partition_count(), took.as_millis() as u64);
+        let share_partitions = machine.share_partition_count();
+        let took_ms = took.as_millis() as u64;
         if share_partitions > 0 {
             tracing::info!(
                 partition = %partition.name, share_partitions, took_ms, "share state loaded"

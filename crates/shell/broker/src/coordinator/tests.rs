@@ -150,7 +150,8 @@ impl Fixture {
         let settings = PartitionSettings { topic, ..sample::settings(&[]) };
         let name =
             TopicPartition { topic: Notices::TOPIC.to_owned(), partition: PartitionIndex(0) };
-        let (disk, config) = (Arc::clone(&directory.disk), settings.log_config());
+        let disk = Arc::clone(&directory.disk);
+        let config = settings.log_config();
         let log = if epoch == 0 {
             Log::create(disk, &name.to_string(), config, None, 1).expect("a log")
         } else {

@@ -174,7 +174,9 @@ impl CoordinatorService for TransactionService {
     }
 
     fn happened(&self, _: &Shard, event: Event, lines: &LineLimit, now: Tick) {
-        let (id, producer_id, epoch) = (&*event.id, event.producer.id.0, event.producer.epoch.0);
+        let id = &*event.id;
+        let producer_id = event.producer.id.0;
+        let epoch = event.producer.epoch.0;
         let what = match event.kind {
             EventKind::Initialized => "a producer begins to use a transactional id",
             EventKind::Fenced => "a new producer fences the one before, whose transaction aborts",
@@ -199,7 +201,8 @@ impl CoordinatorService for TransactionService {
             Effect::WriteMarkers(markers) => {
                 let writer = self.markers.clone();
                 Box::pin(async move {
-                    let (id, producer) = (markers.transactional_id.to_string(), markers.producer);
+                    let id = markers.transactional_id.to_string();
+                    let producer = markers.producer;
                     writer.write(markers, &surroundings).await;
                     outcome(MarkersWritten { transactional_id: id, producer })
                 })
@@ -262,7 +265,9 @@ impl MarkerWriter {
         partition: TopicPartition,
         end: TransactionEnd,
     ) -> LocalBoxFuture<'static, ()> {
-        let (writer, runtime, image) = (self.clone(), runtime.clone(), image.clone());
+        let writer = self.clone();
+        let runtime = runtime.clone();
+        let image = image.clone();
         let mut first = Some(writer.attempt(&runtime, &image.get(), &partition, end));
         Box::pin(async move {
             loop {

@@ -82,7 +82,8 @@ pub(crate) struct BatchSenders<K: OperationKind> {
 
 impl<K: OperationKind> BatchSenders<K> {
     pub(crate) fn new(runtime: Runtime, config: &NodeConfig, security: LinkSecurity) -> Self {
-        let (node_id, timeout) = (config.node_id, config.request_timeout());
+        let node_id = config.node_id;
+        let timeout = config.request_timeout();
         Self { runtime, node_id, timeout, security, queues: Mutex::default() }
     }
 
@@ -106,7 +107,8 @@ impl<K: OperationKind> BatchSenders<K> {
     /// task ends when the queue is dropped.
     fn begin(&self, to: NodeId) -> mpsc::Sender<Waiting<K>> {
         let (sender, queue) = mpsc::channel(QUEUE);
-        let (timeout, client_id) = (self.timeout, format!("broker-{}-{}", self.node_id, K::NAME));
+        let timeout = self.timeout;
+        let client_id = format!("broker-{}-{}", self.node_id, K::NAME);
         let security = self.security.clone();
         let core = usize::try_from(to.0).unwrap_or(0) % self.runtime.cores().max(1);
         self.runtime.spawn_on(core, K::NAME, move |runtime| {
@@ -201,8 +203,9 @@ impl BatchSender {
 fn gather<K: OperationKind>(
     waiting: Vec<Waiting<K>>,
 ) -> (BatchedOperations<K>, Vec<Waiting<K>>, Vec<Waiting<K>>) {
-    let (mut asked, mut together, mut others) =
-        (BatchedOperations::<K>::new(), Vec::new(), Vec::new());
+    let mut asked = BatchedOperations::<K>::new();
+    let mut together = Vec::new();
+    let mut others = Vec::new();
     for one in waiting.into_iter().filter(|one| !one.reply.is_closed()) {
         let PartitionOperation { key, terms, partition } = &one.errand;
         let (known, partitions) =

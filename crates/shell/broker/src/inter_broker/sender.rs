@@ -66,7 +66,8 @@ impl InterBrokerSender {
         R: Request<Response: Send> + Send + 'static,
     {
         let (reply, response) = oneshot::channel();
-        let (deadline, broker) = (self.runtime.now() + timeout, to.id);
+        let deadline = self.runtime.now() + timeout;
+        let broker = to.id;
         let run = move |link: Link| -> LocalBoxFuture<'static, ()> {
             Box::pin(async move {
                 match exchange(&link, &request, deadline, || reply.is_closed()).await {
@@ -108,8 +109,8 @@ impl InterBrokerSender {
 }
 
 async fn serve(runtime: Runtime, config: Rc<LinkConfig>, mut calls: mpsc::Receiver<Call>) {
-    let (in_flight, backoff) =
-        (Permits::new(MAX_IN_FLIGHT as u64), Backoff::new(RECONNECT_MS.0, RECONNECT_MS.1));
+    let in_flight = Permits::new(MAX_IN_FLIGHT as u64);
+    let backoff = Backoff::new(RECONNECT_MS.0, RECONNECT_MS.1);
     let mut current: Option<Destination> = None;
     while let Some(Call { address, run }) = calls.recv().await {
         let permit = in_flight.acquire(1).await;

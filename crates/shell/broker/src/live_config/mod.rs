@@ -73,7 +73,8 @@ impl LiveConfig {
     /// Applies metadata changes: per-broker settings override cluster-wide ones, which override the
     /// file. Returns whether the effective configuration changed.
     pub(crate) fn follow(&self, node: NodeId, image: &Image, changes: &Changes) -> bool {
-        let (all, own) = (ConfigResource::cluster(), ConfigResource::broker(node));
+        let all = ConfigResource::cluster();
+        let own = ConfigResource::broker(node);
         if !changes.configs.contains(&all) && !changes.configs.contains(&own) {
             return false;
         }
@@ -87,7 +88,8 @@ impl LiveConfig {
             return false;
         }
         for row in node::definitions() {
-            let (before, after) = (self.current().value(row.name), next.value(row.name));
+            let before = self.current().value(row.name);
+            let after = next.value(row.name);
             if before != after {
                 let shown = |value: Value| {
                     if row.is_sensitive() { "(hidden)".to_owned() } else { value.to_string() }

@@ -154,7 +154,8 @@ impl Validator {
         let Validation::Signed { keys: endpoint, refresh_ms, .. } = &self.validation else {
             return;
         };
-        let (listener, mut failure) = (&self.listener, None);
+        let listener = &self.listener;
+        let mut failure = None;
         loop {
             runtime.sleep(PAUSE).await;
             if failure.is_none() && matches!(endpoint, Endpoint::Http(_)) {

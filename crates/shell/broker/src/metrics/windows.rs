@@ -87,7 +87,8 @@ mod tests {
 
     #[test]
     fn old_samples_leave_the_window() {
-        let (windows, histogram) = (Windows::default(), Histogram::default());
+        let windows = Windows::default();
+        let histogram = Histogram::default();
         let at = |seconds: u64| Tick(seconds * 1_000_000_000);
         let count = |seconds| {
             let mut all = Distribution::default();

@@ -107,7 +107,8 @@ impl Endpoint {
             }
             let Ok(stream) = incoming.open(&runtime) else { continue };
             let place = ConnectionPermit::take(&clients);
-            let (endpoint, of_task) = (Arc::clone(&self), runtime.clone());
+            let endpoint = Arc::clone(&self);
+            let of_task = runtime.clone();
             runtime.spawn_detached("metrics", async move {
                 let _place = place;
                 let peer = stream.peer_addr();

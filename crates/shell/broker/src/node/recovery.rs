@@ -102,7 +102,8 @@ impl StoppedNode {
         if replica.is_recovered {
             return Ok(None);
         }
-        let (local, mut former_voters) = (self.config.raft.local.key, Vec::new());
+        let local = self.config.raft.local.key;
+        let mut former_voters = Vec::new();
         for voter in replica.voters.iter().filter(|voter| voter.key.node_id != local.node_id) {
             let Some(address) = voter.address_on(&self.config.raft.listener) else { continue };
             let reply =

@@ -50,7 +50,8 @@ impl ActiveController {
         controller.plant(replica.runtime.planted());
         controller.begin_sessions(monotonic_ms(replica));
         controller.set_kraft_version(replica.raft.membership().kraft_version.level());
-        let (epoch, activated_at) = (replica.raft.election().epoch, replica.end_offset());
+        let epoch = replica.raft.election().epoch;
+        let activated_at = replica.end_offset();
         let mut active = Self {
             controller,
             epoch,

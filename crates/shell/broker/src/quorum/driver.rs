@@ -99,8 +99,9 @@ impl Driver {
         config: QuorumConfig,
         outlets: QuorumOutputs,
     ) -> Result<Self, QuorumError> {
-        let (disk, load_config, now) =
-            (Arc::clone(&directory.disk), config.clone(), replica::now(&runtime));
+        let disk = Arc::clone(&directory.disk);
+        let load_config = config.clone();
+        let now = replica::now(&runtime);
         let Machines { raft, loader, bootstrap } =
             directory.io.run(move || load::load(disk, &load_config, now)).await?;
         let replica = Replica::new(runtime, directory, &config, raft);
@@ -214,7 +215,8 @@ impl Driver {
     /// safely follow. A running broker would delete the partitions missing from the recovered
     /// metadata, whereas startup only renames their directories.
     async fn check_recovery(&mut self) -> Result<(), QuorumError> {
-        let (raft, is_serving) = (&self.replica.raft, self.outlets.first_image.is_none());
+        let raft = &self.replica.raft;
+        let is_serving = self.outlets.first_image.is_none();
         let error = if raft.is_superseded() {
             QuorumError::FormerVoter
         } else if is_serving
@@ -254,7 +256,8 @@ impl Driver {
     async fn activate(&mut self) -> Result<(), QuorumError> {
         load::check_features(self.loader.image(), &self.bootstrap, &self.config)?;
         let controller = self.loader.standby().expect("only a controller leads").clone();
-        let (bootstrap, waivers) = (self.bootstrap.clone(), self.config.waivers.clone());
+        let bootstrap = self.bootstrap.clone();
+        let waivers = self.config.waivers.clone();
         let bootstrap = bootstrap.lowered(&waivers);
         self.active = Some(
             ActiveController::activate(controller, bootstrap, waivers, &mut self.replica).await?,
@@ -286,7 +289,8 @@ impl Driver {
     }
 
     fn has_caught_up(&self) -> bool {
-        let (raft, applied) = (&self.replica.raft, self.loader.applied());
+        let raft = &self.replica.raft;
+        let applied = self.loader.applied();
         // A node has not caught up until `metadata.version` is set, which in a new cluster the
         // first active controller does.
         let has_begun = self.loader.image().features.metadata_version().is_some();

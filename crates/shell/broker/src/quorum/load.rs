@@ -47,7 +47,8 @@ pub(super) fn load(
     if let Some(used) = snapshot {
         attach_snapshots(&*disk, &mut log, &ids, used, now.wall_ms)?;
     }
-    let (from, log_end) = (loader.applied(), log.end().offset);
+    let from = loader.applied();
+    let log_end = log.end().offset;
     log.for_each_batch(from, log_end, |batch| {
         history
             .read(batch)

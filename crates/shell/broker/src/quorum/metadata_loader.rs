@@ -49,7 +49,8 @@ impl MetadataLoader {
 
     /// The first metadata image, as a delta from the empty image.
     pub(super) fn first(&self) -> Loaded {
-        let (image, base) = (self.loader.image().clone(), Image::default());
+        let image = self.loader.image().clone();
+        let base = Image::default();
         Loaded { changes: image.changes_since(&base), image, base }
     }
 
@@ -91,7 +92,8 @@ impl MetadataLoader {
     }
 
     fn apply_committed(&mut self, replica: &mut Replica) -> Result<(), QuorumError> {
-        let (log, until) = (replica.raft.log(), replica.raft.high_watermark());
+        let log = replica.raft.log();
+        let until = replica.raft.high_watermark();
         while let Some(batch) =
             replica.proposed.pop_front_if(|first| first.info.last_offset < until)
         {
@@ -123,7 +125,8 @@ impl MetadataLoader {
                         .map_err(|error| QuorumError::Record { offset, cause: error.into() })?;
                 }
             }
-            let (last_offset, epoch) = (batch.last_offset(), batch.leader_epoch);
+            let last_offset = batch.last_offset();
+            let epoch = batch.leader_epoch;
             let info =
                 Batch { base_offset, last_offset, epoch, append_time_ms: batch.max_timestamp };
             self.apply(info, &records, batch.bytes().len() as u64)

@@ -135,8 +135,9 @@ impl Replica {
         batch: EncodedBatch,
         controller: Controller,
     ) -> Result<(), DecisionError> {
-        let (now, base_offset, bytes) =
-            (now(&self.runtime), self.end_offset(), batch.bytes.len() as u64);
+        let now = now(&self.runtime);
+        let base_offset = self.end_offset();
+        let bytes = batch.bytes.len() as u64;
         let outcome = self.raft.propose(now, batch.bytes);
         if outcome.is_ok() {
             let end = self.raft.log().end();
@@ -206,8 +207,8 @@ impl Replica {
             match action {
                 Action::PersistElectionState(state) => {
                     self.replies.enter(state.epoch);
-                    let (disk, membership) =
-                        (Arc::clone(&self.directory.disk), self.raft.membership().clone());
+                    let disk = Arc::clone(&self.directory.disk);
+                    let membership = self.raft.membership().clone();
                     self.directory
                         .io
                         .run(move || storage::write_election(&*disk, state, &membership))

@@ -61,8 +61,9 @@ impl Replies {
         mut response: FetchResponse,
         slice: Result<Option<LogSlice>, QuorumError>,
     ) {
-        let (reply, directory, epoch) =
-            (self.take(ticket), Arc::clone(&self.directory), Rc::clone(&self.epoch));
+        let reply = self.take(ticket);
+        let directory = Arc::clone(&self.directory);
+        let epoch = Rc::clone(&self.epoch);
         self.runtime.spawn_detached("metadata fetch", async move {
             let read =
                 move || slice?.map_or_else(|| Ok(Vec::new()), |slice| metadata_log::read(&slice));
@@ -90,7 +91,8 @@ impl Replies {
         id: SnapshotId,
         bytes: Range<u64>,
     ) {
-        let (reply, directory) = (self.take(ticket), Arc::clone(&self.directory));
+        let reply = self.take(ticket);
+        let directory = Arc::clone(&self.directory);
         self.runtime.spawn_detached("metadata snapshot", async move {
             let disk = Arc::clone(&directory.disk);
             let read = move || {

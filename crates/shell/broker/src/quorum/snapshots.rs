@@ -126,7 +126,8 @@ impl Snapshots {
     }
 
     async fn write(&mut self, runtime: &Runtime, directory: &LogDirectory, quorum: Membership) {
-        let (id, image) = (self.id(), self.image.clone());
+        let id = self.id();
+        let image = self.image.clone();
         let disk = Arc::clone(&directory.disk);
         let now_ms = runtime.wall_clock_ms();
         let (sender, receiver) = oneshot::channel();

@@ -83,7 +83,8 @@ impl QuorumOutputs {
     /// Publishes changes of the quorum status, the controller's location and the log end offset.
     pub(super) fn tell(&self, raft: &Raft<MetadataLog>, is_active: bool) {
         self.log_end_offset.store(raft.log().end().offset.0, Ordering::Release);
-        let (election, role) = (raft.election(), raft.role());
+        let election = raft.election();
+        let role = raft.role();
         let own_vote = election.leader_id.filter(|_| role == Role::Leader);
         let status = QuorumStatus {
             epoch: election.epoch,

@@ -63,7 +63,8 @@ async fn watch(broker: &Broker, directory: &Arc<LogDirectory>) {
 /// Makes one attempt to remove a log directory's impaired replicas (full disk or damaged log) from
 /// their ISRs. Returns whether it has any.
 async fn round(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
-    let (mut is_impaired, mut leaving) = (false, Vec::new());
+    let mut is_impaired = false;
+    let mut leaving = Vec::new();
     for partition in partitions_in(&broker.storage, directory) {
         let Some(impairment) = partition.impairment() else { continue };
         is_impaired = true;

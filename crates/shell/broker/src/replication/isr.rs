@@ -42,7 +42,8 @@ pub(crate) async fn run(broker: Arc<Broker>) {
             Ok(Err(_)) => return,
             Err(_) => {}
         }
-        let (eligible, now_ms) = (eligible(&broker), broker.runtime.now().as_millis() as i64);
+        let eligible = eligible(&broker);
+        let now_ms = broker.runtime.now().as_millis() as i64;
         for partition in broker.partitions.all() {
             if let Some((epoch, proposal)) = partition.propose_isr(&eligible, now_ms) {
                 let isr: Vec<i32> = proposal.isr.keys().map(|node| node.0).collect();

@@ -98,15 +98,17 @@ impl RemoteRestarts {
         remote: &Arc<RemoteLogManager>,
         mut leader: PartitionLeader,
     ) -> Option<Result<LogPrefix, RemoteError>> {
-        let (partition, id, epoch) =
-            (Arc::clone(&leader.partition), leader.partition.id, leader.epoch);
+        let partition = Arc::clone(&leader.partition);
+        let id = leader.partition.id;
+        let epoch = leader.epoch;
         match self.downloads.iter().position(|download| download.id == id) {
             Some(at) if self.downloads[at].task.is_finished() => {
                 (&mut self.downloads.swap_remove(at).task).await.ok()
             }
             Some(_) => None,
             None => {
-                let (remote, permit) = (Arc::clone(remote), self.permits.acquire(1));
+                let remote = Arc::clone(remote);
+                let permit = self.permits.acquire(1);
                 let task = runtime.spawn_local("remote restart", async move {
                     let _permit = permit.await;
                     remote.follower_prefix(&partition, &mut leader).await

@@ -66,8 +66,10 @@ impl ReplicaFetcher {
         number: u32,
         changes: watch::Receiver<Assignment>,
     ) -> Self {
-        let (assigned, values) = (changes.get(), broker.config.current().replica_fetch());
-        let (leader_address, security) = (assigned.leader.clone(), broker.links.brokers.security());
+        let assigned = changes.get();
+        let values = broker.config.current().replica_fetch();
+        let leader_address = assigned.leader.clone();
+        let security = broker.links.brokers.security();
         let endpoint =
             LeaderEndpoint::new(&broker.runtime, broker.node_id, number, leader_address, security);
         let machine = Fetcher::new(values.backoff_ms);
@@ -164,7 +166,8 @@ impl ReplicaFetcher {
         ask: SessionRequest,
         wait_ms: i32,
     ) -> Option<Result<Fetched, LeaderError>> {
-        let (epoch, version) = (self.broker.broker_epoch(), self.version());
+        let epoch = self.broker.broker_epoch();
+        let version = self.version();
         let max_wait_ms = self.machine.max_wait_ms(wait_ms, self.now_ms());
         let values = ReplicaFetchValues { max_wait_ms, ..self.values };
         let outdated = async {
@@ -189,7 +192,8 @@ impl ReplicaFetcher {
     /// durability requires that.
     async fn positions(&mut self) -> Positions {
         loop {
-            let (mut positions, mut syncing) = (Positions::new(), Vec::new());
+            let mut positions = Positions::new();
+            let mut syncing = Vec::new();
             self.purposes.clear();
             for (id, epoch) in self.machine.ready(self.now_ms()) {
                 let Some((_, partition)) = self.assigned.partitions.get(&id) else { continue };
@@ -275,7 +279,8 @@ impl ReplicaFetcher {
         answer: &Arc<Answer>,
     ) -> Option<PartitionChange> {
         let partition = Arc::clone(&self.assigned.partitions.get(id)?.1);
-        let (error, epoch) = (ErrorCode::from_code(data.error_code), position.leader_epoch);
+        let error = ErrorCode::from_code(data.error_code);
+        let epoch = position.leader_epoch;
         let diverging = (data.diverging_epoch.epoch >= 0).then_some(LogEnd {
             offset: Offset(data.diverging_epoch.end_offset),
             epoch: LeaderEpoch(data.diverging_epoch.epoch),
@@ -319,7 +324,8 @@ impl ReplicaFetcher {
             },
             Step::Rest => {
                 if let Some(unlogged) = self.lines.admit(self.broker.runtime.now()) {
-                    let (name, error) = (&partition.name, error.name());
+                    let name = &partition.name;
+                    let error = error.name();
                     tracing::info!(
                         partition = %name,
                         leader = %self.leader,
@@ -368,7 +374,8 @@ impl ReplicaFetcher {
         position: &Position,
         log_start: Offset,
     ) -> Option<PartitionChange> {
-        let (broker, epoch) = (&self.broker, position.leader_epoch);
+        let broker = &self.broker;
+        let epoch = position.leader_epoch;
         // If the fetch was to repair offsets that are now only in tiered storage, just adopt the
         // leader's log start offset. Do not discard the local log: local retention will delete the
         // damaged segment, leaving its remote copy.
@@ -389,7 +396,8 @@ impl ReplicaFetcher {
             );
             return None;
         };
-        let (address, security) = (self.assigned.leader.clone(), broker.links.brokers.security());
+        let address = self.assigned.leader.clone();
+        let security = broker.links.brokers.security();
         let endpoint = LeaderEndpoint::new(&broker.runtime, broker.node_id, 0, address, security);
         let leader = PartitionLeader {
             endpoint,
@@ -419,7 +427,9 @@ impl ReplicaFetcher {
         partition: &Partition,
         position: &Position,
     ) -> Result<Change, LeaderError> {
-        let (name, epoch, version) = (&partition.name, position.leader_epoch, self.version());
+        let name = &partition.name;
+        let epoch = position.leader_epoch;
+        let version = self.version();
         let end =
             self.endpoint.offset(name, epoch, LogBound::Latest, &self.values, version).await?;
         let start =

@@ -54,9 +54,11 @@ impl Peer {
         scope: Scope,
         authorizer: Authorizer,
     ) -> Self {
-        let (session, principal) = (None, Principal::anonymous());
+        let session = None;
+        let principal = Principal::anonymous();
         let ordered_appends = OrderedAppends::default();
-        let (host, limits) = (java_host(address.ip()).into(), LimitsCache::default());
+        let host = java_host(address.ip()).into();
+        let limits = LimitsCache::default();
         let is_forwarded = false;
         Self {
             address,

@@ -71,7 +71,8 @@ impl Response {
 
     #[must_use]
     pub fn pieces(pieces: Vec<Piece>) -> Self {
-        let (errors, delay) = (ErrorTally::default(), Duration::ZERO);
+        let errors = ErrorTally::default();
+        let delay = Duration::ZERO;
         Self { pieces, errors, delay, throttle_time_at: None, is_of_node: false }
     }
 

@@ -82,8 +82,8 @@ impl LeaderSharePartition {
                 return (None, false);
             }
             active.machine.advance_log_start(log_start);
-            let (bound, may_be_sparse) =
-                (active.settings.bound, active.settings.partition.records_can_wait());
+            let bound = active.settings.bound;
+            let may_be_sparse = active.settings.partition.records_can_wait();
             (
                 active.machine.fetch_position().map(|position| NextRead {
                     position,

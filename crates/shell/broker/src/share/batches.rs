@@ -64,7 +64,8 @@ impl BatchPositions {
     /// Returns the part of the log from the batch with the first acquired record to the batch with
     /// the last one; `None` if no record is acquired.
     pub(super) fn covering(self, acquired: &[AcquiredRecords]) -> Option<LogSlice> {
-        let (from, to) = (acquired.first()?.first_offset, acquired.last()?.last_offset);
+        let from = acquired.first()?.first_offset;
+        let to = acquired.last()?.last_offset;
         let first = self.batches.iter().find(|batch| batch.last_offset.0 >= from)?;
         let last =
             self.batches.iter().find(|batch| batch.last_offset.0 >= to).or(self.batches.last())?;
@@ -96,8 +97,8 @@ impl<'a> Walk<'a> {
         cached: Option<&'a Runtime>,
         max_message_bytes: i32,
     ) -> Self {
-        let (position, max_decompressed_bytes) =
-            (slice.position, decompressed_limit(max_message_bytes));
+        let position = slice.position;
+        let max_decompressed_bytes = decompressed_limit(max_message_bytes);
         Self {
             slice,
             cached,
@@ -167,11 +168,14 @@ impl<'a> Walk<'a> {
         max_records: i64,
         aborted: &[AbortedTransaction],
     ) -> Result<ScannedBatches, WalkError> {
-        let (mut batches, mut places, mut offsets) = (Vec::new(), Vec::new(), 0);
+        let mut batches = Vec::new();
+        let mut places = Vec::new();
+        let mut offsets = 0;
         while offsets < max_records
             && let Some(header) = self.next_header()?
         {
-            let (base_offset, last_offset) = (self.base_offset(&header)?, header.last_offset());
+            let base_offset = self.base_offset(&header)?;
+            let last_offset = header.last_offset();
             // Skip an empty batch without a producer id, as if it were aborted. Such batches fill
             // offset gaps in a copied topic and can span billions of offsets, which a consumer
             // would otherwise acknowledge one by one.

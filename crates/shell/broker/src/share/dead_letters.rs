@@ -95,9 +95,11 @@ pub(super) async fn write(
 ) -> Result<(), WriteError> {
     let destination = destination(&source.context, &topic.name, source.key.partition).await?;
     let writer = Writer { source, topic: &topic.name, destination };
-    let (mut letters, mut bytes) = (Vec::new(), 0);
+    let mut letters = Vec::new();
+    let mut bytes = 0;
     // Cache the source records from the last log read, with the offset range that it covered.
-    let (mut copies, mut covered) = (BTreeMap::new(), Offset::ZERO..Offset::ZERO);
+    let mut copies = BTreeMap::new();
+    let mut covered = Offset::ZERO..Offset::ZERO;
     for due in due {
         for offset in (due.first_offset.0..=due.last_offset.0).map(Offset) {
             if topic.copies_records && !covered.contains(&offset) {
@@ -201,10 +203,12 @@ async fn await_records(
     source: &LeaderSharePartition,
     from: Offset,
 ) -> Result<RecordsByOffset, WriteError> {
-    let (context, parked) = (&source.context, Arc::new(ParkedFetch::default()));
+    let context = &source.context;
+    let parked = Arc::new(ParkedFetch::default());
     loop {
-        let (log, remote, park) =
-            (Arc::clone(&source.log), context.remote.clone(), Arc::clone(&parked));
+        let log = Arc::clone(&source.log);
+        let remote = context.remote.clone();
+        let park = Arc::clone(&parked);
         if let Some(copies) = context
             .cold_reads
             .run(move || read_records(remote.as_deref(), &log, from, &park))
@@ -239,7 +243,8 @@ fn read_records(
     if remote.is_some() {
         log.unpark(park);
     }
-    let (mut records, mut end) = (BTreeMap::new(), Offset(from.0 + 1));
+    let mut records = BTreeMap::new();
+    let mut end = Offset(from.0 + 1);
     let slice = match (read.error, read.slice) {
         (ErrorCode::None, Some(slice)) => slice,
         _ if read.is_downloading => return Ok(None),
@@ -295,15 +300,17 @@ impl Writer<'_> {
     }
 
     fn batch(&self, letters: &[DeadLetterRecord<'_>], with_copies: bool) -> Vec<u8> {
-        let (source, now_ms) = (self.source, self.source.now().wall_ms);
-        let (partition, mut builder) =
-            (source.key.partition.0.to_string(), BatchBuilder::new(BatchOptions::default()));
+        let source = self.source;
+        let now_ms = self.source.now().wall_ms;
+        let partition = source.key.partition.0.to_string();
+        let mut builder = BatchBuilder::new(BatchOptions::default());
         // Add the source topic id and leader epoch as headers, so that a reader can check whether
         // the source offset still holds the same record.
         let topic_id = source.key.topic_id.to_string();
         let leader_epoch = source.leader_epoch.0.to_string();
         for DeadLetterRecord { offset, due, copy } in letters {
-            let (offset, count) = (offset.0.to_string(), due.delivery_count.to_string());
+            let offset = offset.0.to_string();
+            let count = due.delivery_count.to_string();
             let headers = [
                 ("__dlq.errors.topic", source.log.name.topic.as_str()),
                 ("__dlq.errors.partition", &partition),

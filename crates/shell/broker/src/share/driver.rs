@@ -59,7 +59,8 @@ pub(super) async fn run(partition: &LeaderSharePartition) -> ErrorCode {
 /// `BACKOFF_RETENTION` has passed.
 pub(super) async fn keep_backoffs(partition: &LeaderSharePartition) {
     let server = &partition.context.server;
-    let (mut images, deadline) = (server.quorum.images(), server.runtime.now() + BACKOFF_RETENTION);
+    let mut images = server.quorum.images();
+    let deadline = server.runtime.now() + BACKOFF_RETENTION;
     while partition.has_kept_backoffs() && partition.offsets().is_ok() {
         let woken = server
             .runtime

@@ -188,7 +188,8 @@ async fn persist<O: StateOperation>(
             Err(error) => error,
         };
         if let Some(unlogged) = LINES.admit(runtime.now()) {
-            let (group, code) = (&*partition.key.group, error.name());
+            let group = &*partition.key.group;
+            let code = error.name();
             tracing::warn!(
                 group, partition = %partition.log.name, code, unlogged, "cannot load share state"
             );
@@ -214,8 +215,8 @@ async fn resolve_start(
         OffsetReset::Earliest => Ok(offsets.log_start),
         OffsetReset::Latest => Ok(offsets.high_watermark),
         OffsetReset::ByDuration(ms) => {
-            let (log, since_ms) =
-                (Arc::clone(&partition.log), partition.now().wall_ms.saturating_sub(ms).max(0));
+            let log = Arc::clone(&partition.log);
+            let since_ms = partition.now().wall_ms.saturating_sub(ms).max(0);
             let found = match partition
                 .context
                 .remote

@@ -71,8 +71,8 @@ impl SharePartitionManager {
     /// The connection's id for share sessions, which end when the connection closes.
     pub(crate) fn connection(self: &Arc<Self>, hook: &CloseHook) -> u64 {
         hook.register(|| {
-            let (connection, manager) =
-                (self.next_connection.fetch_add(1, Ordering::Relaxed), Arc::clone(self));
+            let connection = self.next_connection.fetch_add(1, Ordering::Relaxed);
+            let manager = Arc::clone(self);
             let on_close = move || {
                 let sessions = manager.sessions().disconnected(connection);
                 sessions.iter().for_each(|(session, _)| manager.release(session));
@@ -142,7 +142,8 @@ impl SharePartitionManager {
             Arc::new(LeaderSharePartition::new(Arc::clone(&self.context), session, log, kept));
         partitions.insert(created.log.id, Arc::clone(&created));
         drop(groups);
-        let (manager, partition) = (Arc::clone(self), Arc::clone(&created));
+        let manager = Arc::clone(self);
+        let partition = Arc::clone(&created);
         self.context.server.runtime.spawn_detached("share partition", async move {
             let error = driver::run(&partition).await;
             partition.close(error);

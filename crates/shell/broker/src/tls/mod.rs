@@ -50,12 +50,13 @@ impl Tls {
     /// # Errors
     /// If the names change and the settings do not allow that.
     pub(crate) fn check_next(&self, next: &Self) -> Result<(), Incompatible> {
-        let (may_change_name, may_change_alternative_names) =
-            (next.made_of.may_change_name, next.made_of.may_change_alternative_names);
+        let may_change_name = next.made_of.may_change_name;
+        let may_change_alternative_names = next.made_of.may_change_alternative_names;
         if (self.names.len() != next.names.len())
             && !(may_change_name && may_change_alternative_names)
         {
-            let (before, after) = (self.names.len(), next.names.len());
+            let before = self.names.len();
+            let after = next.names.len();
             return Err(Incompatible::EntryCount { before, after });
         }
         for (before, after) in self.names.iter().zip(&next.names) {
@@ -111,7 +112,8 @@ pub(crate) fn of_listener(
     };
     let clients = encryption.clients.as_ref().map(clients).transpose().map_err(refused)?;
     let acceptor = Acceptor::new(runtime, &identity, &protocols, clients);
-    let (names, made_of) = (identity.names(), Arc::clone(encryption));
+    let names = identity.names();
+    let made_of = Arc::clone(encryption);
     Ok(Some(Tls { acceptor, rules, names, validity: identity.first_to_expire(), made_of, files }))
 }
 

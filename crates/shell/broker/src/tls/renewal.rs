@@ -65,7 +65,8 @@ pub(crate) async fn follow(
     }
     let mut changes = live.subscribe();
     // Remember each rejection, so that it is logged once.
-    let (mut refused, mut warnings) = (BTreeMap::new(), ExpiryWarnings::default());
+    let mut refused = BTreeMap::new();
+    let mut warnings = ExpiryWarnings::default();
     loop {
         let config = live.current();
         for (connections, in_force) in &all {
@@ -121,7 +122,8 @@ impl ActiveTls {
         has_peers: bool,
     ) -> Result<(), Incompatible> {
         let (Some(before), Some(after)) = (&self.listener, &next.listener) else { return Ok(()) };
-        let (before, after) = (before.load_full(), after.load_full());
+        let before = before.load_full();
+        let after = after.load_full();
         before.check_next(&after)?;
         let terms = |of: &Self| of.link.as_ref()?.terms().filter(|_| has_peers);
         let (Some(link), Some(next_link)) = (terms(self), terms(next)) else { return Ok(()) };
@@ -140,10 +142,8 @@ impl ActiveTls {
         name: &str,
         has_peers: bool,
     ) -> Result<bool, RenewalError> {
-        let (listener, link) = (
-            self.listener.as_ref().zip(config.encryption(name)),
-            self.link.as_ref().zip(link_to(config, name)),
-        );
+        let listener = self.listener.as_ref().zip(config.encryption(name));
+        let link = self.link.as_ref().zip(link_to(config, name));
         let is_outdated = listener
             .is_some_and(|(tls, wanted)| !tls.load().is_made_of(wanted, files(runtime, wanted)))
             || link.is_some_and(|(link, wanted)| link.is_outdated(runtime, wanted));

@@ -286,7 +286,8 @@ async fn records_deleted(world: World) -> Outcome {
 
 async fn group_offsets(world: World) -> Outcome {
     let admin = world.admin();
-    let (name, group) = (world.topic("committed", 2).await?, world.fresh("group"));
+    let name = world.topic("committed", 2).await?;
+    let group = world.fresh("group");
     let offset = CommittedOffset { offset: 7, leader_epoch: -1, metadata: "m".to_owned() };
     let altered = admin
         .alter_group_offsets(&group, vec![(at(&name, 1), offset.clone())])
@@ -318,7 +319,8 @@ async fn group_offsets(world: World) -> Outcome {
 }
 
 async fn groups_unknown(world: World) -> Outcome {
-    let (admin, group) = (world.admin(), world.fresh("nobody"));
+    let admin = world.admin();
+    let group = world.fresh("nobody");
     let error = admin.delete_groups(&[group.clone()]).await.remove(0).1.err().ok_or("unknown")?;
     equal("delete", error.code(), Some(ErrorCode::GroupIdNotFound))?;
     let listed = admin.list_group_offsets(&group, None, false).await.map_err(text)?;

@@ -153,7 +153,8 @@ async fn many_partitions(world: World) -> Outcome {
 async fn seeks(world: World) -> Outcome {
     let topic = world.topic("seek", 1).await?;
     fill(&world, &topic, 0, 100).await?;
-    let (consumer, key) = (make(&world, &[("max.poll.records", "1")])?, at(&topic, 0));
+    let consumer = make(&world, &[("max.poll.records", "1")])?;
+    let key = at(&topic, 0);
     consumer.assign(vec![key.clone()]);
     for offset in [40, 3, 99, 0] {
         consumer.seek(&key, offset).map_err(text)?;
@@ -211,7 +212,8 @@ async fn no_reset(world: World) -> Outcome {
 async fn behind_the_end(world: World) -> Outcome {
     let topic = world.topic("behind", 1).await?;
     fill(&world, &topic, 0, 10).await?;
-    let (consumer, key) = (make(&world, &[])?, at(&topic, 0));
+    let consumer = make(&world, &[])?;
+    let key = at(&topic, 0);
     consumer.assign(vec![key.clone()]);
     consumer.seek(&key, 5_000).map_err(text)?;
     equal("from the beginning", take(&consumer, 10).await?[0].offset, 0)?;
@@ -221,7 +223,8 @@ async fn behind_the_end(world: World) -> Outcome {
 }
 
 async fn commits(world: World) -> Outcome {
-    let (topic, group) = (world.topic("commit", 1).await?, world.fresh("group"));
+    let topic = world.topic("commit", 1).await?;
+    let group = world.fresh("group");
     fill(&world, &topic, 0, 10).await?;
     let key = at(&topic, 0);
     let consumer = make(
@@ -248,7 +251,8 @@ async fn commits(world: World) -> Outcome {
 }
 
 async fn automatic_commits(world: World) -> Outcome {
-    let (topic, group) = (world.topic("auto", 1).await?, world.fresh("group"));
+    let topic = world.topic("auto", 1).await?;
+    let group = world.fresh("group");
     fill(&world, &topic, 0, 10).await?;
     let pairs = [("group.id", group.as_str()), ("auto.commit.interval.ms", "50")];
     let consumer = make(&world, &pairs)?;
@@ -273,7 +277,9 @@ async fn dropped_polls(world: World) -> Outcome {
     }
     let consumer = make(&world, &[("max.poll.records", "7")])?;
     consumer.assign((0..3).map(|partition| at(&topic, partition)).collect());
-    let (mut next, mut count, mut round) = ([0_i64; 3], 0, 0_u64);
+    let mut next = [0_i64; 3];
+    let mut count = 0;
+    let mut round = 0_u64;
     while count < 600 {
         round += 1;
         let poll = consumer.poll(WAIT);

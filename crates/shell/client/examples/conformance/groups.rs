@@ -82,7 +82,8 @@ pub fn shared(members: &[&Consumer], total: usize) -> bool {
 }
 
 pub async fn one_member_reads_all(world: World) -> Outcome {
-    let (topic, group) = (world.topic("group", 3).await?, world.fresh("group"));
+    let topic = world.topic("group", 3).await?;
+    let group = world.fresh("group");
     fill(&world, &topic, 3, 50).await?;
     let consumer = make(&world, &group, &[])?;
     consumer.subscribe(&[&topic]).map_err(text)?;
@@ -104,7 +105,8 @@ async fn members_share_with_every_assignor(world: World) -> Outcome {
     let classes =
         ["RangeAssignor", "RoundRobinAssignor", "StickyAssignor", "CooperativeStickyAssignor"];
     for class in classes {
-        let (topic, group) = (world.topic("share", 6).await?, world.fresh("group"));
+        let topic = world.topic("share", 6).await?;
+        let group = world.fresh("group");
         fill(&world, &topic, 6, 20).await?;
         let class = format!("org.apache.kafka.clients.consumer.{class}");
         let pairs = [("partition.assignment.strategy", class.as_str())];
@@ -124,7 +126,9 @@ async fn members_share_with_every_assignor(world: World) -> Outcome {
 }
 
 async fn members_put_out_by_an_administrator(world: World) -> Outcome {
-    let (topic, group, admin) = (world.topic("out", 2).await?, world.fresh("group"), world.admin());
+    let topic = world.topic("out", 2).await?;
+    let group = world.fresh("group");
+    let admin = world.admin();
     fill(&world, &topic, 2, 10).await?;
     let member = make(&world, &group, &[("group.instance.id", "one")])?;
     member.subscribe(&[&topic]).map_err(text)?;
@@ -162,10 +166,11 @@ async fn members_put_out_by_an_administrator(world: World) -> Outcome {
 }
 
 pub async fn a_member_goes_and_another_goes_on(world: World) -> Outcome {
-    let (topic, group) = (world.topic("goes", 4).await?, world.fresh("group"));
+    let topic = world.topic("goes", 4).await?;
+    let group = world.fresh("group");
     fill(&world, &topic, 4, 100).await?;
-    let (first, second) =
-        (make(&world, &group, &[("max.poll.records", "10")])?, make(&world, &group, &[])?);
+    let first = make(&world, &group, &[("max.poll.records", "10")])?;
+    let second = make(&world, &group, &[])?;
     first.subscribe(&[&topic]).map_err(text)?;
     second.subscribe(&[&topic]).map_err(text)?;
     let mut seen = BTreeMap::new();
@@ -195,7 +200,8 @@ impl RebalanceListener for Log {
 }
 
 pub async fn listeners_and_commits_at_revocation(world: World) -> Outcome {
-    let (topic, group) = (world.topic("listen", 2).await?, world.fresh("group"));
+    let topic = world.topic("listen", 2).await?;
+    let group = world.fresh("group");
     fill(&world, &topic, 2, 10).await?;
     let consumer = make(&world, &group, &[("enable.auto.commit", "false")])?;
     let log = Log::default();
@@ -214,16 +220,16 @@ pub async fn listeners_and_commits_at_revocation(world: World) -> Outcome {
 }
 
 pub async fn static_members_keep_their_place(world: World) -> Outcome {
-    let (topic, group) = (world.topic("static", 4).await?, world.fresh("group"));
-    let (first, second) = (
-        make(&world, &group, &[("group.instance.id", "one")])?,
-        make(&world, &group, &[("group.instance.id", "two")])?,
-    );
+    let topic = world.topic("static", 4).await?;
+    let group = world.fresh("group");
+    let first = make(&world, &group, &[("group.instance.id", "one")])?;
+    let second = make(&world, &group, &[("group.instance.id", "two")])?;
     first.subscribe(&[&topic]).map_err(text)?;
     second.subscribe(&[&topic]).map_err(text)?;
     let mut seen = BTreeMap::new();
     poll_until(&[&first, &second], &mut seen, |_| shared(&[&first, &second], 4)).await?;
-    let (generation, before) = (second.membership().ok_or("no member")?.0, first.assignment());
+    let generation = second.membership().ok_or("no member")?.0;
+    let before = first.assignment();
     first.close().await.map_err(text)?;
     let again = make(&world, &group, &[("group.instance.id", "one")])?;
     again.subscribe(&[&topic]).map_err(text)?;
@@ -267,7 +273,8 @@ pub async fn matching_topics(world: World) -> Outcome {
 }
 
 pub async fn another_subscription(world: World) -> Outcome {
-    let (first, second) = (world.topic("before", 2).await?, world.topic("after", 3).await?);
+    let first = world.topic("before", 2).await?;
+    let second = world.topic("after", 3).await?;
     let group = world.fresh("group");
     let consumer = make(&world, &group, &[])?;
     let mut seen = BTreeMap::new();
@@ -282,7 +289,8 @@ pub async fn another_subscription(world: World) -> Outcome {
 }
 
 pub async fn too_slow_between_polls(world: World) -> Outcome {
-    let (topic, group) = (world.topic("slow", 2).await?, world.fresh("group"));
+    let topic = world.topic("slow", 2).await?;
+    let group = world.fresh("group");
     fill(&world, &topic, 2, 5).await?;
     let consumer =
         make(&world, &group, &[("max.poll.interval.ms", "1500"), ("max.poll.records", "1")])?;
@@ -329,7 +337,8 @@ pub async fn topics_by_pattern(world: World) -> Outcome {
 }
 
 async fn twins_of_static_members(world: World) -> Outcome {
-    let (topic, group) = (world.topic("twin", 2).await?, world.fresh("group"));
+    let topic = world.topic("twin", 2).await?;
+    let group = world.fresh("group");
     let make = || make(&world, &group, &[("group.instance.id", "one")]);
     let (first, second) = (make()?, make()?);
     first.subscribe(&[&topic]).map_err(text)?;

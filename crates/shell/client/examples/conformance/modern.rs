@@ -62,7 +62,8 @@ async fn modern_another_subscription(world: World) -> Outcome {
 
 async fn modern_too_slow(world: World) -> Outcome {
     let world = with_protocol(world);
-    let (topic, group) = (world.topic("slow", 2).await?, world.fresh("group"));
+    let topic = world.topic("slow", 2).await?;
+    let group = world.fresh("group");
     fill(&world, &topic, 2, 5).await?;
     let consumer =
         make(&world, &group, &[("max.poll.interval.ms", "1500"), ("max.poll.records", "1")])?;
@@ -83,7 +84,8 @@ async fn modern_too_slow(world: World) -> Outcome {
 
 async fn modern_long_polls_stay(world: World) -> Outcome {
     let world = with_protocol(world);
-    let (topic, group) = (world.topic("long", 1).await?, world.fresh("group"));
+    let topic = world.topic("long", 1).await?;
+    let group = world.fresh("group");
     let make = || make(&world, &group, &[("max.poll.interval.ms", "1500")]);
     let (first, second) = (make()?, make()?);
     first.subscribe(&[&topic]).map_err(text)?;
@@ -102,7 +104,8 @@ async fn modern_long_polls_stay(world: World) -> Outcome {
 async fn modern_members_share_with_every_assignor(world: World) -> Outcome {
     let world = with_protocol(world);
     for assignor in ["uniform", "range"] {
-        let (topic, group) = (world.topic("share", 6).await?, world.fresh("group"));
+        let topic = world.topic("share", 6).await?;
+        let group = world.fresh("group");
         fill(&world, &topic, 6, 20).await?;
         let pairs = [("group.remote.assignor", assignor)];
         let first = make(&world, &group, &pairs)?;
@@ -128,7 +131,8 @@ async fn modern_members_share_with_every_assignor(world: World) -> Outcome {
 
 async fn modern_static_members(world: World) -> Outcome {
     let world = with_protocol(world);
-    let (topic, group) = (world.topic("static", 4).await?, world.fresh("group"));
+    let topic = world.topic("static", 4).await?;
+    let group = world.fresh("group");
     let make = |id: &'static str| make(&world, &group, &[("group.instance.id", id)]);
     let (first, second) = (make("one")?, make("two")?);
     first.subscribe(&[&topic]).map_err(text)?;
@@ -189,7 +193,8 @@ async fn modern_patterns_of_the_coordinator(world: World) -> Outcome {
 
 async fn modern_bad_patterns(world: World) -> Outcome {
     let world = with_protocol(world);
-    let (topic, group) = (world.topic("bad", 1).await?, world.fresh("group"));
+    let topic = world.topic("bad", 1).await?;
+    let group = world.fresh("group");
     let consumer = make(&world, &group, &[])?;
     consumer.subscribe_re2("[").map_err(text)?;
     let told = first_error(&consumer).await?;
@@ -201,7 +206,8 @@ async fn modern_bad_patterns(world: World) -> Outcome {
 
 async fn modern_unknown_assignor(world: World) -> Outcome {
     let world = with_protocol(world);
-    let (topic, group) = (world.topic("assignor", 1).await?, world.fresh("group"));
+    let topic = world.topic("assignor", 1).await?;
+    let group = world.fresh("group");
     let consumer = make(&world, &group, &[("group.remote.assignor", "nobody")])?;
     consumer.subscribe(&[&topic]).map_err(text)?;
     equal("code", first_error(&consumer).await?.code(), Some(ErrorCode::UnsupportedAssignor))
@@ -209,7 +215,8 @@ async fn modern_unknown_assignor(world: World) -> Outcome {
 
 async fn modern_commits_with_epochs(world: World) -> Outcome {
     let world = with_protocol(world);
-    let (topic, group) = (world.topic("epoch", 4).await?, world.fresh("group"));
+    let topic = world.topic("epoch", 4).await?;
+    let group = world.fresh("group");
     fill(&world, &topic, 4, 30).await?;
     let pairs = [("enable.auto.commit", "false"), ("max.poll.records", "5")];
     let mut members = Vec::new();
@@ -248,7 +255,8 @@ async fn modern_commits_with_epochs(world: World) -> Outcome {
 
 async fn modern_put_out(world: World) -> Outcome {
     let world = with_protocol(world);
-    let (topic, group) = (world.topic("out", 2).await?, world.fresh("group"));
+    let topic = world.topic("out", 2).await?;
+    let group = world.fresh("group");
     fill(&world, &topic, 2, 5).await?;
     let consumer = make(&world, &group, &[("enable.auto.commit", "false")])?;
     let log = Log::default();

@@ -45,7 +45,8 @@ pub async fn read(world: &World, topic: &str, partition: i32) -> Result<Vec<Read
     let admin = world.admin();
     let id = admin.list_topics(false).await.map_err(text)?.into_iter().find(|it| it.name == topic);
     let id = id.ok_or("the topic is not listed")?.id;
-    let (mut found, mut offset) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut offset = 0;
     loop {
         let request = FetchRequest {
             max_wait_ms: 100,
@@ -77,7 +78,8 @@ pub async fn read(world: &World, topic: &str, partition: i32) -> Result<Vec<Read
         for batch in batches(bytes) {
             let Ok(batch) = batch else { break };
             batch.verify_crc().map_err(|error| error.to_string())?;
-            let (mut scratch, mut space) = (Scratch::new(), Vec::new());
+            let mut scratch = Scratch::new();
+            let mut space = Vec::new();
             for record in batch
                 .records(&mut scratch, &mut space, 1 << 30)
                 .map_err(|error| error.to_string())?

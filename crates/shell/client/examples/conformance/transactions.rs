@@ -145,7 +145,8 @@ pub async fn transaction_with_a_bad_record(world: World) -> Outcome {
 
 /// Reads, writes and commits offsets in one step, with members that stop in the middle.
 pub async fn transactions_with_offsets(world: World) -> Outcome {
-    let (from, to) = (world.topic("from", 3).await?, world.topic("to", 2).await?);
+    let from = world.topic("from", 3).await?;
+    let to = world.topic("to", 2).await?;
     let mut writer = producer(&world, &from).await?;
     let transaction = writer.begin().await.map_err(text)?;
     for index in 0..60 {
@@ -261,8 +262,8 @@ pub async fn transactions_that_take_too_long(world: World) -> Outcome {
         );
     }
     let [commits, sends] = producers.as_mut_slice() else { return Err("two producers".to_owned()) };
-    let (to_commit, to_write) =
-        (commits.begin().await.map_err(text)?, sends.begin().await.map_err(text)?);
+    let to_commit = commits.begin().await.map_err(text)?;
+    let to_write = sends.begin().await.map_err(text)?;
     for transaction in [&to_commit, &to_write] {
         transaction.send(Record::new(&topic, "late")).await.map_err(text)?;
     }
@@ -299,7 +300,8 @@ pub async fn transactions_that_take_too_long(world: World) -> Outcome {
 
 /// Copies a topic transactionally from tasks on a multi-threaded tokio runtime.
 pub async fn transactions_of_a_service(world: World) -> Outcome {
-    let (from, to) = (world.topic("from", 2).await?, world.topic("to", 1).await?);
+    let from = world.topic("from", 2).await?;
+    let to = world.topic("to", 1).await?;
     let mut writer = producer(&world, &from).await?;
     let transaction = writer.begin().await.map_err(text)?;
     for number in 0..40 {
@@ -308,7 +310,8 @@ pub async fn transactions_of_a_service(world: World) -> Outcome {
     }
     transaction.commit().await.map_err(text)?;
     let (told, outcome) = headwater_runtime::sync::oneshot::channel();
-    let (bootstrap, target) = (world.bootstrap.clone(), to.clone());
+    let bootstrap = world.bootstrap.clone();
+    let target = to.clone();
     std::thread::spawn(move || {
         let service = tokio::runtime::Runtime::new().expect("threads");
         let copied = service.block_on(async { tokio::spawn(copy(bootstrap, from, target)).await });

@@ -89,7 +89,8 @@ async fn streams_that_are_dropped_lose_nothing(world: World) -> Outcome {
     let consumer =
         consumer(&world, &[("max.poll.records", "7"), ("max.partition.fetch.bytes", "900")])?;
     consumer.assign(vec![at(&topic, 0)]);
-    let (mut expected, begun) = (0, world.runtime.now());
+    let mut expected = 0;
+    let begun = world.runtime.now();
     let mut stream = consumer.stream();
     while expected < 1_000 {
         if world.runtime.now().since(begun) > Duration::from_secs(40) {
@@ -172,7 +173,8 @@ async fn stream_tells_errors_and_goes_on(world: World) -> Outcome {
     consumer.assign(vec![at(&topic, 0), at(&topic, 1)]);
     consumer.seek(&at(&topic, 0), 5).map_err(text)?;
     consumer.seek(&at(&topic, 1), 99).map_err(text)?;
-    let (mut read, mut errors) = (Vec::new(), 0);
+    let mut read = Vec::new();
+    let mut errors = 0;
     let mut stream = consumer.stream();
     while read.len() < 5 || errors == 0 {
         let next = world.runtime.timeout(WAIT, stream.next()).await.map_err(|_| "nothing came")?;
@@ -276,7 +278,9 @@ async fn shared_producer_of_many_threads(world: World) -> Outcome {
     let producer = SharedProducer::from_properties(&thread, &world.with(&[])).map_err(text)?;
     let (told, mut outcomes) = headwater_runtime::sync::mpsc::channel(4);
     for (core, word) in [(0, "a"), (0, "b"), (world.runtime.control_core(), "c")] {
-        let (producer, topic, told) = (producer.clone(), topic.clone(), told.clone());
+        let producer = producer.clone();
+        let topic = topic.clone();
+        let told = told.clone();
         world.runtime.spawn_on(core, "writer", move |_| async move {
             let mut outcome = Ok(());
             for number in 0..500 {

@@ -116,7 +116,8 @@ async fn read_as_member(
             }
         };
         let place = (record.topic().to_owned(), record.partition());
-        let (offset, at_ms) = (record.offset(), world.runtime.now().as_millis());
+        let offset = record.offset();
+        let at_ms = world.runtime.now().as_millis();
         let value = record.value().unwrap_or_default();
         checker.borrow_mut().delivers(&place, offset, value, number, at_ms);
         let key = TopicPartition { topic: place.0.clone(), partition: PartitionIndex(place.1) };

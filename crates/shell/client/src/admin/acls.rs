@@ -117,8 +117,8 @@ fn entry(
     operation: i8,
     permission_type: i8,
 ) -> AccessControlEntry {
-    let (operation, permission_type) =
-        (AclOperation::of(operation), AclPermissionType::of(permission_type));
+    let operation = AclOperation::of(operation);
+    let permission_type = AclPermissionType::of(permission_type);
     AccessControlEntry { principal, host, operation, permission_type }
 }
 

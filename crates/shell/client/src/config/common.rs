@@ -112,8 +112,8 @@ impl ClientConfig {
 
 /// The addresses of `bootstrap.servers` or of `bootstrap.controllers`.
 pub(super) fn bootstrap_addresses(loaded: &Loaded) -> Result<Vec<HostPort>> {
-    let (servers, controllers) =
-        (loaded.list("bootstrap.servers"), loaded.list("bootstrap.controllers"));
+    let servers = loaded.list("bootstrap.servers");
+    let controllers = loaded.list("bootstrap.controllers");
     match (servers, controllers) {
         ([], []) => {
             let message = "You must set either bootstrap.servers or bootstrap.controllers";

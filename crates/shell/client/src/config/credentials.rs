@@ -171,7 +171,8 @@ fn password_login(
             return Err(invalid(format!("the {what} is empty or has a NUL character")));
         }
     }
-    let (user, password) = (user.to_owned(), password.clone());
+    let user = user.to_owned();
+    let password = password.clone();
     Ok(SaslCredentials::Password(PasswordLogin { mechanism, user, password, is_delegation_token }))
 }
 

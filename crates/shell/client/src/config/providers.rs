@@ -48,7 +48,8 @@ pub fn resolve(
 ) -> Result<(BTreeMap<String, String>, Vec<String>), ConfigError> {
     let names = texts.get(KEY).map(String::as_str).unwrap_or_default();
     let providers = load(texts)?;
-    let (mut resolved, mut unknown) = (texts.clone(), Vec::new());
+    let mut resolved = texts.clone();
+    let mut unknown = Vec::new();
     for (key, text) in &mut resolved {
         let mut stayed = Vec::new();
         *text = replaced(key, text, &providers, &mut stayed)?;
@@ -171,7 +172,8 @@ fn replaced(
     providers: &BTreeMap<&str, Provider>,
     stayed: &mut Vec<(String, bool)>,
 ) -> Result<String, ConfigError> {
-    let (mut whole, mut rest) = (String::new(), text);
+    let mut whole = String::new();
+    let mut rest = text;
     while let Some((before, (variable, behind))) =
         rest.split_once("${").and_then(|(before, it)| Some((before, it.split_once('}')?)))
     {

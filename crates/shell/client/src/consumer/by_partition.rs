@@ -51,7 +51,8 @@ impl Consumer {
                 format!("No current assignment for partition {partition}"),
             )
         })?;
-        let (mut records, buffered) = (Vec::new(), assigned.fetched.len());
+        let mut records = Vec::new();
+        let buffered = assigned.fetched.len();
         let outcome = match assigned.is_readable() {
             true => {
                 assigned.take_records(max_records, &mut core.scratch.borrow_mut(), &mut records)
@@ -76,7 +77,8 @@ impl Consumer {
             return outcome.map(|()| batch);
         }
         core.counters.borrow_mut().records += records.len() as u64;
-        let (topic, partition) = (assigned.topic.clone(), assigned.partition);
+        let topic = assigned.topic.clone();
+        let partition = assigned.partition;
         batch.records.parts.push_back(Part { topic, partition, records: records.into() });
         if let Err(error) = outcome {
             state.tell(error);

@@ -130,7 +130,9 @@ impl Core {
             return;
         }
         self.next_commit.set(self.cluster.after_ms(interval));
-        let (core, positions, by_member) = (self.clone(), self.positions(), self.is_subscribed());
+        let core = self.clone();
+        let positions = self.positions();
+        let by_member = self.is_subscribed();
         core.commits.set(core.commits.get() + 1);
         let number = core.commits.get();
         self.cluster.runtime().spawn_detached("consumer-commit", async move {

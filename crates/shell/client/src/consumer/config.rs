@@ -94,7 +94,8 @@ impl ConsumerConfig {
     }
 
     pub(crate) fn read(settings: &Settings) -> Result<(ConsumerConfig, Vec<String>)> {
-        let (loaded, given) = (settings.load(Role::Consumer)?, settings.properties());
+        let loaded = settings.load(Role::Consumer)?;
+        let given = settings.properties();
         let mut client = ClientConfig::from_loaded(&loaded)?;
         client.retries = u32::MAX;
         let group = loaded.text("group.id").map(str::to_owned);

@@ -62,7 +62,8 @@ pub(super) async fn run(core: Rc<Core>) {
 fn look(core: &Rc<Core>, busy: &Shared) {
     if !busy.borrow().resolving {
         busy.borrow_mut().resolving = true;
-        let (core, busy) = (core.clone(), busy.clone());
+        let core = core.clone();
+        let busy = busy.clone();
         let runtime = core.cluster.runtime().clone();
         runtime.spawn_detached("consumer-positions", async move {
             let any = positions::resolve(&core).await;
@@ -133,7 +134,8 @@ fn refresh(core: &Rc<Core>, busy: &Shared, topics: BTreeSet<String>, all: bool) 
     if std::mem::replace(&mut busy.borrow_mut().refreshing, true) {
         return;
     }
-    let (core, busy) = (core.clone(), busy.clone());
+    let core = core.clone();
+    let busy = busy.clone();
     let runtime = core.cluster.runtime().clone();
     runtime.spawn_detached("consumer-metadata", async move {
         let deadline = core.cluster.after_ms(core.config.client.request_timeout_ms);
@@ -167,7 +169,8 @@ fn start(core: &Rc<Core>, busy: &Shared, node: i32, wanted: BTreeMap<(String, i3
             questions.insert(key, (wanted.offset, it.version));
         }
     }
-    let (core, busy) = (core.clone(), busy.clone());
+    let core = core.clone();
+    let busy = busy.clone();
     let runtime = core.cluster.runtime().clone();
     runtime.spawn_detached("consumer-fetch", async move {
         let outcome = fetch(&core, &busy, node, wanted).await;

@@ -110,7 +110,8 @@ impl Core {
             {
                 let taken = fetched.take_one(&mut scratch);
                 let epoch = fetched.last_epoch();
-                let (position, done) = (fetched.position(), fetched.is_done());
+                let position = fetched.position();
+                let done = fetched.is_done();
                 if done {
                     it.fetched.pop_front();
                     self.gave.set(true);
@@ -124,7 +125,8 @@ impl Core {
                             state.turn = state.turn.wrapping_add(1);
                         }
                         self.counters.borrow_mut().records += 1;
-                        let (topic, partition) = (it.topic.clone(), it.partition);
+                        let topic = it.topic.clone();
+                        let partition = it.partition;
                         return Ok(Some(SharedRecord { topic, partition, located }));
                     }
                     Ok(None) => {}

@@ -27,7 +27,9 @@ type Versioned = BTreeMap<TopicPartition, u64>;
 /// Makes one attempt to initialize, reset or validate the fetch positions that need it. Returns
 /// whether any did.
 pub(super) async fn resolve(core: &Rc<Core>) -> bool {
-    let (mut committed, mut resets, mut checks) = (Versioned::new(), Vec::new(), Vec::new());
+    let mut committed = Versioned::new();
+    let mut resets = Vec::new();
+    let mut checks = Vec::new();
     {
         let state = core.state.borrow();
         let metadata = core.cluster.inner.metadata.borrow();

@@ -24,7 +24,8 @@ pub(super) struct Part {
 
 impl Part {
     fn records(&self) -> impl Iterator<Item = ConsumedRecord<'_>> {
-        let (topic, partition) = (&*self.topic, self.partition);
+        let topic = &*self.topic;
+        let partition = self.partition;
         self.records.iter().map(move |located| ConsumedRecord { topic, partition, located })
     }
 }
@@ -85,7 +86,8 @@ impl Batch {
     /// Removes the first record.
     pub(crate) fn pop_front(&mut self) -> Option<SharedRecord> {
         let part = self.parts.front_mut()?;
-        let (topic, partition) = (Arc::clone(&part.topic), part.partition);
+        let topic = Arc::clone(&part.topic);
+        let partition = part.partition;
         let record = SharedRecord { topic, partition, located: part.records.pop_front()? };
         if part.records.is_empty() {
             self.parts.pop_front();

@@ -527,7 +527,8 @@ mod tests {
                     (total as usize, total as usize),
                     "{seed}"
                 );
-                let (most, least) = (sizes.iter().max().unwrap(), sizes.iter().min().unwrap());
+                let most = sizes.iter().max().unwrap();
+                let least = sizes.iter().min().unwrap();
                 assert!(
                     most - least <= 1 + usize::from(assignor == Assignor::Range),
                     "{seed} {assignor:?} {sizes:?}"

@@ -499,7 +499,8 @@ mod tests {
             marker(7, 1, ControlType::Commit),
         ]
         .concat();
-        let (source, range) = (Rc::new(bytes.clone()), 0..bytes.len());
+        let source = Rc::new(bytes.clone());
+        let range = 0..bytes.len();
         let mut all = Fetched::new(source.clone(), range.clone(), 0, None, true);
         assert_eq!(offsets(&mut all), [0, 1, 2, 3, 6]);
         let mut committed = Fetched::new(source, range, 0, Some(vec![(1, 0)]), true);

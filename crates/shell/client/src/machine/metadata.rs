@@ -122,7 +122,9 @@ impl Metadata {
         if !response.brokers.is_empty() {
             let brokers = response.brokers.iter().filter_map(|broker| {
                 let port = u16::try_from(broker.port).ok()?;
-                let (id, host, rack) = (broker.node_id, broker.host.clone(), broker.rack.clone());
+                let id = broker.node_id;
+                let host = broker.host.clone();
+                let rack = broker.rack.clone();
                 Some((id, Broker { id, host, port, rack }))
             });
             self.brokers = brokers.collect();

@@ -40,7 +40,8 @@ impl Record {
 
     /// Borrows the record, with the `headers` from [`Record::header_refs`].
     pub(crate) fn borrow_with<'a>(&'a self, headers: &'a [Header<'a>]) -> RecordRef<'a> {
-        let (key, value) = (self.key.as_deref(), self.value.as_deref());
+        let key = self.key.as_deref();
+        let value = self.value.as_deref();
         RecordRef {
             topic: &self.topic,
             partition: self.partition,

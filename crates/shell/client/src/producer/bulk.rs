@@ -61,7 +61,8 @@ impl Producer {
         let misuse =
             || Error::new(ErrorKind::Config, "the records must name exactly one partition");
         let first = records.first().ok_or_else(misuse)?;
-        let (topic, partition) = (first.topic, first.partition.ok_or_else(misuse)?);
+        let topic = first.topic;
+        let partition = first.partition.ok_or_else(misuse)?;
         let mut bytes = 0;
         for record in records {
             if record.partition != first.partition || record.topic != topic {

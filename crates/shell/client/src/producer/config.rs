@@ -64,7 +64,8 @@ impl ProducerConfig {
     }
 
     pub(crate) fn read(settings: &Settings, strict: bool) -> Result<(ProducerConfig, Vec<String>)> {
-        let (mut loaded, given) = (settings.load(Role::Producer)?, settings.properties());
+        let mut loaded = settings.load(Role::Producer)?;
+        let given = settings.properties();
         let client = ClientConfig::from_loaded(&loaded)?;
         let acks = match loaded.text("acks") {
             Some("0") => 0,

@@ -173,7 +173,8 @@ fn connected(core: &Rc<Core>, busy: &Shared, node: i32) -> Option<Link> {
         return Some(link);
     }
     if busy.borrow_mut().connecting.insert(node) {
-        let (core, busy) = (core.clone(), busy.clone());
+        let core = core.clone();
+        let busy = busy.clone();
         let runtime = core.cluster.runtime().clone();
         runtime.spawn_detached("producer-connect", async move {
             let deadline = core.cluster.after_ms(core.config.client.request_timeout_ms);
@@ -232,7 +233,8 @@ fn refresh(core: &Rc<Core>, busy: &Shared, topics: BTreeSet<String>, all: bool) 
     if std::mem::replace(&mut busy.borrow_mut().refreshing, true) {
         return;
     }
-    let (core, busy) = (core.clone(), busy.clone());
+    let core = core.clone();
+    let busy = busy.clone();
     let runtime = core.cluster.runtime().clone();
     runtime.spawn_detached("producer-metadata", async move {
         let deadline = core.cluster.after_ms(core.config.client.request_timeout_ms);
@@ -308,7 +310,8 @@ fn produce(core: &Rc<Core>, busy: &Shared, node: i32, link: &Link, batches: Vec<
     };
     *busy.borrow_mut().requests.entry(node).or_default() += 1;
     batches.iter().for_each(|sent| core.count_batch(sent));
-    let (core, busy) = (core.clone(), busy.clone());
+    let core = core.clone();
+    let busy = busy.clone();
     let runtime = core.cluster.runtime().clone();
     runtime.spawn_detached("producer-answer", async move {
         let answer = match receiver {

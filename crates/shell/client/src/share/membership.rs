@@ -122,7 +122,8 @@ impl Core {
         }
         let core = Rc::clone(self);
         self.cluster.runtime().spawn_detached("share-metadata", async move {
-            let (cluster, client) = (&core.cluster, &core.config.client);
+            let cluster = &core.cluster;
+            let client = &core.config.client;
             let deadline = cluster.after_ms(client.request_timeout_ms);
             match cluster.refresh(&Topics::Named(topics), core.config.create_topics, deadline).await
             {
@@ -142,8 +143,8 @@ impl Core {
 }
 
 fn topic_error(topic: &MetadataResponseTopic) -> Option<Error> {
-    let (code, name) =
-        (ErrorCode::from_code(topic.error_code), topic.name.as_deref().unwrap_or_default());
+    let code = ErrorCode::from_code(topic.error_code);
+    let name = topic.name.as_deref().unwrap_or_default();
     let message = match code {
         ErrorCode::TopicAuthorizationFailed => format!("Not authorized to access topics: [{name}]"),
         ErrorCode::InvalidTopicException => format!("Invalid topics: [{name}]"),

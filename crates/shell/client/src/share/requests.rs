@@ -44,8 +44,8 @@ impl Receiver {
         match self {
             Self::Records(acquired, indexes) => {
                 if code.is_error() {
-                    let (topic, records) =
-                        (acquired.slots[indexes[0]].record.topic(), indexes.len());
+                    let topic = acquired.slots[indexes[0]].record.topic();
+                    let records = indexes.len();
                     tracing::warn!(
                         topic,
                         records,
@@ -114,7 +114,8 @@ impl Core {
     }
 
     fn assignment_by_leader(self: &Rc<Self>) -> BTreeMap<i32, BTreeSet<TopicIdPartition>> {
-        let (mut by_leader, mut lacks_leader) = (BTreeMap::<_, BTreeSet<_>>::new(), false);
+        let mut by_leader = BTreeMap::<_, BTreeSet<_>>::new();
+        let mut lacks_leader = false;
         for partition in self.member.borrow().assignment() {
             let metadata = self.cluster.inner.metadata.borrow();
             let found = metadata
@@ -293,7 +294,8 @@ impl Core {
                 self.cluster.inner.metadata.borrow_mut().add_broker(broker);
             }
         }
-        let (frame, mut outcome) = (Arc::new(answer.frame), Outcome::default());
+        let frame = Arc::new(answer.frame);
+        let mut outcome = Outcome::default();
         let lock_ms = u64::try_from(response.acquisition_lock_timeout_ms).unwrap_or(0);
         outcome.acquired.lock_duration = Duration::from_millis(lock_ms);
         for topic in response.responses {
@@ -369,13 +371,15 @@ impl Core {
         let bytes = data.records.range().map_or(0..0, |range| range.start + body..range.end + body);
         let mut reader =
             BatchReader::new(Arc::clone(frame), bytes, position, None, self.config.check_crcs);
-        let (mut scratch, mut failure) = (Scratch::new(), None);
+        let mut scratch = Scratch::new();
+        let mut failure = None;
         let mut records = std::iter::from_fn(|| {
             reader.take_one(&mut scratch).unwrap_or_else(|error| failure.replace(error).and(None))
         })
         .fuse()
         .peekable();
-        let (slots, mut missing) = (&mut outcome.acquired.slots, Vec::new());
+        let slots = &mut outcome.acquired.slots;
+        let mut missing = Vec::new();
         let first_slot = slots.len();
         for range in data.acquired_records {
             let first = slots.len();

@@ -63,7 +63,8 @@ impl ConsumerBuilder {
             ResetPolicy::Earliest => self.set("auto.offset.reset", "earliest"),
             ResetPolicy::Latest => self.set("auto.offset.reset", "latest"),
             ResetPolicy::ByDuration(ms) => {
-                let (seconds, rest) = (ms / 1_000, ms % 1_000);
+                let seconds = ms / 1_000;
+                let rest = ms % 1_000;
                 self.set("auto.offset.reset", format!("by_duration:PT{seconds}.{rest:03}S"))
             }
             ResetPolicy::None => self.set("auto.offset.reset", "none"),
@@ -361,7 +362,8 @@ impl SharedConsumer {
     /// As [`Consumer::position`].
     #[boxed(Send)]
     pub async fn position(&self, partition: &TopicPartition) -> Result<i64> {
-        let (unread, partition) = (Arc::clone(&self.unread), partition.clone());
+        let unread = Arc::clone(&self.unread);
+        let partition = partition.clone();
         let position = async move |consumer: Rc<Consumer>| {
             let polled = consumer.position(&partition).await?;
             let mut positions = Offsets::from([(partition.clone(), polled.into())]);
@@ -444,7 +446,8 @@ impl SharedConsumer {
     /// [`crate::ErrorKind::Closed`] when the client's thread has ended.
     #[boxed(Send)]
     pub async fn lag(&self, partition: &TopicPartition) -> Result<Option<i64>> {
-        let (unread, partition) = (Arc::clone(&self.unread), partition.clone());
+        let unread = Arc::clone(&self.unread);
+        let partition = partition.clone();
         let lag = async move |consumer: Rc<Consumer>| {
             let mut positions = consumer.positions();
             let polled = positions.get(&partition)?.offset;

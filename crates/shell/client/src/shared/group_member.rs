@@ -46,7 +46,8 @@ common_settings!(GroupMemberBuilder);
 
 impl GroupMemberBuilder {
     pub(super) fn new(options: Options, group: &str, protocol_type: &str) -> GroupMemberBuilder {
-        let (group, protocol_type) = (group.to_owned(), protocol_type.to_owned());
+        let group = group.to_owned();
+        let protocol_type = protocol_type.to_owned();
         GroupMemberBuilder { options, group, protocol_type, protocols: Vec::new() }
     }
 

@@ -29,7 +29,8 @@ impl PackedRecord {
             bytes.len() - part.len()..bytes.len()
         };
         let topic = push(record.topic.as_bytes());
-        let (key, value) = (record.key.map(&mut push), record.value.map(&mut push));
+        let key = record.key.map(&mut push);
+        let value = record.value.map(&mut push);
         let headers = record
             .headers
             .iter()

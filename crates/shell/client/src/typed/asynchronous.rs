@@ -205,8 +205,9 @@ impl<KeyFormat, ValueFormat> AsyncTopic<KeyFormat, ValueFormat> {
                 self.value.decode(Field::new(record.topic, Part::Value), bytes, &headers).await;
             value = Some(decoded.map_err(|error| failed(Part::Value, error))?);
         }
-        let (partition, offset, timestamp) =
-            (record.partition, record.offset(), record.timestamp());
+        let partition = record.partition;
+        let offset = record.offset();
+        let timestamp = record.timestamp();
         Ok(TypedRecord { key, value, partition, offset, timestamp, headers })
     }
 }

@@ -150,7 +150,8 @@ fn rounds(seed: u64, count: usize) -> Vec<(Group, Shares)> {
     let mut rng = Rng(seed);
     let mut all = Vec::new();
     for index in 0..count {
-        let (topics, members) = (BTreeMap::new(), Vec::new());
+        let topics = BTreeMap::new();
+        let members = Vec::new();
         let assignor = ASSIGNORS[index % ASSIGNORS.len()];
         let same = rng.below(2) == 0;
         let mut group = Group { assignor, same, topics, members, generation: 0, joined: 0 };
@@ -271,7 +272,10 @@ fn reference_assigns_the_same() {
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let theirs = String::from_utf8_lossy(&output.stdout);
     let mut theirs = theirs.lines();
-    let (mut equal, mut cooperative, mut better, mut more_moves) = (0, 0, 0, 0);
+    let mut equal = 0;
+    let mut cooperative = 0;
+    let mut better = 0;
+    let mut more_moves = 0;
     for (group, shares) in &cases {
         let ours = group.lines(shares);
         let ours: Vec<&str> = ours.iter().map(String::as_str).collect();

@@ -41,7 +41,8 @@ fn sums_in_a_database_are_right_after_a_crash_at_any_step() {
         let given = properties([("bootstrap.servers", bootstrap.as_str())]);
         let producer = Producer::from_properties(&runtime, &given).expect("a configuration");
         for number in 0..2 * ORDERS {
-            let (partition, amount) = ((number % 2) as i32, number / 2 + 1);
+            let partition = (number % 2) as i32;
+            let amount = number / 2 + 1;
             let order = Record::new("orders", amount.to_string()).with_key(partition.to_string());
             drop(producer.enqueue(order.with_partition(partition)).await.expect("room"));
         }

@@ -302,7 +302,8 @@ impl State {
         version: i16,
         request: messages::find_coordinator_request::FindCoordinatorRequest,
     ) -> FindCoordinatorResponse {
-        let (host, port) = (self.host.clone(), i32::from(self.port));
+        let host = self.host.clone();
+        let port = i32::from(self.port);
         if version < 4 {
             return FindCoordinatorResponse { node_id: 1, host, port, ..Default::default() };
         }
@@ -602,7 +603,8 @@ pub fn play<F: Future<Output = ()> + 'static>(scenario: impl FnOnce(World) -> F 
     let config = SimConfig { time_limit: Duration::from_secs(36_000), ..SimConfig::default() };
     let sim = Sim::with_config(7, config);
     let (node, clients) = (sim.add_node("broker", 1), sim.add_node("clients", 1));
-    let (address, broker) = (sim.address(node, 9092), Shared::default());
+    let address = sim.address(node, 9092);
+    let broker = Shared::default();
     let state = broker.clone();
     sim.start(node, |runtime| async move {
         let listener =

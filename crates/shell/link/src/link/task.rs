@@ -219,7 +219,8 @@ impl Task {
     }
 
     fn log_in(&self, credentials: &Credentials) -> Result<()> {
-        let (random, deadline_ms) = (random(&self.runtime), self.setup_deadline_ms());
+        let random = random(&self.runtime);
+        let deadline_ms = self.setup_deadline_ms();
         let outgoing = self.inner.machine.borrow_mut().log_in(credentials, random, deadline_ms)?;
         self.inner.queue_setup_request(outgoing);
         Ok(())

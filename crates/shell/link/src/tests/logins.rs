@@ -31,7 +31,9 @@ const SESSION_MS: i64 = 2_000;
 type HandledApis = Rc<RefCell<Vec<ApiKey>>>;
 
 async fn serve(stream: Stream, served: HandledApis) {
-    let (mut frames, mut buffer, mut is_known) = (Frames::new(1 << 20), [0; 1_000], false);
+    let mut frames = Frames::new(1 << 20);
+    let mut buffer = [0; 1_000];
+    let mut is_known = false;
     while let Ok(count @ 1..) = stream.read(&mut buffer).await {
         frames.buffer().0.extend_from_slice(&buffer[..count]);
         while let Some(frame) = frames.next_frame().expect("a frame") {
@@ -93,8 +95,10 @@ where
     F: Future<Output = ()> + 'static,
 {
     let sim = Sim::new(1);
-    let (node, served) = (sim.add_node("server", 1), HandledApis::default());
-    let (address, all) = (sim.address(node, PORT), Rc::clone(&served));
+    let node = sim.add_node("server", 1);
+    let served = HandledApis::default();
+    let address = sim.address(node, PORT);
+    let all = Rc::clone(&served);
     sim.start(node, move |runtime| async move {
         let listener = runtime.listen(address, ListenOptions::default()).await.expect("listens");
         loop {
@@ -109,7 +113,8 @@ where
 }
 
 fn link(runtime: &Runtime, address: HostPort, mechanism: SaslMechanism, password: &str) -> Link {
-    let (user, password) = ("alice".to_owned(), Secret(password.to_owned()));
+    let user = "alice".to_owned();
+    let password = Secret(password.to_owned());
     let login = Credentials::Password(PasswordLogin {
         mechanism,
         user,

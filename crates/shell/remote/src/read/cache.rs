@@ -138,7 +138,8 @@ impl<T> Cache<T> {
                 Lookup::Pending
             }
             (State::Failed(error), ReadPurpose::Now(_)) => {
-                let (error, is_recent) = (Arc::clone(error), now < entry.protected_until);
+                let error = Arc::clone(error);
+                let is_recent = now < entry.protected_until;
                 self.entries.swap_remove(at);
                 if is_recent { Lookup::Failed(error) } else { self.reserve(key, bytes, need, now) }
             }
@@ -156,9 +157,8 @@ impl<T> Cache<T> {
             ReadPurpose::Now(fetch) => (self.capacity, Duration::ZERO, fetch),
             ReadPurpose::Ahead => (self.capacity / 2, STALE_AFTER, None),
         };
-        let (bytes, is_evictable) = (self.charge(bytes), |it: &Entry<T>| {
-            it.is_consumed || it.is_unprotected_for(grace, now)
-        });
+        let bytes = self.charge(bytes);
+        let is_evictable = |it: &Entry<T>| it.is_consumed || it.is_unprotected_for(grace, now);
         if self.entries.iter().filter(|it| !is_evictable(it)).map(|it| it.bytes).sum::<u64>()
             + bytes
             > limit
@@ -270,7 +270,8 @@ mod tests {
 
     #[test]
     fn readers_share_a_download_and_are_woken_by_it() {
-        let (mut cache, fetches) = (Cache::new(100), <[Arc<ParkedFetch>; 2]>::default());
+        let mut cache = Cache::new(100);
+        let fetches = <[Arc<ParkedFetch>; 2]>::default();
         assert!(reserves(&mut cache, 0, ReadPurpose::Now(Some(&fetches[0])), Duration::ZERO));
         assert!(!reserves(&mut cache, 0, ReadPurpose::Now(Some(&fetches[1])), Duration::ZERO));
         assert!(!fetches.iter().any(|fetch| is_woken(fetch)));
@@ -292,7 +293,8 @@ mod tests {
 
     #[test]
     fn a_consumed_entry_wakes_waiting_readers_and_is_evicted_first() {
-        let (mut cache, fetch) = (full(), Arc::<ParkedFetch>::default());
+        let mut cache = full();
+        let fetch = Arc::<ParkedFetch>::default();
         assert!(!reserves(&mut cache, 2, ReadPurpose::Now(Some(&fetch)), Duration::ZERO));
         cache.consume(key(1));
         assert!(is_woken(&fetch));

@@ -247,7 +247,8 @@ impl<'a> RemoteRead<'a> {
         offsets: Range<Offset>,
         mode: ReadMode,
     ) -> Result<Vec<AbortedTransaction>, Miss> {
-        let (mut found, mut next) = (Vec::new(), offsets.start);
+        let mut found = Vec::new();
+        let mut next = offsets.start;
         loop {
             if next >= self.local.remote_read_end {
                 if mode == ReadMode::CachedOnly {

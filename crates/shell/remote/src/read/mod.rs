@@ -148,7 +148,8 @@ impl Reader {
         segment: &Arc<RemoteSegment>,
         need: ReadPurpose<'_>,
     ) -> Result<Arc<OpenSegment>, Miss> {
-        let (runtime, key) = (&self.context.runtime, (segment.id, 0));
+        let runtime = &self.context.runtime;
+        let key = (segment.id, 0);
         let lookup = lock(&self.segments).get(key, 0, need, runtime.now());
         if matches!(lookup, Lookup::Reserved) {
             self.request(Download::Indexes(Arc::clone(segment)));
@@ -174,7 +175,8 @@ impl Reader {
     /// gets several consecutive windows if the cache has space, and any other read gets just the
     /// one window.
     fn choose_extent(&self, open: &OpenSegment, number: usize, is_sequential: bool) -> Extent {
-        let (id, run) = (open.segment.id, open.index.run_of(number, self.run_bytes));
+        let id = open.segment.id;
+        let run = open.index.run_of(number, self.run_bytes);
         let has_window = lock(&self.windows).find(id, number..number + 1).is_some();
         let runs = lock(&self.runs);
         let cached = runs.find(id, run.start..number + 1);
@@ -194,11 +196,9 @@ impl Reader {
         extent: Extent,
         need: ReadPurpose<'_>,
     ) -> Result<Arc<WindowFile>, Miss> {
-        let (runtime, key, range) = (
-            &self.context.runtime,
-            (open.segment.id, extent.windows.start),
-            extent.bytes(&open.index),
-        );
+        let runtime = &self.context.runtime;
+        let key = (open.segment.id, extent.windows.start);
+        let range = extent.bytes(&open.index);
         let lookup =
             lock(self.cache_of(&extent)).get(key, range.end - range.start, need, runtime.now());
         if matches!(lookup, Lookup::Reserved) {
@@ -286,7 +286,8 @@ impl Reader {
         open: Arc<OpenSegment>,
         extent: Extent,
     ) -> Result<(WindowFile, u64), RemoteError> {
-        let (context, batches) = (&self.context, extent.bytes(&open.index));
+        let context = &self.context;
+        let batches = extent.bytes(&open.index);
         // Also download the next batch's base offset (8 bytes), to detect a corrupt, too high base
         // offset in the last batch.
         let range = batches.start..(batches.end + size_of::<i64>() as u64).min(open.segment.bytes);

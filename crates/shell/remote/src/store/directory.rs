@@ -57,8 +57,9 @@ impl DirectoryStore {
     }
 
     fn run<T: Send + 'static>(&self, key: &str, operation: Operation<T>) -> StoreFuture<T> {
-        let (runtime, threads, root) =
-            (self.runtime.clone(), self.threads.clone(), self.root.clone());
+        let runtime = self.runtime.clone();
+        let threads = self.threads.clone();
+        let root = self.root.clone();
         let path = format!("{}{key}", self.prefix);
         let work = move || {
             if path.starts_with('/') || path.split('/').any(|name| name == "..") {
@@ -165,7 +166,8 @@ impl ObjectStore for DirectoryStore {
     fn list(&self, prefix: &str) -> StoreFuture<Vec<(String, u64)>> {
         let key_start = self.prefix.len();
         let list = move |disk: &dyn Disk, prefix: &str| {
-            let (mut pending, mut objects) = (entries(disk, parent(prefix))?, Vec::new());
+            let mut pending = entries(disk, parent(prefix))?;
+            let mut objects = Vec::new();
             while let Some(DirEntry { name, is_dir }) = pending.pop() {
                 if !name.starts_with(prefix)
                     || name.ends_with(TEMPORARY_SUFFIX)

@@ -37,7 +37,8 @@ async fn check(context: &Context, replica: &Arc<Replica>) -> Result<(), RemoteEr
     if tiers.confirmed_end < tiers.tiered_end {
         replica.transfer_due.notify_one();
     }
-    let (remote, local_start) = (Arc::clone(&tiers.remote), tiers.local.local_start);
+    let remote = Arc::clone(&tiers.remote);
+    let local_start = tiers.local.local_start;
     let (shared, now_ms) = (Arc::clone(replica), context.runtime.wall_clock_ms());
     if let Some(retired) = replica
         .partition

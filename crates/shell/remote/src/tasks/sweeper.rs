@@ -64,7 +64,8 @@ impl Sweeper<'_> {
     /// remote log metadata if its topic was deleted; a reassigned replica needs none. Returns
     /// whether all were handled.
     async fn mark_deleted(&self) -> bool {
-        let (context, node) = (self.context, self.context.storage.config().node_id);
+        let context = self.context;
+        let node = self.context.storage.config().node_id;
         for (topic, id) in self.removed.take() {
             let image = self.images.get();
             let is_settled = match image.topics.partition(id.topic_id, id.partition) {

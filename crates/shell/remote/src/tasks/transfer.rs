@@ -103,7 +103,8 @@ impl Transfers<'_> {
             self.unfinished = None;
             return [Ok(false), confirmed.map(|()| false)];
         }
-        let (deleted, copied) = (self.delete(&tiers).await, self.copy(&tiers).await);
+        let deleted = self.delete(&tiers).await;
+        let copied = self.copy(&tiers).await;
         [deleted, if matches!(copied, Ok(false)) { confirmed.map(|()| false) } else { copied }]
     }
 
@@ -151,7 +152,8 @@ impl Transfers<'_> {
             it.offsets.end <= tiers.local.offsets.start
                 || self.disabled_since.is_none_or(|(_, ms)| it.started_ms <= ms)
         };
-        let (mut has_deleted, mut refusal) = (false, None);
+        let mut has_deleted = false;
+        let mut refusal = None;
         for (segment, state) in tiers
             .segments
             .iter()
@@ -179,8 +181,9 @@ impl Transfers<'_> {
     /// Returns the offset at which the next segment upload to remote storage starts; `None` if no
     /// upload is due.
     async fn next_copy(&self, tiers: &Tiers) -> Result<Option<Offset>, RemoteError> {
-        let (partition, local, tiered_end) =
-            (Arc::clone(&self.replica.partition), tiers.local.clone(), tiers.tiered_end);
+        let partition = Arc::clone(&self.replica.partition);
+        let local = tiers.local.clone();
+        let tiered_end = tiers.tiered_end;
         let remote_only = local.offsets.start..local.local_start;
         let is_urgent = policy::lacks_restart_point(
             &tiers.segments,
@@ -222,7 +225,8 @@ impl Transfers<'_> {
                 context.counters.copy_errors.add_shared(1);
             })?;
         }
-        let (partition, local) = (Arc::clone(&self.replica.partition), tiers.local.clone());
+        let partition = Arc::clone(&self.replica.partition);
+        let local = tiers.local.clone();
         let started = context.runtime.now();
         let Some(source) = context.copy_threads.run(move || partition.export(&local, from)).await?
         else {
@@ -257,7 +261,8 @@ impl Transfers<'_> {
     }
 
     fn new_copy(&self, source: &ExportedSegment, local: &LogView) -> UnfinishedCopy {
-        let (runtime, partition) = (&self.context.runtime, &self.replica.partition);
+        let runtime = &self.context.runtime;
+        let partition = &self.replica.partition;
         let segment = RemoteSegment {
             id: Uuid::from_random(runtime.random_u64(), runtime.random_u64()),
             topic: partition.name.topic.clone(),
@@ -285,7 +290,8 @@ impl Transfers<'_> {
         local: &LogView,
         is_retry: bool,
     ) -> Result<(), RemoteError> {
-        let (context, segment) = (self.context, &copy.segment);
+        let context = self.context;
+        let segment = &copy.segment;
         if !self.may_copy(local) {
             return Err(RemoteError::Outdated);
         }

@@ -43,7 +43,8 @@ fn bucket(micros: u64) -> usize {
 
 /// A bucket's lower bound in microseconds.
 fn begins(bucket: usize) -> u64 {
-    let (doubling, within) = (bucket / SUB, (bucket % SUB) as u64);
+    let doubling = bucket / SUB;
+    let within = (bucket % SUB) as u64;
     if doubling == 0 { within } else { (SUB as u64 + within) << (doubling - 1) }
 }
 
@@ -120,7 +121,8 @@ impl Distribution {
         let mut below = 0;
         for (bucket, count) in self.counts.iter().enumerate().filter(|(_, count)| **count > 0) {
             if (below + count) as f64 >= rank {
-                let (from, to) = (begins(bucket) as f64, begins(bucket + 1) as f64);
+                let from = begins(bucket) as f64;
+                let to = begins(bucket + 1) as f64;
                 let within = ((rank - below as f64) / *count as f64).clamp(0.0, 1.0);
                 return Some((from + (to - from) * within) / 1e3);
             }

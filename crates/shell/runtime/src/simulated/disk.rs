@@ -150,7 +150,8 @@ impl Disk for SimDisk {
     fn open(&self, path: &str, mode: OpenMode) -> io::Result<Arc<dyn DiskFile>> {
         let inner =
             self.node.change(("open", path), (mode as u64, 0), || self.inner.open(path, mode))?;
-        let (disk, node) = (self.inner.clone(), self.node.clone());
+        let disk = self.inner.clone();
+        let node = self.node.clone();
         let hash = self.hash.rotate_left(7) ^ hash_bytes(path.as_bytes());
         Ok(Arc::new(SimFile { inner, disk, node, path: path.to_owned(), hash }))
     }

@@ -81,8 +81,9 @@ impl World {
 
     fn start_job(&mut self, pool: u64, job: Job) {
         let config = &self.config;
-        let (usual, slow, one_in) =
-            (config.job_delay, config.slow_job_delay, config.slow_job_one_in);
+        let usual = config.job_delay;
+        let slow = config.slow_job_delay;
+        let one_in = config.slow_job_one_in;
         let slow_now = one_in > 0 && self.random.chance(one_in);
         let range = if slow_now { (usual.0, slow.max(usual.0)) } else { usual };
         let longer = self

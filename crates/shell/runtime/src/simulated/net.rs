@@ -176,7 +176,8 @@ impl World {
 
     pub(crate) fn arrive_syn(&mut self, id: u64, attempt: u32) -> Effect {
         let Some(connection) = self.network.connections.get(&id) else { return Effect::default() };
-        let (from, to) = (connection.ends[0].node, connection.ends[1].node);
+        let from = connection.ends[0].node;
+        let to = connection.ends[1].node;
         let port = connection.ends[1].address.port();
         let reachable = (to as usize) < self.nodes.len()
             && self.node(to).power != Power::Off
@@ -212,7 +213,8 @@ impl World {
     /// reordered.
     pub(super) fn send(&mut self, id: u64, to: usize, packet: Packet) {
         let Some(connection) = self.network.connections.get(&id) else { return };
-        let (a, b) = (connection.ends[0].node, connection.ends[1].node);
+        let a = connection.ends[0].node;
+        let b = connection.ends[1].node;
         let arrival = self.now + self.network_delay(a, b);
         let Some(connection) = self.network.connections.get_mut(&id) else { return };
         let end = &mut connection.ends[to];
@@ -227,7 +229,8 @@ impl World {
 
     pub(crate) fn deliver(&mut self, id: u64, to: usize) -> Effect {
         let Some(connection) = self.network.connections.get(&id) else { return Effect::default() };
-        let (from_node, to_node) = (connection.ends[1 - to].node, connection.ends[to].node);
+        let from_node = connection.ends[1 - to].node;
+        let to_node = connection.ends[to].node;
         if self.is_cut(from_node, to_node) {
             self.schedule(self.now + RETRANSMIT, Event::Deliver { connection: id, end: to });
             return Effect::default();
@@ -387,7 +390,9 @@ impl World {
             return;
         }
         end.open = false;
-        let (node, unread, finished) = (end.node, !end.inbox.is_empty(), end.write_closed);
+        let node = end.node;
+        let unread = !end.inbox.is_empty();
+        let finished = end.write_closed;
         let broken = end.broken.is_some();
         self.record(node, Kind::Close, id, 0, 0);
         if unread && !broken {

@@ -97,7 +97,8 @@ impl Drop for SimListener {
 
 fn stream(node: &SimNode, world: &World, connection: u64, side: usize) -> io::Result<SimStream> {
     let state = world.network.connections.get(&connection).ok_or_else(gone)?;
-    let (local, peer) = (state.ends[side].address, state.ends[1 - side].address);
+    let local = state.ends[side].address;
+    let peer = state.ends[1 - side].address;
     Ok(SimStream { node: node.clone(), connection, side, local, peer })
 }
 

@@ -27,7 +27,8 @@ pub enum Either3<A, B, C> {
 /// Waits for `a` or `b`; when both are ready `a` wins. The other is dropped; pass `Pin<&mut F>` to
 /// keep it.
 pub async fn select2<A: Future, B: Future>(a: A, b: B) -> Either<A::Output, B::Output> {
-    let (mut a, mut b) = (pin!(a), pin!(b));
+    let mut a = pin!(a);
+    let mut b = pin!(b);
     poll_fn(|context| {
         if let Poll::Ready(value) = a.as_mut().poll(context) {
             return Poll::Ready(Either::First(value));
@@ -43,7 +44,9 @@ pub async fn select3<A: Future, B: Future, C: Future>(
     b: B,
     c: C,
 ) -> Either3<A::Output, B::Output, C::Output> {
-    let (mut a, mut b, mut c) = (pin!(a), pin!(b), pin!(c));
+    let mut a = pin!(a);
+    let mut b = pin!(b);
+    let mut c = pin!(c);
     poll_fn(|context| {
         if let Poll::Ready(value) = a.as_mut().poll(context) {
             return Poll::Ready(Either3::First(value));

@@ -151,7 +151,8 @@ fn a_kill_resets_connections_and_a_power_loss_does_not() {
         let server = sim.add_node("server", 1);
         let address = sim.address(server, PORT);
         start_server(&sim, server);
-        let (world, client) = (sim.clone(), sim.driver());
+        let world = sim.clone();
+        let client = sim.driver();
         sim.run_until(async move {
             let stream = client.connect(address).await.unwrap();
             append(&stream, 1).await.unwrap();

@@ -89,7 +89,8 @@ fn a_lock_held_by_a_paused_job_is_acquired_after_its_release() {
         let file = disk.open("f", OpenMode::Create).unwrap();
         let inside = Arc::new(Mutex::new(0_u32));
         for _ in 0..2 {
-            let (file, inside) = (file.clone(), inside.clone());
+            let file = file.clone();
+            let inside = inside.clone();
             pool.submit_now(Box::new(move || {
                 let mut inside = lock(&inside);
                 *inside += 1;
@@ -98,7 +99,8 @@ fn a_lock_held_by_a_paused_job_is_acquired_after_its_release() {
                 *inside += 1;
             }));
         }
-        let (clock, seen) = (sim.driver(), inside.clone());
+        let clock = sim.driver();
+        let seen = inside.clone();
         sim.run_until(async move {
             for _ in 0..30 {
                 clock.sleep(Duration::from_micros(50)).await;

@@ -125,7 +125,8 @@ fn a_notification_is_kept_for_the_next_and_passed_on_when_unused() {
         let order = Rc::new(RefCell::new(Vec::new()));
         let mut tasks = Vec::new();
         for number in 0..3 {
-            let (notify, order) = (notify.clone(), order.clone());
+            let notify = notify.clone();
+            let order = order.clone();
             tasks.push(runtime.spawn_local("waiter", async move {
                 notify.notified().await;
                 order.borrow_mut().push(number);
@@ -179,7 +180,8 @@ fn e3_an_oversized_reservation_progresses_when_the_pool_is_empty() {
         let order = Rc::new(RefCell::new(Vec::new()));
         let mut tasks = Vec::new();
         for (name, bytes) in [("huge", 500), ("little", 1), ("whole", 100)] {
-            let (pool, order) = (pool.clone(), order.clone());
+            let pool = pool.clone();
+            let order = order.clone();
             tasks.push(runtime.spawn_local(name, async move {
                 let reservation = pool.reserve(bytes).await;
                 assert_eq!(reservation.bytes(), bytes);
@@ -217,7 +219,9 @@ fn e3_many_reservations_never_exceed_the_pool_and_all_end() {
         let used = Rc::new(RefCell::new((0_u64, 0_u64)));
         let mut tasks = Vec::new();
         for number in 0..200_u64 {
-            let (pool, used, clock) = (pool.clone(), used.clone(), runtime.clone());
+            let pool = pool.clone();
+            let used = used.clone();
+            let clock = runtime.clone();
             tasks.push(runtime.spawn_local("request", async move {
                 let bytes = 1 + clock.random_u64() % 100;
                 let reservation = pool.reserve(bytes).await;
@@ -244,7 +248,8 @@ fn channels_lose_nothing_between_threads() {
         let (sender, mut receiver) = mpsc::channel(4);
         let notify = Arc::new(Notify::new());
         for core in 0..2 {
-            let (sender, notify) = (sender.clone(), notify.clone());
+            let sender = sender.clone();
+            let notify = notify.clone();
             runtime.spawn_on(core, "producer", move |_| async move {
                 for number in 0..5_000_u64 {
                     sender.send(number).await.unwrap();

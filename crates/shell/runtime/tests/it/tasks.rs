@@ -16,7 +16,8 @@ fn sleeps_end_in_order_and_not_too_early() {
         let start = runtime.now();
         let mut handles = Vec::new();
         for wait in [30_u32, 10, 20] {
-            let (order, clock) = (order.clone(), runtime.clone());
+            let order = order.clone();
+            let clock = runtime.clone();
             handles.push(runtime.spawn_local("sleeper", async move {
                 clock.sleep(MS * wait).await;
                 assert!(clock.now() >= start + MS * wait);

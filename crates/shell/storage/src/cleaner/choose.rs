@@ -24,14 +24,17 @@ pub(super) struct SelectedLog {
 pub(super) async fn next(storage: &Arc<Storage>) -> Option<SelectedLog> {
     let now_ms = storage.runtime.wall_clock_ms();
     let mut candidates = candidates(storage);
-    let (mut best, mut most_dirty, mut longest_ms) = (None::<SelectedLog>, 0.0, 0);
+    let mut best = None::<SelectedLog>;
+    let mut most_dirty = 0.0;
+    let mut longest_ms = 0;
     while let Some((_, directory)) = candidates.first() {
         let directory = Arc::clone(directory);
         let here: Vec<Arc<Partition>> = candidates
             .extract_if(.., |(_, its)| Arc::ptr_eq(its, &directory))
             .map(|(partition, _)| partition)
             .collect();
-        let (on_disk, storage_of_job) = (Arc::clone(&directory), Arc::clone(storage));
+        let on_disk = Arc::clone(&directory);
+        let storage_of_job = Arc::clone(storage);
         let ranges =
             directory.background.run(move || look(&storage_of_job, &on_disk, here, now_ms)).await;
         for (partition, range, terms) in ranges {
@@ -120,7 +123,8 @@ fn reset_checkpoint(
     range: &Cleanable,
     why: Reset,
 ) {
-    let (name, start) = (&partition.name, range.first_dirty);
+    let name = &partition.name;
+    let start = range.first_dirty;
     match why {
         Reset::BeforeStart if partition.is_deleted_from() => {}
         Reset::BeforeStart => tracing::warn!(

@@ -114,7 +114,8 @@ pub(crate) async fn run(storage: Arc<Storage>) {
         let backoff = runtime.sleep(Duration::from_millis(config.backoff_ms.max(1)));
         match chosen {
             Some(chosen) => {
-                let (storage, id) = (Arc::clone(&storage), chosen.partition.id);
+                let storage = Arc::clone(&storage);
+                let id = chosen.partition.id;
                 storage.cleaner.state().in_progress.insert(id);
                 runtime.spawn_detached("compact a log", async move {
                     let again = work::compact(&storage, chosen, hash_key).await;

@@ -31,7 +31,8 @@ pub(super) async fn compact(
     hash_key: [u64; 2],
 ) -> bool {
     let began = storage.runtime.now();
-    let (partition, directory) = (Arc::clone(&chosen.partition), Arc::clone(&chosen.directory));
+    let partition = Arc::clone(&chosen.partition);
+    let directory = Arc::clone(&chosen.directory);
     match run_compaction(storage, &chosen, hash_key).await {
         Ok(outcome) => {
             let seconds = storage.runtime.now().since(began).as_secs();
@@ -41,7 +42,8 @@ pub(super) async fn compact(
             outcome.first_dirty > chosen.range.first_dirty
         }
         Err(error) => {
-            let (storage, threads) = (Arc::clone(storage), directory.background.clone());
+            let storage = Arc::clone(storage);
+            let threads = directory.background.clone();
             threads.run(move || failed(&storage, &directory, &partition, &error)).await;
             false
         }
@@ -54,15 +56,18 @@ async fn run_compaction(
     hash_key: [u64; 2],
 ) -> Result<Outcome, LogError> {
     let SelectedLog { partition, directory, range, terms, now_ms } = chosen;
-    let (range, terms, now_ms) = (*range, *terms, *now_ms);
+    let range = *range;
+    let terms = *terms;
+    let now_ms = *now_ms;
     let config = storage.config().cleaner();
     let share = |bytes: u64| bytes / config.threads.max(1) as u64;
     let slots = share(config.dedupe_buffer_size).min(i32::MAX as u64) as usize / BYTES_PER_ENTRY;
     let io_bytes =
         usize::try_from(share(config.io_buffer_size) / 2).unwrap_or(usize::MAX).max(MIN_IO_BYTES);
     let limits = CompactionLimits { slots, load_factor: config.load_factor, io_bytes, hash_key };
-    let (log, on_disk, storage_of_job) =
-        (Arc::clone(partition), Arc::clone(directory), Arc::clone(storage));
+    let log = Arc::clone(partition);
+    let on_disk = Arc::clone(directory);
+    let storage_of_job = Arc::clone(storage);
     let mut under = directory
         .background
         .run(move || {
@@ -79,7 +84,8 @@ async fn run_compaction(
         let rate = || storage.config().cleaner().io_max_bytes_per_second;
         // Use smaller chunks at low rates, so that the limit also holds over short intervals.
         let piece = (rate() / 10.0).clamp(1.0, PIECE_BYTES as f64) as u64;
-        let (log, on_disk) = (Arc::clone(partition), Arc::clone(directory));
+        let log = Arc::clone(partition);
+        let on_disk = Arc::clone(directory);
         let moving = storage.moves.of(partition).is_some();
         let (came_back, step) = directory
             .background
@@ -108,7 +114,8 @@ async fn run_compaction(
                     .await;
             }
             Step::Over(outcome) => {
-                let (log, on_disk) = (Arc::clone(partition), Arc::clone(directory));
+                let log = Arc::clone(partition);
+                let on_disk = Arc::clone(directory);
                 let write = move || {
                     let offset = Some(outcome.first_dirty);
                     on_disk.checkpoints.write_cleaner_offset(&*on_disk.disk, &*log, offset)
@@ -136,7 +143,8 @@ fn remove_later(storage: &Storage, chosen: &SelectedLog, paths: Vec<String>) {
     if paths.is_empty() {
         return;
     }
-    let (runtime, directory) = (storage.runtime.clone(), Arc::clone(&chosen.directory));
+    let runtime = storage.runtime.clone();
+    let directory = Arc::clone(&chosen.directory);
     let delay = chosen.partition.delete_delay();
     storage.runtime.spawn_detached("delete replaced segments", async move {
         directory.delay_deletion(&runtime, delay).await;

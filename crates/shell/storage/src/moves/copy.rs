@@ -91,7 +91,8 @@ pub(super) fn finish(moving: &Move) -> Result<Swapped, Failure> {
         log.copied_from_compacted(compacted_to)
     };
     settle(copy.as_mut().ok_or(Failure::Over)?).map_err(Failure::Target)?;
-    let (target, name) = (&moving.target, partition.name.to_string());
+    let target = &moving.target;
+    let name = partition.name.to_string();
     let mut renamed = false;
     let open = || {
         drop(copy.take());

@@ -77,7 +77,8 @@ impl DeferredAppends {
     /// threads.
     pub fn run(self, runtime: &Runtime) {
         let Some(first) = self.0.first() else { return };
-        let (io, runtime) = (first.directory().io.clone(), runtime.clone());
+        let io = first.directory().io.clone();
+        let runtime = runtime.clone();
         io.submit_now(Box::new(move || {
             self.0.into_iter().for_each(|partition| partition.run_append_queue(&runtime))
         }));

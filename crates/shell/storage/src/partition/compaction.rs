@@ -180,7 +180,8 @@ mod tests {
     ) -> (Arc<LogDirectory>, Arc<Partition>, CompactionSettings, Compaction) {
         let node = sim.add_node("node", 1);
         let runtime = sim.start(node, |_| async {});
-        let (directory, settings) = (directory(&runtime, "d"), settings(&COMPACTED));
+        let directory = directory(&runtime, "d");
+        let settings = settings(&COMPACTED);
         let mut log =
             Log::create(Arc::clone(&directory.disk), "t-0", settings.log_config(), None, 1)
                 .expect("a log");

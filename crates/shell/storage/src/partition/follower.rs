@@ -313,7 +313,8 @@ impl State {
     fn take_back(&mut self, log: Log) -> Wakes {
         debug_assert!(self.is_being_cut(), "the log was moved out for a truncation");
         (self.log, self.cuts) = (log, self.cuts + 1);
-        let (start, end) = (self.log.local_start_offset(), self.log.log_end_offset());
+        let start = self.log.local_start_offset();
+        let end = self.log.log_end_offset();
         self.tiered_end = None;
         self.truncated_to = Some(self.truncated_to.map_or(end, |earlier| earlier.min(end)));
         // Clamp the high watermark to the truncated log. It decreases only after an unclean leader
@@ -339,12 +340,15 @@ impl State {
 /// Splits the complete, valid fetched batches up to leader epoch `epoch` into chunks that fit into
 /// a segment of `most` bytes.
 fn pieces(fetched: &[u8], epoch: LeaderEpoch, most: usize) -> Result<Vec<&[u8]>, Corruption> {
-    let (mut pieces, mut begin, mut end) = (Vec::new(), 0, 0);
+    let mut pieces = Vec::new();
+    let mut begin = 0;
+    let mut end = 0;
     for batch in batches(fetched) {
         let batch = match batch {
             Ok(batch) if batch.header().leader_epoch <= epoch => batch,
             Ok(batch) if end == 0 => {
-                let (offset, found) = (batch.header().base_offset, batch.header().leader_epoch);
+                let offset = batch.header().base_offset;
+                let found = batch.header().leader_epoch;
                 return Err(Corruption::NewerEpoch { offset, found, current: epoch });
             }
             Ok(_) | Err(BatchError::Truncated { .. }) => break,
@@ -382,7 +386,8 @@ mod tests {
         let sim = Sim::new(1);
         let node = sim.add_node("node", 1);
         let runtime = sim.start(node, |_| async {});
-        let (directory, settings) = (sample::directory(&runtime, "d"), sample::settings(&[]));
+        let directory = sample::directory(&runtime, "d");
+        let settings = sample::settings(&[]);
         let name = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) };
         let id = TopicIdPartition { topic_id: Uuid(1), partition: PartitionIndex(0) };
         let log = sample::log(&directory, &settings);

@@ -105,7 +105,8 @@ impl State {
             leading if is_alone => *leading = None,
             Some(leading) => leading.rules.registered(known, now_ms),
             None => {
-                let (end, high_watermark) = (self.log.log_end_offset(), self.high_watermark);
+                let end = self.log.log_end_offset();
+                let high_watermark = self.high_watermark;
                 let mut leading = LeaderState {
                     rules: Leader::new(node, known, end, high_watermark, now_ms),
                     held: high_watermark,
@@ -142,7 +143,8 @@ impl Partition {
         if !leading.rules.fetched(node, progress, now_ms) {
             return Err(ErrorCode::NotLeaderOrFollower);
         }
-        let (held, log_end_offset) = (leading.held, state.log.log_end_offset());
+        let held = leading.held;
+        let log_end_offset = state.log.log_end_offset();
         state.stalls.fetched(node, progress.end_offset, log_end_offset);
         let mut wakes = state.advance_to(held);
         state.starts_moved(&mut wakes);

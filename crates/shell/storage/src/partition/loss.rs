@@ -36,7 +36,8 @@ impl Partition {
         if state.check_open(self).is_err() || !state.must_skip_missing() || awaits_remote_log {
             return;
         }
-        let (damage, end) = (state.log.damage(), state.log.log_end_offset());
+        let damage = state.log.damage();
+        let end = state.log.log_end_offset();
         let accepted = state.log.accept_losses(now_ms);
         if state.log.log_end_offset() > end {
             state.sync = self.directory().committer.appended(self, state.sync, 0, Urgency::Bulk);

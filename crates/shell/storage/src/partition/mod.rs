@@ -183,7 +183,8 @@ impl Partition {
         settings: PartitionSettings,
         committed: Option<Offset>,
     ) -> Arc<Self> {
-        let (start, durable) = (log.log_start_offset(), log.durable_offset());
+        let start = log.log_start_offset();
+        let durable = log.durable_offset();
         let high_watermark = committed
             .map_or(durable, |committed| committed.min(durable).max(log.local_start_offset()));
         let leader = committed

@@ -143,7 +143,8 @@ impl Partition {
 
     /// Resumes appends, and runs the queued ones on an I/O thread.
     pub fn resume_appends(self: &Arc<Self>, runtime: &Runtime) {
-        let (partition, runtime) = (Arc::clone(self), runtime.clone());
+        let partition = Arc::clone(self);
+        let runtime = runtime.clone();
         self.directory().io.submit_now(Box::new(move || partition.run_append_queue(&runtime)));
     }
 

@@ -468,7 +468,8 @@ impl State {
     /// Validates a read request against the partition's offsets and plans the read. Locating the
     /// batches in the segment files is left to the caller.
     fn plan(&self, request: &ReadRequest) -> Result<(PartitionRead, Option<ReadPlan>), ReadError> {
-        let (high_watermark, log_start_offset) = (self.high_watermark, self.log.log_start_offset());
+        let high_watermark = self.high_watermark;
+        let log_start_offset = self.log.log_start_offset();
         let last_stable_offset = self.log.last_stable_offset(high_watermark);
         let upper = match request.bound {
             FetchBound::HighWatermark => high_watermark,

@@ -63,7 +63,8 @@ impl Partition {
     /// The log start offset that this follower sends in Fetch requests. A damaged preferred replica
     /// sends a special value that asks the leader not to add it to the ISR yet.
     pub(super) fn reported_log_start(&self, state: &State) -> Offset {
-        let (rejoin, start) = (&state.rejoin, state.log.log_start_offset());
+        let rejoin = &state.rejoin;
+        let start = state.log.log_start_offset();
         let stays_out = rejoin.is_preferred_outside_isr
             && self.now_ms() < rejoin.progress_deadline_ms.min(rejoin.needed_from_ms)
             && !state.log.damage().is_empty();

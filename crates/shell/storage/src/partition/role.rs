@@ -61,8 +61,8 @@ impl Partition {
     pub fn follow_registration(&self, node: NodeId, registration: &Registration) -> Wakes {
         let epoch = registration.leader_epoch;
         let leads = registration.leader == node;
-        let (settings, now_ms) =
-            (self.settings.load(), self.directory().committer.now().as_millis() as i64);
+        let settings = self.settings.load();
+        let now_ms = self.directory().committer.now().as_millis() as i64;
         // When becoming leader, wait for any running truncation, because a leader needs the log
         // immediately. A follower need not wait.
         let _whole = leads.then(|| lock(&self.cutting));

@@ -111,7 +111,8 @@ impl PartitionTable {
         let slot = usize::try_from(index.0).ok()?;
         let known = tables.by_id.get(&topic)?;
         let taken = known.partitions.get(slot)?.clone()?;
-        let (mut partitions, mut elsewhere) = (known.partitions.clone(), known.elsewhere.clone());
+        let mut partitions = known.partitions.clone();
+        let mut elsewhere = known.elsewhere.clone();
         partitions[slot] = None;
         elsewhere.insert(slot);
         let name = Arc::clone(&known.name);

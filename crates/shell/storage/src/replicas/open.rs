@@ -67,7 +67,8 @@ impl Replicas {
 
     fn openings(&self, image: &Image, topics: &BTreeSet<Uuid>) -> Vec<Opening> {
         let config = self.storage.config();
-        let (node, is_registered) = (self.node_id(), self.is_registered(image));
+        let node = self.node_id();
+        let is_registered = self.is_registered(image);
         let checks_for_losses = self.storage.checks_for_losses();
         let mut openings = Vec::new();
         for topic in topics.iter().filter_map(|id| image.topics.by_id(*id)) {
@@ -93,7 +94,8 @@ impl Replicas {
                         "the partition is offline because its log directory is");
                     continue;
                 };
-                let (settings, is_replicated) = (settings.clone(), self.is_replicated(state));
+                let settings = settings.clone();
+                let is_replicated = self.is_replicated(state);
                 let is_checked = checks_for_losses && !is_reported_lost;
                 if is_checked && !known.has_folder && self.storage.is_missing(&name, assigned) {
                     self.storage.note_loss(&name, id, is_replicated, Loss::Directory);
@@ -193,8 +195,8 @@ fn open(
                     partition = %name, dir = %directory.path, what = %line, "log recovered"
                 );
             }
-            let (stable, end) =
-                (log.last_stable_offset(log.log_end_offset()), log.log_end_offset());
+            let stable = log.last_stable_offset(log.log_end_offset());
+            let end = log.log_end_offset();
             if stable < end {
                 tracing::warn!(
                     partition = %name,

@@ -24,7 +24,8 @@ fn compaction_keeps_the_last_value_of_each_key_during_appends() {
         let mut written = 0;
         for round in 0..40 {
             for key in 0..10 {
-                let (key, value) = (format!("key-{key}"), format!("{round}"));
+                let key = format!("key-{key}");
+                let value = format!("{round}");
                 assert_eq!(node.write(&key, &value).await, Ok(written));
                 last.insert(key, value);
                 written += 1;

@@ -196,7 +196,8 @@ fn a_truncation_is_checkpointed_before_the_next_append() {
 #[test]
 fn a_restart_takes_the_high_watermark_from_the_checkpoint_and_not_from_the_disk() {
     with_one(&[], |one| async move {
-        let (directory, settings) = (&one.directory, sample::settings(&[]));
+        let directory = &one.directory;
+        let settings = sample::settings(&[]);
         let disk = Arc::clone(&directory.disk);
         let mut log = Log::create(disk, "u-0", settings.log_config(), None, 1).expect("a log");
         for _ in 0..3 {
@@ -281,7 +282,8 @@ fn a_replicated_batch_invalidates_a_pending_verification() {
 #[test]
 fn a_late_batch_does_not_bar_the_next_transaction() {
     with_one(&[], |one| async move {
-        let (producer_id, producer_epoch) = (ProducerId(5), ProducerEpoch(0));
+        let producer_id = ProducerId(5);
+        let producer_epoch = ProducerEpoch(0);
         let write = async |base_sequence| {
             let options = BatchOptions {
                 transactional: true,

@@ -75,10 +75,8 @@ fn a_follower_reads_uncommitted_records_and_is_woken_by_appends() {
     with_one(&[], |one| async move {
         lead(&one, 1, &[sample::NODE, OTHERS[0]]);
         let request = ReadRequest { bound: FetchBound::LogEnd, ..fetch(0) };
-        let (replica, consumer) = (
-            Arc::new(ParkedFetch { of_replica: true, ..ParkedFetch::default() }),
-            Arc::new(ParkedFetch::default()),
-        );
+        let replica = Arc::new(ParkedFetch { of_replica: true, ..ParkedFetch::default() });
+        let consumer = Arc::new(ParkedFetch::default());
         assert!(one.partition.read(&request, Some(&replica)).slice.is_none());
         assert!(one.partition.read(&fetch(0), Some(&consumer)).slice.is_none());
         one.append(Acks::Leader).made().await.expect("appended");

@@ -47,8 +47,8 @@ fn the_last_request_counts_although_the_first_is_not_waited_for() {
     with_node(&[], |mut node| async move {
         let partition = node.create_topic(&[]).await;
         assert_eq!(node.write("k", "v").await, Ok(0));
-        let (source, target) =
-            (partition.directory(), node.storage.data.all().nth(1).cloned().unwrap());
+        let source = partition.directory();
+        let target = node.storage.data.all().nth(1).cloned().unwrap();
         let first = now(moves::alter(&node.storage, &partition, &target)).await;
         assert!(first.is_none(), "the folder is still being made");
         moves::alter(&node.storage, &partition, &source).await.expect("it stays");
@@ -67,8 +67,8 @@ fn a_move_ends_where_the_controller_refuses_it() {
     with_node(&[], |mut node| async move {
         let partition = node.create_topic(&[]).await;
         assert_eq!(node.write("k", "v").await, Ok(0));
-        let (source, target) =
-            (partition.directory(), node.storage.data.all().nth(1).cloned().unwrap());
+        let source = partition.directory();
+        let target = node.storage.data.all().nth(1).cloned().unwrap();
         moves::alter(&node.storage, &partition, &target).await.expect("begun");
         for assignment in node.storage.moves.assignments().await {
             assignment.answer(Err(RequestError::Rejected(ErrorCode::StaleBrokerEpoch)));

@@ -73,7 +73,8 @@ const BROKER: [(&str, &str); 3] = [
 /// Returns the metadata records of a test topic with one partition, which this node leads and
 /// another node follows.
 fn replicated_topic() -> Vec<MetadataRecord> {
-    let (this, other) = (sample::NODE.0, OTHER.0);
+    let this = sample::NODE.0;
+    let other = OTHER.0;
     let topic = TopicRecord { name: "t".to_owned(), topic_id: TOPIC };
     let partition = PartitionRecord {
         partition_id: 0,

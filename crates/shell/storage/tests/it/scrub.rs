@@ -52,7 +52,8 @@ fn the_scrub_finds_damage_at_its_rate_and_rests_until_the_next_pass() {
     with_node(&settings, |mut node| async move {
         damage(&mut node).await;
         let _tasks = node.storage.spawn_tasks(&node.storage.config());
-        let (partition, started) = (node.partition(), node.runtime.now());
+        let partition = node.partition();
+        let started = node.runtime.now();
         let at = async |seconds| {
             node.runtime.sleep_until(started + Duration::from_secs(seconds)).await;
             (partition.damage().len(), partition.directory().counters.scrub_passes.get())

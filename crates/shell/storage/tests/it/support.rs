@@ -63,8 +63,9 @@ pub fn records(read: &PartitionRead) -> Vec<(i64, String, String)> {
     let Some(slice) = &read.slice else { return Vec::new() };
     let mut bytes = vec![0; usize::try_from(slice.len).unwrap()];
     slice.file.read_at(&mut bytes, slice.position).unwrap();
-    let (mut found, mut scratch, mut space) =
-        (Vec::new(), headwater_records::Scratch::new(), Vec::new());
+    let mut found = Vec::new();
+    let mut scratch = headwater_records::Scratch::new();
+    let mut space = Vec::new();
     for batch in batches(&bytes) {
         let batch = batch.unwrap();
         for record in batch.records(&mut scratch, &mut space, 1 << 20).unwrap() {
@@ -121,7 +122,8 @@ impl TestPartition {
 
     /// Lets the next sync of the log fail.
     pub fn fail_next_sync(&self) {
-        let (path, error) = (".log".to_owned(), std::io::ErrorKind::Other);
+        let path = ".log".to_owned();
+        let error = std::io::ErrorKind::Other;
         self.disk.inject(Fault { kind: FaultKind::Sync, path, after: 0, times: 1, error });
     }
 }
@@ -153,7 +155,8 @@ impl Node {
         for (path, id) in DIRECTORIES {
             runtime.create_root(path.as_ref()).unwrap();
             let disk = runtime.disk(path.as_ref()).unwrap();
-            let (cluster_id, node_id) = ("cluster".to_owned(), sample::NODE);
+            let cluster_id = "cluster".to_owned();
+            let node_id = sample::NODE;
             let properties = dir::MetaProperties { cluster_id, node_id, directory_id: Some(id) };
             dir::write_meta_properties(&*disk, &properties).unwrap();
         }
@@ -173,7 +176,8 @@ impl Node {
 
     /// Applies metadata records to the image and to the node's replicas.
     pub async fn follow(&mut self, records: Vec<MetadataRecord>) {
-        let (base, mut changes) = (self.image.clone(), Changes::default());
+        let base = self.image.clone();
+        let mut changes = Changes::default();
         for record in &records {
             self.image.replay(record, &mut changes).unwrap();
         }
@@ -255,7 +259,8 @@ impl Node {
 
     /// All records, from the log's start on.
     pub fn read_all(&self) -> Vec<(i64, String, String)> {
-        let (mut found, partition) = (Vec::new(), self.partition());
+        let mut found = Vec::new();
+        let partition = self.partition();
         let (mut from, end) = partition.extent();
         while from < end {
             let read = records(&partition.read(&fetch(from.0), None));

@@ -80,7 +80,8 @@ fn unprotected(mut protected: &[u8], password: &str) -> Option<Vec<u8>> {
     let password = utf16(password);
     let digest_of =
         |bytes: &[u8]| Sha1::new().chain_update(&password).chain_update(bytes).finalize();
-    let (mut key, mut cover) = (Vec::with_capacity(covered.len()), salt.to_vec());
+    let mut key = Vec::with_capacity(covered.len());
+    let mut cover = salt.to_vec();
     for part in covered.chunks(DIGEST_BYTES) {
         cover = digest_of(&cover).to_vec();
         key.extend(part.iter().zip(&cover).map(|(part, cover)| part ^ cover));

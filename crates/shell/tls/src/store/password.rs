@@ -44,7 +44,8 @@ impl<'a> Password<'a> {
         }
         let (salt, rounds) = salt_and_rounds(&mut parameters)?;
         let derive = |purpose, len| derived::<Sha1>(&self.wide, salt, rounds, purpose, len);
-        let (key, start) = (|len| derive(Purpose::Key, len), || derive(Purpose::Start, 8));
+        let key = |len| derive(Purpose::Key, len);
+        let start = || derive(Purpose::Start, 8);
         match &*name {
             "1.2.840.113549.1.12.1.3" => decrypted::<TdesEde3>(&key(24), &start(), data),
             "1.2.840.113549.1.12.1.4" => decrypted::<TdesEde2>(&key(16), &start(), data),

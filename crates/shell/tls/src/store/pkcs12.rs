@@ -108,7 +108,8 @@ impl Attributes {
         let mut all = if bytes.is_empty() { bytes } else { part(&mut bytes, SET)? };
         while !all.is_empty() {
             let mut attribute = part(&mut all, SEQUENCE)?;
-            let (name, mut values) = (object(&mut attribute)?, part(&mut attribute, SET)?);
+            let name = object(&mut attribute)?;
+            let mut values = part(&mut attribute, SET)?;
             match &*name {
                 "1.2.840.113549.1.9.20" => {
                     let units = part(&mut values, BMP_STRING)?.chunks(2);
@@ -150,10 +151,12 @@ impl Safes {
         if let Some(password) = password.filter(|_| !file.is_empty()) {
             password.check(part(&mut file, SEQUENCE)?, whole)?;
         }
-        let (mut safes, mut all) = (Self::default(), part(&mut &*whole, SEQUENCE)?);
+        let mut safes = Self::default();
+        let mut all = part(&mut &*whole, SEQUENCE)?;
         while !all.is_empty() {
             let mut safe = part(&mut all, SEQUENCE)?;
-            let (kind, mut content) = (object(&mut safe)?, part(&mut safe, EXPLICIT)?);
+            let kind = object(&mut safe)?;
+            let mut content = part(&mut safe, EXPLICIT)?;
             match (&*kind, password) {
                 (DATA, _) => safes.take_bags(part(&mut content, OCTET_STRING)?)?,
                 (ENCRYPTED_DATA, None) => safes.were_skipped = true,
@@ -162,8 +165,8 @@ impl Safes {
                     part(&mut data, INTEGER)?;
                     let mut info = part(&mut data, SEQUENCE)?;
                     object(&mut info)?;
-                    let (algorithm, encrypted) =
-                        (part(&mut info, SEQUENCE)?, part(&mut info, IMPLICIT)?);
+                    let algorithm = part(&mut info, SEQUENCE)?;
+                    let encrypted = part(&mut info, IMPLICIT)?;
                     safes.take_bags(&password.decrypt(algorithm, encrypted)?)?;
                 }
                 _ => return Err(Failed::Cipher(kind)),
@@ -176,7 +179,8 @@ impl Safes {
         let mut bags = part(&mut bytes, SEQUENCE)?;
         while !bags.is_empty() {
             let mut bag = part(&mut bags, SEQUENCE)?;
-            let (kind, mut value) = (object(&mut bag)?, part(&mut bag, EXPLICIT)?);
+            let kind = object(&mut bag)?;
+            let mut value = part(&mut bag, EXPLICIT)?;
             let attributes = Attributes::read(bag)?;
             match &*kind {
                 "1.2.840.113549.1.12.10.1.1" => {

@@ -217,7 +217,8 @@ fn overlaps(name: &GeneralName<'_>, base: &GeneralName<'_>) -> Option<bool> {
 /// Whether `host` matches the name constraint `base`. A constraint with a leading dot matches its
 /// subdomains; any other matches one host.
 fn is_host_within(host: &str, base: &str) -> bool {
-    let (host, base) = (host.trim_end_matches('.').to_ascii_lowercase(), base.to_ascii_lowercase());
+    let host = host.trim_end_matches('.').to_ascii_lowercase();
+    let base = base.to_ascii_lowercase();
     if base.starts_with('.') { host.ends_with(&base) } else { host == base }
 }
 

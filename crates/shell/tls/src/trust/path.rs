@@ -48,8 +48,8 @@ impl<'a> Parsed<'a> {
         if !rest.is_empty() {
             return Err(CertificateError::BadEncoding.into());
         }
-        let (subject, issuer) =
-            (CanonicalName::of(x509.subject()), CanonicalName::of(x509.issuer()));
+        let subject = CanonicalName::of(x509.subject());
+        let issuer = CanonicalName::of(x509.issuer());
         Ok(Self { raw, x509, subject, issuer })
     }
 
@@ -253,7 +253,8 @@ fn validate(
     role: Role,
 ) -> Result<(), Error> {
     for (index, certificate) in path.iter().enumerate().rev() {
-        let (is_peer, above) = (index == 0, &path[index + 1..]);
+        let is_peer = index == 0;
+        let above = &path[index + 1..];
         match above.first() {
             Some(issuer) => certificate.check_signature(issuer)?,
             None => certificate.check_signature(anchor)?,

@@ -82,10 +82,11 @@ fn mapped<'a>(
     mappings: &'a [PolicyMapping<'_>],
     is_allowed: bool,
 ) -> Option<Policies<'a>> {
-    let (mut kept, mut added) = (valid.clone(), Policies::new());
+    let mut kept = valid.clone();
+    let mut added = Policies::new();
     for mapping in mappings {
-        let (from, to) =
-            (mapping.issuer_domain_policy.as_bytes(), mapping.subject_domain_policy.as_bytes());
+        let from = mapping.issuer_domain_policy.as_bytes();
+        let to = mapping.subject_domain_policy.as_bytes();
         if from == ANY_POLICY || to == ANY_POLICY {
             return None;
         }

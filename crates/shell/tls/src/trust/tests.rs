@@ -22,7 +22,8 @@ fn said(trusted: &CertificateDer<'static>, shown: &[CertificateDer<'static>]) ->
     let authorities = Authorities::of(vec![trusted.clone()]);
     let clients = ClientVerifier::new(&authorities, true);
     let servers = ServerVerifier { authorities, checks_names: false };
-    let (now, name) = (UnixTime::now(), ServerName::try_from("localhost").expect("a name"));
+    let now = UnixTime::now();
+    let name = ServerName::try_from("localhost").expect("a name");
     let (own, others) = shown.split_first().expect("a certificate");
     let is_server = servers.verify_server_cert(own, others, &name, &[], now).is_ok();
     let is_client = clients.verify_client_cert(own, others, now).is_ok();
@@ -44,7 +45,8 @@ const STRICTER: [(&str, &str); 6] = [
 fn every_accepted_peer_is_also_accepted_by_java() {
     let expected: BTreeMap<&str, &str> =
         EXPECTED.lines().map(|line| line.rsplit_once('\t').expect("three columns")).collect();
-    let (all, mut believed) = (all(), 0);
+    let all = all();
+    let mut believed = 0;
     for (trusted, trusted_certificate) in &all {
         for (shown, certificate) in &all {
             let issuer = shown.split_once('/').map_or("authority", |(issuer, _)| issuer);
@@ -196,7 +198,8 @@ fn a_chain_with_any_changed_byte_is_rejected() {
     assert_eq!(rejection(trusted, shown), None);
     for (index, certificate) in shown.iter().enumerate() {
         for at in 0..certificate.len() {
-            let (mut changed, mut bytes) = (shown.to_vec(), certificate.to_vec());
+            let mut changed = shown.to_vec();
+            let mut bytes = certificate.to_vec();
             bytes[at] ^= 1 << (at % 8);
             changed[index] = bytes.into();
             assert!(rejection(trusted, &changed).is_some(), "certificate {index}, byte {at}");

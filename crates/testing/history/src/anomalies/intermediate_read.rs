@@ -44,10 +44,8 @@ fn find(history: &History) -> Vec<String> {
     let mut found = Vec::new();
     for ((client, partition), values) in earlier.into_iter().chain(given) {
         let Some(writes) = history.writes.get(partition) else { continue };
-        let (first, last) = (
-            values.values().min().copied().unwrap_or(0),
-            values.values().max().copied().unwrap_or(0),
-        );
+        let first = values.values().min().copied().unwrap_or(0);
+        let last = values.values().max().copied().unwrap_or(0);
         let begun: BTreeSet<usize> = values
             .keys()
             .filter_map(|value| writes.get(value))

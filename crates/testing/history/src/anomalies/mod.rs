@@ -147,8 +147,10 @@ fn skipped(history: &History, inside: bool) -> Vec<String> {
     let skips = pairs.filter(|next| next.after.offset > next.before.offset).filter_map(|next| {
         let between = next.before.offset + 1..next.after.offset;
         let (offset, values) = history.read.get(next.partition)?.range(between).next()?;
-        let (client, partition, before, after) =
-            (next.client, next.partition, next.before.offset, next.after.offset);
+        let client = next.client;
+        let partition = next.partition;
+        let before = next.before.offset;
+        let after = next.after.offset;
         Some(format!(
             "client {client} went from {before} to {after} in {partition}, past {values:?} at \
              {offset}"

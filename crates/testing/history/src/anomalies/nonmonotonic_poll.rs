@@ -31,7 +31,8 @@ fn back(history: &History, inside: bool) -> Vec<String> {
     let back = polled(history).into_iter().filter(|next| next.inside == inside);
     let back = back.filter(|next| next.after.offset <= next.before.offset);
     back.map(|next| {
-        let (before, after) = (next.before.offset, next.after.offset);
+        let before = next.before.offset;
+        let after = next.after.offset;
         format!("client {} went from {before} to {after} in {}", next.client, next.partition)
     })
     .collect()

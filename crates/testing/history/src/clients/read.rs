@@ -91,8 +91,8 @@ pub async fn read(cluster: &Cluster, mut recorder: Recorder) -> Result<()> {
 /// Waits until no transaction is open, then records the final logs, end offsets and committed
 /// offsets.
 pub async fn finish(cluster: &Cluster, mut recorder: Recorder, ids: &[String]) -> Result<()> {
-    let (committed, all) =
-        (cluster.consumer("read_committed")?, cluster.consumer("read_uncommitted")?);
+    let committed = cluster.consumer("read_committed")?;
+    let all = cluster.consumer("read_uncommitted")?;
     let mut ends = cluster.ends(&all).await?;
     for tries in 0.. {
         let stable = cluster.ends(&committed).await?;

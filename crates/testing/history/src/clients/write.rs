@@ -121,8 +121,8 @@ async fn fill(
     let mut sent = Vec::new();
     for _ in 0..1 + cluster.below(6) {
         *next += 1;
-        let (value, index) =
-            (*next, cluster.below(cluster.partitions.unsigned_abs().into()) as i32);
+        let value = *next;
+        let index = cluster.below(cluster.partitions.unsigned_abs().into()) as i32;
         let partition = format!("{}-{index}", cluster.topic);
         recorder.write(
             EventKind::Add,
@@ -136,8 +136,8 @@ async fn fill(
         steps.push(Step::Send { partition, value, offset });
     }
     // Add an offset commit to the transaction, as if the client had consumed from a source topic.
-    let (partition, offset) =
-        (format!("{}-0", cluster.topic), i64::try_from(*next).unwrap_or(i64::MAX));
+    let partition = format!("{}-0", cluster.topic);
+    let offset = i64::try_from(*next).unwrap_or(i64::MAX);
     let commit = Step::Commit { group: group.group.clone(), partition, offset };
     recorder.write(EventKind::Add, vec![commit.clone()]);
     steps.push(commit);

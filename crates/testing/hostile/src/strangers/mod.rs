@@ -33,14 +33,15 @@ pub struct Secured {
 /// Runs the checks, prints their results and returns the number of failures.
 pub fn run(options: &Options) -> Result<u64, String> {
     let mut report = Report::default();
-    let (corpus, ports) = (Corpus::of(&options.address)?, Ports::new(&options.secured)?);
+    let corpus = Corpus::of(&options.address)?;
+    let ports = Ports::new(&options.secured)?;
     let healthy = Healthy::start(ports.logged_in()?)?;
     report.result("who logs in is seen to be served", frames::is_served_with_password(&ports)?);
     std::thread::sleep(QUIET);
     let quiet = healthy.take();
 
-    let (mut crowd, count) =
-        (StalledConnections::default(), options.secured.crowd.div_ceil(KINDS.len() as u64).max(1));
+    let mut crowd = StalledConnections::default();
+    let count = options.secured.crowd.div_ceil(KINDS.len() as u64).max(1);
     for kind in KINDS {
         let before = resident_kib(options.pid)?;
         crowd.add(&ports, kind, count)?;
@@ -52,17 +53,21 @@ pub fn run(options: &Options) -> Result<u64, String> {
             format!("{count} that {} cost {each} KiB each, at most {}", kind.name, kind.most_kib);
         report.result(&name, each <= kind.most_kib);
     }
-    let (gathered, open) = (Instant::now(), crowd.trickle());
+    let gathered = Instant::now();
+    let open = crowd.trickle();
     report.result(&format!("{open} connections are half open"), open == count * KINDS.len() as u64);
 
     let before = resident_kib(options.pid)?;
     let (served, logins) = std::thread::scope(|scope| {
-        let (ports, corpus, each) = (&ports, &corpus, options.frames.div_ceil(ATTACKERS as u64));
+        let ports = &ports;
+        let corpus = &corpus;
+        let each = options.frames.div_ceil(ATTACKERS as u64);
         let firsts = (0..ATTACKERS as u64).map(|thread| (options.seed << 40) + (thread << 32));
         let threads: Vec<_> = firsts
             .map(|first| scope.spawn(move || frames::send(ports, corpus, first..first + each)))
             .collect();
-        let (end, mut logins) = (gathered + Duration::from_secs(options.secured.linger_s), 0);
+        let end = gathered + Duration::from_secs(options.secured.linger_s);
+        let mut logins = 0;
         while (crowd.trickle() > 0 && Instant::now() < end)
             || threads.iter().any(|it| !it.is_finished())
         {
@@ -81,7 +86,8 @@ pub fn run(options: &Options) -> Result<u64, String> {
     );
     report.result(&format!("{logins} new clients logged in meanwhile"), logins > 0);
     if options.secured.linger_s > 0 {
-        let (left, seconds) = (crowd.trickle(), gathered.elapsed().as_secs());
+        let left = crowd.trickle();
+        let seconds = gathered.elapsed().as_secs();
         report.result(&format!("{left} are half open after {seconds} s"), left == 0);
     }
     let grown = resident_kib(options.pid)?.saturating_sub(before) / 1024;

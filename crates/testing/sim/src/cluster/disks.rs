@@ -32,7 +32,8 @@ pub(super) fn last(server: &Server) -> usize {
 /// Makes every operation on the last log directory fail, until the process ends.
 pub(super) fn fail_directory(server: &Server) {
     for kind in [FaultKind::Read, FaultKind::Write, FaultKind::Sync, FaultKind::Change] {
-        let (path, error) = (String::new(), io::ErrorKind::Other);
+        let path = String::new();
+        let error = io::ErrorKind::Other;
         server.disks()[last(server)].inject(DiskError {
             kind,
             path,
@@ -94,7 +95,8 @@ pub(super) fn lose(world: &mut World, server: &Server) {
 /// Replaces disks of a stopped node with empty ones. Returns false instead if that would destroy
 /// the last intact copy of a partition, or the metadata log of a voter that the quorum needs.
 pub(super) fn replace(world: &mut World, server: &Server, indexes: Range<usize>) -> bool {
-    let (id, disks) = (server.id(), server.disks());
+    let id = server.id();
+    let disks = server.disks();
     let loses_vote = indexes.start == 0 && world.plan.roles.voters.contains(&id.0);
     if loses_vote
         && (!world.plan.roles.can_replace(id.0) || world.rejoining.is_some_and(|it| it != id))
@@ -167,7 +169,8 @@ fn closed_batches(disk: &MemDisk, folder: &str, committed: Offset) -> io::Result
     let mut targets = Vec::new();
     for segment in segments {
         let path = format!("{folder}/{}", segment.name);
-        let (bytes, mut position) = (read_whole(disk, &path, u64::MAX)?.unwrap_or_default(), 0);
+        let bytes = read_whole(disk, &path, u64::MAX)?.unwrap_or_default();
+        let mut position = 0;
         for batch in
             batches(&bytes).map_while(Result::ok).take_while(|it| it.next_offset() <= committed)
         {

@@ -42,7 +42,8 @@ impl IsrWatch {
         open: &BTreeMap<TopicIdPartition, Replicas>,
     ) -> Result<(), Violation> {
         for server in servers {
-            let (node, is_off) = (server.id(), server.phase() == Phase::Off);
+            let node = server.id();
+            let is_off = server.phase() == Phase::Off;
             for (topic, (partition, state)) in
                 image.topics.iter().flat_map(|topic| topic.partitions().map(move |it| (topic, it)))
             {

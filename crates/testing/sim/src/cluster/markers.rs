@@ -30,8 +30,9 @@ pub(super) struct Markers {
 impl Markers {
     /// Processes a committed batch. Each is processed once, from the first replica that has it.
     pub(super) fn follow(&mut self, batch: &BatchView<'_>) -> Result<(), Violation> {
-        let (offset, producer, epoch) =
-            (batch.base_offset, batch.producer_id, batch.producer_epoch);
+        let offset = batch.base_offset;
+        let producer = batch.producer_id;
+        let epoch = batch.producer_epoch;
         if offset < self.next {
             return Ok(());
         }
@@ -123,8 +124,8 @@ mod tests {
         for (base_offset, word) in
             (0..).map(Offset).zip(log.split(' ')).filter(|(_, word)| *word != "..")
         {
-            let (producer_id, producer_epoch) =
-                (ProducerId(7), ProducerEpoch(word[1..].parse().expect("an epoch")));
+            let producer_id = ProducerId(7);
+            let producer_epoch = ProducerEpoch(word[1..].parse().expect("an epoch"));
             let bytes = if word.starts_with('r') {
                 let options = BatchOptions {
                     base_offset,

@@ -81,7 +81,8 @@ pub fn run_with(seed: u64, change: impl FnOnce(&mut Plan)) -> Report {
     let _logs = story::with_logs(&sim);
     sim.run_until(async move {
         let outcome = play(&mut world).await;
-        let (trace_hash, trace_events) = (world.sim.trace_hash(), world.sim.trace_events());
+        let trace_hash = world.sim.trace_hash();
+        let trace_events = world.sim.trace_events();
         world.end();
         if let Err(Abort::Unprotected(why)) = &outcome {
             world.client.tell(format_args!("the seed ends early: {why}"));

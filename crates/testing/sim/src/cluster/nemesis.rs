@@ -32,7 +32,8 @@ struct Schedule {
 /// Injects the plan's faults, and reverts all of them before returning.
 pub(super) async fn inject_faults(world: &mut World, clients: &Clients) -> Result<(), Abort> {
     let mut schedule = Schedule::default();
-    let (kinds, in_rounds) = (world.plan.faults.clone(), world.plan.in_rounds);
+    let kinds = world.plan.faults.clone();
+    let in_rounds = world.plan.in_rounds;
     for number in 0..world.plan.count as usize {
         let position = number % kinds.len();
         let fault = if in_rounds { kinds[position] } else { world.random.pick(&kinds) };
@@ -79,7 +80,8 @@ async fn strike(world: &mut World, fault: Fault) -> Result<Vec<Outage>, Abort> {
         return Ok(vec![Outage::begin(world, fault, server)?]);
     };
     let in_turn = fault == Fault::StopAll && world.random.chance(2);
-    let (mut servers, mut outages) = (world.servers.clone(), Vec::new());
+    let mut servers = world.servers.clone();
+    let mut outages = Vec::new();
     while !servers.is_empty() {
         let server = servers.swap_remove(world.random.below(servers.len() as u64) as usize);
         outages.push(Outage::begin(world, of_each, server)?);
@@ -120,7 +122,8 @@ impl Schedule {
 }
 
 async fn alone(world: &mut World, fault: Fault) -> Result<(), Abort> {
-    let (server, lasts) = (world.random.pick(&world.servers), duration(world));
+    let server = world.random.pick(&world.servers);
+    let lasts = duration(world);
     world.wait_until_healthy().await?;
     let disks = server.disks();
     if fault == Fault::LyingDisk {

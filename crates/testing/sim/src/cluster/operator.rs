@@ -67,7 +67,8 @@ fn best_copy(world: &World, partition: &Assigned) -> Option<NodeId> {
 /// Requests an unclean election of `best`. Such an election picks the first live replica, so if
 /// `best` is not first, this call only reorders the replicas.
 async fn elect(client: &Client, partition: Assigned, best: NodeId) -> Result<(), Lost> {
-    let (index, mut order) = (partition.id.partition.0, partition.registration.replicas.to_vec());
+    let index = partition.id.partition.0;
+    let mut order = partition.registration.replicas.to_vec();
     if order[0] == best {
         client.tell(format_args!("the operator elects node {best} for {}", partition.folder));
         let topics = vec![TopicPartitions { topic: partition.topic, partitions: vec![index] }];

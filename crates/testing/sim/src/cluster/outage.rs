@@ -82,7 +82,8 @@ impl Outage {
     pub(super) fn revert(self, world: &mut World) -> Result<(), Abort> {
         world.look()?;
         let Self { fault, server } = self;
-        let (id, node) = (server.id(), server.node());
+        let id = server.id();
+        let node = server.node();
         world.client.tell(format_args!("{fault:?} of node {id} ends"));
         let index = world.outages.iter().position(|outage| *outage == (id, fault));
         world.outages.remove(index.expect("the outage was recorded at its start"));

@@ -46,7 +46,9 @@ impl QuorumWatch {
 
     fn look_at(&mut self, server: &Server) -> Result<(), Violation> {
         let Some(broker) = server.broker() else { return Ok(()) };
-        let (node, image, same) = (server.id(), broker.image(), Arc::downgrade(&broker));
+        let node = server.id();
+        let image = broker.image();
+        let same = Arc::downgrade(&broker);
         let last = image.provenance.offset;
         let before = self
             .compared

@@ -331,8 +331,8 @@ fn has_acknowledged(
     let registered =
         image.topics.partition(leader.id.topic_id, leader.id.partition).map(|it| it.leader_epoch);
     let newest = known.committed.keys().next_back().copied().max(registered);
-    let (is_newest, end) =
-        (leader.leads() && Some(leader.leader_epoch()) == newest, leader.extent().1);
+    let is_newest = leader.leads() && Some(leader.leader_epoch()) == newest;
+    let end = leader.extent().1;
     require("leader_has_acknowledged", !is_newest || end >= acknowledged, || {
         format!("ends at {end}, and records up to {acknowledged} were acknowledged")
     })

@@ -92,8 +92,10 @@ enum ReadError {
 /// The committed records from `start` on.
 fn records(replica: &Arc<Partition>, start: Offset) -> Result<Vec<ServedRecord>, ReadError> {
     let end = replica.standing().ok_or(ReadError::Offline)?.high_watermark;
-    let (mut served, mut from) = (Vec::new(), start);
-    let (mut scratch, mut space) = (Scratch::new(), Vec::new());
+    let mut served = Vec::new();
+    let mut from = start;
+    let mut scratch = Scratch::new();
+    let mut space = Vec::new();
     while from < end {
         let bytes = read(replica, from).ok_or(ReadError::Unreadable(from))?;
         let before = from;
@@ -107,7 +109,8 @@ fn records(replica: &Arc<Partition>, start: Offset) -> Result<Vec<ServedRecord>,
             }
             for record in batch.records(&mut scratch, &mut space, MAX_BATCH)? {
                 let record = record?;
-                let (key, value) = (record.key.map(crc32c), record.value.map(crc32c));
+                let key = record.key.map(crc32c);
+                let value = record.value.map(crc32c);
                 let is_transactional = batch.is_transactional();
                 served.push(ServedRecord { offset: record.offset, key, value, is_transactional });
             }

@@ -15,7 +15,8 @@ use crate::story;
 #[must_use]
 pub fn run_shares(seed: u64, change: impl FnOnce(&mut Plan, &mut SharePlan)) -> Report {
     let mut random = Random::new(seed ^ 0x5A_A2E5_5EED);
-    let (mut plan, mut shares) = (Plan::roll(&mut random), SharePlan::roll(&mut random));
+    let mut plan = Plan::roll(&mut random);
+    let mut shares = SharePlan::roll(&mut random);
     // Keep one topic outside the share group, because some faults and the write availability checks
     // need one.
     plan.topics.truncate(1);
@@ -31,7 +32,8 @@ pub fn run_shares(seed: u64, change: impl FnOnce(&mut Plan, &mut SharePlan)) -> 
         world.client.tell(format_args!("{:?} {shares:?}", world.plan));
         let group = ShareClients::start(&world.client, shares, &world.servers);
         let outcome = play(&mut world, &group).await;
-        let (trace_hash, trace_events) = (world.sim.trace_hash(), world.sim.trace_events());
+        let trace_hash = world.sim.trace_hash();
+        let trace_events = world.sim.trace_events();
         world.end();
         world.count(|counts| counts.seen = group.deliveries());
         let mut violations = violations(&world, &group);

@@ -195,7 +195,8 @@ impl World {
     pub(super) async fn wait_until_healthy(&mut self) -> Result<(), Abort> {
         self.wanted.extend(self.servers.iter().map(Server::id));
         self.tick().await?;
-        let (began, mut interventions) = (self.sim.elapsed(), 0);
+        let began = self.sim.elapsed();
+        let mut interventions = 0;
         while let Some(what) = self.lack() {
             let waited = self.sim.elapsed() - began;
             require("converges", waited < PATIENCE, || what)?;

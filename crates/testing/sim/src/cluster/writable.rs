@@ -76,8 +76,8 @@ fn blocked_followers(world: &World, id: TopicIdPartition) -> Option<usize> {
 /// If the probed partition has enough healthy replicas that it must accept writes, returns the
 /// violation message to report when it does not.
 fn must_take(world: &World, probe: &Probe) -> Option<String> {
-    let (topic, index) =
-        (world.image.as_ref()?.topics.by_id(probe.place.topic)?, probe.place.partition);
+    let topic = world.image.as_ref()?.topics.by_id(probe.place.topic)?;
+    let index = probe.place.partition;
     let state = topic.partition(PartitionIndex(index))?;
     let damaged = world.damaged.keys().any(|id| id.topic_id == topic.id && id.partition.0 == index);
     let id = TopicIdPartition { topic_id: topic.id, partition: PartitionIndex(index) };

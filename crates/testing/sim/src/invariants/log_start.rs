@@ -40,7 +40,8 @@ fn too_early(
     partition: &PartitionHistory,
     read: &LastRead,
 ) -> Option<String> {
-    let (start, asked) = (read.start, partition.deletions.asked);
+    let start = read.start;
+    let asked = partition.deletions.asked;
     if start <= asked {
         return None;
     }

@@ -23,7 +23,9 @@ pub(super) fn begin(world: &mut World, with_faults: bool) {
     world.history.borrow_mut().incarnations.push(End::None);
     let slow = with_faults && world.swarm.slow_appends;
     let seed = world.random.next_u64();
-    let (sim, client, history) = (world.sim.clone(), world.client.clone(), world.history.clone());
+    let sim = world.sim.clone();
+    let client = world.client.clone();
+    let history = world.history.clone();
     world.server.start(move |runtime, broker| async move {
         history.borrow_mut().counts.starts += 1;
         let auditing = async move {

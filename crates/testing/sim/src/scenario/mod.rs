@@ -205,7 +205,8 @@ pub fn run_with(seed: u64, planted: Planted, choose: impl FnOnce(Swarm) -> Swarm
     };
     let trace = sim.run_until(async move {
         let sim = world.sim.clone();
-        let (node, clients) = (world.server.node(), world.clients);
+        let node = world.server.node();
+        let clients = world.clients;
         play(world).await;
         let trace = (sim.trace_hash(), sim.trace_events());
         // Kill both simulated machines, because their tasks and the simulation reference each other
@@ -455,8 +456,8 @@ impl LongLivedTopic {
             tasks.push(runtime.spawn_local("deleter of records", deleting));
         }
         if self.reshapers.directories.len() > 1 {
-            let (directories, astray) =
-                (self.reshapers.directories, self.planted == Planted::MovesElsewhere);
+            let directories = self.reshapers.directories;
+            let astray = self.planted == Planted::MovesElsewhere;
             let moving =
                 moves::move_about(client.clone(), switch, topic.clone(), directories, astray);
             tasks.push(runtime.spawn_local("mover", moving));

@@ -38,9 +38,10 @@ const EXPECTED: [ErrorCode; 6] = [
 ];
 
 pub(super) async fn consume(workload: Rc<Workload>, number: u64) {
-    let (client, mut random) =
-        (&workload.client, Random::new(workload.client.runtime.random_u64()));
-    let (mut member_epoch, mut assigned) = (0, Vec::new());
+    let client = &workload.client;
+    let mut random = Random::new(workload.client.runtime.random_u64());
+    let mut member_epoch = 0;
+    let mut assigned = Vec::new();
     for session in 0.. {
         if workload.switch.stage() == Stage::Over {
             return;
@@ -58,8 +59,8 @@ pub(super) async fn consume(workload: Rc<Workload>, number: u64) {
         if !assigned.is_empty() {
             // Use a new member id for each share session, so that the session does not inherit the
             // previous one's record locks.
-            let (member, partition) =
-                (format!("member-{number}-{session}"), random.pick(&assigned));
+            let member = format!("member-{number}-{session}");
+            let partition = random.pick(&assigned);
             if let Err(lost) = Session::run(&workload, member, partition, &mut random).await {
                 client.tell(format_args!("share consumer {number}, partition {partition}: {lost}"));
             }
@@ -75,7 +76,8 @@ async fn heartbeat(
 ) -> Result<ShareGroupHeartbeatResponse, Lost> {
     let mut connection = workload.client.connect().await?;
     connection.turn_to(Destination::Group(GROUP)).await?;
-    let (group_id, subscribed_topic_names) = (GROUP.to_owned(), Some(vec![TOPIC.to_owned()]));
+    let group_id = GROUP.to_owned();
+    let subscribed_topic_names = Some(vec![TOPIC.to_owned()]);
     let request = ShareGroupHeartbeatRequest {
         group_id,
         member_id,
@@ -92,7 +94,8 @@ pub(super) fn each_record(
     mut visit: impl FnMut(Record<'_>),
 ) -> Result<(), Lost> {
     let Records::Bytes(bytes) = records else { return Ok(()) };
-    let (mut scratch, mut space) = (Scratch::default(), Vec::new());
+    let mut scratch = Scratch::default();
+    let mut space = Vec::new();
     for batch in batches(bytes) {
         let batch = batch
             .and_then(|batch| batch.verify_crc().map(|()| batch))
@@ -188,7 +191,8 @@ impl<'a> Session<'a> {
             topics: vec![FetchTopic { topic_id: self.workload.topic_id, partitions }],
             ..ShareFetchRequest::default()
         };
-        let (requested, epoch) = (self.workload.now(), self.true_epoch());
+        let requested = self.workload.now();
+        let epoch = self.true_epoch();
         let response: ShareFetchResponse = self.connection.ask(2, &request).await?;
         self.check("ShareFetch", response.error_code, &[])?;
         let data = response
@@ -250,7 +254,8 @@ impl<'a> Session<'a> {
         delivered: Range<usize>,
         random: &mut Random,
     ) -> Result<(), Lost> {
-        let (sent, mut acknowledgement_batches) = (self.workload.now(), Vec::new());
+        let sent = self.workload.now();
+        let mut acknowledgement_batches = Vec::new();
         for delivery in &mut self.workload.history.borrow_mut().deliveries[delivered.clone()] {
             let kind = match random.below(10) {
                 0 => AcknowledgeType::Reject,
@@ -277,11 +282,9 @@ impl<'a> Session<'a> {
         };
         let response: ShareAcknowledgeResponse = self.connection.ask(2, &request).await?;
         self.check("ShareAcknowledge", response.error_code, &[])?;
-        let (code, now, epoch) = (
-            response.responses[0].partitions[0].error_code,
-            self.workload.now(),
-            self.true_epoch(),
-        );
+        let code = response.responses[0].partitions[0].error_code;
+        let now = self.workload.now();
+        let epoch = self.true_epoch();
         for delivery in &mut self.workload.history.borrow_mut().deliveries[delivered] {
             let is_same_epoch = epoch.is_some() && epoch == delivery.epoch;
             let acknowledgement = delivery.acknowledgement.as_mut().expect("it was just sent");

@@ -138,7 +138,8 @@ pub(crate) struct ShareClients {
 
 impl ShareClients {
     pub(crate) fn start(client: &Client, plan: SharePlan, servers: &[Server]) -> Self {
-        let (switch, history) = (Switch::default(), Rc::<RefCell<ShareHistory>>::default());
+        let switch = Switch::default();
+        let history = Rc::<RefCell<ShareHistory>>::default();
         let workload = Workload {
             client: client.clone(),
             plan: plan.clone(),

@@ -47,7 +47,8 @@ pub(super) async fn run(mut workload: Workload) {
     let mut topic = create_topic(&workload, TOPIC, workload.plan.partitions).await;
     workload.topic_id = topic.id;
     let workload = Rc::new(workload);
-    let (client, runtime) = (&workload.client, &workload.client.runtime);
+    let client = &workload.client;
+    let runtime = &workload.client.runtime;
     retry(client, async || find_coordinator(client).await).await;
     for number in 0..workload.plan.consumers {
         runtime.spawn_detached("share consumer", consume(Rc::clone(&workload), number));
@@ -160,10 +161,10 @@ async fn find_coordinator(client: &Client) -> Result<(), Lost> {
 /// Produces batches to one partition. Failed batches are not retried, because the invariants check
 /// every offset in the log, acknowledged or not.
 async fn produce(workload: Rc<Workload>, partition: i32) {
-    let (client, mut random) =
-        (&workload.client, Random::new(workload.client.runtime.random_u64()));
-    let (delete_at, mut batches) =
-        (workload.plan.deletes_records.then(|| random.between(5, 30)), 0);
+    let client = &workload.client;
+    let mut random = Random::new(workload.client.runtime.random_u64());
+    let delete_at = workload.plan.deletes_records.then(|| random.between(5, 30));
+    let mut batches = 0;
     // With `share.auto.offset.reset=latest`, keep producing until the first delivery, because the
     // group gets only records written after its first fetch.
     let awaits_group = || workload.plan.starts_at_latest && !workload.has_begun();
@@ -245,7 +246,8 @@ async fn end_offset(client: &Client, partition_index: i32) -> Result<i64, Lost> 
 }
 
 async fn dead_letters(client: &Client, topic_id: Uuid) -> Result<BTreeSet<RecordId>, Lost> {
-    let (mut letters, mut fetch_offset) = (BTreeSet::new(), 0);
+    let mut letters = BTreeSet::new();
+    let mut fetch_offset = 0;
     loop {
         let partitions = vec![fetch::FetchPartition {
             fetch_offset,

@@ -56,8 +56,9 @@ fn compare(expected: &TopicHistory, found: Option<&MetadataResponseTopic>) -> Op
             Some(format!("is called {:?} now", found.name))
         }
         Some(found) => {
-            let (count, from, to) =
-                (found.partitions.len() as i32, expected.partitions, expected.growing_to);
+            let count = found.partitions.len() as i32;
+            let from = expected.partitions;
+            let to = expected.growing_to;
             (!(from..=to).contains(&count))
                 .then(|| format!("{count} partitions instead of {from} to {to}"))
         }

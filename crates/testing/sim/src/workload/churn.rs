@@ -51,7 +51,9 @@ pub async fn churn(
         }
         if random.chance(2) {
             // Add partitions while a producer writes to the existing ones.
-            let (writer, number, before) = (client.clone(), producer, topic.clone());
+            let writer = client.clone();
+            let number = producer;
+            let before = topic.clone();
             let writing = async move { fill(&writer, number, &before).await };
             let writing = client.runtime.spawn_local("writer of a growing topic", writing);
             producer += 1;

@@ -86,7 +86,9 @@ async fn read_from(
         think: Duration::ZERO,
         rewind_one_in: 0,
     };
-    let (mut position, mut idle, mut bytes) = (start, 0, 0);
+    let mut position = start;
+    let mut idle = 0;
+    let mut bytes = 0;
     let first_seen = client.history.borrow_mut().partition(place).seen.len();
     while position < end && idle < MAX_IDLE {
         let before = position;

@@ -240,7 +240,8 @@ impl Producer {
         parts: &[(usize, u64)],
         answer: &ProduceResponse,
     ) -> Result<bool, Lost> {
-        let (mut failed, mut all) = (None, true);
+        let mut failed = None;
+        let mut all = true;
         for &(index, first) in parts {
             let queue = &self.queues[index];
             let Some(found) = find(answer, queue, self.plan.version) else {

@@ -66,7 +66,8 @@ impl Queue {
     /// Appends a batch to the queue.
     pub fn push(&mut self, drafts: Vec<UnsentRecord>, codec: Codec) {
         let count = drafts.len();
-        let (first, base_sequence) = (self.next_number, self.next_sequence);
+        let first = self.next_number;
+        let base_sequence = self.next_sequence;
         self.next_number += count as u64;
         self.next_sequence = advance(base_sequence, count);
         self.batches.push_back(Batch { first, drafts, base_sequence, codec });

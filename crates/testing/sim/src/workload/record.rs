@@ -193,8 +193,10 @@ pub fn decode_chosen(
     incarnation: usize,
     mut choose: impl FnMut(&BatchView<'_>) -> bool,
 ) -> Result<(Vec<ConsumedRecord>, i64), CorruptBatch> {
-    let (mut seen, mut next) = (Vec::new(), 0);
-    let (mut scratch, mut space) = (Scratch::new(), Vec::new());
+    let mut seen = Vec::new();
+    let mut next = 0;
+    let mut scratch = Scratch::new();
+    let mut space = Vec::new();
     for batch in batches(bytes) {
         let batch = match batch {
             Ok(batch) => batch,

@@ -116,7 +116,8 @@ fn an_active_segment_that_is_lost_in_a_crash_is_reported() {
 /// Commits a transaction whose marker is alone in a closed segment, and returns the index of that
 /// segment.
 fn commit_in_own_segment(cluster: &Cluster) -> usize {
-    let (runtime, mut config) = (cluster.three.clients.clone(), cluster.three.client());
+    let runtime = cluster.three.clients.clone();
+    let mut config = cluster.three.client();
     config.insert("transactional.id".to_owned(), "id".to_owned());
     cluster.three.sim.run_until(async move {
         let mut producer = TransactionalProducer::from_properties(&runtime, &config).await.unwrap();

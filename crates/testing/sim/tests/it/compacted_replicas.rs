@@ -17,7 +17,8 @@ use crate::three::{TOPIC, ThreeNodes, start};
 const UNCOMMITTED: &str = "never committed";
 
 pub fn write(three: &ThreeNodes, acks: &str, key: &'static str, count: usize) {
-    let (runtime, mut config) = (three.clients.clone(), three.client());
+    let runtime = three.clients.clone();
+    let mut config = three.client();
     config.extend(properties([("acks", acks), ("enable.idempotence", "false")]));
     three.sim.run_until(async move {
         let producer = Producer::from_properties(&runtime, &config).unwrap();
@@ -28,14 +29,16 @@ pub fn write(three: &ThreeNodes, acks: &str, key: &'static str, count: usize) {
 }
 
 pub fn administer(three: &ThreeNodes, work: impl AsyncFnOnce(&Admin) + 'static) {
-    let (runtime, config) = (three.clients.clone(), three.client());
+    let runtime = three.clients.clone();
+    let config = three.client();
     three
         .sim
         .run_until(async move { work(&Admin::from_properties(&runtime, &config).unwrap()).await });
 }
 
 fn holds(node: &Server, key: &str) -> bool {
-    let (disk, folder) = (&node.disks()[0], format!("{TOPIC}-0"));
+    let disk = &node.disks()[0];
+    let folder = format!("{TOPIC}-0");
     disk.list(&folder).unwrap().iter().filter(|file| file.name.ends_with(".log")).any(|file| {
         let bytes =
             read_whole(disk, &format!("{folder}/{}", file.name), u64::MAX).unwrap().unwrap();
@@ -115,7 +118,8 @@ fn keeps_uncommitted(count: usize, planted: PlantedBug) -> bool {
     });
     three.until(|it| it.all_partitions(|partition| partition.isr.contains(&copy.id())));
     administer(&three, async |admin| {
-        let (name, value) = ("min.insync.replicas".to_owned(), Some("2".to_owned()));
+        let name = "min.insync.replicas".to_owned();
+        let value = Some("2".to_owned());
         let change = AlterConfig { name, operation: AlterOperation::Set, value };
         let topic = ConfigResource::new(ResourceType::Topic, TOPIC);
         assert!(

@@ -76,7 +76,8 @@ fn responses_stay_in_order_while_connections_move() {
         bench.start_and(move |broker| *seen.borrow_mut() = Some(broker)).await;
         let topic = bench.topic("t").await;
         let producing = |_| {
-            let (client, topic) = (bench.client.clone(), topic.clone());
+            let client = bench.client.clone();
+            let topic = topic.clone();
             client.runtime.clone().spawn_local("producer", produce(client, topic))
         };
         for task in (0..CONNECTIONS).map(producing).collect::<Vec<_>>() {
@@ -133,7 +134,8 @@ fn a_waiting_request_does_not_block_the_next_one() {
         bench.start().await;
         let mut tasks = Vec::new();
         for number in 0..CONNECTIONS {
-            let (client, topic) = (bench.client.clone(), bench.topic(&format!("t{number}")).await);
+            let client = bench.client.clone();
+            let topic = bench.topic(&format!("t{number}")).await;
             tasks.push(
                 client.runtime.clone().spawn_local("waiting", wait_for_own_records(client, topic)),
             );

@@ -71,7 +71,8 @@ fn a_stop_loses_records(seed: u64, planted: PlantedBug) -> bool {
     let mut config = three.client();
     config.extend(properties([("acks", "1"), ("enable.idempotence", "false"), ("linger.ms", "0")]));
     let offsets = Rc::new(RefCell::new(Vec::new()));
-    let (runtime, told) = (three.clients.clone(), offsets.clone());
+    let runtime = three.clients.clone();
+    let told = offsets.clone();
     let writing = async move {
         let producer = Producer::from_properties(&runtime, &config).unwrap();
         loop {
@@ -158,8 +159,9 @@ fn a_reelected_controller_receives_requests_again() {
     let [controller, broker, _] = &three.nodes[..] else { panic!("three nodes") };
     let answered = Rc::new(Cell::new(0));
     let ask = || {
-        let (asker, answered, clients) =
-            (broker.broker().unwrap(), answered.clone(), three.clients.clone());
+        let asker = broker.broker().unwrap();
+        let answered = answered.clone();
+        let clients = three.clients.clone();
         three.sim.run_until(async move {
             clients.spawn_detached("asker", async move {
                 // Send an empty AlterPartition request; the test checks only that the controller
@@ -273,10 +275,12 @@ fn d14_nodes_refuse_each_others_disks() {
 #[test]
 fn a_controller_whose_log_fails_while_it_watches_a_silent_broker_gives_up() {
     let three = ThreeNodes::under_load(1);
-    let (active, other) = (three.find(true).unwrap(), three.find(false).unwrap());
+    let active = three.find(true).unwrap();
+    let other = three.find(false).unwrap();
     three.sim.set_frozen(other.node(), true);
     three.sim.reset_connections(other.node(), active.node());
-    let (path, error) = ("__cluster_metadata".to_owned(), std::io::ErrorKind::Other);
+    let path = "__cluster_metadata".to_owned();
+    let error = std::io::ErrorKind::Other;
     active.disks()[0].inject(Fault { kind: FaultKind::Sync, path, after: 0, times: 1, error });
     three.until(|_| matches!(active.phase(), Phase::Failed(_)));
 }

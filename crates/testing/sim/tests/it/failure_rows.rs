@@ -54,7 +54,8 @@ fn x7_a_node_that_fails_at_every_start_says_why_and_leaves_its_data() {
         let data = || [files(disk, "t-0"), files(disk, METADATA_DIR)];
         let before = data();
         for _ in 0..5 {
-            let (path, error) = (format!("{METADATA_DIR}/0"), std::io::ErrorKind::Other);
+            let path = format!("{METADATA_DIR}/0");
+            let error = std::io::ErrorKind::Other;
             disk.inject(Fault { kind: FaultKind::Read, path, after: 0, times: u64::MAX, error });
             start(&bench.server);
             bench.sim.driver().sleep(Duration::from_secs(5)).await;
@@ -87,7 +88,8 @@ fn n7_a_peer_that_stops_reading_is_disconnected_after_the_idle_time() {
             let written = connection.write_while_it_goes(&frames, Duration::from_secs(1)).await;
             assert!(written < frames.len(), "the node has buffered all responses");
             bench.client.runtime.sleep(silence).await;
-            let (sent, mut received) = (written / (frames.len() / REQUESTS), 0);
+            let sent = written / (frames.len() / REQUESTS);
+            let mut received = 0;
             while received < sent && connection.receive::<ApiVersionsResponse>().await.is_ok() {
                 received += 1;
             }
@@ -108,7 +110,8 @@ fn c3_a_clock_that_jumps_ahead_deletes_only_what_the_policy_covers() {
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;
-        let (day, week) = (DAY_MS.to_string(), (7 * DAY_MS).to_string());
+        let day = DAY_MS.to_string();
+        let week = (7 * DAY_MS).to_string();
         let compacted = |lag| {
             let eager = [
                 ("cleanup.policy", "compact"),
@@ -160,7 +163,9 @@ fn r9_the_producer_writes_each_record_to_its_own_partition() {
             ..NewTopic::new(name)
         });
     }
-    let (runtime, config, nodes) = (three.clients.clone(), three.client(), three.nodes.clone());
+    let runtime = three.clients.clone();
+    let config = three.client();
+    let nodes = three.nodes.clone();
     three.sim.run_until(async move {
         let producer = Producer::from_properties(&runtime, &config).unwrap();
         for round in 0..ROUNDS {
@@ -168,7 +173,8 @@ fn r9_the_producer_writes_each_record_to_its_own_partition() {
                 Record::new(topic, format!("{topic}-{index}")).with_partition(index)
             };
             let sent = places.map(|place| {
-                let (producer, record) = (producer.clone(), record(place));
+                let producer = producer.clone();
+                let record = record(place);
                 runtime.spawn_local("send", async move { producer.send(record).await.unwrap() })
             });
             runtime.sleep(Duration::from_millis(round as u64)).await;
@@ -184,7 +190,9 @@ fn r9_the_producer_writes_each_record_to_its_own_partition() {
     {
         let folder = format!("{topic}-{index}");
         let segment = &files(&node.disks()[0], &folder)["00000000000000000000.log"];
-        let (mut values, mut scratch, mut space) = (Vec::new(), Scratch::new(), Vec::new());
+        let mut values = Vec::new();
+        let mut scratch = Scratch::new();
+        let mut space = Vec::new();
         for batch in batches(segment).map_while(Result::ok) {
             let records = batch.records(&mut scratch, &mut space, 1 << 20).unwrap();
             values.extend(records.map(|record| record.unwrap().value.unwrap().to_vec()));
@@ -213,10 +221,8 @@ async fn change_acl(client: &Client, topic: &str, creates: bool) {
         operation: ANY,
         permission_type: ANY,
     };
-    let (create, delete) = (
-        CreateAclsRequest { creations: vec![creation] },
-        DeleteAclsRequest { filters: vec![filter] },
-    );
+    let create = CreateAclsRequest { creations: vec![creation] };
+    let delete = DeleteAclsRequest { filters: vec![filter] };
     for _ in 0..100 {
         let code = match creates {
             true => {
@@ -281,7 +287,8 @@ fn s2_all_nodes_have_the_same_acls_after_restarts() {
         };
         let mut expected = BTreeSet::<String>::new();
         for round in 0..9 {
-            let (down, client) = (&nodes[round % 3], of(&nodes[(round + 1) % 3]));
+            let down = &nodes[round % 3];
+            let client = of(&nodes[(round + 1) % 3]);
             if round % 2 == 0 {
                 down.kill()
             } else {

@@ -25,7 +25,9 @@ fn every_replica_of_a_broker_moves_to_each_of_its_directories_under_load() {
     three.pause_ms();
     let node = &three.nodes[0];
     for (path, disk) in node.directories().into_iter().zip(node.disks()) {
-        let (clients, config, id) = (three.clients.clone(), three.client(), node.id().0);
+        let clients = three.clients.clone();
+        let config = three.client();
+        let id = node.id().0;
         let outcomes = three.sim.run_until(async move {
             let name = |index| TopicPartition {
                 topic: TOPIC.to_owned(),

@@ -84,7 +84,8 @@ fn d6_with_all_disks_full_every_partition_keeps_a_leader() {
 fn an_active_controller_that_cannot_append_makes_way_for_another() {
     let three = ThreeNodes::under_load(1);
     let full = three.find(true).unwrap();
-    let (path, error) = ("__cluster_metadata-0/0".to_owned(), std::io::ErrorKind::StorageFull);
+    let path = "__cluster_metadata-0/0".to_owned();
+    let error = std::io::ErrorKind::StorageFull;
     full.disks()[0].inject(Fault {
         kind: FaultKind::Write,
         path,
@@ -92,7 +93,8 @@ fn an_active_controller_that_cannot_append_makes_way_for_another() {
         times: 1_000_000,
         error,
     });
-    let (clients, config) = (three.clients.clone(), three.client());
+    let clients = three.clients.clone();
+    let config = three.client();
     let is_created = three.sim.run_until(async move {
         let admin = Admin::from_properties(&clients, &config).unwrap();
         for attempt in 0..20 {
@@ -116,7 +118,8 @@ fn an_active_controller_that_cannot_append_makes_way_for_another() {
 fn a_broker_that_cannot_append_metadata_is_fenced_until_it_can() {
     let three = ThreeNodes::under_load(1);
     let full = three.find(false).unwrap();
-    let (path, error) = ("__cluster_metadata-0/0".to_owned(), std::io::ErrorKind::StorageFull);
+    let path = "__cluster_metadata-0/0".to_owned();
+    let error = std::io::ErrorKind::StorageFull;
     full.disks()[0].inject(Fault {
         kind: FaultKind::Write,
         path,

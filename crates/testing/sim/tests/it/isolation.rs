@@ -85,7 +85,8 @@ fn n3_a_leader_without_a_controller_acknowledges_only_with_its_whole_isr() {
 fn n4_a_flapping_link_causes_no_election() {
     for down in [SECOND, 10 * SECOND] {
         let three = ThreeNodes::under_load(1);
-        let (active, standby) = (three.find(true).unwrap(), three.find(false).unwrap());
+        let active = three.find(true).unwrap();
+        let standby = three.find(false).unwrap();
         let epoch = || active.broker().unwrap().quorum.status().epoch;
         let before = epoch();
         for _ in 0..6 {

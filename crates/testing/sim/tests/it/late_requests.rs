@@ -88,7 +88,8 @@ fn a_late_commit_does_not_end_the_next_transaction() {
         bench.start().await;
         bench.topic(TOPIC).await;
         let client = &bench.client;
-        let (mut old, producer) = (client.connect().await.unwrap(), initialize(client).await);
+        let mut old = client.connect().await.unwrap();
+        let producer = initialize(client).await;
         begin(client, &mut old, producer).await;
         let mut new = client.connect().await.unwrap();
         assert_eq!(end(&mut new, producer, true).await, ErrorCode::None);

@@ -53,7 +53,8 @@ fn e3_more_requests_than_memory() {
         let topic = bench.topic("t").await;
         let mut tasks = Vec::new();
         for _ in 0..20 {
-            let (client, request) = (bench.client.clone(), large(&topic));
+            let client = bench.client.clone();
+            let request = large(&topic);
             tasks.push(client.runtime.clone().spawn_local("large producer", async move {
                 let mut connection = client.connect().await.unwrap();
                 for _ in 0..5 {
@@ -128,7 +129,8 @@ fn p2_a_first_request_that_does_not_come_ends_the_connection() {
             slow.push(connection);
         }
         let frame = known.frame(4, &request);
-        let (begun_ms, mut sent) = (runtime.now().as_millis(), 0);
+        let begun_ms = runtime.now().as_millis();
+        let mut sent = 0;
         let took = || Duration::from_millis(runtime.now().as_millis() - begun_ms);
         while !slow.is_empty() {
             assert!(took() < 2 * IDLE, "{} of 200 are still there", slow.len());

@@ -96,8 +96,9 @@ impl Cluster {
 
     /// Writes [`RECORDS`] with acks=all. Returns how long that took.
     pub fn write(&self, topic: &'static str) -> Duration {
-        let (runtime, config, began) =
-            (self.three.clients.clone(), self.three.client(), self.three.sim.elapsed());
+        let runtime = self.three.clients.clone();
+        let config = self.three.client();
+        let began = self.three.sim.elapsed();
         self.three.sim.run_until(async move {
             let producer = Producer::from_properties(&runtime, &config).unwrap();
             for _ in 0..RECORDS {
@@ -108,7 +109,8 @@ impl Cluster {
     }
 
     pub fn administer(&self, task: impl AsyncFnOnce(&Admin) + 'static) {
-        let (runtime, config) = (self.three.clients.clone(), self.three.client());
+        let runtime = self.three.clients.clone();
+        let config = self.three.client();
         self.three.sim.run_until(async move {
             let admin = Admin::from_properties(&runtime, &config).unwrap();
             task(&admin).await;
@@ -221,7 +223,8 @@ impl Cluster {
     }
 
     fn lose(&self, id: i32, topic: &str, loss: Loss) {
-        let (node, folder) = (self.node(id), format!("{topic}-0"));
+        let node = self.node(id);
+        let folder = format!("{topic}-0");
         let disk = &node.disks()[0];
         match loss {
             Loss::Disk => node.replace_disks(&self.roles, 1),

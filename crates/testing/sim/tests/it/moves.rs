@@ -181,7 +181,8 @@ fn a_directory_that_is_unreadable_at_the_start_is_offline_and_not_unknown() {
     let bench = SingleNode::with_directories(8, 2, &[]);
     let sim = bench.sim.clone();
     sim.run_until(async move {
-        let (path, error) = (String::new(), std::io::ErrorKind::Other);
+        let path = String::new();
+        let error = std::io::ErrorKind::Other;
         bench.server.disks()[1].inject(Fault {
             kind: FaultKind::Read,
             path,

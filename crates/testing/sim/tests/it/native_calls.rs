@@ -106,7 +106,8 @@ async fn read_again(it: &Clients) -> Outcome {
 }
 
 async fn alter(it: &Clients) -> Outcome {
-    let (name, value) = ("retention.ms".to_owned(), Some("86400000".to_owned()));
+    let name = "retention.ms".to_owned();
+    let value = Some("86400000".to_owned());
     let change = AlterConfig { name, operation: AlterOperation::Set, value };
     all(it.admin.incremental_alter_configs(vec![(topic_resource(), vec![change])], false).await)
 }
@@ -226,7 +227,8 @@ impl World {
         clients: &Rc<Clients>,
         call: Call,
     ) -> impl Future<Output = (Outcome, Duration)> + use<> {
-        let (clients, runtime) = (clients.clone(), self.runtime.clone());
+        let clients = clients.clone();
+        let runtime = self.runtime.clone();
         let task = self.runtime.spawn_local("call", async move {
             let begun = runtime.now();
             let outcome = call.1(clients).await;
@@ -270,7 +272,8 @@ fn play<F: Future<Output = ()> + 'static>(
 
 /// Polls a future up to `polls` times and drops it. Returns whether it completed.
 async fn dropped_after(polls: u32, future: impl Future) -> bool {
-    let (mut future, mut left) = (pin!(future), polls);
+    let mut future = pin!(future);
+    let mut left = polls;
     poll_fn(|context| {
         if left == 0 {
             return Poll::Ready(false);
@@ -413,7 +416,8 @@ fn an_idle_partition_holds_up_no_other() {
         // Also assign the second partition, where each fetch waits for half a second once it has
         // reached the log end.
         consumer.assign(vec![at(0), at(1)]);
-        let (begun, mut read) = (clients.runtime.now(), 0);
+        let begun = clients.runtime.now();
+        let mut read = 0;
         while read < 402 {
             read += consumer.poll(Duration::from_secs(5)).await.unwrap().len();
             // Sleep to simulate record processing. This must not delay the consumer's next fetches.

@@ -222,7 +222,8 @@ fn events_stay_consistent_through_rebalances_and_kills() {
     for (seed, protocol) in (0..9).zip(PROTOCOLS.into_iter().cycle()) {
         play(seed, NODE, async move |scene| {
             fill(&scene.base, 100).await;
-            let (runtime, database) = (&scene.runtime, Rc::new(RefCell::new(Database::default())));
+            let runtime = &scene.runtime;
+            let database = Rc::new(RefCell::new(Database::default()));
             let crashes = scene.crash_repeatedly(3);
             for member in 0..3 {
                 let builder =

@@ -79,7 +79,8 @@ fn a_borrowed_record_arrives_in_a_batch_with_its_producer_and_codec() {
                 (record.key, record.value, None)
             );
             assert!(plain.headers().eq(headers.map(|header| (header.key, header.value))));
-            let (info, other) = (plain.batch_info(), tombstone.batch_info());
+            let info = plain.batch_info();
+            let other = tombstone.batch_info();
             assert_eq!(
                 (info.codec, info.is_transactional, info.base_sequence),
                 (Codec::Lz4, false, 0)

@@ -82,7 +82,8 @@ impl Crashes {
 impl ClientFixture {
     /// Kills the node or cuts its power at random moments, and starts it again each time.
     pub fn crash_repeatedly(&self, times: u32) -> Crashes {
-        let (bench, running) = (Rc::clone(&self.bench), Rc::new(Cell::new(true)));
+        let bench = Rc::clone(&self.bench);
+        let running = Rc::new(Cell::new(true));
         let crashes = Crashes(Rc::clone(&running));
         self.bench.sim.driver().spawn_detached("crashes", async move {
             for _ in 0..times {

@@ -114,7 +114,8 @@ impl ThreeNodes {
 
     pub fn create(&self, topic: NewTopic) {
         self.until(Self::all_serve);
-        let (clients, config) = (self.clients.clone(), self.client());
+        let clients = self.clients.clone();
+        let config = self.client();
         self.sim.run_until(async move {
             let admin = Admin::from_properties(&clients, &config).unwrap();
             assert!(admin.create_topics(vec![topic], false).await.unwrap()[0].1.is_ok());
@@ -129,8 +130,10 @@ impl ThreeNodes {
     }
 
     pub fn write(&self, partition: u8) {
-        let (runtime, config) = (self.clients.clone(), self.client());
-        let (written, longest_ms) = (self.written.clone(), self.longest_ms.clone());
+        let runtime = self.clients.clone();
+        let config = self.client();
+        let written = self.written.clone();
+        let longest_ms = self.longest_ms.clone();
         let writing = async move {
             let producer = Producer::from_properties(&runtime, &config).unwrap();
             loop {

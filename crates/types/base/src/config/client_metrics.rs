@@ -85,7 +85,9 @@ fn matching(pattern: &str) -> Result<(), Refusal> {
 /// A rough regex syntax check: brackets and parentheses are balanced, and every quantifier has an
 /// operand.
 fn is_expression(text: &str) -> bool {
-    let (mut groups, mut classes, mut repeatable) = (0_usize, 0_usize, false);
+    let mut groups = 0_usize;
+    let mut classes = 0_usize;
+    let mut repeatable = false;
     let mut chars = text.chars();
     while let Some(c) = chars.next() {
         match c {

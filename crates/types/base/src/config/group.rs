@@ -137,8 +137,8 @@ pub fn validate_all(
         });
     }
     for kind in ["consumer", "share", "streams"] {
-        let (session, heartbeat) =
-            (format!("{kind}.session.timeout.ms"), format!("{kind}.heartbeat.interval.ms"));
+        let session = format!("{kind}.session.timeout.ms");
+        let heartbeat = format!("{kind}.heartbeat.interval.ms");
         if number(&session) <= number(&heartbeat) {
             return Err(GroupConfigError::SessionTimeoutTooShort { session, heartbeat });
         }

@@ -95,7 +95,8 @@ fn is_pem(texts: Texts<'_>, kind: &str) -> Result<bool, ConfigError> {
 pub fn key_store(texts: Texts<'_>) -> Result<Option<Store>, ConfigError> {
     let set = |key: &str| texts(key).filter(|text| !text.is_empty());
     let (key, certificates) = (set("ssl.keystore.key"), set("ssl.keystore.certificate.chain"));
-    let (path, password) = (set("ssl.keystore.location"), texts("ssl.keystore.password"));
+    let path = set("ssl.keystore.location");
+    let password = texts("ssl.keystore.password");
     let key_password = set("ssl.key.password");
     if key.is_none() && certificates.is_none() && path.is_none() {
         if password.is_some_and(|it| !it.is_empty()) {

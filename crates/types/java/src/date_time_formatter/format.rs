@@ -154,12 +154,10 @@ fn zone_field(
     count: usize,
 ) -> Option<String> {
     let offset = zone.rules.offset_s(epoch_ms);
-    let (sign, hours, minutes, seconds) = (
-        if offset < 0 { '-' } else { '+' },
-        offset.abs() / 3600,
-        offset.abs() / 60 % 60,
-        offset.abs() % 60,
-    );
+    let sign = if offset < 0 { '-' } else { '+' };
+    let hours = offset.abs() / 3600;
+    let minutes = offset.abs() / 60 % 60;
+    let seconds = offset.abs() % 60;
     let numeric = |style: usize| {
         let colon = if style == 3 || style == 5 { ":" } else { "" };
         let minutes =

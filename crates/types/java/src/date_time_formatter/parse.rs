@@ -106,7 +106,8 @@ impl<R: ZoneRules> Reader<'_, R> {
     }
 
     fn number(&mut self, letter: char, count: usize, number: i64) -> Option<()> {
-        let (fields, is_lenient) = (&mut self.fields, self.is_lenient);
+        let fields = &mut self.fields;
+        let is_lenient = self.is_lenient;
         let within =
             |least, most| Some(number).filter(|it| is_lenient || (least..=most).contains(it));
         match letter {

@@ -100,7 +100,8 @@ fn response(records: [Records; 2]) -> FetchResponse {
 #[test]
 fn external_records_leave_gaps() {
     for version in 4..=18 {
-        let (one, two) = (vec![1u8; 300], vec![2u8; 5]);
+        let one = vec![1u8; 300];
+        let two = vec![2u8; 5];
         let external =
             |bytes: &Vec<u8>, token| Records::External { len: bytes.len() as u32, token };
         let mut inside = Writer::new();

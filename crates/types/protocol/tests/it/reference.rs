@@ -253,8 +253,8 @@ fn the_table_of_apis_is_the_references() {
             serves(Listener::Controller)
         );
         for version in row.min_version..=row.max_version {
-            let (request, response) =
-                (row.key.request_header_version(version), row.key.response_header_version(version));
+            let request = row.key.request_header_version(version);
+            let response = row.key.response_header_version(version);
             ours += &format!(" {request}/{response}");
         }
         ours.push('\n');

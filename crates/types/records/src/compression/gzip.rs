@@ -87,7 +87,8 @@ impl<'a> Stream<'a> {
                 self.in_member = true;
                 self.members += 1;
             }
-            let (before_in, before_out) = (self.state.total_in(), self.state.total_out());
+            let before_in = self.state.total_in();
+            let before_out = self.state.total_out();
             let status = self.state.decompress(self.input, out, FlushDecompress::None);
             let used = (self.state.total_in() - before_in) as usize;
             let made = (self.state.total_out() - before_out) as usize;

@@ -56,7 +56,8 @@ impl<'a> Stream<'a> {
                 .context
                 .decompress_stream(&mut target, &mut source)
                 .map_err(|_| "invalid frame")?;
-            let (used, made) = (source.pos(), target.pos());
+            let used = source.pos();
+            let made = target.pos();
             self.input = &self.input[used..];
             self.inside_frame = wanted != 0;
             if made > 0 {

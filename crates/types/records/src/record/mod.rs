@@ -418,7 +418,8 @@ mod tests {
 
     #[test]
     fn reads_what_was_built_with_every_codec() {
-        let (mut scratch, mut space) = (Scratch::new(), Vec::new());
+        let mut scratch = Scratch::new();
+        let mut space = Vec::new();
         for codec in Codec::ALL {
             let bytes = sample(codec);
             let batch = BatchView::parse(&bytes).unwrap();
@@ -445,7 +446,8 @@ mod tests {
 
     #[test]
     fn a_wrong_count_is_noticed() {
-        let (mut scratch, mut space) = (Scratch::new(), Vec::new());
+        let mut scratch = Scratch::new();
+        let mut space = Vec::new();
         let mut last = |count: i32| {
             let mut bytes = sample(Codec::None);
             bytes[57..61].copy_from_slice(&count.to_be_bytes());

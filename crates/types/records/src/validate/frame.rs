@@ -134,7 +134,8 @@ fn check_append<'a>(bytes: &'a [u8], rules: &Rules<'_>) -> Result<BatchView<'a>,
 /// (`LogValidator.validateBatch`).
 fn check_header(header: &BatchHeader, rules: &Rules<'_>) -> Result<(), Refusal> {
     let partition = rules.topic_partition;
-    let (base, last) = (header.base_offset, header.last_offset());
+    let base = header.base_offset;
+    let last = header.last_offset();
     let count = header.record_count;
     if header.last_offset_delta < 0 {
         return Err(invalid(format!(

@@ -181,8 +181,11 @@ impl<'a> Walk<'a> {
     /// and maximum timestamp. If those show that a record may be invalid, a second pass checks each
     /// record.
     fn run_ordinary(&mut self, bytes: &[u8], mut at: usize) -> usize {
-        let (first, count) = (self.next, self.header.record_count);
-        let (mut least, mut most, mut all_have_keys) = (i64::MAX, i64::MIN, true);
+        let first = self.next;
+        let count = self.header.record_count;
+        let mut least = i64::MAX;
+        let mut most = i64::MIN;
+        let mut all_have_keys = true;
         let mut next = first;
         while next < count
             && let Some(seen) = brief(bytes, at, next.cast_unsigned())

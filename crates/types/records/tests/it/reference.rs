@@ -142,7 +142,8 @@ fn random_batch(random: &mut Random, codec: Codec, out: &mut Vec<String>) -> Vec
     };
     let mut builder = BatchBuilder::new(options.clone());
     let count = 1 + random.below(20);
-    let (mut delta, mut body) = (0, Vec::new());
+    let mut delta = 0;
+    let mut body = Vec::new();
     for index in 0..count {
         let timestamp =
             if random.one_in(8) { -1 } else { now + random.below(2_000_000) as i64 - 1_000_000 };

@@ -64,7 +64,8 @@ impl Decoder {
             Err(error) if error.is_bad_data() && (part == Part::Key || self.has_warned) => {}
             Err(error) if error.is_bad_data() => {
                 self.has_warned = true;
-                let (partition, offset) = (record.partition, record.offset());
+                let partition = record.partition;
+                let offset = record.offset();
                 eprintln!(
                     "Warning: offset {offset} of partition {partition} cannot be decoded: {error}. \
                      Such values are shown as they are."

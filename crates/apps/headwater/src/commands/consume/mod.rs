@@ -235,7 +235,8 @@ impl Reader<'_> {
 
     /// The next records, or `None` at the end of the topic.
     async fn next_batch(&self, follows: bool) -> Result<Option<Batch>, Failure> {
-        let (mut silences, mut earlier_positions) = (0, None);
+        let mut silences = 0;
+        let mut earlier_positions = None;
         loop {
             let batch = self.consumer.poll(SILENCE).await?;
             if !batch.is_empty() {
@@ -273,7 +274,8 @@ impl Reader<'_> {
     /// Formats a batch of consumed records as output lines. Also returns the next offset to read in
     /// each partition.
     async fn format(&mut self, batch: &Batch) -> Result<(Vec<u8>, Offsets), Failure> {
-        let (mut text, mut next_offsets) = (Vec::new(), Offsets::new());
+        let mut text = Vec::new();
+        let mut next_offsets = Offsets::new();
         for record in batch.records() {
             if self.left == 0 {
                 break;

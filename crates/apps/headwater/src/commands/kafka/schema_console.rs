@@ -225,8 +225,8 @@ fn encoder(
             )
         }
         (None, Some(schema)) => {
-            let (codec, normalize) =
-                (codec_of(schema.clone())?, flag("normalize.schemas") == Some(true));
+            let codec = codec_of(schema.clone())?;
+            let normalize = flag("normalize.schemas") == Some(true);
             let subject = subject(codec.record_name())?;
             let registration = match registers {
                 true => block_on(registry.register(&subject, &schema, normalize))?,

@@ -96,7 +96,8 @@ mod tests {
 
     #[test]
     fn the_node_id_takes_precedence_over_the_roles() {
-        let (node_id, roles) = ("7".to_owned(), "broker,controller".to_owned());
+        let node_id = "7".to_owned();
+        let roles = "broker,controller".to_owned();
         let running = Running { pid: 1, node_id, roles, ..Running::default() };
         let cases = [
             (None, None, true),

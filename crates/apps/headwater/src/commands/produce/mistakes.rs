@@ -23,7 +23,8 @@ impl<'a> Mistakes<'a> {
 
     /// The warnings about one input line's record. Each is printed after the prefix "line N".
     pub fn check(&mut self, record: &Record) -> Vec<String> {
-        let (key, value) = (record.key.as_deref(), record.value.as_deref().unwrap_or_default());
+        let key = record.key.as_deref();
+        let value = record.value.as_deref().unwrap_or_default();
         let mut warnings = Vec::new();
         if is_first(&mut self.saw_carriage_return, || value.contains(&b'\r')) {
             warnings.push(

@@ -143,7 +143,8 @@ pub fn run(arguments: &RedriveArguments) -> Result<ExitCode, Failure> {
     ask(&arguments.server, async |runtime, mut given| {
         registry::remove_settings(&mut given);
         let (now_ms, mut console) = (runtime.wall_clock_ms(), Console::standard());
-        let (clients, options) = (BaseConfig::from_properties(&given)?, arguments.options(now_ms)?);
+        let clients = BaseConfig::from_properties(&given)?;
+        let options = arguments.options(now_ms)?;
         let report = redrive(&runtime, &clients, arguments, &options, &mut console).await?;
         match arguments.format {
             OutputFormat::Json => console.line(report.to_json()),
@@ -164,7 +165,9 @@ async fn redrive(
     options: &Options,
     console: &mut Console,
 ) -> Result<Report, Failure> {
-    let (is_interrupted, sent, mut bar) = (Cell::new(false), Cell::new(0), None);
+    let is_interrupted = Cell::new(false);
+    let sent = Cell::new(0);
+    let mut bar = None;
     let on_progress = |progress: headwater_redrive::Progress| {
         let what = if arguments.execute { "Sending" } else { "Reading" };
         bar.get_or_insert_with(|| Progress::quiet(what, Some(progress.total_offsets)))

@@ -49,8 +49,8 @@ fn show_tables(report: &Report, now_ms: i64, console: &mut Console) {
             .chars()
             .take(MAX_MESSAGE_CHARACTERS)
             .collect();
-        let (source, count) =
-            (or_dash(row.source.as_deref().unwrap_or_default()), row.letters.to_string());
+        let source = or_dash(row.source.as_deref().unwrap_or_default());
+        let count = row.letters.to_string();
         causes.row([
             or_dash(&row.cause),
             source,
@@ -125,8 +125,8 @@ pub fn show(report: &Report, arguments: &RedriveArguments, now_ms: i64, console:
          failed."
     ));
     for target in report.targets.iter().filter(|target| target.is_compacted != Some(false)) {
-        let (topic, verb) =
-            (&target.topic, if target.is_compacted.is_some() { "is" } else { "may be" });
+        let topic = &target.topic;
+        let verb = if target.is_compacted.is_some() { "is" } else { "may be" };
         console.line(format!(
             "Warning: {topic} {verb} compacted, so each record overwrites the current value of its \
              key."

@@ -15,7 +15,9 @@ pub fn pretty(format: SchemaType, stored: &str) -> String {
     if format == SchemaType::Protobuf {
         return stored.trim_end().to_owned() + "\n";
     }
-    let (mut out, mut depth, mut chars) = (String::new(), 0_usize, stored.chars().peekable());
+    let mut out = String::new();
+    let mut depth = 0_usize;
+    let mut chars = stored.chars().peekable();
     let new_line = |out: &mut String, depth| out.extend(["\n", &"  ".repeat(depth)]);
     while let Some(c) = chars.next() {
         if matches!(c, '}' | ']') {
@@ -51,7 +53,8 @@ pub fn pretty(format: SchemaType, stored: &str) -> String {
 /// lines of context. Empty if the texts are equal.
 pub fn diff(old: &str, new: &str) -> String {
     let lines = marked_lines(&old.lines().collect::<Vec<_>>(), &new.lines().collect::<Vec<_>>());
-    let (mut out, mut has_gap) = (String::new(), false);
+    let mut out = String::new();
+    let mut has_gap = false;
     for (index, (mark, line)) in lines.iter().enumerate() {
         let near =
             &lines[index.saturating_sub(CONTEXT_LINES)..lines.len().min(index + CONTEXT_LINES + 1)];

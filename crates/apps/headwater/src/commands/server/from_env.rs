@@ -332,10 +332,8 @@ mod tests {
     #[test]
     fn listeners_get_their_users_from_the_jaas_file() {
         let directory = headwater_testkit::TempDir::new("jaas");
-        let (file, plain) = (
-            directory.join("jaas.conf"),
-            "org.apache.kafka.common.security.plain.PlainLoginModule",
-        );
+        let file = directory.join("jaas.conf");
+        let plain = "org.apache.kafka.common.security.plain.PlainLoginModule";
         let options = format!("-Xmx1G -Djava.security.auth.login.config={}", file.display());
         let own = format!("{plain} required user_own=\"o\";");
         let variables = texts(&[

@@ -27,7 +27,8 @@ const REPORT_INTERVAL: Duration = Duration::from_secs(3);
 /// Starts the process and waits until the node is ready, or reports why it is not.
 pub fn start(directory: &Path, port_file: Option<&Path>, quiet: bool) -> Result<Running, Failure> {
     if let Some(node) = nodes::node_on(directory)? {
-        let (port, program) = (node.port().unwrap_or_default(), banner::program());
+        let port = node.port().unwrap_or_default();
+        let program = banner::program();
         let directory = directory.display();
         return Err(Failure(format!(
             "A node runs on {directory} already. `{program} stop {port}` stops it."
@@ -39,7 +40,8 @@ pub fn start(directory: &Path, port_file: Option<&Path>, quiet: bool) -> Result<
         std::env::args_os().skip(1).filter(|word| word != "--background"),
     )?;
     // No timeout: log recovery may take minutes, and Ctrl-C here does not stop the node.
-    let (mut next_report, mut reported) = (Instant::now() + REPORT_INTERVAL, None);
+    let mut next_report = Instant::now() + REPORT_INTERVAL;
+    let mut reported = None;
     let node = loop {
         // Also wait for the port file, which the node writes after its run file reports readiness.
         if let Some(node) = process.ready()?

@@ -23,8 +23,8 @@ pub fn stored_configuration(directory: &Path, overrides: &[String]) -> Result<No
         allow_public: true,
         ..StartArguments::default()
     };
-    let (member, secured) =
-        (Member::of(directory, &arguments)?, Secured::of(directory, &arguments)?);
+    let member = Member::of(directory, &arguments)?;
+    let secured = Secured::of(directory, &arguments)?;
     configuration(directory, &member, &arguments, secured.as_ref())
 }
 

@@ -14,7 +14,8 @@ pub const SECRET: u32 = 0o600;
 /// Writes a file atomically. Its permissions are never wider than `mode`.
 pub fn put(folder: &Path, name: &str, mode: u32, text: &str) -> Result<(), Failure> {
     fs::create_dir_all(folder).map_err(|error| Failure::about(folder.display(), error))?;
-    let (path, temporary) = (folder.join(name), folder.join(format!("{name}.tmp")));
+    let path = folder.join(name);
+    let temporary = folder.join(format!("{name}.tmp"));
     let written = (|| {
         let _ = fs::remove_file(&temporary);
         let mut file = File::options().write(true).create_new(true).mode(mode).open(&temporary)?;

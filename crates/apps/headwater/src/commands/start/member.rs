@@ -64,7 +64,8 @@ impl Member {
     /// directory. A standalone node, which has no controller port, writes nothing.
     pub fn save(&self, folder: &Path) -> Result<(), Failure> {
         let Some(port) = self.controller_port else { return Ok(()) };
-        let (listen, port) = (self.listen.to_string(), port.to_string());
+        let listen = self.listen.to_string();
+        let port = port.to_string();
         // Store the services' directory as a relative path where possible, so that a whole
         // cluster's directory can be moved.
         let shared = self

@@ -66,8 +66,8 @@ pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
             data_directory::choose(arguments.data.as_deref())?
         };
         // Validate the configuration in this process, before anything is created.
-        let (member, secured) =
-            (Member::of(&directory, arguments)?, Secured::of(&directory, arguments)?);
+        let member = Member::of(&directory, arguments)?;
+        let secured = Secured::of(&directory, arguments)?;
         let config = configuration(&directory, &member, arguments, secured.as_ref())?;
         services::plan(&member, arguments, &config, secured.as_ref())?;
         let node = background::start(&directory, arguments.port_file.as_deref(), arguments.quiet)?;

@@ -287,7 +287,8 @@ impl Started {
                 .extract_if(.., |node| !matches!(node.child.try_wait(), Ok(None)))
                 .filter(|_| !quiet)
             {
-                let (program, directory) = (banner::program(), node.directory.display());
+                let program = banner::program();
+                let directory = node.directory.display();
                 // Ignore write errors, so that the other nodes keep running if standard output is
                 // closed.
                 let _ = writeln!(
@@ -346,8 +347,8 @@ async fn announce(
         false => "Ctrl-C stops them.".to_owned(),
     };
     let ready = Ready { port_file: arguments.port_file.clone(), ephemeral, ..Ready::default() };
-    let (address, client_config) =
-        (first.address().unwrap_or_default(), first.client_config.as_deref());
+    let address = first.address().unwrap_or_default();
+    let client_config = first.client_config.as_deref();
     first_topics::make(
         runtime,
         &address,

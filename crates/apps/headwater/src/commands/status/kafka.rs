@@ -53,7 +53,9 @@ fn probe_brokers(health: &mut Health, timeout: Duration) {
     let view = &mut health.nodes.view;
     let down = probe::unreachable(&probe::unconfirmed_brokers(view), timeout);
     for it in view.partitions.iter().filter(|it| down.contains(&it.leader)) {
-        let (index, leader, isr) = (it.name.partition.0, Some(it.leader), it.isr.clone());
+        let index = it.name.partition.0;
+        let leader = Some(it.leader);
+        let isr = it.isr.clone();
         let description =
             PartitionDescription { index, leader, isr, ..PartitionDescription::default() };
         health.leaderless.partitions.push((it.name.topic.clone(), description));
@@ -215,7 +217,8 @@ impl Broker<'_> {
                 // Count a broker that fetches the metadata log as running, even if its advertised
                 // address is unreachable from here, as in a container's health check.
                 silent.retain(|id| !fetches_metadata(&quorum, *id));
-                let (leader, epoch) = (quorum.leader_id.into(), quorum.leader_epoch.into());
+                let leader = quorum.leader_id.into();
+                let epoch = quorum.leader_epoch.into();
                 Some(Quorum {
                     leader,
                     epoch,

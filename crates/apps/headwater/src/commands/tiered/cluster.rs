@@ -35,8 +35,9 @@ pub fn partition_name(topic: &str, index: i32) -> TopicPartition {
 
 impl<'a> Cluster<'a> {
     pub fn new(runtime: &'a Runtime, admin: &'a Admin, topic: Option<&'a str>) -> Self {
-        let (metadata, log_starts, local_starts) =
-            (RemoteMetadata::new(runtime, admin), BTreeMap::new(), BTreeMap::new());
+        let metadata = RemoteMetadata::new(runtime, admin);
+        let log_starts = BTreeMap::new();
+        let local_starts = BTreeMap::new();
         Self { runtime, topic, metadata, topics: Vec::new(), admin, log_starts, local_starts }
     }
 
@@ -66,7 +67,8 @@ impl<'a> Cluster<'a> {
         names.extend(self.partitions().map(|(first, _)| first.topic.clone()));
         let names: Vec<_> =
             names.into_iter().filter(|name| self.selects(name) && !is_system_topic(name)).collect();
-        let (mut partitions, mut offsets) = (Vec::new(), BTreeMap::new());
+        let mut partitions = Vec::new();
+        let mut offsets = BTreeMap::new();
         self.topics.clear();
         for (name, described) in self.admin.describe_topics(&names).await? {
             let Some(topic) = if_exists(&name, described)? else { continue };

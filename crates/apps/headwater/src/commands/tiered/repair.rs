@@ -25,9 +25,10 @@ pub async fn sweep(
     let mut partitions = Vec::new();
     for (first, segments) in cluster.abandoned() {
         let (topic, id) = (&first.topic, first.partition);
-        let (count, bytes) =
-            (segments.iter().count() as u64, segments.iter().map(|(it, _)| it.bytes).sum::<u64>());
-        let (index, topic_id) = (id.partition.0, id.topic_id.to_string());
+        let count = segments.iter().count() as u64;
+        let bytes = segments.iter().map(|(it, _)| it.bytes).sum::<u64>();
+        let index = id.partition.0;
+        let topic_id = id.topic_id.to_string();
         observer.say(&format!(
             "{topic}-{index} (topic id {topic_id}): {}, {}",
             things(count, "segment"),
@@ -70,7 +71,9 @@ pub async fn rebuild(
     let mut unknown = objects.list(cluster.topic).await?;
     cluster.refresh().await?;
     cluster.remove_known(&mut unknown);
-    let (mut added, mut skipped, mut problems) = (0_u64, 0_u64, Vec::new());
+    let mut added = 0_u64;
+    let mut skipped = 0_u64;
+    let mut problems = Vec::new();
     for key in unknown.keys().filter(|key| key.ends_with(ObjectKind::Manifest.suffix())) {
         match read_segment(objects, key, &unknown).await {
             Ok(segment) if cluster.has_topic_of(&segment) => {

@@ -88,12 +88,15 @@ async fn check_segments<'a>(
     deep: bool,
     observer: &mut dyn Observer,
 ) -> Result<Vec<(&'a Arc<RemoteSegment>, Problem)>, Failure> {
-    let (runtime, mut failed, mut done) = (&objects.runtime, Vec::new(), 0);
+    let runtime = &objects.runtime;
+    let mut failed = Vec::new();
+    let mut done = 0;
     for group in segments.chunks(CONCURRENT_SEGMENTS) {
         let mut checks = Vec::new();
         for segment in group {
-            let (objects, segment, listing) =
-                (objects.clone(), Arc::clone(segment), Rc::clone(listing));
+            let objects = objects.clone();
+            let segment = Arc::clone(segment);
+            let listing = Rc::clone(listing);
             checks.push(runtime.spawn_local("verify-segment", async move {
                 objects.check(&segment, &listing, deep).await
             }));

@@ -170,7 +170,8 @@ fn partitions(target: &mut Target) {
                 topics: vec![ReassignableTopic { name: "plain".to_owned(), partitions }],
                 ..AlterPartitionReassignmentsRequest::default()
             };
-            let (name, bytes) = (format!("reassigned {what}"), body(&request, version));
+            let name = format!("reassigned {what}");
+            let bytes = body(&request, version);
             target.ask_raw(&name, ApiKey::AlterPartitionReassignments, version, &bytes);
         }
     }

@@ -114,7 +114,8 @@ pub fn by_identity(lines: Vec<String>) -> Vec<String> {
 
 fn renamed(line: &str, names: &BTreeMap<String, String>) -> String {
     let Some((path, value)) = line.split_once(" = ") else { return line.to_owned() };
-    let (mut element, mut shown) = (String::new(), Vec::new());
+    let mut element = String::new();
+    let mut shown = Vec::new();
     for part in path.split('.') {
         if !element.is_empty() {
             element.push('.');

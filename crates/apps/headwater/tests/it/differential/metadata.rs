@@ -64,7 +64,8 @@ fn lists(target: &mut Target) {
             metadata(v, named(&[name]), false)
         });
     }
-    let (long, longest) = ("x".repeat(250), "x".repeat(249));
+    let long = "x".repeat(250);
+    let longest = "x".repeat(249);
     target.ask_each("name: too long", key, [0, 4, 12], |v| metadata(v, named(&[&long]), true));
     target.ask_each("name: the longest", key, [4, 12], |v| metadata(v, named(&[&longest]), false));
     target.ask_each("name: odd, to be created", key, [0, 9, 12], |v| {

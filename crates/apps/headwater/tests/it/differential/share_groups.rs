@@ -56,7 +56,8 @@ pub fn chapter(target: &mut Target) {
 }
 
 fn heartbeat(member: &str, member_epoch: i32) -> ShareGroupHeartbeatRequest {
-    let (group_id, member_id) = (GROUP.to_owned(), member.to_owned());
+    let group_id = GROUP.to_owned();
+    let member_id = member.to_owned();
     let subscribed_topic_names = (member_epoch == 0).then(|| vec![TOPIC.to_owned()]);
     ShareGroupHeartbeatRequest {
         group_id,

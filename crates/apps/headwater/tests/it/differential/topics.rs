@@ -94,8 +94,8 @@ fn delete(target: &Target, version: i16, names: &[&str]) -> Vec<u8> {
 fn deletions(target: &mut Target) {
     let key = ApiKey::DeleteTopics;
     for version in versions::<DeleteTopicsRequest>() {
-        let (fresh, assigned) =
-            (format!("fresh-v{}", version + 1), format!("assigned-v{}", version + 1));
+        let fresh = format!("fresh-v{}", version + 1);
+        let assigned = format!("assigned-v{}", version + 1);
         for (what, names) in [
             ("an unknown topic", vec!["nowhere"]),
             ("no name", vec![""]),

@@ -96,7 +96,8 @@ fn await_user(target: &mut Target, user: &str) {
 fn request(changes: &[Change<'_>]) -> AlterUserScramCredentialsRequest {
     let mut request = AlterUserScramCredentialsRequest::default();
     for (name, mechanism, iterations) in changes {
-        let (name, mechanism) = ((*name).to_owned(), *mechanism);
+        let name = (*name).to_owned();
+        let mechanism = *mechanism;
         match *iterations {
             None => request.deletions.push(ScramCredentialDeletion { name, mechanism }),
             Some(iterations) => request.upsertions.push(ScramCredentialUpsertion {

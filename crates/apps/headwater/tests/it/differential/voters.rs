@@ -66,7 +66,8 @@ pub(super) fn ask_all(target: &mut Target, epoch: i32) {
     let rival = vote_request(METADATA_TOPIC, STRANGER, epoch);
     ask(target, "of a rival", &rival);
     ask(target, "for another voter", &vote::VoteRequest { voter_id: 8, ..rival });
-    let (cluster_id, voter_id) = (None, STRANGER);
+    let cluster_id = None;
+    let voter_id = STRANGER;
     ask(
         target,
         "without directory",

@@ -17,7 +17,8 @@ fn d5_a_directory_that_disappears_goes_offline_at_its_next_use() {
     let [in_a, in_b] = it.partitions;
     let mut client = it.node.client();
     assert_eq!(produce(&mut client, in_b, "first"), 0);
-    let (b, away) = (it.folder.path().join("b"), it.folder.path().join("away"));
+    let b = it.folder.path().join("b");
+    let away = it.folder.path().join("away");
     std::fs::rename(&b, &away).unwrap();
     // This write may still succeed through the open files. The next checkpoint fails because the
     // log directory is gone, which takes it offline.
@@ -182,7 +183,8 @@ fn d5_failure_of_all_directories_at_startup_is_reported() {
     let TwoDirectories { folder, shim, node, .. } = it;
     node.stop();
     shim.fail(&[("open", EIO, 0, "/b/"), ("open", EIO, 0, "/a/")]);
-    let (a, b) = (folder.path().join("a"), folder.path().join("b"));
+    let a = folder.path().join("a");
+    let b = folder.path().join("b");
     let log_dirs = format!("log.dirs={},{}", a.display(), b.display());
     let mut command = command(&folder, &[&log_dirs]);
     shim.load(&mut command);

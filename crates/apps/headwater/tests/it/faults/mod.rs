@@ -80,7 +80,8 @@ fn start(folder: &TestDir, shim: &Shim) -> Node {
 
 fn start_with_checkpoints(folder: &TestDir, shim: &Shim, interval_ms: u32) -> Node {
     let interval = format!("log.flush.offset.checkpoint.interval.ms={interval_ms}");
-    let (a, b) = (folder.path().join("a"), folder.path().join("b"));
+    let a = folder.path().join("a");
+    let b = folder.path().join("b");
     let log_dirs = format!("log.dirs={},{}", a.display(), b.display());
     let metadata = format!("metadata.log.dir={}", a.display());
     let mut command = command(folder, &[&log_dirs, &metadata, &interval]);

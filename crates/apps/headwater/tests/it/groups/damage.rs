@@ -21,7 +21,8 @@ const PARTITIONS: i32 = 100;
 
 /// The byte position of each batch.
 fn starts(bytes: &[u8]) -> Vec<usize> {
-    let (mut found, mut at) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut at = 0;
     while let Some(length) = bytes.get(at + 8..at + 12) {
         match u32::from_be_bytes(length.try_into().unwrap()) as usize {
             0 => break,
@@ -43,7 +44,8 @@ fn check(damage: impl Fn(&mut [u8], usize), said: &str) {
     // startup.
     let node = Node::start_with(&folder, &["offsets.topic.segment.bytes=1048576"]);
     node.client().create_topic("t", PARTITIONS, &[]);
-    let (mut member, mut other) = (Member::new(&node, "g"), Member::new(&node, OTHER));
+    let mut member = Member::new(&node, "g");
+    let mut other = Member::new(&node, OTHER);
     let metadata = "m".repeat(2_000);
     for offset in 1..=10 {
         assert_eq!(member.commit(PARTITIONS, offset, &metadata), ErrorCode::None);
@@ -57,7 +59,8 @@ fn check(damage: impl Fn(&mut [u8], usize), said: &str) {
     std::fs::write(&path, &bytes).unwrap();
 
     let node = Node::start(&folder);
-    let (mut member, mut other) = (member.reconnected(&node), other.reconnected(&node));
+    let mut member = member.reconnected(&node);
+    let mut other = other.reconnected(&node);
     assert_eq!(other.offsets(), [(0, 10)]);
     assert_eq!(member.commit(1, 11, ""), ErrorCode::NotCoordinator, "{}", log_of(&folder));
     let listed = headwater_testkit::wait_for("the other partitions are loaded", || {

@@ -92,7 +92,8 @@ fn t3_killed_in_the_middle_of_a_rebalance() {
     node = Node::start(&folder);
     leader = leader.reconnected(&node);
     other = other.reconnected(&node);
-    let (one, two) = (leader.id.clone(), other.id.clone());
+    let one = leader.id.clone();
+    let two = other.id.clone();
     let told = leader.sync(&[(&one, b"a"), (&two, b"b")]).0;
     assert_eq!(told, ErrorCode::IllegalGeneration, "the new generation was never written down");
     assert_eq!(leader.commit(2, 4, ""), ErrorCode::IllegalGeneration);
@@ -108,7 +109,8 @@ fn t3_killed_in_the_middle_of_a_rebalance() {
     assert_eq!(leader.join().error_code, 0);
     assert_eq!(other.joined().error_code, 0);
     other.ask_to_sync(&[]);
-    let (one, two) = (leader.id.clone(), other.id.clone());
+    let one = leader.id.clone();
+    let two = other.id.clone();
     assert_eq!(leader.sync(&[(&one, b"a"), (&two, b"b")]).0, ErrorCode::None);
     assert_eq!(other.synced(), (ErrorCode::None, b"b".to_vec()));
     node.kill();
@@ -160,7 +162,8 @@ fn t3_killed_before_the_offsets_of_a_deleted_topic_are_forgotten() {
     assert_eq!(member.commit(1, 7, ""), ErrorCode::None);
     assert_eq!((member.offsets(), offset_by_id(&mut member.client)), (vec![(0, 7)], 7));
     node.kill();
-    let (data, kept) = (folder.path().join("data"), folder.path().join("kept"));
+    let data = folder.path().join("data");
+    let kept = folder.path().join("kept");
     copy(&data, &kept);
     node = Node::start(&folder);
     node.client().delete_topic("t");

@@ -23,7 +23,8 @@ fn two(first: &mut Member, second: &mut Member) {
     assert_eq!(second.joined().error_code, 0);
     assert_eq!(first.generation, second.generation);
     second.ask_to_sync(&[]);
-    let (one, other) = (first.id.clone(), second.id.clone());
+    let one = first.id.clone();
+    let other = second.id.clone();
     assert_eq!(first.sync(&[(&one, b"a"), (&other, b"b")]), (ErrorCode::None, b"a".to_vec()));
     assert_eq!(second.synced(), (ErrorCode::None, b"b".to_vec()));
 }

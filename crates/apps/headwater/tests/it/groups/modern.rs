@@ -124,7 +124,8 @@ fn t1_a_member_of_an_old_epoch_commits_nothing_and_one_that_paused_is_out() {
         one.owned.iter().chain(&other.owned).flat_map(|(_, given)| given.clone()).collect();
     let distinct: std::collections::BTreeSet<i32> = both.iter().copied().collect();
     assert_eq!(distinct.len(), 4, "nothing is owned twice: {both:?}");
-    let (kept, moved) = (one.owned[0].1[0], other.owned[0].1[0]);
+    let kept = one.owned[0].1[0];
+    let moved = other.owned[0].1[0];
     let epoch = one.epoch;
     // With its old epoch the member may commit a partition that it has kept (KIP-1251), but not one
     // that was reassigned.

@@ -22,7 +22,8 @@ fn records_that_are_too_large_are_refused_alone() {
     waits.ask_to_sync(&[]);
     // The leader's assignments exceed the size limit. Only the leader gets the error, and it can
     // retry.
-    let (one, other) = (member.id.clone(), waits.id.clone());
+    let one = member.id.clone();
+    let other = waits.id.clone();
     let large = vec![b'x'; 2 << 20];
     assert_eq!(member.sync(&[(&one, &large), (&other, b"b")]).0, ErrorCode::UnknownServerError);
     assert_eq!(member.heartbeat(), ErrorCode::None);

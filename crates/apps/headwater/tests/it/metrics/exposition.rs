@@ -48,7 +48,8 @@ pub fn parse(text: &str, open_metrics: bool) -> Exposition {
         assert_eq!(lines.pop(), Some("# EOF"), "the end is not marked");
     }
     let mut out = Exposition::default();
-    let (mut family, mut seen) = (Family::default(), BTreeSet::new());
+    let mut family = Family::default();
+    let mut seen = BTreeSet::new();
     for line in lines {
         if let Some(comment) = line.strip_prefix("# ") {
             let (word, rest) = comment.split_once(' ').expect(line);
@@ -123,7 +124,8 @@ fn sample(line: &str) -> (String, BTreeMap<String, String>, f64) {
 
 /// A label's value up to its closing quote, and the remaining text.
 fn quoted<'a>(text: &'a str, line: &str) -> (String, &'a str) {
-    let (mut value, mut chars) = (String::new(), text.char_indices());
+    let mut value = String::new();
+    let mut chars = text.char_indices();
     while let Some((at, c)) = chars.next() {
         match c {
             '"' => return (value, &text[at + 1..]),

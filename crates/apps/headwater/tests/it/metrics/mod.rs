@@ -132,8 +132,8 @@ fn both_formats_say_the_same() {
         open.headers["content-type"],
         "application/openmetrics-text; version=1.0.0; charset=utf-8"
     );
-    let (plain, open) =
-        (exposition::parse(&plain.body, false), exposition::parse(&open.body, true));
+    let plain = exposition::parse(&plain.body, false);
+    let open = exposition::parse(&open.body, true);
     assert_eq!(plain.names(), open.names());
     let head = http::ask(address, &format!("HEAD /metrics HTTP/1.1\r\nHost: {address}\r\n\r\n"));
     assert_eq!((head.status, head.body.as_str()), (200, ""));

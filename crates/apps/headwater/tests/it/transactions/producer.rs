@@ -230,7 +230,8 @@ impl Producer {
 
     /// Sends EndTxn. With KIP-890 the response has the epoch of the next transaction.
     pub fn end(&mut self, client: &mut Client, committed: bool) -> ErrorCode {
-        let (request, version) = (self.end_request(committed), self.end_version());
+        let request = self.end_request(committed);
+        let version = self.end_version();
         let mut answer = EndTxnResponse::default();
         let error = retry_transient(|| {
             answer = client.call(ApiKey::EndTxn, version, &request);
@@ -260,7 +261,8 @@ pub fn committed(client: &mut Client) -> Vec<i64> {
         std::thread::sleep(Duration::from_millis(10));
     };
     let aborted = part.aborted_transactions.clone().unwrap_or_default();
-    let (mut found, mut hidden) = (Vec::new(), BTreeSet::new());
+    let mut found = Vec::new();
+    let mut hidden = BTreeSet::new();
     for batch in batches(part.records.bytes().unwrap_or_default()) {
         let batch = batch.unwrap();
         let header = batch.header();

@@ -122,8 +122,8 @@ async fn one_batch_with_repeated_keys_deletes_and_bad_rows() {
             .run("CREATE TABLE mixed (id BIGINT PRIMARY KEY, name VARCHAR(9) NOT NULL UNIQUE)")
             .await;
         let mut task = start(&JdbcSink, &database, UPSERT).await;
-        let (name, delete) =
-            (|id, name: &str| named("mixed", id, name), |id| keyed("mixed", id, None));
+        let name = |id, name: &str| named("mixed", id, name);
+        let delete = |id| keyed("mixed", id, None);
         put(
             &mut *task,
             vec![
@@ -317,7 +317,8 @@ fn envelope(operation: &str, id: i64, name: &str, text: &str) -> Record {
         "row",
         vec![("Name", Schema::string(), name.into()), ("text", Schema::string(), text.into())],
     );
-    let (source, schema) = (row(&[("table", "events".into())]), after.schema().clone());
+    let source = row(&[("table", "events".into())]);
+    let schema = after.schema().clone();
     let after = if "dt".contains(operation) { Value::Null } else { after.into() };
     let fields = vec![
         ("after", schema, after),
@@ -397,7 +398,8 @@ async fn every_kind_of_value_arrives() {
             ("value", Schema::required(SchemaType::Bytes), vec![1u8].into()),
         ],
     );
-    let (nested, uuid) = (row(&[("a", 1.into())]), "6ba7b810-9dad-11d1-80b4-00c04fd430c8");
+    let nested = row(&[("a", 1.into())]);
+    let uuid = "6ba7b810-9dad-11d1-80b4-00c04fd430c8";
     let strings = SchemaBuilder::array(Schema::optional(SchemaType::String)).build();
     let cases = [
         (plain(true.into()), ["t", "1", "1"]),

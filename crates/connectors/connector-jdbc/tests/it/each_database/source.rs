@@ -47,8 +47,9 @@ async fn start(
 /// Polls the task until it has returned at least `count` records. Returns all records and their
 /// merged source offsets.
 async fn read(task: &mut dyn SourceTask, count: usize) -> (Vec<Record>, SourceOffsets) {
-    let (deadline, mut records, mut offsets) =
-        (Instant::now() + Duration::from_secs(60), Vec::new(), SourceOffsets::new());
+    let deadline = Instant::now() + Duration::from_secs(60);
+    let mut records = Vec::new();
+    let mut offsets = SourceOffsets::new();
     while records.len() < count {
         assert!(Instant::now() < deadline, "only {} records", records.len());
         let batch = task.poll().await.expect("a poll");

@@ -334,7 +334,8 @@ impl Format for Events {
     }
 
     fn snapshot_stages(&self, namespace: &Namespace) -> Option<Vec<Document>> {
-        let (name, listed) = (namespace.to_string(), &self.settings.snapshot_tables);
+        let name = namespace.to_string();
+        let listed = &self.settings.snapshot_tables;
         let is_read = self.selection.collections.accepts(&name)
             && (listed.is_empty() || listed.matches(&name));
         is_read.then(|| {

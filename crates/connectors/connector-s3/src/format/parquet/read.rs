@@ -63,7 +63,8 @@ fn value_of(field: &Field, schema: &Schema) -> Option<Value> {
             )
         }
         Field::MapInternal(map) => {
-            let (keys, values) = (schema.key_schema()?, schema.value_schema()?);
+            let keys = schema.key_schema()?;
+            let values = schema.value_schema()?;
             let entry =
                 |(key, value): &(Field, Field)| value_of(key, keys).zip(value_of(value, values));
             Value::Map(map.entries().iter().map(entry).collect::<Option<_>>()?)

@@ -190,7 +190,8 @@ fn split(
             }
         }
         Value::Map(entries) => {
-            let (keys, values) = (require(schema.key_schema())?, require(schema.value_schema())?);
+            let keys = require(schema.key_schema())?;
+            let values = require(schema.value_schema())?;
             for (index, (key, value)) in entries.iter().enumerate() {
                 count = split(columns, keys, false, key, item_levels(index))?;
                 count += split(
@@ -273,7 +274,8 @@ impl Column {
         take: impl Fn(&mut Bytes) -> T::T,
     ) -> Result<(), ParquetError> {
         let present = writer.get_descriptor().max_def_level();
-        let (mut data, mut start) = (Bytes::from(self.data), 0);
+        let mut data = Bytes::from(self.data);
+        let mut start = 0;
         while start < self.definition_levels.len() {
             let mut end = (start + WRITE_BATCH_LEVELS).min(self.definition_levels.len());
             end += self.repetition_levels[end..].iter().take_while(|level| **level != 0).count();

@@ -294,7 +294,8 @@ impl Transform for ExtractNewRecordState {
             return Ok(Some(record));
         }
         let mut event = require_struct(std::mem::take(&mut record.value.value), PURPOSE)?;
-        let (schema, rewrites) = (event.schema().clone(), self.deletes == Deletes::Rewrite);
+        let schema = event.schema().clone();
+        let rewrites = self.deletes == Deletes::Rewrite;
         let plan = self.plans.get_or_try_insert(&schema, || {
             Plan::new(&schema, rewrites, &self.added_fields, &self.added_headers)
         })?;

@@ -101,8 +101,8 @@ impl Play {
         self.ask(&create_request(&TOPICS.map(words)))?;
         for topic in self.quorum.image().topics.iter() {
             for (index, known) in topic.partitions() {
-                let (complete, may_lose) =
-                    (known.isr.iter().copied().collect(), &*topic.name == "available");
+                let complete = known.isr.iter().copied().collect();
+                let may_lose = &*topic.name == "available";
                 let truth = Truth { known: (**known).clone(), complete, may_lose };
                 self.partitions.push(Replicated {
                     topic: topic.id,
@@ -223,8 +223,8 @@ impl Play {
     /// caught up or is lagging.
     fn propose(&mut self, partition: usize) {
         let known = &self.partitions[partition].truth.known;
-        let (leader, follower) =
-            (known.leader, known.replicas[self.random.below(known.replicas.len())]);
+        let leader = known.leader;
+        let follower = known.replicas[self.random.below(known.replicas.len())];
         let joins = !known.isr.contains(&follower);
         let Some(epoch) = self.epoch(leader) else { return };
         if follower == leader
@@ -283,11 +283,13 @@ impl Play {
     }
 
     fn wait(&mut self, ms: i64) -> Checked {
-        let (before, since_ms) = (self.quorum.image().cluster.clone(), self.quorum.active_since_ms);
+        let before = self.quorum.image().cluster.clone();
+        let since_ms = self.quorum.active_since_ms;
         self.quorum.now_ms += ms;
         while self.ask(&FenceStaleBroker)? == Some(true) {}
         for id in before.brokers().filter(|it| !it.fenced).map(|it| it.id) {
-            let (heard_ms, now_ms) = (self.process(id).heard_ms, self.quorum.now_ms);
+            let heard_ms = self.process(id).heard_ms;
+            let now_ms = self.quorum.now_ms;
             let is_silent = |since_ms: i64| now_ms - heard_ms.max(since_ms) > SESSION_MS;
             match self.quorum.image().cluster.broker(id).is_some_and(|it| it.fenced) {
                 true => ensure(is_silent(since_ms), "the_heard_stay", id)?,
@@ -302,7 +304,8 @@ impl Play {
     /// Randomly starts or cancels a partition reassignment, even if one is already in progress.
     fn reassign(&mut self, partition: usize) -> Checked {
         let Replicated { topic, index, .. } = self.partitions[partition];
-        let (first, count) = (self.random.below(BROKERS), 2 + self.random.below(2));
+        let first = self.random.below(BROKERS);
+        let count = 2 + self.random.below(2);
         let replicas = (!self.random.one_in(4))
             .then(|| (first..first + count).map(|id| (id % BROKERS) as i32).collect());
         let name =

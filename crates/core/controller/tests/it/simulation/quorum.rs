@@ -27,7 +27,8 @@ pub struct Quorum {
 impl Quorum {
     pub fn new(seed: u64, planted: PlantedBug, bootstrap: Bootstrap) -> Self {
         let standby = Controller::new(config(9, false, &[]));
-        let (active, random) = (standby.clone(), Random::new(!seed));
+        let active = standby.clone();
+        let random = Random::new(!seed);
         let mut quorum = Self {
             active,
             now_ms: 0,

@@ -28,7 +28,8 @@ impl Topology {
             .iter()
             .map(|it| (Arc::from(it.subtopology_id.as_str()), it.clone()))
             .collect();
-        let (mut consumers, mut required_topics) = (BTreeMap::new(), BTreeSet::new());
+        let mut consumers = BTreeMap::new();
+        let mut required_topics = BTreeSet::new();
         for (id, subtopology) in &subtopologies {
             consumers
                 .extend(input_topics(subtopology).map(|topic| (topic.to_owned(), Arc::clone(id))));

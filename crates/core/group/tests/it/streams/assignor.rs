@@ -48,7 +48,8 @@ fn assignments_are_complete_even_and_sticky() {
                 .map(|it| it.tasks as usize)
                 .sum::<usize>()
         };
-        let (standbys, mut members) = (random.below(3), Vec::new());
+        let standbys = random.below(3);
+        let mut members = Vec::new();
         for _ in 0..10 {
             if members.len() > 1 && random.one_in(3) {
                 members.remove(random.below(members.len()));

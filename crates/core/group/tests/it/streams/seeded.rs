@@ -30,7 +30,8 @@ fn check_ownership(app: &mut App, seed: u64) {
 #[test]
 fn no_task_has_two_owners_and_the_group_becomes_stable() {
     for seed in seeds(25) {
-        let (mut random, mut tasks) = (Random::new(seed), 3);
+        let mut random = Random::new(seed);
+        let mut tasks = 3;
         let mut app = App::stateful(tasks);
         app.world.large = true;
         for _ in 0..100 {

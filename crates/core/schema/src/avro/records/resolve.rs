@@ -17,7 +17,8 @@ pub fn resolve(
     record: &[u8],
     out: &mut Vec<u8>,
 ) -> Walked {
-    let (start, mut with_length) = (out.len(), Vec::new());
+    let start = out.len();
+    let mut with_length = Vec::new();
     if writer.is_raw_bytes() {
         write_bytes(&mut with_length, record);
     }
@@ -64,7 +65,8 @@ fn matches(reader: &Node, writer: &Node) -> bool {
 impl Resolver<'_, '_> {
     fn value(&mut self, reader_id: NodeId, writer_id: NodeId) -> Walked {
         self.input.reader.budget.descend().map_err(too_complex)?;
-        let (reader, writer) = (&self.reader.nodes[reader_id], &self.writer.nodes[writer_id]);
+        let reader = &self.reader.nodes[reader_id];
+        let writer = &self.writer.nodes[writer_id];
         match (&reader.shape, &writer.shape) {
             (_, Shape::Union(branches)) => {
                 let branch = *self.input.reader.branch(branches)?;
@@ -147,7 +149,8 @@ impl Resolver<'_, '_> {
             };
             outcome.map_err(|stop| stop.in_field(&field.name))?;
         }
-        let (mut end, mut is_in_order) = (start, true);
+        let mut end = start;
+        let mut is_in_order = true;
         for (field, range) in reader.fields.iter().zip(&mut written) {
             let before = self.out.len();
             if range.is_none() {

@@ -74,7 +74,8 @@ impl<'a> Comparison<'a> {
         rules: Pair<&'a ObjectRules>,
         found: &mut Entries<'a>,
     ) -> Result<(), Exhausted> {
-        let (node, step) = (&self.schemas.reader.nodes[reader], Step::Property(name));
+        let node = &self.schemas.reader.nodes[reader];
+        let step = Step::Property(name);
         let is_required = rules.reader.required.contains(name);
         if is_open(rules.writer) {
             let kind = match (&node.shape, is_required, node.has_default) {
@@ -113,7 +114,8 @@ impl<'a> Comparison<'a> {
         if is_open(reader_rules) {
             return Ok(());
         }
-        let (undeclared, step) = (self.undeclared(reader_rules, name)?, Step::Property(name));
+        let undeclared = self.undeclared(reader_rules, name)?;
+        let step = Step::Property(name);
         for reader in undeclared.schemas {
             if !self.compare_below(step, Pair { reader, writer }, found)? {
                 let kind = "PROPERTY_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL";

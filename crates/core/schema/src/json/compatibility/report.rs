@@ -67,7 +67,8 @@ impl<'a> Entry<'a> {
 /// Flattens the nested incompatibility lists, starting at `root`, into one list with full schema
 /// paths. Stops after `MAX_INCOMPATIBILITIES` entries.
 pub fn flatten(lists: &[Vec<Entry<'_>>], root: ListId) -> Result<Vec<Incompatibility>, Exhausted> {
-    let (mut findings, mut budget) = (Findings::default(), Budget::new(MAX_STEPS));
+    let mut findings = Findings::default();
+    let mut budget = Budget::new(MAX_STEPS);
     let mut stack = vec![(Step::Here, lists[root].iter())];
     while let Some((_, entries)) =
         stack.last_mut().filter(|_| findings.count() < MAX_INCOMPATIBILITIES)

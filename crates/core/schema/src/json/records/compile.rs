@@ -22,7 +22,8 @@ use crate::value::decimal::Decimal;
 const BASE_STEPS: usize = 128 << 10;
 
 pub fn compile(text: &str, dependencies: &[Dependency<'_>]) -> Result<Validator, SchemaError> {
-    let (document, documents) = (parse_document(text)?, parse_dependencies(dependencies)?);
+    let document = parse_document(text)?;
+    let documents = parse_dependencies(dependencies)?;
     let (resolver, root) = Resolver::new(&document, &documents)?;
     // Scale the compilation budget with the schema's size to bound memory, because a short regex
     // can compile to a large program.
@@ -295,10 +296,8 @@ impl<'a> Keywords<'_, 'a> {
             self.rules.push(Rule::Items { tuple, rest });
         }
         if let Some(schema) = self.schema("contains") {
-            let (min, max) = (
-                self.count("minContains").unwrap_or(1),
-                self.count("maxContains").unwrap_or(usize::MAX),
-            );
+            let min = self.count("minContains").unwrap_or(1);
+            let max = self.count("maxContains").unwrap_or(usize::MAX);
             let evaluates = self.at.draft == Draft::V2020;
             self.rules.push(Rule::Contains { schema, count: CountRange { min, max }, evaluates });
         }

@@ -186,7 +186,8 @@ impl Validator {
     /// Collects the validation rules of the `pending` subschemas, following references,
     /// combinations and conditional branches.
     fn rules_from(&self, mut pending: Vec<NodeId>) -> Vec<&Rule> {
-        let (mut seen, mut rules) = (BTreeSet::new(), Vec::new());
+        let mut seen = BTreeSet::new();
+        let mut rules = Vec::new();
         while let Some(id) = pending.pop().filter(|_| seen.len() < MAX_SUBSCHEMAS_PER_COLUMN) {
             for rule in if seen.insert(id) { self.nodes[id].rules.as_slice() } else { &[] } {
                 match rule {

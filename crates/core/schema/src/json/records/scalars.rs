@@ -74,8 +74,8 @@ impl Checker<'_> {
     pub fn number(&mut self, rule: &NumberRule, digits: &str, value: &Value) -> Checked {
         let is_division = matches!(rule.relation, Relation::MultipleOf);
         self.budget.spend(2 + digits.len() / 4 + if is_division { 16 } else { 0 })?;
-        let (number, operand) =
-            (Decimal::parse(digits).expect("the parser checked the grammar"), &rule.operand);
+        let number = Decimal::parse(digits).expect("the parser checked the grammar");
+        let operand = &rule.operand;
         let (holds, words) = match rule.relation {
             Relation::AtLeast => (number >= *operand, "a number of at least"),
             Relation::Above => (number > *operand, "a number above"),

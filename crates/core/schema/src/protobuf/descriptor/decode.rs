@@ -48,10 +48,8 @@ fn file(descriptor: &Fields<'_>) -> Result<File, SchemaError> {
         services: descriptor.messages(6, service)?,
         ..File::default()
     };
-    let (public, weak) = (
-        BTreeSet::from_iter(descriptor.varints(10)?),
-        BTreeSet::from_iter(descriptor.varints(11)?),
-    );
+    let public = BTreeSet::from_iter(descriptor.varints(10)?);
+    let weak = BTreeSet::from_iter(descriptor.varints(11)?);
     for (index, path) in (0..).zip(descriptor.strings(3)) {
         if public.contains(&index) {
             file.public_imports.push(path);

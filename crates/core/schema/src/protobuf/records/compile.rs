@@ -363,9 +363,11 @@ impl<'a> Compiler<'a> {
     ) -> Result<Kind, Exhausted> {
         let mut fields = Vec::new();
         for (number, name, type_name) in [(1, "key", key), (2, "value", value)] {
-            let (kind, name) = (self.kind(scope, type_name, is_proto3)?, name.to_owned());
-            let (cardinality, json_name, parameters) =
-                (Cardinality::Optional, name.clone(), Vec::new());
+            let kind = self.kind(scope, type_name, is_proto3)?;
+            let name = name.to_owned();
+            let cardinality = Cardinality::Optional;
+            let json_name = name.clone();
+            let parameters = Vec::new();
             fields.push(Field {
                 json_name,
                 name,

@@ -95,7 +95,8 @@ fn field(messages: &Messages, message: &Message, field: &Field) -> ProtobufField
         Cardinality::Repeated { .. } => ProtobufLabel::Repeated,
         Cardinality::Map => ProtobufLabel::Map,
     };
-    let (name, parameters) = (field.name.clone(), field.parameters.clone());
+    let name = field.name.clone();
+    let parameters = field.parameters.clone();
     let oneof = field.oneof.map(|position| (position, message.oneof_names[position].clone()));
     ProtobufField { name, number: field.number, label, field_type, oneof, parameters }
 }

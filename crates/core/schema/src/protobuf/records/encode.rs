@@ -25,7 +25,8 @@ struct Encoder<'a>(&'a Messages);
 
 impl Encoder<'_> {
     fn message(self, id: MessageId, value: &Value, out: &mut Vec<u8>, depth: usize) -> Walked {
-        let (message, depth) = (&self.0.messages[id], deeper(depth)?);
+        let message = &self.0.messages[id];
+        let depth = deeper(depth)?;
         match (message.special, value) {
             (None, Value::Object(object)) => self.members(message, object.iter(), out, depth),
             (Some(Special::Any), Value::Object(object)) => self.any(object, out, depth),

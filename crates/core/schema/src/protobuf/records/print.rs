@@ -36,7 +36,8 @@ type Values<'a> = BTreeMap<usize, Vec<Raw<'a>>>;
 
 /// Collects the field values of a message by merging its already validated occurrences (`parts`).
 fn read_values<'a>(message: &Message, parts: &[Raw<'a>]) -> Walked<Values<'a>> {
-    let (mut values, mut oneofs) = (Values::new(), BTreeMap::new());
+    let mut values = Values::new();
+    let mut oneofs = BTreeMap::new();
     for mut rest in parts.iter().map(|part| part.bytes) {
         while !rest.is_empty() {
             let (number, wire_type) = read_tag(&mut rest)?;
@@ -76,7 +77,8 @@ struct Printer<'a> {
 
 impl Printer<'_> {
     fn message(&mut self, id: MessageId, parts: &[Raw<'_>], depth: usize) -> Walked {
-        let (message, depth) = (&self.messages.messages[id], deeper(depth)?);
+        let message = &self.messages.messages[id];
+        let depth = deeper(depth)?;
         let values = read_values(message, parts)?;
         match message.special {
             None => {
@@ -146,7 +148,8 @@ impl Printer<'_> {
 
     /// Prints a map field. A repeated key keeps its position and gets the later value.
     fn map(&mut self, entry: &Message, entries: &[Raw<'_>], depth: usize) -> Walked {
-        let (mut members, mut positions) = (Vec::new(), BTreeMap::new());
+        let mut members = Vec::new();
+        let mut positions = BTreeMap::new();
         for bytes in entries {
             let mut values = read_values(entry, &[*bytes])?;
             let key = last(of(&values, 0));
@@ -237,7 +240,8 @@ fn text_form(special: Special, values: &Values<'_>) -> Walked<String> {
         });
         return Ok(paths.collect::<Walked<Vec<_>>>()?.join(","));
     }
-    let (seconds, nanos) = (last(of(values, 0)).bits as i64, last(of(values, 1)).bits as i32);
+    let seconds = last(of(values, 0)).bits as i64;
+    let nanos = last(of(values, 1)).bits as i32;
     let print = if special == Special::Timestamp {
         special::print_timestamp
     } else {

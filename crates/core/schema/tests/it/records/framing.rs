@@ -18,8 +18,8 @@ fn a_prefix_names_the_schema_and_the_message() {
         let chosen = first.with_message(name).expect(name);
         let prefix = chosen.prefix(SchemaId::Id(258));
         assert_eq!(prefix, [&[0, 0, 0, 1, 2], indexes].concat());
-        let (value, header) =
-            ([&prefix[..], &[8, 1]].concat(), chosen.prefix(SchemaId::Guid([9; 16])));
+        let value = [&prefix[..], &[8, 1]].concat();
+        let header = chosen.prefix(SchemaId::Guid([9; 16]));
         assert_eq!(header, [&[1][..], &[9; 16], indexes].concat());
         for (header, data, id) in [
             (None, &value[..], SchemaId::Id(258)),

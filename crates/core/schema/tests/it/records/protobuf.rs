@@ -150,7 +150,8 @@ fn fields_with_the_same_name_stay_apart() {
     let text =
         "syntax = 'proto3'; message M { int32 a_b = 1; int32 aB = 2; int32 c = 3; int32 c = 4; }";
     let codec = Schema::parse(Protobuf, text, &[]).and_then(|it| it.codec()).expect("it compiles");
-    let (record, json) = (vec![8, 1, 16, 2, 24, 3, 32, 4], r#"{"a_b":1,"aB":2,"c":3,"c#4":4}"#);
+    let record = vec![8, 1, 16, 2, 24, 3, 32, 4];
+    let json = r#"{"a_b":1,"aB":2,"c":3,"c#4":4}"#;
     assert_eq!(to_json(&codec, &record).as_deref(), Ok(json));
     assert_eq!(from_json(&codec, json), Ok(record));
 }

@@ -114,8 +114,8 @@ impl Aggregator for CountDistinct {
         let Some(registers) = state.as_bytes() else {
             return (state.as_map().map_or(0, |set| set.len()) as i64).into();
         };
-        let (size, empty) =
-            (REGISTERS as f64, registers.iter().filter(|register| **register == 0).count() as f64);
+        let size = REGISTERS as f64;
+        let empty = registers.iter().filter(|register| **register == 0).count() as f64;
         let harmonic: f64 = registers.iter().map(|register| 1.0 / (1_u64 << register) as f64).sum();
         let estimate = 0.7213 / (1.0 + 1.079 / size) * size * size / harmonic;
         // Use linear counting while many registers are empty, because it is then more accurate than

@@ -97,8 +97,9 @@ pub(super) fn hex_byte(digits: &[u8]) -> Option<u8> {
 }
 
 fn encode(args: &[Value]) -> Outcome {
-    let (input, from, to) =
-        (text(args, 0), Encoding::named(text(args, 1))?, Encoding::named(text(args, 2))?);
+    let input = text(args, 0);
+    let from = Encoding::named(text(args, 1))?;
+    let to = Encoding::named(text(args, 2))?;
     let quoted =
         input.strip_prefix(['x', 'X']).and_then(|rest| rest.strip_prefix('\'')?.strip_suffix('\''));
     let bytes = match (from, input.strip_prefix("0x")) {

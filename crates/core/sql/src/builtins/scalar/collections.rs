@@ -93,8 +93,8 @@ fn join(call: &Call<'_>) -> Result<Bound, ValueError> {
         Type::Null
     };
     Ok(Box::new(move |args| {
-        let (separator, mut joined) =
-            (if args.len() > 1 { text(args, 1) } else { "," }, String::new());
+        let separator = if args.len() > 1 { text(args, 1) } else { "," };
+        let mut joined = String::new();
         for (index, item) in items(args, 0).enumerate() {
             joined.extend([if index > 0 { separator } else { "" }, &item.display(&ty).to_string()]);
             check_size(joined.len())?;
@@ -157,7 +157,8 @@ fn map_union(args: &[Value]) -> Outcome {
 
 fn slice(args: &[Value]) -> Outcome {
     let part = args[0].as_slice().and_then(|items| {
-        let (first, last) = (integer_or(args, 1, 1), integer_or(args, 2, items.len() as i64));
+        let first = integer_or(args, 1, 1);
+        let last = integer_or(args, 2, items.len() as i64);
         items.get(usize::try_from(first - 1).ok()?..usize::try_from(last).ok()?)
     });
     Ok(part.map(<[Value]>::to_vec).into())

@@ -80,7 +80,8 @@ fn members(json: &RawValue) -> Option<Members<'_>> {
 /// Removes duplicate members of a JSON object: a repeated name keeps its first position and gets
 /// its last value.
 fn merged(members: Members<'_>) -> Members<'_> {
-    let (mut places, mut result) = (BTreeMap::new(), Members::new());
+    let mut places = BTreeMap::new();
+    let mut result = Members::new();
     for (name, value) in members {
         let place = *places.entry(name.clone()).or_insert(result.len());
         match result.get_mut(place) {

@@ -64,7 +64,9 @@ fn extract_all(regex: &Regex, args: &[Value]) -> Outcome {
 }
 
 fn replace(regex: &Regex, args: &[Value]) -> Outcome {
-    let (whole, mut result, mut copied) = (text(args, 0), String::new(), 0);
+    let whole = text(args, 0);
+    let mut result = String::new();
+    let mut copied = 0;
     for captures in regex.captures_iter(whole)? {
         let captures = captures?;
         let found = captures.range();

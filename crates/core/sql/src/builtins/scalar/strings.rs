@@ -149,8 +149,8 @@ fn instr(args: &[Value]) -> Outcome {
         return Ok(Value::Null);
     }
     let (start, occurrence) = (integer_or(args, 2, 1), integer_or(args, 3, 1));
-    let (length, part_length) =
-        (whole.encode_utf16().count() as i64, part.encode_utf16().count() as i64);
+    let length = whole.encode_utf16().count() as i64;
+    let part_length = part.encode_utf16().count() as i64;
     if start == 0 || start.abs() > length || occurrence < 1 {
         return Ok(0.into());
     }
@@ -159,7 +159,9 @@ fn instr(args: &[Value]) -> Outcome {
     let (whole, part) = (oriented(whole), oriented(part));
     // Occurrences of the substring may overlap. `position` is the start of `rest`, in UTF-16 units
     // from 0.
-    let (mut rest, mut position, mut found) = (whole.as_str(), 0, 0);
+    let mut rest = whole.as_str();
+    let mut position = 0;
+    let mut found = 0;
     while let Some(at) = rest.find(&part) {
         position += rest[..at].encode_utf16().count() as i64;
         found += i64::from(position >= start.abs() - 1);
@@ -288,7 +290,8 @@ fn split_to_map(args: &[Value]) -> Outcome {
 
 fn substring(args: &[Value]) -> Outcome {
     let range = |length: usize| {
-        let (length, position) = (length as i64, integer(args, 1));
+        let length = length as i64;
+        let position = integer(args, 1);
         let start = (if position < 0 { length + position } else { position - 1 }).clamp(0, length);
         start as usize..(start + integer_or(args, 2, length)).clamp(start, length) as usize
     };

@@ -64,7 +64,8 @@ pub(super) const ROWS: &[Function] = &[
 ];
 
 fn shift(args: &[Value], sign: i64) -> Outcome {
-    let (ms, base) = (sign * integer(args, 0) * integer(args, 1), integer(args, 2));
+    let ms = sign * integer(args, 0) * integer(args, 1);
+    let base = integer(args, 2);
     let shifted = match args[2] {
         Value::Date(_) => i32::try_from((base * DAY_MS + ms) / DAY_MS).ok().map(Value::Date),
         Value::Time(_) => Some(Value::Time((base + ms).rem_euclid(DAY_MS) as i32)),
@@ -103,8 +104,8 @@ fn with_zone(
     call: &Call<'_>,
     body: fn(&DateTimeFormatter, &Zone, &[Value]) -> Outcome,
 ) -> Result<Bound, ValueError> {
-    let (pattern, mut zone) =
-        (Compiled::new(call, 1, compile_pattern)?, Compiled::new(call, 2, find_zone)?);
+    let pattern = Compiled::new(call, 1, compile_pattern)?;
+    let mut zone = Compiled::new(call, 2, find_zone)?;
     if call.types.len() < 3 {
         zone.constant = Some(Zone::utc());
     }
@@ -124,7 +125,8 @@ fn format_timestamp(call: &Call<'_>) -> Result<Bound, ValueError> {
 }
 
 fn convert_tz(call: &Call<'_>) -> Result<Bound, ValueError> {
-    let (from, to) = (Compiled::new(call, 1, find_zone)?, Compiled::new(call, 2, find_zone)?);
+    let from = Compiled::new(call, 1, find_zone)?;
+    let to = Compiled::new(call, 2, find_zone)?;
     Ok(Box::new(move |args| {
         let at = integer(args, 0);
         from.with(args, |from| {

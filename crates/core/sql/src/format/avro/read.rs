@@ -80,7 +80,8 @@ impl Reader<'_> {
     }
 
     fn nested(&mut self, node: &Node, ty: Option<&Type>) -> Outcome {
-        let (mut items, mut entries) = (Vec::new(), BTreeMap::new());
+        let mut items = Vec::new();
+        let mut entries = BTreeMap::new();
         match (node, ty) {
             (Node::Union(branches), _) => return self.union(branches, ty),
             (Node::Record { members, .. }, Some(Type::Struct(fields))) => {
@@ -138,7 +139,8 @@ impl Reader<'_> {
         fields: &[Field],
         wanted: &[bool],
     ) -> Result<Row, ValueError> {
-        let (mut row, mut hint) = (vec![Value::Null; fields.len()], 0);
+        let mut row = vec![Value::Null; fields.len()];
+        let mut hint = 0;
         for member in members {
             let index = find_field(fields, &member.name, hint);
             if let Some(is_wanted) = index.and_then(|index| wanted.get(index)) {

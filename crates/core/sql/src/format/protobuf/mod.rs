@@ -35,7 +35,8 @@ enum Role {
 
 impl Role {
     fn of(message: &ProtobufMessage) -> Role {
-        let (name, fields) = (message.full_name.as_str(), &message.fields[..]);
+        let name = message.full_name.as_str();
+        let fields = &message.fields[..];
         match (name, fields) {
             ("google.protobuf.Timestamp", _) => Role::Timestamp,
             ("google.type.Date", _) => Role::Date,

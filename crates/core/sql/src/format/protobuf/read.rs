@@ -26,7 +26,8 @@ impl Layout {
         wanted: &[bool],
         depth: usize,
     ) -> Result<Row, ValueError> {
-        let (declared, mut hint) = (&self.messages[id].0.fields, 0);
+        let declared = &self.messages[id].0.fields;
+        let mut hint = 0;
         let target = |field: &ProtobufField| {
             let index = find_field(fields, &field.name, hint)?;
             hint = index + 1;
@@ -121,10 +122,8 @@ impl Layout {
         value: &mut Value,
         depth: usize,
     ) -> Result<(), ValueError> {
-        let (own, is_repeated) = (
-            &field.field_type,
-            matches!(field.label, ProtobufLabel::Repeated | ProtobufLabel::Map),
-        );
+        let own = &field.field_type;
+        let is_repeated = matches!(field.label, ProtobufLabel::Repeated | ProtobufLabel::Map);
         let is_packed =
             is_repeated && wire_type == WireType::Delimited && own.wire_type() != wire_type;
         // Accept group encoding for a message field: a schema registered as a descriptor is stored

@@ -43,8 +43,8 @@ fn hash(seed: usize, key: &[Value]) -> u64 {
 
 impl Groups {
     pub fn new(aggregate: &Aggregate, host: &Arc<dyn Host>) -> Result<Groups> {
-        let (keys, aggregation) =
-            (Program::all(&aggregate.keys, host)?, Aggregation::in_memory(aggregate, host)?);
+        let keys = Program::all(&aggregate.keys, host)?;
+        let aggregation = Aggregation::in_memory(aggregate, host)?;
         let shape = aggregate.window.map(|window| window.shape);
         let hash_seed = host.random() as usize;
         let mut groups = HashTable::new();
@@ -76,7 +76,9 @@ impl Groups {
             &self.key[..]
         };
         self.sequence += 1;
-        let (aggregation, sequence, mut grown) = (&self.aggregation, self.sequence, 0);
+        let aggregation = &self.aggregation;
+        let sequence = self.sequence;
+        let mut grown = 0;
         let seed = self.hash_seed;
         let entry = self.groups.entry(
             hash(seed, key),
@@ -124,7 +126,8 @@ impl Groups {
 
     /// Ends the aggregation and returns its result rows, sorted by group key and then by window.
     pub fn finish(&mut self) -> impl Iterator<Item = Row> {
-        let (aggregation, has_windows) = (&self.aggregation, self.shape.is_some());
+        let aggregation = &self.aggregation;
+        let has_windows = self.shape.is_some();
         let mut groups: Vec<_> = std::mem::take(&mut self.groups).into_iter().collect();
         groups.sort_unstable_by(|a, b| a.0.cmp(&b.0));
         groups.into_iter().flat_map(move |(key, windows)| {

@@ -50,7 +50,8 @@ impl Lookup {
     /// Adds a row of the join's right side, and returns the memory that it uses, in bytes.
     pub fn insert(&mut self, row: Row, timestamp: i64) -> usize {
         const NODE_BYTES: usize = 200;
-        let (key, mut bytes) = (eval_all(&self.right_keys, &row), row_bytes(&row));
+        let key = eval_all(&self.right_keys, &row);
+        let mut bytes = row_bytes(&row);
         if !key.iter().any(Value::is_null) {
             let positions = self.index.entry(key).or_insert_with_key(|key| {
                 bytes += NODE_BYTES + row_bytes(key);
@@ -73,8 +74,8 @@ impl Lookup {
         let (first, last) = self.within.map_or((i64::MIN, i64::MAX), |within| {
             (timestamp.saturating_sub(within.before_ms), timestamp.saturating_add(within.after_ms))
         });
-        let (candidates, mut has_partner) =
-            (self.index.get(&eval_all(&self.left_keys, left)), false);
+        let candidates = self.index.get(&eval_all(&self.left_keys, left));
+        let mut has_partner = false;
         for (_, position) in
             candidates.into_iter().flat_map(|rows| rows.range((first, 0)..=(last, usize::MAX)))
         {
@@ -98,10 +99,8 @@ impl Lookup {
 
     /// The right rows that a RIGHT or FULL join emits without a partner.
     pub fn unmatched(&self) -> impl Iterator<Item = (Row, i64)> {
-        let (is_kept, left) = (
-            matches!(self.kind, JoinKind::Right | JoinKind::Full),
-            vec![Value::Null; self.left_width],
-        );
+        let is_kept = matches!(self.kind, JoinKind::Right | JoinKind::Full);
+        let left = vec![Value::Null; self.left_width];
         let rows = self.rows.iter().filter(move |(_, _, is_matched)| is_kept && !is_matched);
         rows.map(move |(right, timestamp, _)| {
             ([&left[..], right, &[Value::Null]].concat(), *timestamp)

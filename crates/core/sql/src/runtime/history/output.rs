@@ -70,7 +70,8 @@ impl Output {
 
     /// Sorts the rows by ORDER BY and keeps those within LIMIT. Equal rows stay in arrival order.
     fn sort(&mut self) {
-        let (width, order) = (self.width, &self.order);
+        let width = self.width;
+        let order = &self.order;
         self.unsorted.sort_by(|a, b| {
             let mut orders =
                 a[width..].iter().zip(&b[width..]).zip(order).map(|((a, b), direction)| {

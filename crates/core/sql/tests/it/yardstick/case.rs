@@ -257,8 +257,8 @@ fn check_topic(world: &World, source: &Source, expected: &[&Json]) -> Result<(),
         let (key, window) =
             actual.key.as_deref().map(|key| key.split_at(key.len() - suffix)).unzip();
         for (part, bytes) in [(Part::Key, key), (Part::Value, actual.value.as_deref())] {
-            let (expected, found) =
-                (expected.get(&part.to_string()), deserialize(world, source, part, bytes)?);
+            let expected = expected.get(&part.to_string());
+            let found = deserialize(world, source, part, bytes)?;
             if !expected.matches(&found, &record_type(source, part)) {
                 return Err(format!("{part} {index} is {found}, not {expected} {log}"));
             }

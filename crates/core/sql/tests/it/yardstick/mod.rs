@@ -27,7 +27,8 @@ fn runs(case: &Json) -> Vec<(String, Json)> {
         Some(case.get(name).items().iter().map(Json::plain).collect::<Vec<_>>())
             .filter(|it| !it.is_empty())
     };
-    let (text, mut runs) = (case.to_string(), Vec::new());
+    let text = case.to_string();
+    let mut runs = Vec::new();
     let has_function =
         TEST_FUNCTIONS.iter().any(|name| text.to_uppercase().contains(&format!("{name}(")));
     if has_function || case.get("enabled").plain() == "false" {

@@ -56,10 +56,8 @@ impl Outputs {
             timestamp: Some(original.timestamp).filter(|timestamp| *timestamp >= 0),
         };
         if attempt.connector.sink.adds_context_headers {
-            let (exception, message) = (
-                failure.error.java_class(),
-                attempt.connector.secrets.scrub(failure.error.message()),
-            );
+            let exception = failure.error.java_class();
+            let message = attempt.connector.secrets.scrub(failure.error.message());
             for (name, value) in [
                 ("topic", original.topic),
                 ("partition", original.partition.to_string()),

@@ -58,7 +58,8 @@ fn a_plan_writes_and_reads_what_apache_avro_does() {
     let reader = GenericDatumReader::builder(&schema).build().unwrap();
     for seed in seeds(2000) {
         let mut random = Random::new(seed);
-        let (order, mut record) = (order(&mut random), Vec::new());
+        let order = order(&mut random);
+        let mut record = Vec::new();
         write::write(&plan, &order, &mut record).unwrap();
         assert_eq!(record, writer.write_ser_to_vec(&order).unwrap(), "seed {seed}");
         assert_eq!(read::read::<Order>(&plan, &record).unwrap(), order, "seed {seed}");

@@ -15,7 +15,8 @@ use crate::shared_server::SharedServer;
 /// set.
 pub(super) fn this_broker(server: &SharedServer) -> Entries {
     let image = server.image();
-    let (file, current) = (server.config.file(), server.config.current());
+    let file = server.config.file();
+    let current = server.config.current();
     let sources = NodeSources::new(file, &image);
     let set = || {
         sources.own.keys().chain(sources.all.keys()).chain(sources.file.keys()).map(String::as_str)
@@ -51,7 +52,8 @@ fn shown(
     value: Option<String>,
     sources: &NodeSources<'_>,
 ) -> DescribeConfigsResourceResult {
-    let (row, kind) = (definition(name), kind_of(name));
+    let row = definition(name);
+    let kind = kind_of(name);
     let synonyms = sources.synonyms(name);
     let can_change =
         row.is_some_and(|row| matches!(row.scope, Scope::PerBroker | Scope::ClusterWide));

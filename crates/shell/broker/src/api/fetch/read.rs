@@ -193,8 +193,8 @@ impl Fetch {
 }
 
 fn progress(wanted: &PartitionRequest, broker_epoch: i64) -> Progress {
-    let (log_start_offset, end_offset) =
-        (Offset(wanted.log_start_offset), Offset(wanted.fetch_offset));
+    let log_start_offset = Offset(wanted.log_start_offset);
+    let end_offset = Offset(wanted.fetch_offset);
     Progress { broker_epoch, log_start_offset, end_offset }
 }
 

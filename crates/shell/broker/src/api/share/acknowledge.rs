@@ -43,10 +43,11 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if message.share_session_epoch == FINAL_EPOCH {
         request.broker.shares.close_session(&session);
     }
-    let (broker, listener) = (Arc::clone(request.broker), Arc::clone(&request.peer.listener));
+    let broker = Arc::clone(request.broker);
+    let listener = Arc::clone(&request.peer.listener);
     Ok(request.answerer.later(async move {
-        let (mut responses, mut hints) =
-            (Vec::<ShareAcknowledgeTopicResponse>::new(), LeaderHints::new(&broker, &listener));
+        let mut responses = Vec::<ShareAcknowledgeTopicResponse>::new();
+        let mut hints = LeaderHints::new(&broker, &listener);
         for (id, (error, error_message)) in acknowledged.outcomes().await {
             let (leader_id, leader_epoch) = hints.leader(id, error);
             let data = PartitionData {

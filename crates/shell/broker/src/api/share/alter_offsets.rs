@@ -34,7 +34,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let (mut responses, offsets) = admit(request, &message);
     let mut partitions = TopicPartitions::new();
     offsets.keys().for_each(|(topic, index)| partitions.entry(*topic).or_default().push(*index));
-    let (broker, group) = (Arc::clone(request.broker), message.group_id);
+    let broker = Arc::clone(request.broker);
+    let group = message.group_id;
     let begun = broker.groups.ask(BeginStateReset { group: group.clone(), partitions });
     Ok(request.answerer.later(async move {
         let initialization = match begun.await {
@@ -62,7 +63,8 @@ fn admit(
     request: &Request<'_>,
     message: &AlterShareGroupOffsetsRequest,
 ) -> (Vec<Topic>, StartOffsets) {
-    let (image, mut offsets) = (request.broker.image(), StartOffsets::new());
+    let image = request.broker.image();
+    let mut offsets = StartOffsets::new();
     let topics = message.topics.iter().map(|topic| {
         let is_allowed = request.allows(AclOperation::Read, Resource::Topic(&topic.topic_name));
         let topic_id =

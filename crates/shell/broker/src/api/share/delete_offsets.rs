@@ -28,7 +28,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if group.is_empty() {
         return Ok(request.answerer.now(&failed(with_message(ErrorCode::InvalidGroupId))));
     }
-    let (broker, image) = (Arc::clone(request.broker), request.broker.image());
+    let broker = Arc::clone(request.broker);
+    let image = request.broker.image();
     let admit = |name: &str| match request.allows(AclOperation::Read, Resource::Topic(name)) {
         true => image.topics.id_of(name).ok_or(ErrorCode::UnknownTopicOrPartition),
         false => Err(ErrorCode::TopicAuthorizationFailed),

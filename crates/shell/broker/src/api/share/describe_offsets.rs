@@ -41,7 +41,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         (request.check_share_group(AclOperation::Describe, &group.group_id), group)
     };
     let requested: Vec<_> = message.groups.into_iter().map(check).collect();
-    let (broker, peer) = (Arc::clone(request.broker), Rc::clone(request.peer));
+    let broker = Arc::clone(request.broker);
+    let peer = Rc::clone(request.peer);
     Ok(request.answerer.later(async move {
         let mut groups = Vec::new();
         for (checked, RequestedGroup { group_id, topics }) in requested {
@@ -88,7 +89,8 @@ async fn describe_group(
     for RequestedTopic { topic_name, partitions } in topics {
         let is_allowed = peer.allows(AclOperation::Describe, Resource::Topic(&topic_name));
         let topic_id = image.topics.id_of(&topic_name).filter(|_| is_allowed);
-        let (image, name) = (&image, topic_name.as_str());
+        let image = &image;
+        let name = topic_name.as_str();
         let partitions = partitions.into_iter().map(|index| async move {
             let id = topic_id
                 .map(|topic_id| TopicIdPartition { topic_id, partition: PartitionIndex(index) });
@@ -116,10 +118,11 @@ async fn describe_partition(
     topic: &str,
     id: TopicIdPartition,
 ) -> Result<Partition, ErrorCode> {
-    let (shares, index) = (&broker.shares.context, id.partition.0);
+    let shares = &broker.shares.context;
+    let index = id.partition.0;
     let summary = shares.persist(ReadStateSummary { key: key(group, id.topic_id, index) }).await?;
-    let (start_offset, finished) =
-        (summary.start_offset, i64::from(summary.delivery_complete_count));
+    let start_offset = summary.start_offset;
+    let finished = i64::from(summary.delivery_complete_count);
     let mut described = Partition {
         start_offset: start_offset.0,
         leader_epoch: summary.leader_epoch.0,

@@ -30,7 +30,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         client_host: format!("/{}", request.peer.host),
         principal: request.peer.principal.clone(),
     };
-    let (broker, group) = (Arc::clone(request.broker), message.group_id.clone());
+    let broker = Arc::clone(request.broker);
+    let group = message.group_id.clone();
     let decided = broker.groups.ask(ShareGroupHeartbeat { request: message, caller });
     // Use a separate task, so that the share state is initialized even if the connection closes
     // before the response.

@@ -60,8 +60,8 @@ impl Request<'_> {
         group: Option<&str>,
         member: Option<&str>,
     ) -> Result<SessionKey, RequestError> {
-        let (group, member) =
-            (group.ok_or((ErrorCode::InvalidRequest, None))?, member.unwrap_or_default());
+        let group = group.ok_or((ErrorCode::InvalidRequest, None))?;
+        let member = member.unwrap_or_default();
         self.check_share_group(AclOperation::Read, group)?;
         check_member_id(member)?;
         Ok(SessionKey { group: Arc::from(group), member: Arc::from(member) })
@@ -135,7 +135,8 @@ impl<'a> LeaderHints<'a> {
         if let Some(leader) = image.cluster.broker(partition.leader)
             && let Some(endpoint) = leader.listeners.get(self.listener)
         {
-            let (host, port) = (endpoint.host.clone(), endpoint.port.into());
+            let host = endpoint.host.clone();
+            let port = endpoint.port.into();
             self.endpoints.insert(leader.id.0, Endpoint { host, port, rack: leader.rack.clone() });
         }
         (partition.leader.0, partition.leader_epoch.0)

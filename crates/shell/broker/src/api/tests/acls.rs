@@ -43,8 +43,9 @@ fn an_acl_applies_from_the_create_response_until_it_is_deleted() {
         ("super.users", "User:admin"),
     ]);
     with_node_of(config, |broker| async move {
-        let (admin, alice, bob) =
-            (client(&broker, "admin"), client(&broker, "alice"), client(&broker, "bob"));
+        let admin = client(&broker, "admin");
+        let alice = client(&broker, "alice");
+        let bob = client(&broker, "bob");
         assert_eq!(admin.ask(7, &creation("orders")).await.topics[0].error_code, 0);
         assert_eq!(written(&alice).await, ErrorCode::TopicAuthorizationFailed);
         let refused = alice.ask(3, &writer("User:alice")).await.results[0].error_code;

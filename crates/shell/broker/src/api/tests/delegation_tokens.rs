@@ -27,8 +27,8 @@ fn user(broker: &Arc<Broker>, name: &str) -> Client {
 #[test]
 fn a_token_is_renewed_up_to_its_lifetime_then_refused_and_then_removed() {
     with_node_of(config_with(CONFIG), |broker| async move {
-        let (alice, pass) =
-            (user(&broker, "alice"), |seconds| broker.runtime.sleep(Duration::from_secs(seconds)));
+        let alice = user(&broker, "alice");
+        let pass = |seconds| broker.runtime.sleep(Duration::from_secs(seconds));
         let token = alice
             .ask(1, &message!(CreateDelegationTokenRequest { max_lifetime_ms: i64::MAX }))
             .await;
@@ -68,8 +68,8 @@ fn others_neither_see_nor_end_a_token_nor_make_one_for_its_owner() {
     with_node_of(config_with(CONFIG), |broker| async move {
         let (alice, bob) = (user(&broker, "alice"), user(&broker, "bob"));
         let of_alice = |kind: &str| {
-            let (owner_principal_type, owner_principal_name) =
-                (Some(kind.to_owned()), Some("alice".to_owned()));
+            let owner_principal_type = Some(kind.to_owned());
+            let owner_principal_name = Some("alice".to_owned());
             message!(CreateDelegationTokenRequest { owner_principal_type, owner_principal_name })
         };
         let hmac = alice.ask(3, &of_alice("User")).await.hmac;
@@ -98,8 +98,8 @@ fn others_neither_see_nor_end_a_token_nor_make_one_for_its_owner() {
 #[test]
 fn without_a_key_there_are_no_tokens() {
     with_node(|broker| async move {
-        let (alice, disabled) =
-            (user(&broker, "alice"), ErrorCode::DelegationTokenAuthDisabled.code());
+        let alice = user(&broker, "alice");
+        let disabled = ErrorCode::DelegationTokenAuthDisabled.code();
         assert_eq!(
             alice.ask(2, &CreateDelegationTokenRequest::default()).await.error_code,
             disabled

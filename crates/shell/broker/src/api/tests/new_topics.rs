@@ -71,7 +71,8 @@ fn malformed_entries_of_an_unauthorized_client_get_the_errors_of_the_controller(
     with_node(|broker| async move {
         let admin = Client::new(&broker, Scope::Broker, Authorizer::AllowAll);
         let id = admin.ask(7, &creation(TOPIC)).await.topics[0].topic_id;
-        let (by_name, by_id) = (entry(Some(TOPIC), Uuid::ZERO), entry(None, id));
+        let by_name = entry(Some(TOPIC), Uuid::ZERO);
+        let by_id = entry(None, id);
         let topics = vec![by_name.clone(), by_name, by_id.clone(), by_id, entry(Some(TOPIC), id)];
         let request = message!(DeleteTopicsRequest { topics, timeout_ms: 1_000 });
         let mut results = Vec::new();

@@ -134,7 +134,8 @@ pub(super) async fn ask(
 }
 
 async fn ask_group(client: &Client, key: ApiKey, version: i16, named: TestResources) -> Response {
-    let (group_id, member_id) = (named.group.to_owned(), "member".to_owned());
+    let group_id = named.group.to_owned();
+    let member_id = "member".to_owned();
     let groups = vec![group_id.clone()];
     match key {
         ApiKey::JoinGroup => {
@@ -209,7 +210,8 @@ async fn ask_group(client: &Client, key: ApiKey, version: i16, named: TestResour
 }
 
 async fn ask_offsets(client: &Client, key: ApiKey, version: i16, named: TestResources) -> Response {
-    let (group_id, name) = (named.group.to_owned(), named.topic.to_owned());
+    let group_id = named.group.to_owned();
+    let name = named.topic.to_owned();
     let topic_id = if version >= 10 { named.topic_id } else { Uuid::ZERO };
     let by_name = if version >= 10 { String::new() } else { name.clone() };
     match key {
@@ -308,9 +310,11 @@ async fn ask_records(client: &Client, key: ApiKey, version: i16, named: TestReso
 }
 
 async fn ask_topic(client: &Client, key: ApiKey, version: i16, named: TestResources) -> Response {
-    let (name, resource_name, resource_type) =
-        (named.topic.to_owned(), named.topic.to_owned(), ResourceType::TOPIC.0);
-    let (config, value) = ("retention.ms".to_owned(), Some("1".to_owned()));
+    let name = named.topic.to_owned();
+    let resource_name = named.topic.to_owned();
+    let resource_type = ResourceType::TOPIC.0;
+    let config = "retention.ms".to_owned();
+    let value = Some("1".to_owned());
     match key {
         ApiKey::Metadata => {
             let topics = Some(vec![message!(metadata::MetadataRequestTopic { name: Some(name) })]);
@@ -380,8 +384,9 @@ async fn ask_transaction(
     version: i16,
     named: TestResources,
 ) -> Response {
-    let (name, group_id, transactional_id) =
-        (named.topic.to_owned(), named.group.to_owned(), named.group.to_owned());
+    let name = named.topic.to_owned();
+    let group_id = named.group.to_owned();
+    let transactional_id = named.group.to_owned();
     match key {
         ApiKey::AddPartitionsToTxn => {
             let topics =
@@ -436,7 +441,8 @@ async fn ask_cluster(client: &Client, key: ApiKey, version: i16, named: TestReso
     let name = named.topic.to_owned();
     match key {
         ApiKey::ApiVersions => {
-            let (name, software_version) = ("test".to_owned(), "1".to_owned());
+            let name = "test".to_owned();
+            let software_version = "1".to_owned();
             let named = message!(api_versions::ApiVersionsRequest {
                 client_software_name: name,
                 client_software_version: software_version

@@ -21,9 +21,11 @@ pub(super) async fn ask(
     version: i16,
     named: TestResources,
 ) -> Response {
-    let (group_id, topic_name, topic_id) =
-        (named.group.to_owned(), named.topic.to_owned(), named.topic_id);
-    let (group, member_id) = (Some(group_id.clone()), Some("member".to_owned()));
+    let group_id = named.group.to_owned();
+    let topic_name = named.topic.to_owned();
+    let topic_id = named.topic_id;
+    let group = Some(group_id.clone());
+    let member_id = Some("member".to_owned());
     macro_rules! state {
         ($module:ident::{$request:ident, $topic:ident}) => {{
             let topics = vec![$module::$topic { topic_id, partitions: vec![Default::default()] }];
@@ -32,7 +34,8 @@ pub(super) async fn ask(
     }
     match key {
         ApiKey::ShareGroupHeartbeat => {
-            let (member_id, subscribed_topic_names) = ("member".to_owned(), Some(vec![topic_name]));
+            let member_id = "member".to_owned();
+            let subscribed_topic_names = Some(vec![topic_name]);
             let request = message!(heartbeat::ShareGroupHeartbeatRequest {
                 group_id,
                 member_id,

@@ -87,8 +87,8 @@ fn only_a_coordinator_that_can_still_commit_fences_a_static_member() {
         });
         assert_eq!(client.ask(3, &heartbeat).await.error_code, ErrorCode::NotCoordinator.code());
 
-        let (follower, runtime) =
-            (Client::new(&broker, Scope::Broker, Authorizer::AllowAll), broker.runtime.clone());
+        let follower = Client::new(&broker, Scope::Broker, Authorizer::AllowAll);
+        let runtime = broker.runtime.clone();
         let log = partition.clone();
         let following = broker.runtime.spawn_local("follower", async move {
             loop {

@@ -76,7 +76,8 @@ async fn add(client: &Client, transactions: Vec<AddPartitionsToTxnTransaction>) 
 #[test]
 fn the_transactions_of_one_request_share_their_commits() {
     with_coordinator(&[], |broker, client| async move {
-        let (mut transactions, began) = (Vec::new(), broker.runtime.now());
+        let mut transactions = Vec::new();
+        let began = broker.runtime.now();
         for number in 0..200 {
             transactions.push(producer(&client, &number.to_string()).await);
         }
@@ -186,8 +187,8 @@ fn only_a_coordinator_that_can_still_commit_returns_a_fatal_error() {
         let stale_fetch = async || fetch_as_follower(&client, &partition).await;
         assert_eq!(errors(&client, &ahead, stale_fetch).await, [ErrorCode::NotCoordinator; 5]);
 
-        let (follower, runtime) =
-            (Client::new(&broker, Scope::Broker, Authorizer::AllowAll), broker.runtime.clone());
+        let follower = Client::new(&broker, Scope::Broker, Authorizer::AllowAll);
+        let runtime = broker.runtime.clone();
         let following = broker.runtime.spawn_local("follower", async move {
             loop {
                 fetch_as_follower(&follower, &partition).await;

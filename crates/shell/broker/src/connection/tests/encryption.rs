@@ -296,7 +296,8 @@ fn an_expired_certificate_of_the_inter_broker_listener_can_be_replaced() {
 #[test]
 fn a_changed_file_that_would_cut_the_broker_off_is_not_used_while_it_has_peers() {
     with_inter_broker_listener(NODE, |broker| async move {
-        let (runtime, config) = (&broker.runtime, broker.config.current());
+        let runtime = &broker.runtime;
+        let config = broker.config.current();
         for has_peers in [true, false] {
             let disk = runtime.disk(STORES.as_ref()).expect("a folder");
             replace_whole(&*disk, "now.pem", NODE.as_bytes()).expect("written");

@@ -93,7 +93,9 @@ impl Client {
 
     /// Repeats `work` and measures its rate after the initial burst.
     async fn measure(&self, mut work: impl AsyncFnMut() -> (usize, i32)) -> Throughput {
-        let (begun, mut got, mut sum) = (self.runtime.now(), Throughput::default(), 0);
+        let begun = self.runtime.now();
+        let mut got = Throughput::default();
+        let mut sum = 0;
         while self.runtime.now() < begun + BURST {
             work().await;
         }
@@ -117,8 +119,8 @@ fn e2_a_client_gets_its_quota_and_its_neighbour_notices_nothing() {
         Client::connect(runtime, "filler").await.write("read", RECORD_BYTES).await;
         set(&admin, "client-id", Some("writer"), "producer_byte_rate", LIMIT).await;
         set(&admin, "client-id", Some("reader"), "consumer_byte_rate", LIMIT).await;
-        let (writer, reader) =
-            (Client::connect(runtime, "writer").await, Client::connect(runtime, "reader").await);
+        let writer = Client::connect(runtime, "writer").await;
+        let reader = Client::connect(runtime, "reader").await;
         let is_over = Rc::new(Cell::new(false));
         let neighbour = Client::connect(runtime, "neighbour").await;
         let done = Rc::clone(&is_over);

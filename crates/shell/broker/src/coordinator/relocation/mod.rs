@@ -172,7 +172,8 @@ impl<S: CoordinatorService> Loading<'_, S> {
         keys: &BTreeSet<Arc<str>>,
         other: &Arc<Partition>,
     ) -> Result<(), LoadError> {
-        let (from, to) = (&self.partition.name, &other.name);
+        let from = &self.partition.name;
+        let to = &other.name;
         let none = || LiveRecords::new(keys.clone(), S::subject);
         while are_alone(self.partition, other) {
             let ours = self.read(self.partition, none()).await?;

@@ -85,7 +85,8 @@ async fn write(
 ) {
     let name = TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) };
     let partition = broker.partitions.partition(&name).expect("it is there");
-    let (mut options, mut verification) = (BatchOptions::default(), None);
+    let mut options = BatchOptions::default();
+    let mut verification = None;
     if transactional {
         options = BatchOptions {
             producer_id: PRODUCER,
@@ -178,7 +179,8 @@ fn relocation_survives_a_kill_or_power_loss_at_any_point() {
 fn the_newer_offset_wins_if_both_partitions_have_one() {
     let ground = Fixture::new(1);
     ground.earlier(async |broker| {
-        let (old, new) = (former_place("orders", PARTITIONS), place("orders", PARTITIONS));
+        let old = former_place("orders", PARTITIONS);
+        let new = place("orders", PARTITIONS);
         for (index, partition, offset) in [(new, 0, 9), (old, 0, 1), (old, 1, 9), (new, 1, 2)] {
             write(broker, OFFSETS_TOPIC, index, commit(broker, "orders", partition, offset), false)
                 .await;

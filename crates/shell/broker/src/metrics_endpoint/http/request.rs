@@ -86,7 +86,9 @@ fn parse(head: &[u8]) -> Result<Head, Refusal> {
     if !target.starts_with('/') || !target.bytes().all(visible) {
         return Err(Refusal::MALFORMED);
     }
-    let (mut accept, mut hosts, mut token) = (Vec::new(), 0, "");
+    let mut accept = Vec::new();
+    let mut hosts = 0;
+    let mut token = "";
     for line in lines {
         let (name, value) = line.split_once(':').ok_or(Refusal::MALFORMED)?;
         let is_token = |c: u8| c.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&c);

@@ -59,7 +59,8 @@ pub(super) fn write(text: &mut Text, observed: &Observed, seen: &TopicSnapshots)
         .iter()
         .flat_map(|it| it.damage().into_iter().map(|damage| (&it.name, damage.offsets)));
     for (partition, offsets) in ranges.take(MAX_SAMPLES) {
-        let (index, first) = (partition.partition.to_string(), offsets.start.to_string());
+        let index = partition.partition.to_string();
+        let first = offsets.start.to_string();
         let labels =
             [("topic", partition.topic.as_str()), ("partition", &index), ("first_offset", &first)];
         text.sample(name, &labels, offsets.end - offsets.start);

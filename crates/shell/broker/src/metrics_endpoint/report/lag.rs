@@ -40,8 +40,8 @@ pub(super) async fn write<S: Sink>(
     let mut lags = Vec::with_capacity(committed.len());
     while !committed.is_empty() {
         let rest = committed.split_off(committed.len().min(LOOK_AT_ONCE));
-        let (part, table) =
-            (std::mem::replace(&mut committed, rest), Arc::clone(&broker.partitions));
+        let part = std::mem::replace(&mut committed, rest);
+        let table = Arc::clone(&broker.partitions);
         let now_ms = broker.runtime.wall_clock_ms();
         let look =
             move || part.into_iter().filter_map(|of| lag(&table, of, now_ms)).collect::<Vec<_>>();

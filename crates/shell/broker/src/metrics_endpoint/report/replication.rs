@@ -50,7 +50,8 @@ fn lags(text: &mut Text, broker: &Broker, seen: &TopicSnapshots) {
     let most = lags.iter().map(|(_, lag)| *lag).max().unwrap_or(0);
     text.sample(MAX_LAG, &[("clientId", "Replica")], most);
     let config = broker.config.current();
-    let (image, fetchers) = (broker.image(), config.replica_fetch().fetchers);
+    let image = broker.image();
+    let fetchers = config.replica_fetch().fetchers;
     const LAG: &str = "kafka_server_fetcherlagmetrics_consumerlag";
     text.family(LAG, Kind::Gauge, "Committed records that a follower here lacks.");
     for (partition, lag) in lags.into_iter().take(config.metrics_partitions_max()) {

@@ -66,8 +66,8 @@ pub(super) async fn write<S: Sink>(
 }
 
 fn totals(text: &mut Text, broker: &Broker) {
-    let (metrics, sessions) =
-        (&broker.shares.context.metrics, broker.shares.sessions().session_count());
+    let metrics = &broker.shares.context.metrics;
+    let sessions = broker.shares.sessions().session_count();
     text.single(
         "kafka_server_sharesessioncache_sharesessionscount",
         Kind::Gauge,

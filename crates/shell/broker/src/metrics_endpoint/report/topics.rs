@@ -189,7 +189,8 @@ pub(super) async fn write<S: Sink>(
     for family in BY_PARTITION {
         out.text.family(family.name, Kind::Gauge, family.help);
         for (partition, standing) in partitions().take(most) {
-            let (topic, index) = (&partition.name.topic, partition.name.partition.0.to_string());
+            let topic = &partition.name.topic;
+            let index = partition.name.partition.0.to_string();
             let value = (family.value)(standing);
             out.text.sample(family.name, &[("topic", topic), ("partition", &index)], value);
             out.flush().await?;

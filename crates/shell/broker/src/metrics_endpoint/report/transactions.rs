@@ -41,7 +41,8 @@ pub(super) struct Open {
 /// Scans all partitions for open transactions, and gets their details from the coordinators.
 pub(super) async fn look(broker: &Broker, seen: &TopicSnapshots) -> Open {
     let now_ms = broker.runtime.wall_clock_ms();
-    let (mut transactions, mut oldest) = (0, Vec::new());
+    let mut transactions = 0;
+    let mut oldest = Vec::new();
     let partitions = seen.topics.iter().flat_map(|topic| &topic.partitions);
     for (number, (partition, _)) in partitions.enumerate() {
         if number % LOOK_AT_ONCE == LOOK_AT_ONCE - 1 {
@@ -113,8 +114,8 @@ pub(super) fn write(text: &mut Text, open: &Open) {
     let name = "headwater_partition_held_back_seconds";
     text.family(name, Kind::Gauge, "How long readers of committed records wait for a transaction.");
     for it in &open.held_back {
-        let (partition, producer) =
-            (it.partition.partition.0.to_string(), it.producer_id.0.to_string());
+        let partition = it.partition.partition.0.to_string();
+        let producer = it.producer_id.0.to_string();
         let labels = [
             ("topic", &*it.partition.topic),
             ("partition", &partition),

@@ -30,7 +30,8 @@ impl Acceptors {
     ) -> Vec<TaskHandle<()>> {
         let runtime = &server.shared().runtime;
         let accept = |(bound, listener): (Bound, Listener)| {
-            let (quotas, balancer) = (Arc::clone(&self.quotas), Arc::clone(&self.balancer));
+            let quotas = Arc::clone(&self.quotas);
+            let balancer = Arc::clone(&self.balancer);
             let accepting =
                 listener::accept(server.clone(), listener, bound.name, bound.tls, quotas, balancer);
             runtime.spawn_local("accept", accepting)

@@ -99,7 +99,8 @@ pub async fn start_with(
         Box::new(QuotaFollower(Arc::clone(&client_quotas))),
     ];
     let mut quorum = quorum::start(runtime, &config, &data, &bound, subscribers, &links);
-    let (cluster_id, handle) = (data.cluster_id.clone(), quorum.handle.clone());
+    let cluster_id = data.cluster_id.clone();
+    let handle = quorum.handle.clone();
     let shared =
         SharedServer::new(runtime.clone(), live, limits, cluster_id, handle, client_quotas, links);
     // Controller listeners accept before there is a leader, because the election needs them.
@@ -145,7 +146,8 @@ pub async fn start_with(
     tasks.0.extend(acceptors.accept(&Server::Broker(Arc::clone(&broker)), of_broker));
     let observed = Observed { broker: Arc::clone(&broker), data: Arc::clone(&data) };
     metrics.endpoint.enter(NodePhase::Serving(observed));
-    let (tasks, quotas) = (std::mem::take(&mut tasks.0), acceptors.quotas);
+    let tasks = std::mem::take(&mut tasks.0);
+    let quotas = acceptors.quotas;
     let controller_acceptors = std::mem::take(&mut of_controller.0);
     Ok(Node { broker, data, quorum, bound, tasks, controller_acceptors, quotas, metrics })
 }
@@ -179,9 +181,11 @@ fn renew_certificates(
     let of_metrics = metrics.tls.clone().map(|it| (METRICS_LISTENER.into(), it));
     let shown: ListenerCertificates = of_listeners.chain(of_metrics).collect();
     (!shown.is_empty() || server.links.are_encrypted()).then(|| {
-        let (runtime, live, links) =
-            (&server.runtime, Arc::clone(&server.config), server.links.clone());
-        let (quorum, node_id) = (server.quorum.clone(), server.node_id);
+        let runtime = &server.runtime;
+        let live = Arc::clone(&server.config);
+        let links = server.links.clone();
+        let quorum = server.quorum.clone();
+        let node_id = server.node_id;
         let has_peers = move || {
             let image = quorum.image();
             image.cluster.brokers().any(|it| it.id != node_id)

@@ -111,7 +111,8 @@ async fn keep_registered(
 /// This can happen if a delayed registration from the previous process reaches the controller last;
 /// all requests would then get STALE_BROKER_EPOCH.
 async fn replaced(broker: &Broker, matches: impl Fn(&BrokerRegistration) -> bool) {
-    let (id, epoch) = (broker.node_id, broker.broker_epoch());
+    let id = broker.node_id;
+    let epoch = broker.broker_epoch();
     let mut images = broker.quorum.images();
     let is_replaced = |image: &Arc<Image>| {
         image.cluster.broker(id).is_some_and(|it| it.epoch > epoch && matches(it))
@@ -197,7 +198,8 @@ async fn report_lost(
 /// its registration.
 async fn unfence(broker: &Broker) -> Result<(), NodeError> {
     let is_remote = !broker.quorum.is_only_voter();
-    let (id, epoch) = (broker.node_id, broker.broker_epoch());
+    let id = broker.node_id;
+    let epoch = broker.broker_epoch();
     let mut images = broker.quorum.images();
     let registered =
         images.wait_for(|image| image.cluster.broker(id).is_some_and(|it| it.epoch == epoch));

@@ -44,8 +44,8 @@ pub(crate) async fn probe(
     voter: Option<ReplicaKey>,
     address: HostPort,
 ) -> Reply {
-    let (local, voter) =
-        (config.raft.local.key, voter.unwrap_or(ReplicaKey::new(NodeId::NONE, Uuid::ZERO)));
+    let local = config.raft.local.key;
+    let voter = voter.unwrap_or(ReplicaKey::new(NodeId::NONE, Uuid::ZERO));
     let partition = PartitionData {
         replica_epoch: epoch.0,
         replica_id: local.node_id.0,

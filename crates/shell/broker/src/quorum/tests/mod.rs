@@ -269,7 +269,8 @@ fn responses_come_in_order_and_share_syncs() {
         let order: Rc<RefCell<Vec<i64>>> = Rc::default();
         let tasks: Vec<_> = (0..100)
             .map(|_| {
-                let (quorum, order) = (quorum.clone(), order.clone());
+                let quorum = quorum.clone();
+                let order = order.clone();
                 runtime.spawn_local("asks", async move {
                     let first = allocate(&quorum.handle, epoch).await.expect("answered");
                     let next = quorum.handle.image().next_producer_id;
@@ -298,7 +299,8 @@ fn lives(seed: u64) -> (u64, usize) {
     let epochs: Rc<RefCell<Vec<(i32, i64)>>> = Rc::default();
     let mut power_lost = false;
     for incarnation in 1..=6 {
-        let (answered, epochs) = (answered.clone(), epochs.clone());
+        let answered = answered.clone();
+        let epochs = epochs.clone();
         sim.start(node, move |runtime| async move {
             let mut config = config();
             // Use small snapshot and retention limits, so that crashes also interrupt the writing
@@ -321,8 +323,9 @@ fn lives(seed: u64) -> (u64, usize) {
             epochs.borrow_mut().push((image.provenance.epoch.0, epoch));
             let quorum = Rc::new(quorum);
             for _ in 0..4 {
-                let (runtime, quorum, answered) =
-                    (runtime.clone(), quorum.clone(), answered.clone());
+                let runtime = runtime.clone();
+                let quorum = quorum.clone();
+                let answered = answered.clone();
                 runtime.clone().spawn_detached("asks", async move {
                     while let Ok(first) = allocate(&quorum.handle, epoch).await {
                         assert!(!answered.borrow().contains(&first), "{first} is given twice");

@@ -48,7 +48,8 @@ pub(super) async fn beat(core: Rc<Core>, number: u64, request: ConsumerGroupHear
     let Some(group) = &core.member else { return };
     let deadline = core.cluster.after_ms(core.config.client.request_timeout_ms);
     let outcome = core.heartbeat(&request, deadline).await;
-    let (now, random) = (core.cluster.now().as_millis(), core.cluster.runtime().random_u64());
+    let now = core.cluster.now().as_millis();
+    let random = core.cluster.runtime().random_u64();
     let effect = match (&mut *group.borrow_mut(), outcome) {
         (Member::Consumer(it), Ok(response)) => {
             if let Some(message) = &response.error_message {

@@ -142,7 +142,8 @@ fn refresh_subscribed_topics(core: &Rc<Core>, group: &Group) {
         }
         if same {
             group.missed.set(if whole { 0 } else { group.missed.get().saturating_add(1) });
-            let (config, random) = (&core.config.client, core.cluster.runtime().random_u64());
+            let config = &core.config.client;
+            let random = core.cluster.runtime().random_u64();
             let wait = if whole {
                 config.metadata_max_age_ms
             } else {

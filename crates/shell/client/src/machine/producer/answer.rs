@@ -102,8 +102,9 @@ impl<T> ProducerMachine<T> {
         outcome: Outcome,
         retry_at_ms: u64,
     ) -> Option<Settled<T>> {
-        let (retries, identity, transactional) =
-            (self.limits.retries, self.identity, self.transactional);
+        let retries = self.limits.retries;
+        let identity = self.identity;
+        let transactional = self.transactional;
         let queue = self.queue(topic, partition)?;
         let at = queue.in_flight.iter().position(|batch| batch.id == id)?;
         let mut batch = queue.in_flight.remove(at);
@@ -186,9 +187,11 @@ impl<T> ProducerMachine<T> {
 
     /// Splits a batch that is too large for the broker in two.
     fn split(&mut self, topic: &str, partition: i32, batch: Batch<T>) {
-        let (compression, transactional) = (self.limits.compression, self.transactional);
+        let compression = self.limits.compression;
+        let transactional = self.transactional;
         let Content::Sealed(bytes) = &batch.content else { return };
-        let (mut scratch, mut space) = (Scratch::new(), Vec::new());
+        let mut scratch = Scratch::new();
+        let mut space = Vec::new();
         let view = BatchView::parse(bytes).expect("the bytes of a batch that was built here");
         let records = view.records(&mut scratch, &mut space, MAX_SPLIT).expect("compressed here");
         let builder = || {

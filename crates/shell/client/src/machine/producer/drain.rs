@@ -205,7 +205,8 @@ impl<T> ProducerMachine<T> {
             let Some(next) = queue.waiting.get(queue.first()).or(queue.open.as_ref()) else {
                 continue;
             };
-            let (before, packed) = (next.size(), matches!(next.content, Content::Sealed(_)));
+            let before = next.size();
+            let packed = matches!(next.content, Content::Sealed(_));
             if bytes > 0 && bytes + before > moment.limits.max_request_size {
                 break;
             }

@@ -303,7 +303,8 @@ impl<T> ProducerMachine<T> {
             notable = true;
             self.next_id += ID_STEP;
             self.incomplete += 1;
-            let (compression, transactional) = (self.limits.compression, self.transactional);
+            let compression = self.limits.compression;
+            let transactional = self.transactional;
             let options = BatchOptions { compression, transactional, ..BatchOptions::default() };
             Batch {
                 id: self.next_id,

@@ -39,8 +39,9 @@ impl Log {
     fn append(&mut self, bytes: &[u8]) -> Result<i64, ErrorCode> {
         let batch = BatchView::parse(bytes).unwrap();
         batch.verify_crc().unwrap();
-        let (epoch, sequence, count) =
-            (batch.producer_epoch.0, batch.base_sequence, batch.record_count);
+        let epoch = batch.producer_epoch.0;
+        let sequence = batch.base_sequence;
+        let count = batch.record_count;
         if self.epoch.is_some_and(|own| epoch < own) {
             return Err(ErrorCode::InvalidProducerEpoch);
         }
@@ -59,7 +60,8 @@ impl Log {
             self.recent.clear();
         }
         let offset = self.records.len() as i64;
-        let (mut scratch, mut space) = (Scratch::new(), Vec::new());
+        let mut scratch = Scratch::new();
+        let mut space = Vec::new();
         for record in batch.records(&mut scratch, &mut space, 1 << 20).unwrap() {
             self.records
                 .push(u64::from_be_bytes(record.unwrap().value.unwrap()[..8].try_into().unwrap()));

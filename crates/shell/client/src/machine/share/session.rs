@@ -33,7 +33,8 @@ pub(crate) fn gaps(
     records: impl IntoIterator<Item = i64>,
     kind: i8,
 ) -> Vec<Run> {
-    let (mut runs, mut first) = (Vec::new(), *acquired.start());
+    let mut runs = Vec::new();
+    let mut first = *acquired.start();
     for offset in records.into_iter().chain([acquired.end().saturating_add(1)]) {
         if offset > first {
             runs.push(Run { first, last: offset - 1, kind });

@@ -157,7 +157,8 @@ fn ask(questions: &str) -> Option<Vec<String>> {
         .stderr(Stdio::null())
         .spawn()
         .expect("java runs");
-    let (mut input, questions) = (child.stdin.take().unwrap(), questions.to_owned());
+    let mut input = child.stdin.take().unwrap();
+    let questions = questions.to_owned();
     let writer = std::thread::spawn(move || input.write_all(questions.as_bytes()).unwrap());
     let output = child.wait_with_output().unwrap();
     writer.join().unwrap();
@@ -168,11 +169,13 @@ fn ask(questions: &str) -> Option<Vec<String>> {
 #[test]
 fn reference_chooses_the_same_partitions() {
     let mut random = Random::new(20_261_121);
-    let (mut questions, mut expected) = (String::new(), Vec::new());
+    let mut questions = String::new();
+    let mut expected = Vec::new();
     for _ in 0..200 {
         let leaders: Vec<Option<i32>> =
             (0..1 + random.below(6)).map(|_| (!random.chance(4)).then_some(1)).collect();
-        let (topic, batch_size) = (topic(&leaders), 50 + random.below(300) as usize);
+        let topic = topic(&leaders);
+        let batch_size = 50 + random.below(300) as usize;
         let mut sticky = PartitionChooser::new(Partitioner::Default, false, batch_size);
         let mut turns = PartitionChooser::new(Partitioner::RoundRobin, false, batch_size);
         let shown: String =
@@ -205,8 +208,9 @@ fn reference_chooses_the_same_partitions() {
                     expected.push(turns.partition(&topic, None, dice, |_| true).partition);
                 }
                 _ => {
-                    let (bytes, before, after) =
-                        (random.below(200) as usize, random.chance(2), random.chance(2));
+                    let bytes = random.below(200) as usize;
+                    let before = random.chance(2);
+                    let after = random.chance(2);
                     questions += &format!("send {dice} {bytes} {before} {after}\n");
                     expected.push(sticky.partition(&topic, None, dice, |_| before).partition);
                     if sticky.placed("t", bytes, after) {

@@ -116,7 +116,8 @@ impl TopicLogBuilder {
             consumer: consumer.config()?,
             producer: producer.config()?,
         };
-        let (topic, spec) = (Arc::from(self.spec.name.as_str()), self.spec);
+        let topic = Arc::from(self.spec.name.as_str());
+        let spec = self.spec;
         let thread = self.options.thread_or_common()?;
         let reader =
             Remote::start(&thread, move |runtime| Reader::start(runtime, spec, clients, apply))?;

@@ -129,7 +129,8 @@ fn batch(options: BatchOptions, timestamp: i64, entries: &[LogEntry]) -> Vec<u8>
 /// number.
 #[boxed]
 async fn produce(admin: &Admin, topic: &str, batch: Vec<u8>) -> Result<i64> {
-    let (cluster, leader) = (&admin.cluster, Target::Leader(topic.to_owned(), 0));
+    let cluster = &admin.cluster;
+    let leader = Target::Leader(topic.to_owned(), 0);
     let partition_data = vec![PartitionProduceData { index: 0, records: Records::Bytes(batch) }];
     let request = ProduceRequest {
         transactional_id: None,

@@ -209,7 +209,8 @@ impl Log {
                     return Err(error.clone());
                 }
                 if self.runtime().now() >= deadline {
-                    let (ms, reached) = (self.admin.cluster.config().api_timeout_ms, position(key));
+                    let ms = self.admin.cluster.config().api_timeout_ms;
+                    let reached = position(key);
                     let error = Error::timeout(format!(
                         "Timeout of {ms}ms expired at offset {reached} of {key}, before offset \
                          {end} was reached."

@@ -116,7 +116,8 @@ impl TopicSpec {
             .into_iter()
             .find(|entry| entry.name == CLEANUP_POLICY)
             .and_then(|entry| entry.value);
-        let (actual, required) = (actual.unwrap_or_default(), &self.configs[CLEANUP_POLICY]);
+        let actual = actual.unwrap_or_default();
+        let required = &self.configs[CLEANUP_POLICY];
         if policies(&actual) == policies(required) {
             return Ok(());
         }

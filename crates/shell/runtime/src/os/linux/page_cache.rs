@@ -31,7 +31,8 @@ pub(super) fn is_cached(file: FileRef<'_>, offset: u64, len: u64) -> bool {
         match cached_pages(file.descriptor(), offset, len) {
             Ok(pages) => {
                 let page = rustix::param::page_size() as u64;
-                let (first, last) = (offset / page, (offset + len - 1) / page);
+                let first = offset / page;
+                let last = (offset + len - 1) / page;
                 all_pages = Some(pages > last - first);
             }
             Err(error) if matches!(error.raw_os_error(), Some(libc::ENOSYS | libc::EPERM)) => {

@@ -104,8 +104,9 @@ impl StoreOutages {
     /// `None` if the scenario has no object store.
     pub(super) fn begin(world: &mut World) -> Option<Self> {
         let (store, faults) = world.store.clone().zip(world.plan.store_faults.clone())?;
-        let (client, faulty, mut random) =
-            (world.client.clone(), store.clone(), Random::new(world.random.next_u64()));
+        let client = world.client.clone();
+        let faulty = store.clone();
+        let mut random = Random::new(world.random.next_u64());
         let task = world.client.runtime.spawn_local("store outages", async move {
             loop {
                 client.runtime.sleep(Duration::from_millis(random.below(PERIOD_MS))).await;

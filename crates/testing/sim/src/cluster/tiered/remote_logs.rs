@@ -137,8 +137,8 @@ fn check_replica(
     let status =
         world.server(node).broker().and_then(|broker| broker.remote.as_ref()?.status(replica));
     let status = status.filter(|it| it.tiered_end.is_some()).ok_or(ReplicaLag::MetadataUnread)?;
-    let (segments, local) =
-        (catalog.partition(replica.id), replica.view().ok_or(ReplicaLag::Offline)?);
+    let segments = catalog.partition(replica.id);
+    let local = replica.view().ok_or(ReplicaLag::Offline)?;
     let copied = RemoteLog::new(&segments, &local.offsets, local.epochs.entries())
         .covered_end(local.offsets.start);
     if copied < local.local_start {

@@ -40,7 +40,8 @@ pub(in crate::cluster) fn look(
 ) -> Result<(), Violation> {
     for broker in world.servers.iter().filter_map(Server::broker) {
         let Some(remote) = &broker.remote else { continue };
-        let (process, bytes) = (Arc::downgrade(remote), remote.counters().fetch_bytes.get());
+        let process = Arc::downgrade(remote);
+        let bytes = remote.counters().fetch_bytes.get();
         let before = world.tiers.downloaded.insert(broker.node_id, (process.clone(), bytes));
         let before =
             before.filter(|(known, _)| known.ptr_eq(&process)).map_or(0, |(_, bytes)| bytes);
@@ -64,7 +65,8 @@ fn look_at_replica(
     view: &LogView,
 ) -> Result<(), Violation> {
     let highest = world.tiers.highest.entry(replica.id).or_default();
-    let (start, end) = (highest.0.max(view.offsets.start), highest.1.max(view.offsets.end));
+    let start = highest.0.max(view.offsets.start);
+    let end = highest.1.max(view.offsets.end);
     if std::mem::replace(highest, (start, end)).0 < start {
         check_retention(world, replica.id, start, end)?;
     }
@@ -105,8 +107,8 @@ fn check_retention(
 ) -> Result<(), Violation> {
     let (mut history, ledger) = (world.client.history.borrow_mut(), world.replicas.ledger(id));
     let place = PartitionId { topic: id.topic_id, partition: id.partition.0 };
-    let (retention, requested) =
-        (history.retention(place), Offset(history.partition(place).deletions.asked));
+    let retention = history.retention(place);
+    let requested = Offset(history.partition(place).deletions.asked);
     let is_allowed = match retention {
         _ if start <= requested => true,
         Retention::All => false,

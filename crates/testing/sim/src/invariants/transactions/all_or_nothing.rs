@@ -23,10 +23,8 @@ fn wrong(transaction: &Transaction, last: &LastCommitted) -> Option<String> {
     if let Some(twice) = transaction.records.iter().find(|record| offsets(record) > 1) {
         return Some(format!("{twice:?} is duplicated at {:?}", last.records.get(twice)));
     }
-    let (there, all) = (
-        transaction.records.iter().filter(|it| offsets(it) > 0).count(),
-        transaction.records.len(),
-    );
+    let there = transaction.records.iter().filter(|it| offsets(it) > 0).count();
+    let all = transaction.records.len();
     let holds = match transaction.outcome {
         Outcome::Committed => there == all,
         Outcome::Unknown => there == all || there == 0,

@@ -13,8 +13,8 @@ pub(crate) fn offsets_with_records(history: &History) -> Vec<String> {
             let newest = transactions.transactions.iter().rev().find(|(number, transaction)| {
                 transaction.id == *id && transaction.has_offsets && transactions.is_there(**number)
             });
-            let (newest, found) =
-                (newest.map(|(number, _)| *number), last.offsets.get(id).copied());
+            let newest = newest.map(|(number, _)| *number);
+            let found = last.offsets.get(id).copied();
             if newest != found {
                 violations.push(format!(
                     "id {id}: the offsets are of {found:?}, and the last records of {newest:?}"

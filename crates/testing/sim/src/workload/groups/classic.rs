@@ -483,7 +483,8 @@ impl Member {
             return Ok(ErrorCode::None);
         };
         *position += self.random.below(5) as i64;
-        let (place, position) = (*place, *position);
+        let place = *place;
+        let position = *position;
         let topic =
             self.group.topics.borrow().iter().find(|topic| topic.id == place.topic).cloned();
         let Some(topic) = topic else { return Ok(ErrorCode::None) };

@@ -262,8 +262,11 @@ fn start_members(
     modern: bool,
 ) -> Vec<TaskHandle<()>> {
     let start = |number| {
-        let (runtime, client) = (client.runtime.clone(), client.clone());
-        let (plan, switch, group) = (plan.clone(), switch.clone(), group.clone());
+        let runtime = client.runtime.clone();
+        let client = client.clone();
+        let plan = plan.clone();
+        let switch = switch.clone();
+        let group = group.clone();
         if plan.mixed {
             runtime.spawn_local("member", speaks_both(client, plan, switch, group, number))
         } else if modern {
@@ -283,8 +286,10 @@ async fn speaks_both(client: Client, plan: Plan, switch: Switch, group: Rc<Group
     let mut random = Random::new(client.runtime.random_u64());
     let mut commits = 0;
     while switch.stage() != Stage::Over && !group.released.get() {
-        let (client, plan, switch, group) =
-            (client.clone(), plan.clone(), switch.clone(), group.clone());
+        let client = client.clone();
+        let plan = plan.clone();
+        let switch = switch.clone();
+        let group = group.clone();
         if random.chance(2) {
             commits =
                 classic::Member::new(client, plan, switch, group, number).visit(commits).await;

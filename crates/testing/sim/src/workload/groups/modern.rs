@@ -182,7 +182,8 @@ impl Member {
             ..ConsumerGroupHeartbeatRequest::default()
         };
         let incarnation = self.client.history.borrow().incarnation();
-        let (asked, said) = (self.client.runtime.now(), self.owned.clone());
+        let asked = self.client.runtime.now();
+        let said = self.owned.clone();
         let newcomer = u64::from(joins);
         self.client.history.borrow_mut().group(&self.group.id).newcomers.0 += newcomer;
         let answer: ConsumerGroupHeartbeatResponse = connection.ask(HEARTBEAT, &request).await?;
@@ -321,7 +322,8 @@ impl Member {
         let chosen = self.random.below(self.owned.len() as u64) as usize;
         let Some((place, position)) = self.owned.iter_mut().nth(chosen) else { return Ok(()) };
         *position += self.random.below(5) as i64;
-        let (place, position) = (*place, *position);
+        let place = *place;
+        let position = *position;
         let topic =
             self.group.topics.borrow().iter().find(|topic| topic.id == place.topic).cloned();
         let Some(topic) = topic else { return Ok(()) };

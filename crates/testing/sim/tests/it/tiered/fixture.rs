@@ -52,7 +52,9 @@ pub fn partition() -> TopicPartition {
 /// stored in its value.
 pub fn numbers(records: &Records) -> Vec<(i64, i64)> {
     let Records::Bytes(bytes) = records else { return Vec::new() };
-    let (mut found, mut scratch, mut space) = (Vec::new(), Scratch::new(), Vec::new());
+    let mut found = Vec::new();
+    let mut scratch = Scratch::new();
+    let mut space = Vec::new();
     for batch in batches(bytes).map_while(Result::ok) {
         batch.verify_crc().unwrap();
         for record in
@@ -210,7 +212,8 @@ impl Tiered {
         value_bytes: usize,
         options: BatchOptions,
     ) -> (ErrorCode, i64) {
-        let (mut batch, mut value) = (BatchBuilder::new(options), vec![0; value_bytes]);
+        let mut batch = BatchBuilder::new(options);
+        let mut value = vec![0; value_bytes];
         value[..8].copy_from_slice(&number.to_be_bytes());
         batch.append(self.timestamp(number), None, Some(&value), &[]);
         let partition_data = vec![produce::PartitionProduceData {
@@ -298,8 +301,9 @@ impl Tiered {
     /// start offset on.
     #[track_caller]
     pub fn assert_reads(&self, topic: &str, expected: impl IntoIterator<Item = i64>) {
-        let (mut read, mut position, end) =
-            (Vec::new(), self.offset(topic, -2), self.offset(topic, -1));
+        let mut read = Vec::new();
+        let mut position = self.offset(topic, -2);
+        let end = self.offset(topic, -1);
         while position < end {
             let fetched = self.retry(|| {
                 let (error, records) = self.fetch(&[(topic, position)]).remove(0);

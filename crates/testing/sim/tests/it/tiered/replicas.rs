@@ -30,7 +30,8 @@ fn a_new_replica_copies_only_the_local_log_and_serves_both_tiers() {
 fn a_new_replica_recognizes_resent_batches_that_are_only_in_remote_storage() {
     let tiered = Tiered::new(&[2], 1);
     let send = |base_sequence: i32| {
-        let (producer_id, producer_epoch) = (ProducerId(7), ProducerEpoch(0));
+        let producer_id = ProducerId(7);
+        let producer_epoch = ProducerEpoch(0);
         let options =
             BatchOptions { producer_id, producer_epoch, base_sequence, ..BatchOptions::default() };
         tiered.try_produce(TOPIC, 9 * i64::from(base_sequence), 100, options)
@@ -56,7 +57,8 @@ fn a_move_to_another_log_directory_keeps_the_remote_log() {
     tiered.produce(TOPIC, FILLED);
     tiered.await_local_start(&[2], 50);
     tiered.delete_records(5);
-    let (node, disks) = (tiered.node(2), tiered.node(2).disks());
+    let node = tiered.node(2);
+    let disks = tiered.node(2).disks();
     let target = disks.iter().position(|disk| !disk.exists(DIRECTORY).unwrap()).unwrap();
     let moves = vec![(partition(), 2, node.directories().remove(target))];
     tiered.administer(async |admin| admin.alter_replica_log_dirs(moves).await.remove(0).1.unwrap());

@@ -66,9 +66,11 @@ fn remote_records_are_delivered_and_copied_into_dead_letters() {
     ];
     tiered.configure(ConfigResource::new(ResourceType::Group, GROUP), &settings);
     join(&tiered);
-    let (client, topic_id) = (tiered.client(TOPIC), tiered.replica(2, TOPIC).id.topic_id);
+    let client = tiered.client(TOPIC);
+    let topic_id = tiered.replica(2, TOPIC).id.topic_id;
     tiered.three.sim.run_until(async move {
-        let (mut connection, mut epochs) = (client.connect().await.unwrap(), 0..100);
+        let mut connection = client.connect().await.unwrap();
+        let mut epochs = 0..100;
         let mut fetch = async |acknowledgement_batches| {
             let partitions = vec![FetchPartition { acknowledgement_batches, ..Default::default() }];
             let request = ShareFetchRequest {

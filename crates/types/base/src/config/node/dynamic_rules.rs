@@ -162,7 +162,8 @@ fn reconfigurable(values: &Values, change: &BrokerChange<'_>) -> Result<(), Reco
         wanted.extend(for_listeners(change.entries, key));
         wanted.into_iter().try_for_each(|new| threads(key, old.long(key), new))?;
     }
-    let (cleaners, before) = (values.long("log.cleaner.threads"), old.long("log.cleaner.threads"));
+    let cleaners = values.long("log.cleaner.threads");
+    let before = old.long("log.cleaner.threads");
     if cleaners < before / 2 {
         return Err(ReconfigurationError::TooFewCleanerThreads { old: before });
     }

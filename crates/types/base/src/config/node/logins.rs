@@ -236,7 +236,8 @@ fn enable(
 ) -> Result<(), ConfigError> {
     match mechanism {
         SaslMechanism::Plain if settings.module.is_none() => {
-            let (key, class) = (settings.name("sasl.jaas.config"), mechanism.login_module());
+            let key = settings.name("sasl.jaas.config");
+            let class = mechanism.login_module();
             return Err(ConfigError(format!(
                 "{key} is not set, so no client could authenticate with PLAIN: set it to {class} \
                  required user_NAME=\"PASSWORD\";"

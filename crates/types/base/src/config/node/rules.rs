@@ -170,10 +170,8 @@ pub(super) fn connections(values: &Values) -> Result<Vec<(String, u32)>, ConfigE
         "max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides \
          property is set.",
     )?;
-    let (delay, idle) = (
-        values.int("connection.failed.authentication.delay.ms"),
-        values.long("connections.max.idle.ms"),
-    );
+    let delay = values.int("connection.failed.authentication.delay.ms");
+    let idle = values.long("connections.max.idle.ms");
     require(
         idle < 0 || i64::from(delay) < idle,
         format!(

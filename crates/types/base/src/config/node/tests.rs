@@ -438,7 +438,8 @@ fn key_stores_of_java_are_read_as_the_reference_has_them() {
         "ssl.keystore.location=/node.jks\nssl.keystore.password=\nssl.key.password=key-secret";
     let (node, _) = with_tls(jks).expect("an empty password is one");
     let store = &node.encryption("TLS").expect("TLS").key_store;
-    let (password, key_password) = (Some(String::new()), Some("key-secret".to_owned()));
+    let password = Some(String::new());
+    let key_password = Some("key-secret".to_owned());
     assert_eq!(*store, Store::Java { path: "/node.jks".to_owned(), password, key_password });
     assert!(!format!("{node:?}").contains("key-secret"), "secrets are not shown");
     // Change one listener's key store through dynamic configuration.

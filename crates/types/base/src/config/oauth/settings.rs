@@ -31,7 +31,8 @@ impl<'a> Settings<'a> {
         let mut settings = Self { prefix, values: Box::new(values), module: None };
         let Some(text) = settings.text("sasl.jaas.config")? else { return Ok(settings) };
         let module = jaas::parse(&text).map_err(|error| settings.wrong_module(&error.0))?;
-        let (class, by) = (mechanism.login_module(), mechanism.name());
+        let class = mechanism.login_module();
+        let by = mechanism.name();
         if module.class != class {
             let why =
                 format!("{} cannot be loaded in this build for {by}, only {class}", module.class);

@@ -128,7 +128,9 @@ enum SyntaxError {
 
 /// Splits a file of the form `NAME { MODULE …; MODULE …; };` (`sun.security.provider.ConfigFile`).
 fn sections(text: &str) -> Result<Sections, SyntaxError> {
-    let (mut sections, mut open, mut piece) = (Sections::new(), None, String::new());
+    let mut sections = Sections::new();
+    let mut open = None;
+    let mut piece = String::new();
     let mut rest = text;
     while let Some(letter) = rest.chars().next() {
         let mut length = letter.len_utf8();

@@ -161,7 +161,8 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
         line(paint, "", &format!("{} share   {} streams", shown(known.share), shown(known.streams)))
     });
     let lag = known.lag.iter().map(|lag| {
-        let (records, waits) = (number(lag.records), duration(lag.seconds));
+        let records = number(lag.records);
+        let waits = duration(lag.seconds);
         line(
             paint,
             "lag",

@@ -55,8 +55,8 @@ fn read(health: &mut Health, metrics: &Metrics<'_>) {
     let damaged =
         samples.of("headwater_partition_damaged_offsets").iter().filter_map(|(labels, offsets)| {
             let first_offset: i64 = labels.get("first_offset")?.parse().ok()?;
-            let (topic, partition) =
-                (labels.get("topic")?.clone(), labels.get("partition")?.clone());
+            let topic = labels.get("topic")?.clone();
+            let partition = labels.get("partition")?.clone();
             Some(Damaged {
                 topic,
                 partition,
@@ -66,8 +66,8 @@ fn read(health: &mut Health, metrics: &Metrics<'_>) {
         });
     let truncated = samples.of("headwater_partition_truncated_committed_bytes").iter().filter_map(
         |(labels, bytes)| {
-            let (topic, partition) =
-                (labels.get("topic")?.clone(), labels.get("partition")?.clone());
+            let topic = labels.get("topic")?.clone();
+            let partition = labels.get("partition")?.clone();
             Some(Truncated { topic, partition, bytes: *bytes as u64 })
         },
     );

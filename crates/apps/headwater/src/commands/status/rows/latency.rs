@@ -53,7 +53,10 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
     let mut lines = vec![line(paint, "latency", &paint.text(Style::Faint, heading))];
     for (name, Latency { p50, p99, p999, per_second }) in &health.latencies {
         let cell = |value: &Option<f64>| value.map_or_else(|| "-".to_owned(), millis);
-        let (p50, p99, p999, per_second) = (cell(p50), cell(p99), cell(p999), rate(*per_second));
+        let p50 = cell(p50);
+        let p99 = cell(p99);
+        let p999 = cell(p999);
+        let per_second = rate(*per_second);
         let row = format!("{name:<10}{p50:>10}{p99:>10}{p999:>10}{per_second:>12}");
         lines.push(line(paint, "", &row));
     }

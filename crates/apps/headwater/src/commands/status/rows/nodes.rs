@@ -130,12 +130,10 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
         } else {
             paint.text(Style::Bad, "DOWN")
         };
-        let (role, lag) =
-            (nodes.role(id, member), member.lag.map_or("-".to_owned(), |lag| lag.to_string()));
-        let (in_sync, address) = (
-            format!("{} of {replicas}", replicas - out_of_sync),
-            address(member).unwrap_or_default(),
-        );
+        let role = nodes.role(id, member);
+        let lag = member.lag.map_or("-".to_owned(), |lag| lag.to_string());
+        let in_sync = format!("{} of {replicas}", replicas - out_of_sync);
+        let address = address(member).unwrap_or_default();
         lines.push(line(
             paint,
             "",

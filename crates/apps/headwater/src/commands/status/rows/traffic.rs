@@ -44,8 +44,9 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
     let Some(now) = &health.traffic else { return Vec::new() };
     let errors = format!("{} errors/s", rate(now.errors));
     let errors = if now.errors > 0.0 { paint.text(Style::Warning, errors) } else { errors };
-    let (records, bytes_in, bytes_out) =
-        (rate(now.records_in), size(now.bytes_in), size(now.bytes_out));
+    let records = rate(now.records_in);
+    let bytes_in = size(now.bytes_in);
+    let bytes_out = size(now.bytes_out);
     vec![
         line(
             paint,

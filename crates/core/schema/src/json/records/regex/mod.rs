@@ -257,7 +257,8 @@ impl Matcher<'_> {
         is_backward: bool,
     ) -> Result<Option<usize>, Exhausted> {
         let class = &self.regex.classes[class];
-        let (mut count, mut shortest) = (0, position);
+        let mut count = 0;
+        let mut shortest = position;
         while count < max
             && let Some((_, beyond)) =
                 self.step(position, is_backward).filter(|(c, _)| class.contains(*c))

@@ -105,7 +105,8 @@ impl<'a> Parser<'a> {
     /// Compiles alternatives separated by `|`. In a lookbehind, which is matched from right to
     /// left, each sequence is reversed.
     fn alternatives(&mut self, depth: usize, is_backward: bool) -> Result<Program, Refusal> {
-        let (mut program, mut jumps) = (Program::new(), Vec::new());
+        let mut program = Program::new();
+        let mut jumps = Vec::new();
         loop {
             let mut pieces = Vec::new();
             while !self.rest.is_empty() && !self.rest.starts_with(['|', ')']) {

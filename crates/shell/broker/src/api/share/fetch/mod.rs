@@ -84,7 +84,8 @@ fn begin(
     request: &Request<'_>,
     message: &ShareFetchRequest,
 ) -> Result<(ShareFetch, Acknowledged), RequestError> {
-    let (broker, shares) = (request.broker, &request.broker.shares);
+    let broker = request.broker;
+    let shares = &request.broker.shares;
     let session = request.session_key(message.group_id.as_deref(), message.member_id.as_deref())?;
     let limits = [message.max_bytes, message.min_bytes, message.max_records, message.max_wait_ms];
     if message.is_renew_ack && limits != [0; 4] {
@@ -123,8 +124,9 @@ fn begin(
         Ok(log) => Source { id, partition: Some(shares.join(&session, log)), outcome: Ok(None) },
         Err(error) => Source { id, partition: None, outcome: Err(error) },
     });
-    let (member, max_records, batch_size) =
-        (Arc::clone(&session.member), message.max_records, message.batch_size);
+    let member = Arc::clone(&session.member);
+    let max_records = message.max_records;
+    let batch_size = message.batch_size;
     let fetch = ShareFetch {
         broker: Arc::clone(broker),
         answerer: request.answerer,
@@ -213,7 +215,8 @@ impl ShareFetch {
     /// Tries once to acquire records from each partition. The last attempt ignores
     /// `fetch.min.bytes`.
     fn try_acquire(&mut self, mode: ReadMode, is_last: bool) -> Result<(), NotCached> {
-        let (request, max_bytes) = (self.acquire.clone(), self.max_bytes);
+        let request = self.acquire.clone();
+        let max_bytes = self.max_bytes;
         let mut demand =
             Demand { request, max_bytes, min_one_batch: true, mode, parked: &self.parked };
         if self.min_bytes > 1 && !is_last {

@@ -38,7 +38,8 @@ impl ShareFetch {
     /// log file. With `cached`, returns `None` if any are not in the page cache. Unreadable records
     /// stay acquired until their locks expire.
     fn carry(&mut self, cached: Option<&Runtime>) -> Option<Vec<RecordPayload>> {
-        let (mut all, mut left) = (Vec::with_capacity(self.sources.len()), COPY_ALL_BYTES);
+        let mut all = Vec::with_capacity(self.sources.len());
+        let mut left = COPY_ALL_BYTES;
         for Source { partition, outcome, .. } in &mut self.sources {
             let carried = match outcome {
                 Ok(Some(delivery)) if delivery.extract.is_none() => {
@@ -60,13 +61,14 @@ impl ShareFetch {
         carried: Vec<RecordPayload>,
         acknowledgements: Acknowledgements,
     ) -> Response {
-        let (mut partitions, mut slices) = (BTreeMap::new(), Vec::new());
+        let mut partitions = BTreeMap::new();
+        let mut slices = Vec::new();
         let sources = std::mem::take(&mut self.sources);
         {
             let mut sessions = self.broker.shares.sessions();
             for (source, carried) in sources.into_iter().zip(carried) {
-                let (has_records, has_error) =
-                    (matches!(source.outcome, Ok(Some(_))), source.outcome.is_err());
+                let has_records = matches!(source.outcome, Ok(Some(_)));
+                let has_error = source.outcome.is_err();
                 if sessions.must_respond(&self.session, source.id, has_records, has_error) {
                     partitions.insert(source.id, partition_data(source, carried, &mut slices));
                 }

@@ -105,7 +105,8 @@ fn min_bytes_holds_a_fetch_back_until_its_time_is_over() {
     with_node(|broker| async move {
         let queue = Queue::new(broker, &[]).await;
         queue.produce(&["a"], b"v", &[]).await;
-        let (mut consumer, began) = (queue.consumer("first"), queue.broker.runtime.now());
+        let mut consumer = queue.consumer("first");
+        let began = queue.broker.runtime.now();
         let mut request = consumer.fetch_request(3_000);
         request.min_bytes = 1_000;
         let response = consumer.client.ask(2, &request).await;

@@ -137,7 +137,8 @@ impl Producer {
         answers: &[ProduceResponse],
         was_fenced: bool,
     ) -> Result<Vec<Batch>, Ended> {
-        let (mut again, mut waits) = (Vec::new(), BTreeSet::new());
+        let mut again = Vec::new();
+        let mut waits = BTreeSet::new();
         for (batch, answer) in batches.into_iter().zip(answers) {
             let topic = answer.responses.first();
             let code = topic
