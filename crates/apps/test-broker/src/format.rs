@@ -21,6 +21,7 @@ const DIRECTORY_ID: Uuid = Uuid::from_random(0x5851_F42D_4C95_7F2D, 0x1405_7B7E_
 pub(crate) fn format(config: &NodeConfig) -> io::Result<()> {
     let listener = config.listeners.advertised_controller.first();
     let listener = listener.ok_or_else(|| io::Error::other("there is no controller's listener"))?;
+
     let voter = VoterNode {
         key: ReplicaKey::new(config.node_id, DIRECTORY_ID),
         endpoints: vec![Endpoint {
@@ -32,6 +33,7 @@ pub(crate) fn format(config: &NodeConfig) -> io::Result<()> {
         max_kraft_version: 1,
     };
     let voters = VoterSet::new([voter]);
+
     let features = BTreeMap::from([
         ("group.version".to_owned(), 1),
         ("share.version".to_owned(), 1),
@@ -42,6 +44,7 @@ pub(crate) fn format(config: &NodeConfig) -> io::Result<()> {
     let records =
         bootstrap.records().iter().map(|record| record.to_value().map_err(io::Error::other));
     let records = records.collect::<io::Result<Vec<_>>>()?;
+
     let format = Format {
         cluster_id: CLUSTER_ID,
         node_id: config.node_id,
@@ -49,6 +52,7 @@ pub(crate) fn format(config: &NodeConfig) -> io::Result<()> {
         initial_voters: Some(&voters),
         now_ms: 0,
     };
+
     let root = Path::new(&config.metadata_log_dir);
     fs::create_dir_all(root.join(METADATA_DIR))?;
     // Write the formatted directory's files without fsync, because a test broker's data need not

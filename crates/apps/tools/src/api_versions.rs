@@ -87,6 +87,7 @@ pub(crate) async fn show_nodes(
 ) {
     let mut table = Table::new(&["API", "KEY", "MIN", "MAX", "USABLE"]);
     let mut all = Vec::new();
+
     for broker in nodes {
         let found = admin.api_versions(&Target::Node(broker.broker_id)).await.map_err(Thrown::from);
         let found = found.map(|versions| apis(&versions));
@@ -105,6 +106,7 @@ pub(crate) async fn show_nodes(
             },
         }
     }
+
     match format {
         Format::Kafka => {}
         Format::Json => console.line(Json::Array(all).to_string()),

@@ -178,6 +178,7 @@ impl From<Error> for Thrown {
                 None => thrown,
             };
         }
+
         let call = match error.reason() {
             // Use the call names of Kafka's timeout messages: for a leaderless partition, the Java
             // client times out in the Metadata lookup.

@@ -76,6 +76,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         // This tool exits with 1 even for `--help`.
         Stop::Exit(1)
     })?;
+
     let mut file = values.text("command_config");
     if let Some(old) = values.text("config") {
         if file.is_some() {
@@ -88,6 +89,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         );
         file = Some(old);
     }
+
     let properties = bootstrap_properties(
         file.as_deref(),
         values.text("bootstrap_server").as_deref(),
@@ -99,6 +101,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
             "The option --include-fenced-brokers is only supported with --bootstrap-server option";
         return Err(Thrown::illegal_argument(message).into());
     }
+
     block_on(async |runtime| {
         let controllers = config.controllers;
         let admin = admin(&runtime, config);
@@ -132,6 +135,7 @@ async fn obey(
         }
         "unregister" => {
             let id = values.integer("id").unwrap_or_default();
+
             if let Err(error) = admin.unregister_broker(id).await {
                 if error.kind() == ErrorKind::UnsupportedVersion {
                     console
@@ -139,6 +143,7 @@ async fn obey(
                 }
                 return Err(failed(error).into());
             }
+
             console.line(format!("Broker {id} is no longer registered."));
             Ok(())
         }

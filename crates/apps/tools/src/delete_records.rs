@@ -48,12 +48,14 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         "This tool helps to delete records of the given partitions down to the specified offset.";
     help_or_version(console, &options, &arguments, about)?;
     require(console, &options, &["bootstrap-server", "offset-json-file"])?;
+
     let properties = properties_of(&options)?;
     // Validate the client configuration now, so that its errors are reported before those of the
     // offset file.
     admin_config(&properties)?;
     let path = options.value("offset-json-file")?.unwrap_or_default();
     let wanted = wanted(&read_text(&path)?)?;
+
     if format != Format::Json {
         console.line("Executing records delete operation");
         console.flush();
@@ -63,6 +65,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         Ok(warn_if_missing(admin, &partitions, admin.delete_records(wanted)).await)
     })?;
     results.iter().for_each(|(_, result)| console.note_result(result));
+
     // Print the results in `HashMap` order. Kafka's own order varies between JVMs, because it uses
     // `Map.ofEntries`.
     let results = hash_order(results, |(it, _)| partition_hash(it));
@@ -70,6 +73,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         console.line(Json::Array(results.into_iter().map(result_json).collect()).to_string());
         return Ok(());
     }
+
     console.line("Records delete operation completed:");
     for (partition, result) in results {
         match result {
@@ -109,6 +113,7 @@ fn wanted(text: &str) -> Result<Vec<(TopicPartition, i64)>, Thrown> {
     if version != 1 {
         return Err(operation_error(format!("Not supported version field value {version}")));
     }
+
     let partitions =
         json.get("partitions").ok_or_else(|| operation_error("Missing partitions field"))?;
     let mut wanted: Vec<(TopicPartition, i64)> = Vec::new();
@@ -122,6 +127,7 @@ fn wanted(text: &str) -> Result<Vec<(TopicPartition, i64)>, Thrown> {
             wanted.push((partition, offset));
         }
     }
+
     if !doubled.is_empty() {
         doubled.sort();
         doubled.dedup();
@@ -132,6 +138,7 @@ fn wanted(text: &str) -> Result<Vec<(TopicPartition, i64)>, Thrown> {
             format!("Offset json file contains duplicate topic partitions: {}", doubled.join(",")),
         ));
     }
+
     Ok(wanted)
 }
 

@@ -64,6 +64,7 @@ pub fn dependencies(
             let unknown = FeatureError::UnknownLevel { name: feature.name, level };
             (String::new(), feature.needs(level).ok_or(unknown)?)
         };
+
         if format == Format::Json {
             json.push(Json::object([
                 ("feature", Json::text(name)),
@@ -72,6 +73,7 @@ pub fn dependencies(
             ]));
             continue;
         }
+
         let what = if needs.is_empty() { "has no dependencies." } else { "requires:" };
         console.line(format!("{name}={level}{release} {what}"));
         for (needed, level) in needs {
@@ -80,6 +82,7 @@ pub fn dependencies(
             console.line(format!("    {needed}={level}{release}"));
         }
     }
+
     if format == Format::Json {
         console.line(Json::Array(json).to_string());
     }

@@ -141,6 +141,7 @@ async fn offsets(
         .map(|topic| topic.name)
         .filter(|name| rules.iter().any(|rule| rule.topics.allows(name, false)))
         .collect();
+
     let mut questions = Vec::new();
     for (name, topic) in admin.describe_topics(&names).await.map_err(wrapped)? {
         let topic = topic.map_err(wrapped)?;
@@ -154,6 +155,7 @@ async fn offsets(
     if questions.is_empty() {
         return Err(terse("Could not match any topic-partitions with the specified filters").into());
     }
+
     let mut found = Vec::new();
     let mut has_failed = false;
     for (it, offset) in admin.list_offsets(questions, IsolationLevel::ReadUncommitted).await {
@@ -172,6 +174,7 @@ async fn offsets(
     if found.is_empty() && has_failed {
         console.note_error();
     }
+
     found.sort_by_key(|(it, _)| it.to_string());
     Ok(found)
 }

@@ -59,6 +59,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
     };
     let about = "This tool helps to list groups of all types.";
     help_or_version(console, &options, &arguments, about)?;
+
     if !options.has("list") {
         return Err(usage(console, OPTIONS, "Command must include exactly one action: --list."));
     }
@@ -73,6 +74,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
     exclude(console, &options, "consumer", &["group-type", "protocol", "share", "streams"])?;
     exclude(console, &options, "share", &["consumer", "group-type", "protocol", "streams"])?;
     exclude(console, &options, "streams", &["consumer", "group-type", "protocol", "share"])?;
+
     let properties = properties_of(&options)?;
     let outcome =
         with_admin(&properties, async |admin| list(admin, &options, kind, format, console).await);
@@ -98,6 +100,7 @@ async fn list(
             group.group_type = (*name).to_owned();
         }
     }
+
     let protocol = options.value("protocol")?;
     let wanted = |group: &ListedGroup| {
         let of = |name: &str| group.group_type == name;
@@ -116,8 +119,10 @@ async fn list(
             true
         }
     };
+
     let mut groups = hash_order(groups, |group| string_hash(&group.group_id));
     groups.retain(wanted);
+
     let cells = |group: &ListedGroup| {
         [group.group_id.clone(), group.group_type.clone(), group.protocol_type.clone()]
     };

@@ -256,6 +256,7 @@ impl Reader<'_> {
         let mut text = String::new();
         let mut units: Vec<u16> = Vec::new();
         let mut letters = self.text[self.at..].char_indices();
+
         loop {
             let (at, letter) = letters.next()?;
             let plain = match letter {
@@ -263,6 +264,7 @@ impl Reader<'_> {
                 letter if letter < ' ' => return None,
                 letter => Some(letter),
             };
+
             if letter == '\\' {
                 let (_, code) = letters.next()?;
                 let escaped = match code {
@@ -284,6 +286,7 @@ impl Reader<'_> {
                 text.push(escaped);
                 continue;
             }
+
             flush(&mut units, &mut text);
             match plain {
                 Some(letter) => text.push(letter),

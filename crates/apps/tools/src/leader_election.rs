@@ -97,8 +97,10 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
                  of elections supported are preferred replicas and unclean replicas.";
     help_or_version(console, &options, arguments, about)?;
     check(console, &options)?;
+
     let kind = options.value("election-type")?.unwrap_or_default().to_ascii_uppercase();
     let partitions = partitions(&options)?;
+
     let file = if options.has("admin.config") {
         console.line(
             "Option --admin.config has been deprecated and will be removed in a future version. \
@@ -115,6 +117,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         .entry("request.timeout.ms".to_owned())
         .or_insert_with(|| (TIMEOUT_MS / 2).to_string());
     let config = admin_config(&properties)?;
+
     let election = if kind == "UNCLEAN" { ElectionType::Unclean } else { ElectionType::Preferred };
     let results = block_on(async |runtime| {
         let admin = admin(&runtime, config);
@@ -122,6 +125,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         admin.close();
         results
     });
+
     match results {
         Ok(results) => report(&kind, results, console),
         Err(error) if error.kind() == ErrorKind::Timeout => {
@@ -217,6 +221,7 @@ fn report(
             Err(error) => failures.push((partition, Thrown::from(error))),
         }
     }
+
     let joined = |partitions: Vec<TopicPartition>| {
         let partitions = hash_order(partitions, partition_hash);
         partitions.iter().map(TopicPartition::to_string).collect::<Vec<_>>().join(", ")
@@ -230,6 +235,7 @@ fn report(
     if !unneeded.is_empty() {
         console.line(format!("Valid replica already elected for partitions {}", joined(unneeded)));
     }
+
     if failures.is_empty() {
         return Ok(());
     }

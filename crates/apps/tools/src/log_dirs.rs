@@ -79,6 +79,7 @@ async fn describe(
     let cluster = admin.describe_cluster(false).await.map_err(wrapped)?;
     let present: Vec<i32> = cluster.brokers.iter().map(|broker| broker.broker_id).collect();
     let present = hash_order(present, |id| *id);
+
     let asked = asked(options)?;
     let missing: Vec<i32> = asked.iter().copied().filter(|id| !present.contains(id)).collect();
     if !missing.is_empty() {
@@ -90,6 +91,7 @@ async fn describe(
         );
         return Err(Thrown::new("org.apache.kafka.tools.TerseException", message).into());
     }
+
     let brokers = if asked.is_empty() { present } else { asked };
     if format == Format::Kafka {
         console.line("Querying brokers for log directories information");
@@ -99,6 +101,7 @@ async fn describe(
     for (broker, directories) in admin.describe_log_dirs(&brokers, None).await {
         answers.push((broker, directories.map_err(wrapped)?));
     }
+
     if format == Format::Table {
         table(&answers, &topics).show(console);
         return Ok(());
@@ -107,6 +110,7 @@ async fn describe(
         console
             .line(format!("Received log directory information from brokers {}", joined(&brokers)));
     }
+
     let count = answers.len();
     let answers = hash_order_sized(answers, count, |(broker, _)| *broker);
     let brokers = answers.into_iter().map(|(broker, directories)| {
@@ -145,6 +149,7 @@ fn table(answers: &[(i32, Vec<DescribeLogDirsResult>)], topics: &[String]) -> Ta
                 code => format!("  {}", code.name()),
             };
             table.title(&format!("Broker {broker}  {}{error}", directory.log_dir));
+
             let mut rows = Vec::new();
             for topic in
                 directory.topics.iter().filter(|it| topics.is_empty() || topics.contains(&it.name))
@@ -154,6 +159,7 @@ fn table(answers: &[(i32, Vec<DescribeLogDirsResult>)], topics: &[String]) -> Ta
                 );
             }
             rows.sort_by_key(|(name, index, _)| (*name, *index));
+
             for (name, index, it) in rows {
                 let replica =
                     if it.is_future_key { Cell::warn("future") } else { Cell::from("current") };
@@ -167,6 +173,7 @@ fn table(answers: &[(i32, Vec<DescribeLogDirsResult>)], topics: &[String]) -> Ta
             }
         }
     }
+
     table
 }
 

@@ -211,6 +211,7 @@ async fn measure(
     let interval_ms = options.long("reporting-interval")?.filter(|ms| *ms > 0);
     let interval_ms = interval_ms
         .ok_or_else(|| Thrown::illegal_argument("Reporting interval must be greater than 0."))?;
+
     let run = Run {
         runtime,
         dates: DateFormat::new(&options.value("date-format")?.unwrap_or_default())?,
@@ -224,6 +225,7 @@ async fn measure(
         total: Cell::default(),
         end_ms: Cell::default(),
     };
+
     let start_ms = runtime.wall_clock_ms();
     let outcome =
         try_join_all((1..).zip(&workers).map(|(number, worker)| run.consume(number, worker))).await;
@@ -231,6 +233,7 @@ async fn measure(
     if outcome.is_ok() {
         run.summarize(options, &workers, times);
     }
+
     let close = async |worker: &Worker| {
         // Ignore errors from the final acknowledgement commit and close: as in Kafka, they do not
         // change the benchmark's result.
@@ -245,6 +248,7 @@ impl Run<'_> {
         let mut now_ms = self.runtime.wall_clock_ms();
         let mut last_record_ms = now_ms;
         let mut last_report = (now_ms, Consumed::default());
+
         while self.total.get().records < self.wanted_records
             && now_ms - last_record_ms <= self.timeout_ms
         {
@@ -253,6 +257,7 @@ impl Run<'_> {
             if records.is_empty() {
                 continue;
             }
+
             last_record_ms = now_ms;
             let length = |bytes: Option<&[u8]>| bytes.map_or(0, <[u8]>::len);
             let bytes: usize =
@@ -266,6 +271,7 @@ impl Run<'_> {
             if self.total.get().records >= self.wanted_records {
                 self.end_ms.set(Some(now_ms));
             }
+
             if self
                 .report_interval_ms
                 .is_some_and(|interval_ms| now_ms - last_report.0 >= interval_ms)

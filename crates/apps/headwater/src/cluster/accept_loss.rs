@@ -20,6 +20,7 @@ pub async fn run(
     let mut reporter = Reporter::new(format);
     let mut ranges = loss::plan(&session.admin, topic, destroyed).await?;
     let leaderless = loss::leaderless(&session.admin, topic).await?;
+
     if ranges.is_empty() {
         if leaderless.is_empty() {
             reporter.say(&format!(
@@ -38,6 +39,7 @@ pub async fn run(
         reporter
             .say("Nothing was changed. Add --execute to accept the loss, which cannot be undone.");
     }
+
     if format == OutputFormat::Json {
         let range = |PartitionRange { partition, offsets }: &PartitionRange| {
             json!({
@@ -53,6 +55,7 @@ pub async fn run(
             "executed": execute,
         }));
     }
+
     let Some(example) = leaderless.first() else { return Ok(()) };
     Err(Failure(format!(
         "{} without a leader, such as {example}, could not be checked.\n\

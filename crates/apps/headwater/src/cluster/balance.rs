@@ -18,6 +18,7 @@ pub async fn run(
 ) -> Result<(), Failure> {
     let mut reporter = Reporter::new(if session.quiet { OutputFormat::Json } else { format });
     let mut plan = Plan::default();
+
     if let Some(throttle) = throttle {
         let shown = |planned: &Plan, observer: &mut dyn Observer| {
             show(planned, observer);
@@ -50,12 +51,14 @@ pub async fn run(
                 things(under_way, "reassignment")
             )));
         }
+
         plan = planner(&inventory)?;
         show(&plan, &mut reporter);
         if !plan.is_empty() {
             reporter.say("Nothing was changed. Add --execute to carry this plan out.");
         }
     }
+
     if format == OutputFormat::Json {
         reporter.json(&to_json(&plan, throttle.is_some()));
     }
@@ -90,10 +93,12 @@ fn show(plan: &Plan, observer: &mut dyn Observer) {
             change(|it| it.leaders.to_string())
         ));
     }
+
     let (copies, bytes) = plan.copies();
     let leaders = plan.reassignments.iter().filter(|it| it.from.first() != it.to.first()).count()
         + plan.elections.len();
     let within: u64 = plan.directory_moves.iter().map(|it| it.bytes).sum();
+
     let steps = [
         (
             copies,
@@ -115,6 +120,7 @@ fn show(plan: &Plan, observer: &mut dyn Observer) {
     ];
     let steps: Vec<_> =
         steps.into_iter().filter(|(count, _)| *count > 0).map(|(_, step)| step).collect();
+
     observer.say(&if steps.is_empty() {
         "The cluster is balanced.".to_owned()
     } else {
@@ -147,6 +153,7 @@ fn to_json(plan: &Plan, is_executed: bool) -> serde_json::Value {
         .loads
         .iter()
         .map(|(id, (before, after))| json!({"id": id, "before": before, "after": after}));
+
     json!({
         "version": 1,
         "partitions": Vec::from_iter(partitions),

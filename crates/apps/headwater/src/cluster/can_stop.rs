@@ -93,6 +93,7 @@ pub async fn run(
     let admin = Admin::from_properties(runtime, given)?;
     let watch = Watch::of_cluster(runtime, given)?;
     let mut reporter = Reporter::new(format);
+
     let began = runtime.now();
     let (verdict, objections) = loop {
         let checked = watch
@@ -106,16 +107,19 @@ pub async fn run(
                 break (verdict, objections);
             }
         }
+
         reporter.progress("seconds", waited.as_secs(), wait.as_secs());
         runtime.sleep(POLL_INTERVAL).await;
     };
     admin.close();
+
     let mut reasons = verdict.reasons();
     let can_stop = verdict.can_stop() && (objections.is_empty() || !services.is_required);
     match services.is_required {
         true => reasons.extend(objections),
         false => objections.iter().for_each(|objection| eprintln!("warning: {objection}")),
     }
+
     reporter
         .say(&format!("Node {node} {}.", if can_stop { "can stop" } else { "cannot stop now" }));
     reasons.iter().for_each(|reason| reporter.say(reason));
@@ -129,6 +133,7 @@ pub async fn run(
         reporter
             .say(&format!("The node has the only replica of {count}, such as {example}.{hint}"));
     }
+
     if format == OutputFormat::Json {
         let unknown: Vec<_> = verdict.unknown.iter().map(ToString::to_string).collect();
         reporter.json(&serde_json::json!({
@@ -138,6 +143,7 @@ pub async fn run(
             "unknown": unknown
         }));
     }
+
     Ok(if can_stop { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 

@@ -37,10 +37,12 @@ pub async fn run(session: &Session) -> Result<(), Failure> {
             nodes(&brokers)
         )));
     }
+
     let voters = voters::settle(session, None).await?.voters();
     if let Some(factor) = defaults::of_brokers(session, FACTORS, |it| it.max(REPLICAS)).await? {
         session.say(format!("New topics get {factor} replicas."));
     }
+
     let moved = replicate(session, REPLICAS, &[]).await?;
     if moved > 0 {
         session.say(format!(
@@ -48,15 +50,18 @@ pub async fn run(session: &Session) -> Result<(), Failure> {
             things(moved as u64, "partition")
         ));
     }
+
     // Raise the minimum ISR after the reassignment, or writes would be rejected while the second
     // replica is being copied.
     defaults::of_state_topics(session, |it| it.max(MIN_IN_SYNC)).await?;
     if let Some(count) = defaults::of_brokers(session, IN_SYNC, |it| it.max(MIN_IN_SYNC)).await? {
         session.say(format!("min.insync.replicas is {count}."));
     }
+
     // Enable eligible leader replicas last, because a change of `min.insync.replicas` makes the
     // controller clear them.
     enable_eligible_leaders(session).await?;
+
     session.say(match voters.len() {
         VOTERS.. => "The cluster survives the loss of any one node.".to_owned(),
         _ => format!(
@@ -110,13 +115,16 @@ pub async fn after_join(session: &Session, node: i32, balances: bool) -> Result<
         session.pause().await;
         view = session.view().await?;
     }
+
     // Delete the topic that reserved this node id during the join. On later starts the topic no
     // longer exists.
     session.admin.delete_topics(&[format!("{CLAIM_PREFIX}{node}")]).await?;
+
     let voters = view.voters();
     if !voters.contains(&node) {
         session.say(format!("Node {node} has joined as a broker and an observer of the quorum."));
     }
+
     if voters.len() >= VOTERS {
         for down in view.those(|it| !it.is_up && !voters.contains(&node)) {
             session.say(format!(
@@ -124,6 +132,7 @@ pub async fn after_join(session: &Session, node: i32, balances: bool) -> Result<
                  replaces it."
             ));
         }
+
         let is_empty = !view.partitions.is_empty()
             && view.partitions.iter().all(|it| !it.replicas.contains(&node));
         if is_empty && !balances && view.those(|it| !it.is_up).is_empty() {
@@ -145,6 +154,7 @@ pub async fn after_join(session: &Session, node: i32, balances: bool) -> Result<
             nodes(&voters)
         ));
     }
+
     if balances {
         balance::run(session, Plan::of, Some(DEFAULT_THROTTLE), OutputFormat::Text).await
     } else {

@@ -47,14 +47,17 @@ enum Refusal {
 pub async fn run(session: &Session, node: i32) -> Result<(), Failure> {
     let view = voters::with_candidates(session).await?;
     check(&view, node).map_err(Failure::of)?;
+
     if view.members[&node].broker.is_some() {
         lower_defaults(session, view.those(|it| it.broker.is_some()).len() - 1).await?;
     }
+
     cancel_moves_to(session, &view, node).await?;
     let moved = drain(session, node).await?;
     if moved > 0 {
         session.say(format!("Moved {} off node {node}.", things(moved as u64, "partition")));
     }
+
     let voters = if view.has_static_voters() {
         view.voters()
     } else {
@@ -63,12 +66,15 @@ pub async fn run(session: &Session, node: i32) -> Result<(), Failure> {
     if voters.contains(&node) {
         return Err(Failure::of(Refusal::OnlyVoter { node }));
     }
+
     match session.admin.unregister_broker(node).await {
         Err(error) if error.code() == Some(ErrorCode::BrokerIdNotRegistered) => {}
         outcome => outcome?,
     }
+
     // Drain again, because topics created in the meantime may have replicas on the node.
     drain(session, node).await?;
+
     session.say(match crate::nodes::member(&view.cluster_id, node) {
         Some(own) if crate::nodes::end(&own).is_ok() => {
             // Mark the data directories as removed, or a later `start` would register the node
@@ -88,6 +94,7 @@ pub async fn run(session: &Session, node: i32) -> Result<(), Failure> {
         }
         _ => format!("Node {node} is removed. Nothing needs its data."),
     });
+
     if voters.len() < voters::VOTERS {
         session.say(format!("The cluster depends on {} now.", nodes(&voters)));
     }

@@ -71,11 +71,13 @@ async fn reassign(
         admin.list_groups(&[], &[]).await?;
         admin.list_transactions(&TransactionFilter::default()).await?;
     }
+
     let mut moved = BTreeSet::new();
     loop {
         let mut view = session.view().await?;
         let under_way: BTreeMap<_, _> =
             admin.list_partition_reassignments(None).await?.into_iter().collect();
+
         let mut awaited = BTreeSet::new();
         for partition in view.partitions.iter_mut().filter(|it| wanted(it) > 0) {
             let Some(ongoing) = under_way.get(&partition.name) else { continue };
@@ -85,6 +87,7 @@ async fn reassign(
             partition.replicas.clone_from(&ongoing.replicas);
             partition.replicas.retain(|id| !ongoing.removing_replicas.contains(id));
         }
+
         let planned = plan(&view, leaving, &wanted);
         let current: BTreeMap<_, _> =
             view.partitions.iter().map(|it| (&it.name, &it.replicas)).collect();
@@ -94,6 +97,7 @@ async fn reassign(
         if !copied.is_empty() {
             check_copyable(admin, &|name| copied.contains(name)).await?;
         }
+
         for moves in planned.chunks(AT_ONCE) {
             let moves = moves.iter().map(|(name, replicas)| (name.clone(), Some(replicas.clone())));
             for (partition, outcome) in
@@ -106,12 +110,14 @@ async fn reassign(
                 }
             }
         }
+
         if awaited.is_empty() {
             break;
         }
         wait_for(session, &awaited).await?;
         moved.extend(awaited);
     }
+
     let moved = Vec::from_iter(moved);
     for partitions in moved.chunks(AT_ONCE) {
         // Ignore per-partition election errors: a preferred replica that cannot lead yet is elected

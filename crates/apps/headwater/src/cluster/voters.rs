@@ -46,6 +46,7 @@ pub async fn settle(session: &Session, leaving: Option<i32>) -> Result<View, Fai
         let view = with_candidates(session).await?;
         let Some(change) = next(&view, leaving) else { return Ok(view) };
         let (Change::Add(id) | Change::Remove(id)) = change;
+
         let member = &view.members[&id];
         let cluster = Some(view.cluster_id.clone());
         let listeners =
@@ -63,10 +64,12 @@ pub async fn settle(session: &Session, leaving: Option<i32>) -> Result<View, Fai
                 "is no voter any more",
             ),
         };
+
         let Err(error) = outcome else {
             session.say(format!("Node {id} {done}."));
             continue;
         };
+
         let was_done =
             matches!(error.code(), Some(ErrorCode::DuplicateVoter | ErrorCode::VoterNotFound));
         // Also retry while the node's lag is unknown: a new quorum leader learns an observer's
@@ -75,6 +78,7 @@ pub async fn settle(session: &Session, leaving: Option<i32>) -> Result<View, Fai
         if !passes || session.runtime.now() > deadline {
             return Err(Failure(format!("Cannot change whether node {id} votes: {error:#}")));
         }
+
         session.pause().await;
     }
 }
@@ -117,6 +121,7 @@ mod tests {
             ("vo", Some(1), &[Add(2), Remove(1)]),
             ("vb", Some(1), &[]),
         ];
+
         for (nodes, leaving, expected) in cases {
             let mut view = View::sample(nodes, &[]);
             let step = || {

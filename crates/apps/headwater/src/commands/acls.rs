@@ -230,6 +230,7 @@ impl Selection {
         let topics = self.topic.iter().map(|name| Resource::Topic(name));
         let groups = self.group.iter().map(|name| Resource::Group(name));
         let ids = self.transactional_id.iter().map(|name| Resource::TransactionalId(name));
+
         let mut acls = BTreeSet::new();
         for resource in
             topics.chain(groups).chain(ids).chain(self.cluster.then_some(Resource::Cluster))
@@ -244,6 +245,7 @@ impl Selection {
                     resource.kind()
                 )));
             }
+
             acls.extend(
                 self.operations
                     .iter()
@@ -252,6 +254,7 @@ impl Selection {
                     .map(|it| self.binding(resource, it)),
             );
         }
+
         match self.operations.iter().find(|it| acls.iter().all(|acl| acl.entry.operation != **it)) {
             Some(unused) => {
                 Err(Failure(format!("None of these resources has the operation {unused}.")))

@@ -118,6 +118,7 @@ pub fn run_restore(arguments: &RestoreArguments) -> Result<ExitCode, Failure> {
         until_ms: arguments.until,
         execute: arguments.execute,
     };
+
     let plan = ask(&arguments.server, async |runtime, given| {
         let now_ms = runtime.wall_clock_ms();
         let shown = |plan: &RestorePlan, observer: &mut dyn Observer| show(plan, now_ms, observer);
@@ -129,6 +130,7 @@ pub fn run_restore(arguments: &RestoreArguments) -> Result<ExitCode, Failure> {
             backup::restore(&runtime, &given, root, &options, &mut reporter, shown).await?
         })
     })?;
+
     if let Some(count) = plan.restored_records {
         plan.omissions.iter().for_each(|omission| reporter.say(omission));
         reporter.say(&format!(
@@ -144,6 +146,7 @@ pub fn run_restore(arguments: &RestoreArguments) -> Result<ExitCode, Failure> {
     if arguments.format == OutputFormat::Json {
         reporter.json(&json!(plan));
     }
+
     Ok(ExitCode::SUCCESS)
 }
 

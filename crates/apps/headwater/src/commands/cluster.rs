@@ -138,6 +138,7 @@ pub fn run(arguments: &ClusterArguments) -> Result<ExitCode, Failure> {
                 if services && sources.is_empty() {
                     sources = Sources::at_brokers(&runtime, &given, file).await?;
                 }
+
                 let services = can_stop::ServicesCheck { sources, is_required: services };
                 can_stop::run(&runtime, &given, node, wait, allow_unreplicated, &services, format)
                     .await

@@ -45,6 +45,7 @@ impl ConfigArguments {
             ResourceType::Topic => about_topic(&self.name, &error),
             _ => Failure::about(format!("{noun} {}", self.name), error),
         };
+
         let changes = self.changes();
         if !changes.is_empty() {
             let altered =
@@ -52,10 +53,12 @@ impl ConfigArguments {
             let altered = altered.map(|(_, outcome)| (self.name.clone(), outcome.map_err(failure)));
             return outcomes::report("Configured", noun, format, altered);
         }
+
         let (_, described) =
             admin.describe_configs(vec![(resource, None)], false, false).await.swap_remove(0);
         let mut settings = described.map_err(failure)?;
         settings.sort_by_key(|it| (!OWN_SOURCES.contains(&it.config_source), it.name.clone()));
+
         let mut table = Table::new(&["SETTING", "VALUE", "SOURCE"]);
         let mut listed = Vec::new();
         for setting in settings {
@@ -65,6 +68,7 @@ impl ConfigArguments {
                 .push(json!({ "setting": setting.name, "value": setting.value, "source": source }));
             table.row([setting.name, setting.value.unwrap_or_default(), source.to_owned()]);
         }
+
         format.print(&table.render(Screen::of_process()), &listed.into())?;
         Ok(ExitCode::SUCCESS)
     }

@@ -43,6 +43,7 @@ pub fn run(arguments: &DemoArguments) -> Result<ExitCode, Failure> {
             "The demo needs the services, so --services cannot be off.".to_owned(),
         ));
     }
+
     let free_address =
         || if TcpListener::bind(DEFAULT_ADDRESS).is_ok() { DEFAULT_ADDRESS } else { "127.0.0.1:0" };
     let start = StartArguments {
@@ -53,6 +54,7 @@ pub fn run(arguments: &DemoArguments) -> Result<ExitCode, Failure> {
         overrides: OVERRIDES.map(str::to_owned).into(),
         ..StartArguments::default()
     };
+
     let applications: &PostStartTask = &|_, node| {
         Box::pin(async move {
             // The suggested commands need no broker address if the demo is the user's only running
@@ -69,6 +71,7 @@ pub fn run(arguments: &DemoArguments) -> Result<ExitCode, Failure> {
             .await
         })
     };
+
     eprintln!("Starting the demo, which takes a few seconds.");
     start::run_demo(&start, applications)
 }

@@ -43,6 +43,7 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
             // sampling interval.
             sources.read(platform::TIMEOUT);
         }
+
         let (admin, clock) =
             (Admin::from_properties(&runtime, &given)?, || runtime.wall_clock_ms());
         let gather = async {
@@ -55,15 +56,18 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
         };
         let mut facts = Watch::of_cluster(&runtime, &given)?.run(gather).await?;
         admin.close();
+
         facts.add_certificates(&ClientConfig::from_properties(&given)?.0)?;
         Ok((doctor::examine(&facts), given["bootstrap.servers"].clone(), sources))
     })?;
+
     let platform = sources.read(platform::TIMEOUT);
     let (critical, warnings): (Vec<_>, Vec<_>) =
         platform.report.problems().into_iter().partition(|it| it.severity == Severity::Critical);
     findings.splice(..0, critical.into_iter().map(|problem| finding_of(problem, &servers)));
     findings.extend(warnings.into_iter().map(|problem| finding_of(problem, &servers)));
     platform.unknown.iter().for_each(|cause| eprintln!("warning: {cause}"));
+
     for finding in &findings {
         reporter.say(&format!("{}\n  {}\n  {}", finding.title, finding.evidence, finding.advice));
         if let Some(command) = &finding.command {
@@ -79,6 +83,7 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
     if arguments.format == OutputFormat::Json {
         reporter.json(&serde_json::json!({ "findings": findings }));
     }
+
     Ok(if findings.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
@@ -103,6 +108,7 @@ fn finding_of(problem: &Problem, servers: &str) -> Finding {
         ProblemKind::GroupBehind => "Check its consumers, or add more of them.",
         ProblemKind::DeadLetters => "Remove the cause, and send the letters back.",
     };
+
     let name = doctor::word(&problem.subject.name);
     let command = match (&problem.record, problem.subject.kind) {
         (Some(at), _) => Some((
@@ -119,6 +125,7 @@ fn finding_of(problem: &Problem, servers: &str) -> Finding {
         (None, SubjectKind::Topic) => Some(("their causes", format!("redrive {name}"))),
         (None, SubjectKind::Service | SubjectKind::Query) => None,
     };
+
     Finding {
         check: problem.kind.name(),
         title: problem.title.clone(),

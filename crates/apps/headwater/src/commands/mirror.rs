@@ -90,6 +90,7 @@ pub fn run(arguments: &MirrorArguments) -> Result<ExitCode, Failure> {
     let target = client_properties("--to", &arguments.to, arguments.to_config.as_deref())?;
     let MirrorArguments { format, until_ready, accept_differences, verify, apply_settings, .. } =
         *arguments;
+
     if arguments.exact {
         let steps = services::ExactMirrorSteps {
             until_ready,
@@ -100,6 +101,7 @@ pub fn run(arguments: &MirrorArguments) -> Result<ExitCode, Failure> {
         return services::run_exact_mirror(source, target, settings, format, steps)
             .map(|()| ExitCode::SUCCESS);
     }
+
     if until_ready || !(verify || apply_settings) {
         let is_ready = services::run_mirror(
             source.clone(),
@@ -115,6 +117,7 @@ pub fn run(arguments: &MirrorArguments) -> Result<ExitCode, Failure> {
             ));
         }
     }
+
     if verify || apply_settings {
         services::finish_mirror(source, target, settings, format, verify, apply_settings)?;
     }

@@ -136,6 +136,7 @@ impl Command<'_> {
             let state = if voter.responds() { "responds" } else { "does not respond" };
             lines.push(format!("Voter {} at {} {state}.", voter.id, voter.address));
         }
+
         lines.push(
             "\nWhat may be lost:\n  Later changes of topics, settings, ACLs and users. Recover \
              from the node with the highest epoch and offset.\n  The newest records of a partition \
@@ -153,6 +154,7 @@ impl Command<'_> {
                 ids => format!("  Records of {subject}: complete only on {}.", nodes(ids)),
             });
         }
+
         self.reporter.say(&(lines.join("\n") + "\n"));
     }
 
@@ -179,6 +181,7 @@ impl Command<'_> {
         let predates = node.predates(controller).await?;
         let losses =
             if predates { self.explain_losses(node, controller).await } else { Value::Null };
+
         let mut copy = None;
         if !predates {
             self.reporter.say(&format!(
@@ -198,6 +201,7 @@ impl Command<'_> {
                  Its partitions stay on disk. {PLAN_ONLY}"
             ));
         }
+
         Ok(json!({"node": id, "predates_recovery": predates, "copy": copy, "losses": losses}))
     }
 
@@ -214,6 +218,7 @@ impl Command<'_> {
                 return json!({"unknown": error.0});
             }
         };
+
         let names = |partitions: &[TopicPartition]| {
             partitions.iter().map(ToString::to_string).collect::<Vec<_>>()
         };
@@ -226,6 +231,7 @@ impl Command<'_> {
                 names(partitions).join(", ")
             ));
         }
+
         let unassigned = names(&losses.unassigned);
         if !unassigned.is_empty() {
             self.reporter.say(&format!(
@@ -234,6 +240,7 @@ impl Command<'_> {
                 unassigned.join(", ")
             ));
         }
+
         let truncated: Vec<_> =
             losses.truncated.values().flat_map(|partitions| names(partitions)).collect();
         json!({"truncated": truncated, "unassigned": unassigned})

@@ -61,6 +61,7 @@ pub fn run(arguments: &ResetArguments) -> Result<ExitCode, Failure> {
         let json = json!({ "data": folder.display().to_string(), "deleted": is_deleted });
         arguments.format.print(&text, &json).map(|()| ExitCode::SUCCESS)
     };
+
     let folders = if data_directory::is_of_node(&folder) {
         vec![folder.clone()]
     } else {
@@ -69,17 +70,20 @@ pub fn run(arguments: &ResetArguments) -> Result<ExitCode, Failure> {
     if folders.is_empty() {
         return report(format!("{} holds no data of a node.\n", folder.display()), &folder, false);
     }
+
     let folder = folder.canonicalize().map_err(|error| Failure::about(folder.display(), error))?;
     let nodes: Vec<_> = folders
         .iter()
         .filter_map(|folder| node_on(folder).transpose())
         .collect::<Result<_, _>>()?;
+
     if let Some(warning) = member_warning(&folder) {
         eprintln!("{warning}");
     }
     if !arguments.yes && !agreed(&folder, !nodes.is_empty())? {
         return Err(Failure("Nothing was deleted.".to_owned()));
     }
+
     nodes.iter().try_for_each(nodes::end)?;
     for folder in &folders {
         let beside = services::directory_beside(folder);
@@ -89,6 +93,7 @@ pub fn run(arguments: &ResetArguments) -> Result<ExitCode, Failure> {
             .and_then(|it| delete(&it))
             .map_err(|error| Failure::about(folder.display(), error))?;
     }
+
     report(format!("Deleted the data in {}\n", folder.display()), &folder, true)
 }
 

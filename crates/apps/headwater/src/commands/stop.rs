@@ -38,6 +38,7 @@ pub fn run(arguments: &StopArguments) -> Result<ExitCode, Failure> {
         confirm(&node, arguments.yes)?;
         vec![node]
     };
+
     let mut stopped = Vec::new();
     for node in &nodes {
         end(node)?;
@@ -46,6 +47,7 @@ pub fn run(arguments: &StopArguments) -> Result<ExitCode, Failure> {
         let is_deleted =
             node.data.iter().all(|data| matches!(Path::new(data).try_exists(), Ok(false)));
         stopped.push(json!({ "pid": node.pid, "logDirs": node.data, "dataDeleted": is_deleted }));
+
         if arguments.format == OutputFormat::Text {
             let data = if is_deleted {
                 "is deleted.".to_owned()
@@ -56,6 +58,7 @@ pub fn run(arguments: &StopArguments) -> Result<ExitCode, Failure> {
             let _ = terminal::print(&format!("Stopped. Its data {data}\n"));
         }
     }
+
     arguments
         .format
         .print(if nodes.is_empty() { "No node runs.\n" } else { "" }, &stopped.into())?;

@@ -126,6 +126,7 @@ async fn execute(
                     .collect(),
                 ..NewTopic::new(name)
             });
+
             let made = admin.create_topics(wanted.collect(), false).await?;
             tell(
                 "Created",
@@ -207,6 +208,7 @@ async fn list(
     let names = all_names(admin).await?;
     let mut topics: BTreeMap<String, (usize, Option<i64>)> = BTreeMap::new();
     let (mut led, mut offline) = (Vec::new(), Vec::new());
+
     for (topic, described) in admin.describe_topics(&names).await? {
         // Skip a topic that was deleted in the meantime.
         let Ok(described) = described else { continue };
@@ -218,6 +220,7 @@ async fn list(
         let is_online = described.partitions.iter().all(|it| it.leader.is_some());
         topics.insert(topic, (described.partitions.len(), is_online.then_some(0)));
     }
+
     for (end, sign) in [(OffsetSpec::Latest, 1), (OffsetSpec::Earliest, -1)] {
         let asked = led.iter().map(|partition| (partition.clone(), end)).collect();
         for (partition, listed) in admin.list_offsets(asked, READ_ALL).await {
@@ -225,6 +228,7 @@ async fn list(
             *records = records.zip(listed.ok()).map(|(sum, listed)| sum + sign * listed.offset);
         }
     }
+
     let mut listing = Listing::new(
         AclResourceType::Topic,
         &["TOPIC", "PARTITIONS", "RECORDS"],
@@ -238,6 +242,7 @@ async fn list(
         listing.row(&topic, [partitions.to_string(), records].map(Cell::from));
     }
     format.print(&text(listing.render(Screen::of_process()), &names), &listed.into())?;
+
     match offline.first() {
         None => Ok(ExitCode::SUCCESS),
         Some(first) => Err(Failure(format!(

@@ -69,11 +69,13 @@ struct NewPassword {
 pub fn run(arguments: &UsersArguments) -> Result<ExitCode, Failure> {
     refuse_name_before_verb(arguments.name.as_ref(), arguments.command.is_some())?;
     let format = arguments.format;
+
     administer(&arguments.server, async |admin| {
         let mut users = Users::new();
         for (name, credentials) in admin.describe_user_scram_credentials(&[]).await? {
             users.insert(name, credentials?.into_iter().filter_map(|it| it.mechanism).collect());
         }
+
         match (&arguments.command, &arguments.name) {
             (Some(UsersCommand::List), _) | (None, None) => list(&users, format)?,
             (Some(UsersCommand::Describe { name }), _) | (None, Some(name)) => {

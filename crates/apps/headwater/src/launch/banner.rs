@@ -140,6 +140,7 @@ mod tests {
             ..Running::default()
         };
         let said = |node: &Running| text(node, false, "bin/headwater", "Ctrl-C stops it.");
+
         let first = "| bin/headwater produce greetings\n  bin/headwater consume greetings\n";
         for part in [
             "PLAINTEXT://0.0.0.0:9092",
@@ -154,6 +155,7 @@ mod tests {
                 && !said(&node).contains("a new cluster")
         );
         assert!(said(&node).ends_with("\n\nCtrl-C stops it.\n"));
+
         let other = Running { listeners: vec!["PLAINTEXT://127.0.0.1:9192".to_owned()], ..node };
         assert!(
             said(&other).contains(" consume greetings --server 127.0.0.1:9192\n"),

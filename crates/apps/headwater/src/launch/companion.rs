@@ -43,6 +43,7 @@ impl ChildCommand {
         let (program, arguments) =
             self.words.split_first().ok_or_else(|| Failure("there is no command".to_owned()))?;
         let about = |error| Failure::about(program.display(), error);
+
         let variables = self.variables.iter().map(|name| (name, address));
         let mut command = Command::new(program);
         if let Some(file) = client_config {
@@ -52,10 +53,12 @@ impl ChildCommand {
         command.envs(services_url.map(services::url_variables).unwrap_or_default());
         let mut child = command.args(arguments).envs(variables).spawn().map_err(about)?;
         let pid = child.id();
+
         let (ended, end) = oneshot::channel();
         // Ignore a failure to send the exit status: the receiver is dropped if the node has failed.
         let wait = move || drop(ended.send(child.wait()));
         std::thread::Builder::new().name("command".to_owned()).spawn(wait).map_err(about)?;
+
         let mut end = pin!(end);
         let mut next = select2(end.as_mut(), signal).await;
         loop {

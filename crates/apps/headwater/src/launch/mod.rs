@@ -119,10 +119,12 @@ async fn serve(
     let run_file = run_file(&this, ready)?.map(Arc::new);
     let started = runtime.now();
     let mut signal = pin!(runtime.shutdown_signal());
+
     let record_validator = crate::services::record_validator(&config);
     let object_store = crate::object_store::open(&runtime, &config)?;
     let options =
         node::StartOptions { ipv6_loopback: ready.ipv6_loopback, record_validator, object_store };
+
     let waiting = waiting::log_cause(&runtime, config.metadata_log_dir.clone().into());
     let mut node = match select3(
         signal.as_mut(),
@@ -136,8 +138,10 @@ async fn serve(
         Either3::Third(never) => match never {},
     };
     let took_ms = (runtime.now() - started).as_millis();
+
     logging::attach(&node.broker().loggers);
     complete(&mut this, &node);
+
     let mut services = None;
     let outcome = serve_until_stopped(
         &runtime,
@@ -148,6 +152,7 @@ async fn serve(
         took_ms,
     )
     .await;
+
     let stop = async {
         child::stop(services).await;
         node.stop().await
@@ -161,6 +166,7 @@ async fn serve(
             ));
         }
     };
+
     let code = outcome?;
     stopped.map_err(Failure::of)?;
     tracing::info!("stopped");
@@ -178,18 +184,23 @@ async fn serve_until_stopped(
 ) -> Result<ExitCode, Failure> {
     let address = this.address().unwrap_or_default();
     first_topics::make(runtime, &address, ready.client_config.as_deref(), ready.topics).await?;
+
     let services = ready.services.as_ref().map(|plan| child::bind(plan, &mut this)).transpose()?;
     ready.before_ready.map_or(Ok(()), |step| step())?;
+
     // Write the node's addresses to its run file. `start --background` waits for this update.
     if let Some(Err(error)) = run_file.map(|file| file.rewrite(&this)) {
         tracing::warn!(%error, "`headwater list` does not know where this node listens");
     }
     let _port_file = announce(&this, ready)?;
+
     // Log Kafka's exact startup message, "Kafka Server started", because some tools wait for it in
     // a broker's log.
     let metrics = this.metrics.as_deref().unwrap_or("off");
     tracing::info!(listeners = this.listeners.join(","), metrics, took_ms, "Kafka Server started");
+
     *supervisor = services.map(|bound| child::spawn(bound, &this, run_file)).transpose()?;
+
     let end = async {
         match ready.companion {
             Some(companion) => {
@@ -216,6 +227,7 @@ async fn serve_until_stopped(
         }
         std::future::pending().await
     };
+
     match select3(end, node.failed(), sequel).await {
         Either3::First(outcome) | Either3::Third(outcome) => outcome,
         Either3::Second(why) => Err(Failure(why)),

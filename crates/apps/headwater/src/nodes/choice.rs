@@ -70,6 +70,7 @@ fn among(all: Vec<Running>, wanted: Option<&str>, command: &str) -> Result<Runni
     if meant.len() == 1 {
         return Ok(meant.remove(0));
     }
+
     let port = meant.first().or(all.first()).and_then(Running::port).unwrap_or(9092);
     let example = format!("`headwater {command} {port}`");
     Err(Failure(match (wanted, meant.is_empty(), all.is_empty()) {

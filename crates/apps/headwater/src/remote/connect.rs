@@ -26,6 +26,7 @@ pub fn find(url: Option<&str>, server: &ServerOption) -> Result<JsonClient, Fail
         Some(servers) => servers.iter().find_map(|server| credentials::node_at(server)),
         None => nodes::choose_in_cluster(None, "list").ok(),
     };
+
     let of_cluster = || {
         running
             .iter()
@@ -47,6 +48,7 @@ pub fn find(url: Option<&str>, server: &ServerOption) -> Result<JsonClient, Fail
                     .to_owned(),
             )
         })?;
+
     let mut properties = file.map(settings::read_client).transpose()?.unwrap_or_default();
     let own_node = running.iter().find(|node| url_of(node).is_some_and(|own| own == url));
     // Reuse the Kafka client credentials, which a secured Connect worker also accepts.
@@ -58,6 +60,7 @@ pub fn find(url: Option<&str>, server: &ServerOption) -> Result<JsonClient, Fail
     {
         registry::inherit_credentials(&mut properties, file)?;
     }
+
     Ok(RegistryClient::builder(&url)
         .properties(&properties)
         .set("max.retries", "0")

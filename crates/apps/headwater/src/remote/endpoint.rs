@@ -96,6 +96,7 @@ pub fn read(metrics: &str, path: &str, timeout: Duration) -> Result<String, Fail
              with --bootstrap-server HOST:PORT."
         ))
     })?;
+
     let token =
         folder.as_ref().and_then(|it| std::fs::read_to_string(it.join(METRICS_TOKEN_FILE)).ok());
     let token = token.or_else(|| std::env::var(TOKEN_VARIABLE).ok());
@@ -105,6 +106,7 @@ pub fn read(metrics: &str, path: &str, timeout: Duration) -> Result<String, Fail
     let request = format!(
         "GET {path} HTTP/1.0\r\nHost: {address}\r\nAccept: text/plain\r\n{authorization}\r\n"
     );
+
     let response = if endpoint.is_encrypted {
         exchange(encrypt(socket, address, folder)?, &request)
     } else {

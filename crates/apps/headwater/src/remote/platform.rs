@@ -165,6 +165,7 @@ impl Sources {
                 }
             }
         });
+
         let services = platform.report.services.iter();
         platform.unknown.extend(services.filter_map(|it| {
             Some(format!("the report of {} is incomplete: {}", it.name, it.error.as_ref()?))
@@ -174,6 +175,7 @@ impl Sources {
                 .unknown
                 .push("the services' whole report needs DESCRIBE on the cluster".to_owned());
         }
+
         platform
     }
 }
@@ -202,6 +204,7 @@ impl Source {
             // and come from a CA that the Kafka client trusts.
             properties.retain(|name, _| !name.starts_with("schema.registry."));
         }
+
         let has_password =
             properties.get("sasl.jaas.config").is_some_and(|it| it.contains("password"));
         if let Some(file) = self.client_file.as_ref().filter(|_| has_password) {
@@ -210,6 +213,7 @@ impl Source {
             let of_client = properties.clone();
             registry::inherit_truststore(&mut properties, &of_client);
         }
+
         let timeout_ms = timeout.as_millis().to_string();
         let client = RegistryClient::builder(&self.url)
             .properties(&properties)
@@ -217,6 +221,7 @@ impl Source {
             .set("http.connect.timeout.ms", &timeout_ms)
             .set("http.read.timeout.ms", &timeout_ms)
             .build_json("services process")?;
+
         if let Some(expected) = &self.expected_cluster {
             let metadata =
                 block_on(client.call("GET", &["registry", "v1", "metadata", "id"], "", None))?;
@@ -226,6 +231,7 @@ impl Source {
                 return Err(Failure("it belongs to another cluster".to_owned()));
             }
         }
+
         let body = block_on(client.call("GET", &["platform"], "", None))?;
         serde_json::from_value(body).map_err(|error| Failure::about("the response", error))
     }

@@ -35,11 +35,13 @@ pub fn run_exact_mirror(
             SETTINGS.join(", ")
         )));
     }
+
     let replication_factor =
         settings.get(REPLICATION_FACTOR).map(|it| it.trim().parse()).transpose();
     let replication_factor =
         replication_factor.map_err(|error| Failure(format!("{REPLICATION_FACTOR}: {error}")))?;
     let request = Request { source, target, settings };
+
     headwater_client::run(async |runtime| {
         let selection =
             request.connectors().await.and_then(|[connector, _]| Selection::new(&connector));
@@ -51,6 +53,7 @@ pub fn run_exact_mirror(
             replication_factor,
         };
         let mut mirror = Mirror::new(&runtime, &request.source, &request.target, options)?;
+
         if steps.switch {
             return switch(&mut mirror, format, steps).await;
         }
@@ -73,11 +76,13 @@ async fn copy(
     let mut reporter = Reporter::new(format);
     let mut last = MirrorStatus::default();
     let mut reported_at = None::<Instant>;
+
     let report = |status: &MirrorStatus| {
         let is_done = status.is_settled && status.topics > 0 && (until_ready || status.promoted);
         let changes = changes(status, &last);
         let is_due =
             reported_at.is_none_or(|time| *status != last && time.elapsed() >= REPORT_INTERVAL);
+
         if is_due || is_done || !changes.is_empty() {
             reporter.say(&counts(status.topics, status.partitions, status.total, status.lag));
             changes.iter().for_each(|line| reporter.say(line));
@@ -87,8 +92,10 @@ async fn copy(
             last = status.clone();
             reported_at = Some(Instant::now());
         }
+
         if is_done { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     };
+
     let failures = Vec::from_iter(mirror.run(report).await?.failures);
     if failures.is_empty() {
         Ok(())

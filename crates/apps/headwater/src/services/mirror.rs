@@ -32,6 +32,7 @@ pub fn run_mirror(
     let request = Request { source, target, settings };
     let connectors =
         headwater_client::run(async |_| request.connectors().await.map_err(Failure::of))?;
+
     let mut reporter = Reporter { format, last: None };
     let mut blocked = None;
     let monitor = async |worker: headwater_connect::EmbeddedWorker| {
@@ -58,12 +59,14 @@ pub fn run_mirror(
         blocked = reporter.last.take_if(|(_, status)| status.is_blocked());
         Ok(())
     };
+
     let outcome = headwater_connect::run_connectors(
         headwater_connector_table::CONNECTORS,
         request.target.clone(),
         &connectors,
         monitor,
     );
+
     if let Some((_, status)) = blocked {
         return Err(Failure(refusal(&status)));
     }
@@ -188,6 +191,7 @@ fn as_text(status: &Status, last: &Status) -> String {
     let progress = &status.progress;
     let mut lines =
         vec![counts(progress.topics, progress.partitions, progress.total, progress.lag)];
+
     lines.extend(status.notes.difference(&last.notes).map(|note| format!("Note: {note}")));
     let omitted =
         Vec::from_iter(status.omitted_groups.difference(&last.omitted_groups).map(String::as_str));
@@ -199,6 +203,7 @@ fn as_text(status: &Status, last: &Status) -> String {
         .difference(&last.failures)
         .chain(status.differences.difference(&last.differences));
     lines.extend(problems.map(|problem| format!("Warning: {problem}")));
+
     for (group, state) in progress
         .groups
         .iter()
@@ -215,6 +220,7 @@ fn as_text(status: &Status, last: &Status) -> String {
             GroupState::Switched => format!("Group {group} has switched."),
         });
     }
+
     if status.can_switch() && !last.can_switch() {
         let groups =
             if status.omitted_groups.is_empty() { "every group" } else { "the mirrored groups" };

@@ -115,6 +115,7 @@ impl Plan {
             Some(_) => Demand::Asked,
             None => demand,
         };
+
         check(&self)?;
         match (demand, self.obstacle(node)) {
             (Demand::Asked, Some(obstacle)) => {
@@ -127,11 +128,13 @@ impl Plan {
                     DIRECTORY,
                     directory_beside(Path::new(log_directory)).display().to_string(),
                 );
+
                 let logs = node.log_dirs.iter().chain([&node.metadata_log_dir]).map(String::as_str);
                 self.set(
                     DENIED_PATHS,
                     logs.chain(self.get(DENIED_PATHS)).collect::<Vec<_>>().join(","),
                 );
+
                 for (of_node, of_services) in INHERITED {
                     if let Some(value) = node.file_texts().get(of_node) {
                         self.set_default(of_services, value.clone());

@@ -26,6 +26,7 @@ pub fn run_sql(
         // without a history file.
         let _ = std::fs::create_dir_all(directory);
     }
+
     let shell = Shell {
         url: target.url,
         authorization: headwater_host::basic_authorization(&target.client),

@@ -208,6 +208,7 @@ impl Check<'_> {
                 record_name,
             )?))
         };
+
         let id = frame.id;
         let known_subject = subject(None);
         let entries = match id {
@@ -220,6 +221,7 @@ impl Check<'_> {
         let first = entries
             .first()
             .ok_or_else(|| Violation::Unregistered(format!("schema {id} is not registered")))?;
+
         let open = |entry: &Entry| {
             self.validator.codec(&self.registry, entry)?.open(frame).map_err(invalid)
         };
@@ -232,6 +234,7 @@ impl Check<'_> {
             Some(subject) => subject,
             None => subject(open(first)?.0.record_name()).ok_or_else(unnamed)?,
         };
+
         let foreign = || {
             Violation::Unregistered(format!(
                 "schema {id} is not a version of the subject '{subject}'"

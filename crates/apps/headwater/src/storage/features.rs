@@ -70,6 +70,7 @@ impl Levels {
         if let Some(name) = release {
             levels.metadata_version = metadata_version(name)?;
         }
+
         for text in named {
             let (name, level) = name_and_level(text).map_err(FormatError::MalformedFeature)?;
             match name {
@@ -102,6 +103,7 @@ impl Levels {
                 }
             }
         }
+
         levels.eligible_leader_replicas = eligible_leaders
             .unwrap_or(i16::from(levels.metadata_version.0 >= ELIGIBLE_LEADERS_SINCE));
         features::check_dependency(
@@ -205,6 +207,7 @@ mod tests {
         assert_eq!(parse(None, &[]), Ok((30, None)));
         assert_eq!(parse(Some("4.0"), &["kraft.version=1", "group.version=0"]), Ok((25, Some(1))));
         assert_eq!(parse(None, &["metadata.version=22"]), Ok((22, None)));
+
         let cases = [
             (&["group.version=2"][..], "No feature:group.version with feature level 2"),
             (&["share.version=3"], "No feature:share.version with feature level 3"),
@@ -224,6 +227,7 @@ mod tests {
         for (named, message) in cases {
             assert_eq!(parse(None, named), Err(message.to_owned()));
         }
+
         assert!(
             parse(None, &["x=1"])
                 .is_err_and(|error| error.starts_with("Unsupported feature: x. Supported"))
@@ -244,6 +248,7 @@ mod tests {
                 levels.records().into_iter().map(|it| format!("{}={}", it.name, it.feature_level));
             records.collect::<Vec<_>>().join(" ")
         };
+
         assert_eq!(
             shown(&[]),
             "metadata.version=30 eligible.leader.replicas.version=1 group.version=1 \
@@ -258,6 +263,7 @@ mod tests {
             "metadata.version=30 share.version=1 streams.version=1 transaction.version=1"
         );
         assert_eq!(shown(&["metadata.version=23"]), "metadata.version=23 group.version=1");
+
         let eligible = "eligible.leader.replicas.version=1";
         assert!(shown(&[eligible, "metadata.version=23"]).contains(eligible));
         assert!(

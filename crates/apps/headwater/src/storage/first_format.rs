@@ -28,6 +28,7 @@ pub fn if_new(
     if !is_new {
         return Ok(());
     }
+
     let begins_quorum = config.roles.controller && config.quorum.voters.is_empty();
     if begins_quorum && config.quorum.bootstrap_servers.len() > 1 {
         return Err(Failure(
@@ -37,6 +38,7 @@ pub fn if_new(
                 .to_owned(),
         ));
     }
+
     let voters = if begins_quorum { Some(vec![storage::standalone(config)?]) } else { None };
     with_voters(config, cluster_id, voters, levels, cluster_level)
 }
@@ -62,6 +64,7 @@ pub fn with_voters(
         credentials: Vec::new(),
         ignore_formatted: false,
     };
+
     let mut progress = Vec::new();
     let outcome = storage::format_directories(&plan, &mut progress);
     for line in progress {
@@ -74,5 +77,6 @@ pub fn with_voters(
             Progress::Step(line) => tracing::info!(what = %line, "storage is formatted"),
         }
     }
+
     Ok(outcome?)
 }

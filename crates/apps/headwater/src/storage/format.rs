@@ -99,6 +99,7 @@ pub fn format_directories(plan: &Plan, out: &mut Vec<Progress>) -> Result<(), Fo
             DirectoryState::Unreadable => unreadable.push(directory),
         }
     }
+
     // If several directories are already formatted, Kafka's error names the first in Java `HashMap`
     // order. Reproduce that map's capacity and insertion order to name the same one.
     formatted.sort();
@@ -111,6 +112,7 @@ pub fn format_directories(plan: &Plan, out: &mut Vec<Progress>) -> Result<(), Fo
         ))
         .into());
     }
+
     for directory in &unreadable {
         out.push(Progress::Step(format!(
             "I/O error trying to read log directory {directory}. Ignoring..."
@@ -123,15 +125,18 @@ pub fn format_directories(plan: &Plan, out: &mut Vec<Progress>) -> Result<(), Fo
         out.push(Progress::Step("All of the log directories are already formatted.".to_owned()));
         return Ok(());
     }
+
     let levels = plan.levels.records();
     let configs = configs(plan);
     out.push(Progress::BootstrapRecords(format!(
         "Bootstrap metadata: {}",
         shown(&levels, &configs, plan)
     )));
+
     // Format the metadata directory last, so that a node has a metadata log only if all other
     // directories are formatted.
     empty.sort_by_key(|directory| **directory == plan.metadata_directory);
+
     let credentials = plan.credentials.iter().cloned().map(MetadataRecord::from);
     let records = levels.into_iter().map(MetadataRecord::from);
     let records = records.chain(configs.into_iter().map(MetadataRecord::from)).chain(credentials);
@@ -140,6 +145,7 @@ pub fn format_directories(plan: &Plan, out: &mut Vec<Progress>) -> Result<(), Fo
             record.to_value().map_err(|error| Failure(format!("a bootstrap record: {error}")))
         })
         .collect::<Result<_, _>>()?;
+
     for directory in empty {
         format_one(plan, directory, &values, out)?;
     }
@@ -151,11 +157,13 @@ fn look(plan: &Plan, directory: &str) -> Result<DirectoryState, FormatError> {
     if path.exists() && !path.is_dir() {
         return Ok(DirectoryState::Unreadable);
     }
+
     let found = match directory::read_meta_properties(path) {
         Err(_) => return Ok(DirectoryState::Unreadable),
         Ok(None) => return Ok(DirectoryState::Empty),
         Ok(Some(found)) => found,
     };
+
     let file = path.join(META_PROPERTIES);
     if found.cluster_id.as_ref().is_some_and(|id| *id != plan.cluster_id) {
         return Err(FormatError::IdMismatch(format!(
@@ -175,6 +183,7 @@ fn look(plan: &Plan, directory: &str) -> Result<DirectoryState, FormatError> {
             file.display()
         )));
     }
+
     Ok(DirectoryState::Formatted)
 }
 
@@ -192,10 +201,12 @@ fn format_one(
         (true, Some(_), None) => ("dynamic metadata directory", random_uuid()?),
         (true, Some(_), Some(own)) => ("dynamic metadata voter directory", own.directory_id),
     };
+
     let version = plan.levels.metadata_version.name();
     out.push(Progress::Step(format!(
         "Formatting {kind} {directory} with metadata.version {version}."
     )));
+
     let voters: Option<VoterSet> = plan
         .initial_voters
         .as_deref()
@@ -207,6 +218,7 @@ fn format_one(
         initial_voters: voters.as_ref(),
         now_ms: now_ms(),
     };
+
     let files = format.files(directory_id, holds_metadata);
     directory::write_files(Path::new(directory), &files).map_err(|error| {
         Failure(format!("Error while writing meta.properties file {directory}: {error}"))
@@ -229,6 +241,7 @@ fn shown(levels: &[FeatureLevelRecord], configs: &[ConfigRecord], plan: &Plan) -
     let levels = levels.iter().map(|it| {
         format!("FeatureLevelRecord(name='{}', featureLevel={})", it.name, it.feature_level)
     });
+
     let configs = configs.iter().map(|it| {
         format!(
             "ConfigRecord(resourceType={}, resourceName='{}', name='{}', value='{}')",
@@ -238,6 +251,7 @@ fn shown(levels: &[FeatureLevelRecord], configs: &[ConfigRecord], plan: &Plan) -
             it.value.as_deref().unwrap_or_default()
         )
     });
+
     let credentials = plan.credentials.iter().map(|it| {
         format!(
             "UserScramCredentialRecord(name='{}', mechanism={}, salt=[hidden], storedKey=[hidden], \
@@ -245,6 +259,7 @@ fn shown(levels: &[FeatureLevelRecord], configs: &[ConfigRecord], plan: &Plan) -
             it.name, it.mechanism, it.iterations
         )
     });
+
     let records: Vec<String> = levels
         .chain(configs)
         .chain(credentials)

@@ -29,6 +29,7 @@ pub fn run(config: &Path, out: &mut Vec<String>) -> Result<ExitCode, Failure> {
 /// Inspects the log directories of a configuration file.
 pub fn inspect(config: &Path) -> Result<Report, Failure> {
     let config = settings::check(&settings::read(config)?)?;
+
     let mut found = Vec::new();
     let mut problems = Vec::new();
     let mut first: Option<MetaProperties> = None;
@@ -39,6 +40,7 @@ pub fn inspect(config: &Path) -> Result<Report, Failure> {
             problems.push(format!("{directory} {what}"));
             continue;
         }
+
         match (read_meta_properties(path), &first) {
             (Err(error), _) => {
                 problems.push(format!(
@@ -58,6 +60,7 @@ pub fn inspect(config: &Path) -> Result<Report, Failure> {
         }
         found.push(directory);
     }
+
     if first.as_ref().is_some_and(|first| first.version == 0) {
         problems.push(
             "The kafka configuration file appears to be for a cluster in KRaft mode, but the \

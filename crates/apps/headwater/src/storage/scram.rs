@@ -24,6 +24,7 @@ pub fn parse(argument: &str) -> Result<UserScramCredentialRecord, Failure> {
                 .to_owned(),
         )
     })?;
+
     let mechanism = SaslMechanism::of(name).and_then(|it| Some((it, it.scram_type()?)));
     let (mechanism, number) = mechanism
         .ok_or_else(|| Failure(format!("The add-scram mechanism {name} is not supported.")))?;
@@ -32,6 +33,7 @@ pub fn parse(argument: &str) -> Result<UserScramCredentialRecord, Failure> {
         .ok_or_else(|| Failure("Expected configuration string to start with [".to_owned()))?
         .strip_suffix(']')
         .ok_or_else(|| Failure("Expected configuration string to end with ]".to_owned()))?;
+
     let mut parts = parts(list)?;
     let user = parts
         .remove("name")
@@ -41,6 +43,7 @@ pub fn parse(argument: &str) -> Result<UserScramCredentialRecord, Failure> {
         None => None,
     };
     let iterations = iterations(parts.remove("iterations"), mechanism)?;
+
     let (password, salted) = (parts.remove("password"), parts.remove("saltedpassword"));
     let (salt, salted) = match (password, salted, salt) {
         (Some(password), _, salt) => {
@@ -66,6 +69,7 @@ pub fn parse(argument: &str) -> Result<UserScramCredentialRecord, Failure> {
         let unknown: Vec<&str> = parts.into_keys().collect();
         return Err(Failure(format!("Unknown SCRAM configurations: {}", unknown.join(", "))));
     }
+
     let credential = scram::credential(mechanism, &salted, salt, iterations);
     Ok(UserScramCredentialRecord {
         name: user.to_owned(),

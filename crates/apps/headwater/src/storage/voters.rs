@@ -126,6 +126,7 @@ mod tests {
             (voters[1].node_id, voters[1].host.as_str(), voters[1].port),
             (NodeId(1), "::1", 8083)
         );
+
         let cases = [
             ("", "No voters given."),
             ("1", "No @ found in dynamic voter string."),

@@ -103,9 +103,11 @@ fn partitions_are_added_while_others_are_written_and_read() {
     let mut admin = node.client();
     admin.create_topic("t", 1, &[]);
     admin.create_topic("quiet", 1, &[]);
+
     let stop = AtomicBool::new(false);
     let mut reader = node.client();
     reader.send(ApiKey::Fetch, 12, &parked("quiet", 0));
+
     let written = std::thread::scope(|scope| {
         let writing = scope.spawn(|| {
             let mut client = node.client();
@@ -117,6 +119,7 @@ fn partitions_are_added_while_others_are_written_and_read() {
             }
             written
         });
+
         for count in 2..=9 {
             assert_eq!(grow(&mut admin, "t", count), (ErrorCode::None, None));
             assert_eq!(grow(&mut admin, "quiet", count), (ErrorCode::None, None));
@@ -129,14 +132,17 @@ fn partitions_are_added_while_others_are_written_and_read() {
         writing.join().unwrap()
     });
     assert!(written > 0);
+
     // A delayed fetch still waits for its own partition, and is not affected by the added ones.
     assert_eq!(admin.produce_one("quiet", batch(&["there"])).error_code, 0);
     let (_, answer): (i32, FetchResponse) = reader.receive_as(ApiKey::Fetch, 12);
     let data = &answer.responses[0].partitions[0];
     assert_eq!((data.error_code, data.high_watermark), (0, 1));
+
     let refused = grow(&mut admin, "t", 8);
     let why = "The topic t currently has 9 partition(s); 8 would not be an increase.".to_owned();
     assert_eq!(refused, (ErrorCode::InvalidPartitions, Some(why)));
+
     node.kill();
     let node = Node::start(&folder);
     let mut client = node.client();
@@ -151,10 +157,12 @@ fn partitions_are_added_while_others_are_written_and_read() {
 fn a_controller_listener_serves_only_controller_apis() {
     let folder = TestDir::new();
     let node = Node::start(&folder);
+
     let described = quorum(&mut node.client());
     let listener = &described.nodes[0].listeners[0];
     let address: SocketAddr = format!("{}:{}", listener.host, listener.port).parse().unwrap();
     let mut controller = Client::connect(address);
+
     let ask = |endpoint_type| DescribeClusterRequest {
         endpoint_type,
         ..DescribeClusterRequest::default()
@@ -164,14 +172,17 @@ fn a_controller_listener_serves_only_controller_apis() {
     let nodes: Vec<_> =
         cluster.brokers.iter().map(|it| (it.broker_id, it.host.as_str(), it.port)).collect();
     assert_eq!(nodes, [(1, listener.host.as_str(), i32::from(listener.port))]);
+
     let cluster: DescribeClusterResponse = controller.call(ApiKey::DescribeCluster, 2, &ask(1));
     assert_eq!(ErrorCode::from_code(cluster.error_code), ErrorCode::MismatchedEndpointType);
     let cluster: DescribeClusterResponse = node.client().call(ApiKey::DescribeCluster, 2, &ask(2));
     assert_eq!(ErrorCode::from_code(cluster.error_code), ErrorCode::MismatchedEndpointType);
+
     controller.create_topic("from-the-controller", 1, &[]);
     assert_eq!(grow(&mut controller, "from-the-controller", 3), (ErrorCode::None, None));
     let answer = node.client().produce("from-the-controller", -1, &[(2, batch(&["x"]))]).remove(0);
     assert_eq!(answer.error_code, 0);
+
     let kind = configuration::TOPIC;
     let topic = "from-the-controller";
     assert_eq!(configuration::alter(&mut controller, kind, topic, "retention.ms", Some("5")), None);
@@ -182,6 +193,7 @@ fn a_controller_listener_serves_only_controller_apis() {
         );
     }
     assert_eq!(quorum(&mut controller).error_code, 0);
+
     // The controller listener closes the connection on a broker-only request.
     controller.send(ApiKey::Metadata, 12, &MetadataRequest::default());
     assert!(controller.receive().is_none());

@@ -186,11 +186,13 @@ fn leaders_move_when_a_broker_is_killed_and_nothing_acknowledged_is_lost() {
         let admin = Admin::from_properties(&runtime, &cluster.properties(&[1, 2, 3]))?;
         let observers = admin.describe_quorum().await?.0.observers;
         assert_eq!(observers.iter().map(|it| it.replica_id).collect::<Vec<_>>(), [2, 3]);
+
         create(&admin, TOPIC, 3, "2").await?;
         in_sync(&runtime, &admin, 3).await;
         let producer = Producer::from_properties(&runtime, &cluster.properties(&[1, 2, 3]))?;
         let mut written = ProducedRecords::new();
         write(&producer, &mut written, "at first").await?;
+
         for id in [2, 3] {
             cluster.kill(id);
             let others_lead = async || {
@@ -200,16 +202,19 @@ fn leaders_move_when_a_broker_is_killed_and_nothing_acknowledged_is_lost() {
             };
             until(&runtime, "a leader among the others", others_lead).await;
             write(&producer, &mut written, &format!("without {id}")).await?;
+
             cluster.start_again(id);
             in_sync(&runtime, &admin, 3).await;
             write(&producer, &mut written, &format!("with {id} again")).await?;
         }
+
         check(&cluster, &partitions(&admin).await, &written);
         producer.close().await;
         admin.close();
         cluster.stop();
         Ok(())
     });
+
     outcome.unwrap();
 }
 

@@ -84,11 +84,13 @@ fn topic_settings_apply_as_soon_as_they_are_acknowledged() {
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
+
     let long = "x".repeat(2_000);
     assert_eq!(produced(&mut client, "t", &[&long]), ErrorCode::None);
     set(&mut client, TOPIC, "t", "max.message.bytes", "1000");
     assert_eq!(produced(&mut client, "t", &[&long]), ErrorCode::MessageTooLarge);
     forget(&mut client, TOPIC, "t", "max.message.bytes");
+
     for (text, codec) in [
         ("gzip", Codec::Gzip),
         ("zstd", Codec::Zstd),
@@ -102,10 +104,12 @@ fn topic_settings_apply_as_soon_as_they_are_acknowledged() {
         assert_eq!(part.error_code, 0);
         assert_eq!(last_codec(&mut client, "t", part.base_offset), codec, "{text}");
     }
+
     set(&mut client, TOPIC, "t", "message.timestamp.type", "LogAppendTime");
     assert!(client.produce_one("t", batch(&["a"])).log_append_time_ms > 0);
     set(&mut client, TOPIC, "t", "message.timestamp.type", "CreateTime");
     assert_eq!(client.produce_one("t", batch(&["a"])).log_append_time_ms, -1);
+
     set(&mut client, TOPIC, "t", "cleanup.policy", "compact");
     assert_eq!(produced(&mut client, "t", &["no key"]), ErrorCode::InvalidRecord);
     set(&mut client, TOPIC, "t", "cleanup.policy", "");
@@ -118,6 +122,7 @@ fn segments_roll_by_the_current_size_and_age_settings() {
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
+
     let segments = || {
         let entries =
             std::fs::read_dir(folder.path().join("data/t-0")).expect("the partition's folder");
@@ -128,15 +133,19 @@ fn segments_roll_by_the_current_size_and_age_settings() {
     let fill = |client: &mut Client| {
         (0..4).for_each(|_| assert_eq!(produced(client, "t", &["some value"]), ErrorCode::None));
     };
+
     fill(&mut client);
     assert_eq!(segments(), 1);
+
     set(&mut client, TOPIC, "t", "internal.segment.bytes", "100");
     fill(&mut client);
     let small = segments();
     assert!(small >= 4, "{small}");
+
     set(&mut client, TOPIC, "t", "internal.segment.bytes", "1000000");
     fill(&mut client);
     assert!(segments() <= small + 1, "{}", segments());
+
     set(&mut client, BROKER, "", "log.roll.ms", "1");
     for _ in 0..4 {
         std::thread::sleep(std::time::Duration::from_millis(3));

@@ -44,21 +44,25 @@ fn cordoned_directories_get_nothing_new() {
     let node = start(&folder, 3);
     let mut client = node.client();
     client.create_topic("a", 3, &[]);
+
     cordon(&mut client, Some(&path(&folder, 1)));
     client.create_topic("b", 4, &[]);
     assert_eq!(counts(&folder), [3, 1, 3]);
     assert_eq!(alter(&mut client, "b", &path(&folder, 1)), 39, "INVALID_REPLICA_ASSIGNMENT");
+
     let in_cordon =
         |client: &mut Client| lying(client, "a").into_iter().find(|it| it.0 == "d1").map(|it| it.1);
     let index = in_cordon(&mut client).expect("one lies there");
     let parts = [(index, batch(&["what lies there is served"]))];
     assert_eq!(client.produce("a", -1, &parts)[0].error_code, 0);
+
     node.kill();
     let node = start(&folder, 3);
     let mut client = node.client();
     assert_eq!(in_cordon(&mut client), Some(index));
     client.create_topic("c", 2, &[]);
     assert_eq!(counts(&folder), [4, 1, 4], "a restart forgets no cordon");
+
     cordon(&mut client, Some("*"));
     // Retry until topic creation is rejected: the controller learns of cordoned log directories
     // only from the next heartbeat.
@@ -69,9 +73,11 @@ fn cordoned_directories_get_nothing_new() {
         }
         error == 38
     });
+
     cordon(&mut client, Some(""));
     wait_until("the end of it", || create(&mut client, "d") == 0);
     wait_until("one more folder", || counts(&folder) == [4, 2, 4]);
+
     // The dynamic setting overrides the static one, which applies again when the dynamic one is
     // deleted.
     node.stop();
@@ -84,6 +90,7 @@ fn cordoned_directories_get_nothing_new() {
     let mut client = node.client();
     client.create_topic("e", 2, &[]);
     assert_eq!(counts(&folder), [4, 4, 4]);
+
     cordon(&mut client, None);
     client.create_topic("f", 3, &[]);
     assert_eq!(counts(&folder), [7, 4, 4]);

@@ -110,6 +110,7 @@ fn a_tool_that_changed_nothing_after_an_error_exits_with_1() {
     let node = Node::start(&folder);
     let tool = |line: &str| run("", &format!("{line} --bootstrap-server {}", node.address), "");
     tool("kafka-topics --create --topic t");
+
     let reset = |text: &str| {
         let csv = file(&folder, "offsets.csv", text);
         tool(&format!(
@@ -120,18 +121,21 @@ fn a_tool_that_changed_nothing_after_an_error_exits_with_1() {
     fails(reset("t,0,x\n"), "Caused by: line 1: the offset \"x\" is not an integer");
     fails(reset("typo,0,0\n"), "WARN topic typo does not exist");
     assert_eq!(reset("topic,partition,offset\nt,0,0\n").0, 0);
+
     assert_eq!(
         tool("kafka-consumer-groups --delete --group g --group none").0,
         0,
         "one was deleted"
     );
     fails(tool("kafka-consumer-groups --delete --group none"), "could not be deleted");
+
     let far =
         file(&folder, "far.json", r#"{"partitions":[{"topic":"t","partition":0,"offset":9}]}"#);
     fails(
         tool(&format!("kafka-delete-records --offset-json-file {far}")),
         "OffsetOutOfRangeException",
     );
+
     fails(
         run("", "kafka-consumer-groups --list --bootstrap-server==localhost:1", ""),
         "Invalid url",
@@ -237,15 +241,18 @@ fn a_cluster_is_finished_secured_and_shrunk() {
         "storage format -t 4L6g3nShT-eMCtK--X86sw --standalone -c {}",
         file(&user.folder, "1", text)
     ));
+
     says(
         &user.ok("start --cluster 2 --background --listen HOST:21741"),
         &["depends on node 1 until a third"],
     );
     user.produce("t", "plain");
+
     user.refused("start --cluster 2 --background --secure", "stop all nodes first");
     user.ok("stop --all");
     says(&user.ok("start --cluster 2 --background --secure"), &["over TLS"]);
     assert_eq!(user.ok("consume t"), "plain\n");
+
     let client =
         fs::read_to_string(user.folder.path().join("headwater-cluster/node-1/client.properties"))
             .unwrap();
@@ -255,6 +262,7 @@ fn a_cluster_is_finished_secured_and_shrunk() {
         "Authentication failed",
     );
     says(&user.ok("why denied"), &["Node 1:\nNo request", "Node 2:\nA client from"]);
+
     user.ok("cluster remove 2");
     user.refused("start --data headwater-cluster/node-2", "was removed from its cluster");
     user.refused("start --cluster 2", "was removed from its cluster");

@@ -115,6 +115,7 @@ fn a_fetch_waits_for_missing_bytes_but_not_for_bytes_over_its_limit() {
         assert_eq!(client.produce_one("whole", large.clone()).error_code, 0);
         assert_eq!(client.produce_one("rolled", large).error_code, 0);
     }
+
     let mut quick = |topic, offset, max_bytes| {
         let patient = FetchRequest {
             min_bytes: 1 << 20,
@@ -129,6 +130,7 @@ fn a_fetch_waits_for_missing_bytes_but_not_for_bytes_over_its_limit() {
         );
         found[0].1 / LARGE
     };
+
     assert_eq!(
         quick("whole", 0, 1 << 20),
         20,

@@ -233,6 +233,7 @@ fn a_request_longer_than_allowed_is_refused_by_its_length() {
 #[test]
 fn p13_a_huge_fetch_is_limited_by_fetch_max_bytes() {
     const ALLOWED: usize = 1_000_000;
+
     let folder = TestDir::new();
     let node = Node::start_with(&folder, &[&format!("fetch.max.bytes={ALLOWED}")]);
     let mut healthy = node.client();
@@ -244,6 +245,7 @@ fn p13_a_huge_fetch_is_limited_by_fetch_max_bytes() {
             assert_eq!(answer[0].error_code, 0);
         }
     }
+
     let wanted = |partition| FetchPartition {
         partition,
         partition_max_bytes: i32::MAX,
@@ -262,6 +264,7 @@ fn p13_a_huge_fetch_is_limited_by_fetch_max_bytes() {
         topics: vec![topic],
         ..FetchRequest::default()
     };
+
     let answer: FetchResponse = node.client().call(ApiKey::Fetch, 12, &request);
     let partitions = &answer.responses[0].partitions;
     let carried: usize = partitions.iter().map(|partition| partition.records.len()).sum();

@@ -31,14 +31,17 @@ fn r6_sequences_are_checked_and_the_last_five_batches_remembered() {
     client.create_topic("t", 1, &[]);
     let producer = client.new_producer();
     assert_ne!(client.new_producer(), producer);
+
     for i in 0..7 {
         assert_eq!(send(&mut client, producer, 0, 2 * i, 2), (ErrorCode::None, i64::from(2 * i)));
     }
+
     // Resending any of the idempotent producer's last five batches succeeds and returns the batch's
     // original offset.
     for i in 2..7 {
         assert_eq!(send(&mut client, producer, 0, 2 * i, 2), (ErrorCode::None, i64::from(2 * i)));
     }
+
     assert_eq!(
         send(&mut client, producer, 0, 0, 2).0,
         ErrorCode::OutOfOrderSequenceNumber,
@@ -50,6 +53,7 @@ fn r6_sequences_are_checked_and_the_last_five_batches_remembered() {
         "a gap"
     );
     assert_eq!(client.read_all("t", 0).len(), 14);
+
     // A new epoch starts at sequence 0, and fences the old one.
     assert_eq!(send(&mut client, producer, 1, 5, 1).0, ErrorCode::OutOfOrderSequenceNumber);
     assert_eq!(send(&mut client, producer, 1, 0, 1), (ErrorCode::None, 14));
@@ -84,11 +88,13 @@ fn r6_a_producers_state_survives_stop_and_kill() {
     client.create_topic("t", 1, &[]);
     let producer = client.new_producer();
     let mut identities = vec![producer];
+
     for round in 0..4 {
         let first = round * 6;
         for i in first..first + 6 {
             assert_eq!(send(&mut client, producer, 0, i, 1), (ErrorCode::None, i64::from(i)));
         }
+
         if round % 2 == 0 {
             node.kill()
         } else {
@@ -109,6 +115,7 @@ fn r6_a_producers_state_survives_stop_and_kill() {
         );
         identities.push(client.new_producer());
     }
+
     assert_eq!(client.read_all("t", 0).len(), 24);
     let count = identities.len();
     identities.sort_unstable();

@@ -165,14 +165,17 @@ fn e1_a_listener_has_its_own_limit_and_the_inter_broker_listener_stays_reachable
         "listener.name.internal.max.connections=2",
     ];
     let node = Node::start_with(&folder, &overrides);
+
     let mut quiet = node.client();
     assert!(quiet.is_served());
     let mut busy = node.client();
     assert!(busy.is_served());
+
     let mut late = node.client();
     ask(&mut late);
     assert!(!is_answered(&mut late, MOMENT));
     assert!(busy.is_served());
+
     // An inter-broker connection is accepted despite the limit, and the least recently used client
     // connection is closed.
     let internal = SocketAddr::from(([127, 0, 0, 1], free));
@@ -180,11 +183,13 @@ fn e1_a_listener_has_its_own_limit_and_the_inter_broker_listener_stays_reachable
     assert!(broker.is_served());
     assert!(quiet.receive().is_none());
     assert!(busy.is_served());
+
     let mut second = Client::connect(internal);
     assert!(second.is_served());
     let mut third = Client::connect(internal);
     ask(&mut third);
     assert!(!is_answered(&mut third, MOMENT), "its own limit holds");
+
     drop(second);
     assert!(is_answered(&mut third, Duration::from_secs(20)));
 }

@@ -113,12 +113,14 @@ fn topics_can_be_deleted_during_flushes_and_checkpoints() {
     ];
     let node = Node::start_with(&folder, &restless);
     let mut client = node.client();
+
     for round in 0..150 {
         let topic = format!("t{round}");
         let policy = ["delete", "compact,delete"][round % 2];
         let small = ("internal.segment.bytes", "100");
         let soon = [("file.delete.delay.ms", "0"), ("flush.ms", "1"), ("retention.bytes", "150")];
         client.create_topic(&topic, 6, &[&soon[..], &[small, ("cleanup.policy", policy)]].concat());
+
         let mut record = BatchBuilder::new(BatchOptions::default());
         record.append(now_ms(), Some(b"key"), Some(b"soon gone"), &[]);
         let record = record.build();
@@ -129,6 +131,7 @@ fn topics_can_be_deleted_during_flushes_and_checkpoints() {
         }
         client.delete_topic(&topic);
     }
+
     client.create_topic("last", 1, &[]);
     assert_eq!(client.produce_one("last", batch(&["stays"])).error_code, 0);
     let log = log_of(&folder);
@@ -150,25 +153,30 @@ fn a_partition_is_moved_with_all_that_belongs_to_it() {
         assert_eq!(part.error_code, 0);
     }
     assert_eq!(delete_records(&mut client, "t", 0, 5), (5, 0));
+
     assert_eq!(alter(&mut client, "t", "/nowhere"), 57, "LOG_DIR_NOT_FOUND");
     assert_eq!(alter(&mut client, "nothing", &path(&folder, 1)), 3);
     assert_eq!(alter(&mut client, "t", &path(&folder, 0)), 0, "it is there");
+
     assert_eq!(alter(&mut client, "t", &path(&folder, 1)), 0);
     wait_until("the move", || place_of(&mut client, "t") == "d1");
     assert_eq!(lying(&mut client, "t").len(), 1);
     wait_until("the old folder being gone", || folders(&folder, 0).is_empty());
     assert_eq!(folders(&folder, 1), ["t-0"]);
+
     // The producer state has moved too: a duplicate is detected, and the next sequence is accepted.
     let again =
         client.produce_one("t", sequenced(producer, 0, 49, &["0123456789".repeat(100).as_str()]));
     assert_eq!((again.error_code, again.base_offset), (0, 49));
     let next = client.produce_one("t", sequenced(producer, 0, 50, &["next"]));
     assert_eq!((next.error_code, next.base_offset, next.log_start_offset), (0, 50, 5));
+
     let topics = vec![TopicRequest { name: "t".to_owned(), partition_indexes: vec![0] }];
     let request = DescribeProducersRequest { topics };
     let answer: DescribeProducersResponse = client.call(ApiKey::DescribeProducers, 0, &request);
     let state = &answer.topics[0].partitions[0].active_producers[0];
     assert_eq!((state.producer_id, state.producer_epoch, state.last_sequence), (producer, 0, 50));
+
     node.kill();
     let node = start(&folder, 2);
     let mut client = node.client();
@@ -186,6 +194,7 @@ fn moves_lose_nothing_while_producers_write() {
     let node = start(&folder, 2);
     let mut client = node.client();
     client.create_topic("t", 1, &[("internal.segment.bytes", "50000")]);
+
     let stop = Arc::new(AtomicBool::new(false));
     let stopped = Arc::clone(&stop);
     let address = node.address;
@@ -199,6 +208,7 @@ fn moves_lose_nothing_while_producers_write() {
         }
         count
     });
+
     for round in 0..8 {
         std::thread::sleep(Duration::from_millis(100));
         let before = client.fetch("t", 0, 0).high_watermark;
@@ -207,9 +217,11 @@ fn moves_lose_nothing_while_producers_write() {
         assert_eq!(alter(&mut client, "t", &path(&folder, target)), 0);
         wait_until("the move", || place_of(&mut client, "t") == format!("d{target}"));
     }
+
     stop.store(true, Ordering::Relaxed);
     let count = writer.join().unwrap();
     assert!(count > 50, "{count} records");
+
     let check = |client: &mut Client| {
         let found = client.read_all("t", 0);
         assert_eq!(found.len() as i64, count);
@@ -221,9 +233,11 @@ fn moves_lose_nothing_while_producers_write() {
         }
     };
     check(&mut client);
+
     node.kill();
     let node = start(&folder, 2);
     check(&mut node.client());
+
     node.stop();
     let node = start(&folder, 2);
     check(&mut node.client());
@@ -239,6 +253,7 @@ fn moves_resume_after_kills_and_can_be_cancelled() {
     for _ in 0..30 {
         assert_eq!(client.produce_one("t", batch(&[value.as_str()])).error_code, 0);
     }
+
     let there = |client: &mut Client| place_of(client, "t");
     let mut was_seen_under_way = false;
     for round in 0..6 {
@@ -247,6 +262,7 @@ fn moves_resume_after_kills_and_can_be_cancelled() {
         assert_eq!(alter(&mut client, "t", folder.path().join(&target).to_str().unwrap()), 0);
         std::thread::sleep(Duration::from_millis(3 * round));
         was_seen_under_way |= lying(&mut client, "t").iter().any(|it| it.4);
+
         node.kill();
         node = start(&folder, 2);
         let mut client = node.client();
@@ -257,6 +273,7 @@ fn moves_resume_after_kills_and_can_be_cancelled() {
         wait_until("one folder", || folders(&folder, 0).len() + folders(&folder, 1).len() == 1);
     }
     assert!(was_seen_under_way, "no move was ever caught");
+
     // A request to move a replica to the log directory that it is already in cancels the pending
     // move.
     let mut client = node.client();
@@ -267,6 +284,7 @@ fn moves_resume_after_kills_and_can_be_cancelled() {
     wait_until("an end", || lying(&mut client, "t").iter().all(|it| !it.4));
     wait_until("one folder", || folders(&folder, 0).len() + folders(&folder, 1).len() == 1);
     assert_eq!(client.read_all("t", 0).len(), 30);
+
     // Deleting the topic cancels a move too.
     assert_eq!(alter(&mut client, "t", folder.path().join(other).to_str().unwrap()), 0);
     client.delete_topic("t");
@@ -280,6 +298,7 @@ fn e5_more_logs_than_files_may_be_open() {
     let node = Node::start_limited(&folder, 240);
     let mut client = node.client();
     client.create_topic("t", 400, &[]);
+
     // Write to more partitions at once than the open file limit allows, until some fail with
     // KAFKA_STORAGE_ERROR. A single request may have no failure on a busy machine, depending on how
     // quickly other files are closed.
@@ -296,6 +315,7 @@ fn e5_more_logs_than_files_may_be_open() {
         }
         refused > 0
     });
+
     for _ in 0..2 {
         for partition in 0..400 {
             let begun = Instant::now();
@@ -315,10 +335,12 @@ fn e5_more_logs_than_files_may_be_open() {
             ends[partition as usize] += 1;
         }
     }
+
     for partition in [0, 200, 399] {
         assert_eq!(node.client().fetch("t", partition, 0).high_watermark, ends[partition as usize]);
     }
     eprintln!("{refused} requests were refused");
+
     let request = DescribeLogDirsRequest { topics: Some(Vec::new()) };
     let answer: DescribeLogDirsResponse = client.call(ApiKey::DescribeLogDirs, 4, &request);
     assert_eq!(answer.results[0].error_code, 0, "the directory is online");
@@ -336,6 +358,7 @@ fn a_move_keeps_to_its_rate_and_follows_when_that_changes() {
     let folder = TestDir::new();
     let node = start(&folder, 2);
     let mut client = node.client();
+
     for topic in ["t", "u"] {
         client.create_topic(topic, 1, &[]);
         for _ in 0..6 {
@@ -348,11 +371,13 @@ fn a_move_keeps_to_its_rate_and_follows_when_that_changes() {
         }
     }
     assert_eq!(place_of(&mut client, "t"), "d0");
+
     let copied = |client: &mut Client| {
         let both = ["t", "u"]
             .map(|topic| lying(client, topic).iter().filter(|it| it.4).map(|it| it.2).sum::<i64>());
         both[0] + both[1]
     };
+
     // Check that the throttle limits the combined rate of two concurrent moves between log
     // directories.
     throttle(&mut client, Some("400000"));
@@ -364,6 +389,7 @@ fn a_move_keeps_to_its_rate_and_follows_when_that_changes() {
     let bytes = copied(&mut client);
     let most = 3_000_000 + (400_000.0 * begun.elapsed().as_secs_f64()) as i64;
     assert!(bytes < most && bytes < 6_000_000, "{bytes} bytes in {:?}", begun.elapsed());
+
     // Throttle the log directory moves to 1 byte per second, then remove the throttle. Each change
     // applies within a second.
     throttle(&mut client, Some("1"));
@@ -371,6 +397,7 @@ fn a_move_keeps_to_its_rate_and_follows_when_that_changes() {
     let before = copied(&mut client);
     std::thread::sleep(Duration::from_secs(1));
     assert_eq!(copied(&mut client), before);
+
     throttle(&mut client, None);
     let lifted = Instant::now();
     wait_until("the moves", || {
@@ -397,6 +424,7 @@ fn concurrent_moves_are_limited_by_the_thread_setting() {
         client.create_topic(topic, 1, &[]);
         assert_eq!(client.produce_one(topic, batch(&["x".repeat(1_000).as_str()])).error_code, 0);
     }
+
     throttle(&mut client, Some("1"));
     assert_eq!(alter(&mut client, "t", &path(&folder, 1)), 0);
     assert_eq!(alter(&mut client, "u", &path(&folder, 0)), 0);
@@ -407,10 +435,12 @@ fn concurrent_moves_are_limited_by_the_thread_setting() {
     wait_until("a copy", || copies(&mut client) > 0);
     std::thread::sleep(Duration::from_millis(500));
     assert_eq!(copies(&mut client), 1);
+
     throttle(&mut client, None);
     wait_until("both moves", || {
         place_of(&mut client, "t") == "d1" && place_of(&mut client, "u") == "d0"
     });
+
     node.stop();
     let node = Node::start_with(&folder, &file);
     let mut client = node.client();

@@ -11,6 +11,7 @@ fn rejections_are_logged_and_repeats_are_counted() {
     let node = Node::start_logging(&folder, "info");
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
+
     let id = client.new_producer();
     assert_eq!(client.produce_one("t", sequenced(id, 0, 0, &["x"])).error_code, 0);
     for _ in 0..200 {
@@ -23,6 +24,7 @@ fn rejections_are_logged_and_repeats_are_counted() {
     }
     assert!(client.is_served());
     node.stop();
+
     let log = log_of(&folder);
     let refused: Vec<&str> = log.lines().filter(|line| line.contains("records refused")).collect();
     assert!((1..=60).contains(&refused.len()), "{} of 200 refusals were logged", refused.len());
@@ -31,6 +33,7 @@ fn rejections_are_logged_and_repeats_are_counted() {
         "{}",
         refused[0]
     );
+
     let connections: Vec<&str> =
         log.lines().filter(|line| line.contains("connection refused")).collect();
     assert_eq!(connections.len(), 1, "one address and one cause");
@@ -66,12 +69,14 @@ fn every_log_line_can_be_json() {
         assert!(begun.elapsed() < std::time::Duration::from_secs(30), "not ready");
         std::thread::sleep(std::time::Duration::from_millis(5));
     }
+
     assert!(
         Command::new("kill").args(["-TERM", &node.id().to_string()]).status().unwrap().success()
     );
     let mut log = String::new();
     std::io::Read::read_to_string(&mut node.stderr.take().unwrap(), &mut log).unwrap();
     assert!(node.wait().unwrap().success());
+
     assert!(log.lines().count() > 3, "{log}");
     for line in log.lines() {
         let fields = line.strip_prefix("{\"time\":\"").and_then(|line| line.strip_suffix('}'));

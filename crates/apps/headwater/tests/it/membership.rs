@@ -235,10 +235,12 @@ fn three_nodes_start_together_are_all_killed_and_shrink_to_one() {
         "The target replication factor of 4 cannot be reached because only 3 broker(s) are \
          registered",
     );
+
     user.kill("");
     user.refused("start --cluster 2", "holds 3 nodes");
     says(&user.ok("start --cluster 3 --background"), &[":21013"]);
     user.status(SAFE);
+
     let said = user.ok("cluster remove 1");
     says(
         &said,
@@ -248,10 +250,12 @@ fn three_nodes_start_together_are_all_killed_and_shrink_to_one() {
             "Node 1 is removed and stopped.",
         ],
     );
+
     user.ok("stop --all");
     std::fs::remove_dir_all(user.folder.path().join("headwater-cluster/node-1")).unwrap();
     says(&user.ok("start --cluster 2 --background --listen HOST:21011"), &[":21012", ":21013"]);
     user.produce("t", "two");
+
     let voter = if said.contains("depends on node 2 now") { 2 } else { 3 };
     says(
         &user.ok(&format!("cluster remove {voter}")),
@@ -261,6 +265,7 @@ fn three_nodes_start_together_are_all_killed_and_shrink_to_one() {
     assert_eq!(user.ok("consume t"), "three\ntwo\none\n");
     user.ok("topics create u");
     user.refused(&format!("cluster remove {}", 5 - voter), "last broker");
+
     user.ok("reset --data headwater-cluster --yes");
     assert_eq!(user.folder.path().join("headwater-cluster").read_dir().unwrap().count(), 0);
 }
@@ -361,6 +366,7 @@ fn a_directory_of_another_cluster_does_not_join() {
 #[test]
 fn controllers_from_files_are_changed_with_kafkas_tool() {
     const DIRECTORIES: [&str; 2] = ["JEXY6aqzQY-32P5TStzaFg", "MvDxzVmcRsaTz33bUuRU6A"];
+
     let user = User::new();
     let first = format!(
         "--initial-controllers 1@HOST:21041:{},2@HOST:21042:{}",
@@ -384,9 +390,11 @@ fn controllers_from_files_are_changed_with_kafkas_tool() {
             ));
             user.spawn(&format!("--log error server -c {id}.properties"))
         });
+
     for port in 21041..=21043 {
         user.until("list", &format!("{port}  ready"));
     }
+
     // Bootstrap the quorum tool from controller 3, which is not the leader, so that the tool has to
     // find the leader.
     let tool =
@@ -395,12 +403,14 @@ fn controllers_from_files_are_changed_with_kafkas_tool() {
     user.until(&tool("describe --replication"), "Observer");
     user.until(&add, "Added controller 3 with directory id");
     user.until(&add, "DuplicateVoterException");
+
     for (id, directory) in (1..).zip(DIRECTORIES) {
         let remove = tool(&format!("remove-controller -i {id} -d {directory}"));
         says(&user.ok(&remove), &[&format!("Removed  KRaft controller {id}")]);
         user.until(&remove, "VoterNotFoundException");
     }
     user.until(&tool("describe --status"), "LeaderId:               3");
+
     user.kill("");
     drop(servers.map(ended));
 }

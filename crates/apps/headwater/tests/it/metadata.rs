@@ -36,10 +36,12 @@ fn one_id_makes_it_a_request_by_ids() {
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
+
     let t = Some("t".to_owned());
     let (_, topics) = ask(&mut client, 12, &[(Some("t"), Uuid::ZERO), (Some("t"), Uuid::ZERO)]);
     let id = topics[0].1;
     assert_eq!(topics, [(t.clone(), id, ErrorCode::None)], "asked for twice, answered once");
+
     let unknown = Uuid::from_random(1, 2);
     // Check that a topic name sent with a topic id is ignored, because the Java client sends an
     // empty name with each id.
@@ -53,8 +55,10 @@ fn one_id_makes_it_a_request_by_ids() {
             "{name:?}"
         );
     }
+
     let mixed = ask(&mut client, 12, &[(Some("not-created"), Uuid::ZERO), (Some(""), id)]);
     assert_eq!(mixed.1, [(t, id, ErrorCode::None)], "names do not count beside an id");
+
     let all: MetadataResponse = client.call(
         ApiKey::Metadata,
         12,

@@ -414,6 +414,7 @@ fn the_doctor_finds_a_certificate_that_expires_within_a_month() {
         "tls.properties",
         "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location=trusted.pem\n",
     );
+
     for (days, expected) in [(10, 1), (40, 0)] {
         let key = rcgen::KeyPair::generate().unwrap();
         let mut parameters = rcgen::CertificateParams::new([user.host.clone()]).unwrap();
@@ -423,6 +424,7 @@ fn the_doctor_finds_a_certificate_that_expires_within_a_month() {
         let certificate = parameters.self_signed(&key).unwrap().pem();
         write("trusted.pem", &certificate);
         write("node.pem", &(key.serialize_pem() + &certificate));
+
         user.ok("start --background --listen HOST:9092 --services off --override \
                  ssl.keystore.type=PEM --override ssl.keystore.location=node.pem --override \
                  listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT \

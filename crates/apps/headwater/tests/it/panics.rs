@@ -22,6 +22,7 @@ const DATA: &str = "HEADWATER_PANIC_DATA";
 #[test]
 fn child() {
     let (Ok(case), Ok(data)) = (std::env::var(CASE), std::env::var(DATA)) else { return };
+
     install_panic_policy();
     let texts: BTreeMap<String, String> = start_properties("127.0.0.1:0", &data);
     let (config, _) = NodeConfig::parse(&texts).unwrap();
@@ -29,6 +30,7 @@ fn child() {
     ground.block_on(|runtime| async move {
         let node = node::start(&runtime, config).await.unwrap();
         let address = node.bound()[0].address;
+
         // Produce continuously, so that some records are acknowledged before the panic and others
         // are in flight.
         let working = std::thread::spawn(move || {
@@ -45,11 +47,13 @@ fn child() {
                 }
             }
         });
+
         let marker =
             std::path::PathBuf::from(std::env::var(DATA).unwrap()).with_extension("acknowledged");
         while !marker.exists() {
             runtime.sleep(Duration::from_millis(5)).await;
         }
+
         match case.as_str() {
             "connection" => {
                 runtime.spawn_on(0, "connection", |_| async { panic!("a bug in a connection") });
@@ -81,6 +85,7 @@ fn x4_a_panic_in_any_task_ends_the_process_and_nothing_acknowledged_is_lost() {
         let node = Node::start(&folder);
         node.client().create_topic("t", 1, &[]);
         node.stop();
+
         let output = Command::new(std::env::current_exe().unwrap())
             .args(["--exact", "panics::child", "--nocapture"])
             .env(CASE, case)
@@ -91,6 +96,7 @@ fn x4_a_panic_in_any_task_ends_the_process_and_nothing_acknowledged_is_lost() {
         assert_eq!(output.status.signal(), Some(6), "{case}: fail-stop, never half alive: {words}");
         assert!(words.contains(message) && words.contains("a panic is a bug"), "{case}: {words}");
         assert!(!words.contains("went on"), "{case}: {words}");
+
         let node = Node::start(&folder);
         let mut client = node.client();
         let found = client.read_all("t", 0);

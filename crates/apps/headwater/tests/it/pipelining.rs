@@ -79,10 +79,12 @@ fn p8_unread_responses_mute_the_connection_and_keep_their_order() {
 fn a_produce_to_many_new_partitions_stays_ahead_of_the_next_request() {
     const PARTITIONS: i32 = 40;
     const ROUNDS: i64 = 3;
+
     let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", PARTITIONS, &[]);
+
     let all: Vec<_> = (0..PARTITIONS).map(|partition| (partition, batch(&["x"]))).collect();
     // Pipeline a Produce to all new partitions, which waits for an I/O thread to create their
     // files, and a Produce to only the last partition. The second must not overtake the first.
@@ -91,6 +93,7 @@ fn a_produce_to_many_new_partitions_stays_ahead_of_the_next_request() {
         sent.push(client.send(ApiKey::Produce, 9, &produce_request("t", 1, &all)));
         sent.push(client.send(ApiKey::Produce, 9, &produce_request("t", 1, &all[all.len() - 1..])));
     }
+
     for (place, id) in (0..).zip(sent) {
         let (answered, produced): (i32, ProduceResponse) = client.receive_as(ApiKey::Produce, 9);
         assert_eq!(answered, id);
@@ -124,6 +127,7 @@ fn a_poll_of(partitions: i32) {
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", partitions, &[]);
+
     let wanted = |partition| FetchPartition {
         partition,
         partition_max_bytes: 1 << 20,
@@ -141,6 +145,7 @@ fn a_poll_of(partitions: i32) {
         topics: vec![topic],
         ..FetchRequest::default()
     };
+
     let begun = Instant::now();
     let last = partitions - 1;
     let first = client.send(ApiKey::Fetch, 12, &fetch);
@@ -148,11 +153,13 @@ fn a_poll_of(partitions: i32) {
     // which completes the Fetch.
     let second =
         client.send(ApiKey::Produce, 9, &produce_request("t", -1, &[(last, batch(&["x"]))]));
+
     let (answered, fetched): (i32, FetchResponse) = client.receive_as(ApiKey::Fetch, 12);
     assert_eq!(answered, first);
     let told = &fetched.responses[0].partitions;
     assert_eq!(told.len(), partitions as usize);
     assert!(told[last as usize].records.len() > 61);
+
     let (answered, produced): (i32, ProduceResponse) = client.receive_as(ApiKey::Produce, 9);
     assert_eq!(answered, second);
     assert_eq!(produced.responses[0].partition_responses[0].error_code, 0);
@@ -168,6 +175,7 @@ fn e3_more_requests_than_memory_wait_for_their_turn() {
     );
     let mut client = node.client();
     client.create_topic("t", 4, &[("max.message.bytes", "3000000")]);
+
     let before = node.resident_kib();
     let value = "x".repeat(2_000_000);
     let address = node.address;
@@ -186,6 +194,7 @@ fn e3_more_requests_than_memory_wait_for_their_turn() {
     for thread in threads {
         thread.join().unwrap();
     }
+
     let grown = node.resident_kib().saturating_sub(before);
     assert!(grown < 48 * 1024, "memory grew by {grown} KiB with a pool of 4 MiB");
     assert!(client.is_served());

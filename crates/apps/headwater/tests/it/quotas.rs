@@ -76,6 +76,7 @@ fn e2_a_client_over_its_quota_is_muted_and_others_are_served() {
     let metrics = node.metrics(&folder);
     let mut neighbour = node.client();
     neighbour.create_topic("t", 1, &[]);
+
     // Set quotas of one byte per second, so that transferring one kilobyte throttles a client for
     // over 15 minutes.
     set(&node, &[("client-id", Some("writer"))], "producer_byte_rate", 1.0);
@@ -85,9 +86,11 @@ fn e2_a_client_over_its_quota_is_muted_and_others_are_served() {
         "consumer_byte_rate",
         1.0,
     );
+
     let (mut writer, mut reader) = (node.client(), node.client());
     let told_ms = write(&mut writer, "writer", "t");
     assert!(told_ms > 900_000, "{told_ms} ms");
+
     let partitions =
         vec![FetchPartition { partition_max_bytes: 1 << 20, ..FetchPartition::default() }];
     let topics = vec![FetchTopic { topic: "t".to_owned(), partitions, ..FetchTopic::default() }];
@@ -97,10 +100,12 @@ fn e2_a_client_over_its_quota_is_muted_and_others_are_served() {
         answer.responses[0].partitions[0].records.bytes().is_some_and(|bytes| bytes.len() > 1_000)
     );
     assert!(answer.throttle_time_ms > 900_000, "{} ms", answer.throttle_time_ms);
+
     assert!(is_muted(&mut writer, "writer") && is_muted(&mut reader, "reader"));
     for _ in 0..20 {
         assert_eq!(write(&mut neighbour, "free", "t"), 0);
     }
+
     let seen = scrape(metrics);
     for labels in [
         &[("resource", "Produce"), ("clientId", "writer")][..],
@@ -164,6 +169,7 @@ fn e4_changes_beyond_a_quota_are_refused() {
     let node = Node::start_with(&folder, &["controller.quota.window.num=1"]);
     set(&node, &[("user", None)], "controller_mutation_rate", 0.1);
     let mut client = node.client();
+
     let mut create = |name: &str, partitions: i32, version: i16| {
         let name = name.to_owned();
         let num_partitions = partitions;
@@ -177,14 +183,17 @@ fn e4_changes_beyond_a_quota_are_refused() {
         let answer: CreateTopicsResponse = client.call(ApiKey::CreateTopics, version, &request);
         (answer.topics[0].error_code, answer.throttle_time_ms)
     };
+
     let (code, throttle_ms) = create("first", 10, 7);
     assert_eq!((code, throttle_ms), (0, 0), "a client that owes nothing may take any number");
+
     let (code, throttle_ms) = create("second", 1, 7);
     assert_eq!(code, 89, "THROTTLING_QUOTA_EXCEEDED");
     assert!(
         (50_000..=99_000).contains(&throttle_ms),
         "9.9 partitions at one in ten seconds: {throttle_ms} ms"
     );
+
     // Use a new connection, because the throttled one is muted for 90 seconds. A request version
     // that predates THROTTLING_QUOTA_EXCEEDED succeeds, with a throttle time.
     let mut client = node.client();

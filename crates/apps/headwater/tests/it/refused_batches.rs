@@ -106,6 +106,7 @@ fn r4_compressed_records_that_are_damaged_or_too_large() {
         let compression = Compression { codec, ..Compression::default() };
         batch_of(BatchOptions { compression, ..BatchOptions::default() }, &[value])
     };
+
     const DAMAGED: &[ErrorCode] = &[ErrorCode::CorruptMessage, ErrorCode::InvalidRecord];
     const BOMB: &[ErrorCode] = &[ErrorCode::MessageTooLarge];
     const UNKNOWN: &[ErrorCode] = &[
@@ -113,6 +114,7 @@ fn r4_compressed_records_that_are_damaged_or_too_large() {
         ErrorCode::CorruptMessage,
         ErrorCode::InvalidRecord,
     ];
+
     let mut cases: Vec<(&str, Vec<u8>, &[ErrorCode])> = Vec::new();
     let text = "some text that can be compressed, that can be compressed";
     for codec in [Codec::Gzip, Codec::Snappy, Codec::Lz4, Codec::Zstd] {
@@ -122,6 +124,7 @@ fn r4_compressed_records_that_are_damaged_or_too_large() {
         });
         cases.push(("damaged", damaged, DAMAGED));
     }
+
     for id in 5..8 {
         cases.push((
             "unknown codec",
@@ -129,10 +132,12 @@ fn r4_compressed_records_that_are_damaged_or_too_large() {
             UNKNOWN,
         ));
     }
+
     // Add a decompression bomb: 300 MB of one repeated letter, which compresses to a few kilobytes.
     let bomb = compressed(Codec::Zstd, &"x".repeat(300 << 20));
     assert!(bomb.len() < 100_000, "{}", bomb.len());
     cases.push(("bomb", bomb, BOMB));
+
     all_refused("t", &[], cases);
 }
 
@@ -179,6 +184,7 @@ fn a_batch_of_a_transaction_that_no_coordinator_knows_holds_up_no_reader() {
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 2, &[]);
+
     let find = FindCoordinatorRequest {
         key_type: 1,
         coordinator_keys: vec!["made-up".to_owned()],
@@ -190,6 +196,7 @@ fn a_batch_of_a_transaction_that_no_coordinator_knows_holds_up_no_reader() {
     {
         std::thread::sleep(std::time::Duration::from_millis(10));
     }
+
     for (transactional_id, expected) in
         [("made-up", ErrorCode::InvalidProducerIdMapping), ("", ErrorCode::InvalidRequest)]
     {
@@ -208,6 +215,7 @@ fn a_batch_of_a_transaction_that_no_coordinator_knows_holds_up_no_reader() {
             );
         }
     }
+
     assert_eq!(code(&client.produce_one("t", batch(&["good"]))), ErrorCode::None);
     let committed = client.fetch_committed("t", 0, 0);
     assert_eq!((committed.last_stable_offset, committed.high_watermark), (1, 1));

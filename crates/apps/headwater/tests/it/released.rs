@@ -119,6 +119,7 @@ fn records(
     let mut properties = access.properties();
     properties.insert("isolation.level".to_owned(), isolation.to_owned());
     properties.insert("auto.offset.reset".to_owned(), "none".to_owned());
+
     let read = async |runtime| {
         let consumer = Consumer::from_properties(&runtime, &properties)?;
         let end = consumer
@@ -129,6 +130,7 @@ fn records(
             .offset;
         consumer.assign(vec![partition.clone()]);
         consumer.seek(partition, start)?;
+
         let begun = Instant::now();
         let mut found = Vec::new();
         while consumer.position(partition).await? < end {
@@ -137,6 +139,7 @@ fn records(
         }
         Ok::<_, headwater_client::Error>(found)
     };
+
     headwater_client::run(read)
         .unwrap_or_else(|error| panic!("{partition} from {start}: {error:#}"))
 }
@@ -183,6 +186,7 @@ fn without_leaders(description: &str) -> String {
 /// parts such as leaders and compaction progress.
 fn contents(node: &Access) -> String {
     let mut text = without_leaders(&tool(node, "kafka-topics --describe --exclude-internal"));
+
     let starts = tool(node, "kafka-get-offsets --exclude-internal-topics --time earliest");
     for line in starts.lines() {
         let [topic, partition, start] = line.split(':').collect::<Vec<_>>()[..] else {
@@ -194,6 +198,7 @@ fn contents(node: &Access) -> String {
         };
         let read = |isolation| records(node, &key, start.parse().unwrap(), isolation);
         let found = read("read_uncommitted");
+
         let lines: Vec<String> = if topic == "compacted" {
             // Keep the last record of each key and drop deleted keys, so that the result does not
             // depend on compaction.
@@ -204,6 +209,7 @@ fn contents(node: &Access) -> String {
             found.into_iter().map(|(key, record)| format!("{key} {record}")).collect()
         };
         writeln!(text, "{topic}-{partition} from {start}: {}", summary(&lines)).unwrap();
+
         if topic == "transactions" {
             let lines: Vec<_> = read("read_committed")
                 .iter()
@@ -212,10 +218,12 @@ fn contents(node: &Access) -> String {
             writeln!(text, "{key} committed: {}", summary(&lines)).unwrap();
         }
     }
+
     text += &tool(node, "kafka-get-offsets --exclude-internal-topics");
     text += &sorted(&tool(node, "kafka-groups --list"), 3);
     // Keep six columns: group, topic, partition, committed offset, log end offset and lag.
     text += &sorted(&tool(node, "kafka-consumer-groups --describe --all-groups"), 6);
+
     for entity in ["topics", "brokers --entity-default", "users", "clients"] {
         let mut is_audit_topic = false;
         for line in tool(node, &format!("kafka-configs --describe --entity-type {entity}")).lines()
@@ -228,15 +236,18 @@ fn contents(node: &Access) -> String {
             if is_audit_topic {
                 continue;
             }
+
             // Compare only the text before `sensitive=`. The rest of the line lists default values,
             // which can differ between releases.
             text += line.split(" sensitive=").next().unwrap_or_default();
             text.push('\n');
         }
     }
+
     if node.client_file.is_some() {
         text += &tool(node, "kafka-acls --list");
     }
+
     text.lines().map(|line| line.trim_end().to_owned() + "\n").collect()
 }
 
@@ -396,21 +407,25 @@ fn check_cluster(archive: &Path) {
 fn a_transaction_that_a_release_left_open_is_found_and_ended() {
     const TOPIC: &str = "plain";
     const PARTITION: i32 = 1;
+
     let folder = TestDir::new();
     let name = "start-hanging";
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/ac9e3a4");
     unpack(&root.join(format!("{name}.tar.zst")), folder.path());
     let node = open(&folder, name);
     let mut client = node.client();
+
     let part = client.fetch_committed(TOPIC, PARTITION, 0);
     let begun = part.last_stable_offset;
     assert_eq!(part.high_watermark - begun, 2, "the record of the transaction, and one behind it");
+
     let found = tool(&Access::of(&node), "kafka-transactions find-hanging --broker-id 1");
     let found: Vec<Vec<&str>> =
         found.lines().skip(1).map(|row| row.split_whitespace().collect()).collect();
     let start = begun.to_string();
     assert_eq!(found.len(), 1, "{found:?}");
     assert_eq!(found[0][..6], [TOPIC, "1", "4242", "0", "-1", &start]);
+
     let metrics = node.metrics(&folder).to_string();
     let seen = said(&status(&["--metrics", &metrics]));
     assert_eq!(line(&seen, "open"), "  open      1 transaction");
@@ -419,6 +434,7 @@ fn a_transaction_that_a_release_left_open_is_found_and_ended() {
         "{seen}"
     );
     assert!(seen.contains("hanging transactions hold back 1 partition"), "{seen}");
+
     let partition = format!("--topic {TOPIC} --partition {PARTITION}");
     assert_eq!(
         tool(
@@ -434,11 +450,13 @@ fn a_transaction_that_a_release_left_open_is_found_and_ended() {
         aborted.iter().map(|it| (it.producer_id, it.first_offset)).collect::<Vec<_>>(),
         [(4242, begun)]
     );
+
     let left =
         tool(&Access::of(&node), &format!("kafka-transactions find-hanging --topic {TOPIC}"));
     assert_eq!(left.lines().count(), 1, "{left}");
     let seen = said(&status(&["--metrics", &metrics]));
     assert!(!seen.contains("transaction"), "{seen}");
+
     // The transaction stays ended after a restart.
     node.stop();
     let node = Node::start(&folder);

@@ -113,23 +113,28 @@ fn an_epoch_ends_where_it_began_if_nothing_was_written_in_it() {
     fill(&mut client, "t", 0, 10);
     let written = leader_epoch(&mut client);
     node.stop();
+
     let mut idle = written;
     for round in 0..4 {
         let node = Node::start(&folder);
         let mut client = node.client();
         let current = leader_epoch(&mut client);
         assert!(current > idle, "a start leads in a new epoch");
+
         assert_eq!(end_of_epoch(&mut client, "t", written), (written, 10));
         assert_eq!(end_of_epoch(&mut client, "t", idle), (written, 10));
         assert_eq!(end_of_epoch(&mut client, "t", current), (current, 10));
         assert_eq!(end_of_epoch(&mut client, "t", current + 1), (-1, -1));
         assert_eq!(end_of_epoch(&mut client, "empty", idle), (idle, 0));
+
         assert_eq!(offset_of(&mut client, "t", -2), (0, written));
         assert_eq!(offset_of(&mut client, "t", -1), (10, current));
         assert_eq!(offset_of(&mut client, "empty", -2), (0, current));
+
         idle = current;
         if round % 2 == 0 { node.stop() } else { node.kill() }
     }
+
     let file = |name: &str| std::fs::read_to_string(folder.path().join("data").join(name));
     assert_eq!(file("t-0/leader-epoch-checkpoint").unwrap(), format!("0\n1\n{written} 0\n"));
     assert!(
@@ -145,6 +150,7 @@ fn d11_missing_and_garbage_side_files_are_built_again() {
     let mut client = node.client();
     client.create_topic("t", 1, &[("segment.bytes", "1048576"), ("index.interval.bytes", "100")]);
     fill(&mut client, "t", 0, 50);
+
     for round in 0..4 {
         let clean = round % 2 == 0;
         if clean {
@@ -152,6 +158,7 @@ fn d11_missing_and_garbage_side_files_are_built_again() {
         } else {
             node.kill()
         }
+
         for entry in std::fs::read_dir(folder.path().join("data/t-0")).unwrap() {
             let path = entry.unwrap().path();
             let name = path.file_name().unwrap().to_string_lossy().into_owned();
@@ -164,10 +171,12 @@ fn d11_missing_and_garbage_side_files_are_built_again() {
                 std::fs::write(&path, b"garbage that is no index, snapshot or checkpoint").unwrap();
             }
         }
+
         node = Node::start(&folder);
         client = node.client();
         check(&mut client, "t", 50);
     }
+
     fill(&mut client, "t", 50, 5);
     check(&mut client, "t", 55);
 }
@@ -294,10 +303,12 @@ fn d9_damage_is_remembered_across_clean_shutdowns_until_repaired() {
     // recovery never reads the corrupt part.
     client.create_topic("large", 1, &[("index.interval.bytes", "100")]);
     client.create_topic("whole", 1, &[]);
+
     fill(&mut client, "small", 0, 8);
     fill(&mut client, "large", 0, 200);
     fill(&mut client, "whole", 0, 5);
     node.kill();
+
     let path = |topic: &str| folder.path().join(format!("data/{topic}-0/00000000000000000000.log"));
     let whole = ["small", "large"].map(|topic| (path(topic), std::fs::read(path(topic)).unwrap()));
     for (path, bytes) in &whole {
@@ -305,6 +316,7 @@ fn d9_damage_is_remembered_across_clean_shutdowns_until_repaired() {
         damaged[batches_end(bytes) / 2] ^= 0x10;
         std::fs::write(path, damaged).unwrap();
     }
+
     for _ in 0..3 {
         let node = Node::start(&folder);
         let mut client = node.client();
@@ -323,6 +335,7 @@ fn d9_damage_is_remembered_across_clean_shutdowns_until_repaired() {
             "not all logs are in order"
         );
     }
+
     whole.iter().for_each(|(path, bytes)| std::fs::write(path, bytes).unwrap());
     let node = Node::start(&folder);
     let mut client = node.client();
@@ -330,6 +343,7 @@ fn d9_damage_is_remembered_across_clean_shutdowns_until_repaired() {
     check(&mut client, "large", 200);
     fill(&mut client, "small", 8, 2);
     fill(&mut client, "large", 200, 2);
+
     node.stop();
     assert!(folder.path().join("data/.kafka_cleanshutdown").exists());
     check(&mut Node::start(&folder).client(), "large", 202);
@@ -375,11 +389,13 @@ fn b4_a_new_topic_finds_nothing_of_an_old_one() {
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
     fill(&mut client, "t", 0, 5);
+
     client.delete_topic("t");
     client.create_topic("t", 1, &[]);
     check(&mut client, "t", 0);
     fill(&mut client, "t", 0, 3);
     node.stop();
+
     // Simulate a kill between the deletion of a topic and the renaming of its directory.
     let data = folder.path().join("data");
     std::fs::create_dir(data.join("ghost-0")).unwrap();
@@ -388,12 +404,14 @@ fn b4_a_new_topic_finds_nothing_of_an_old_one() {
         data.join("ghost-0/00000000000000000000.log"),
     )
     .unwrap();
+
     let node = Node::start(&folder);
     let mut client = node.client();
     check(&mut client, "t", 3);
     client.create_topic("ghost", 1, &[]);
     check(&mut client, "ghost", 0);
     fill(&mut client, "ghost", 0, 2);
+
     let names: Vec<String> = std::fs::read_dir(&data)
         .unwrap()
         .map(|entry| entry.unwrap().file_name().into_string().unwrap())

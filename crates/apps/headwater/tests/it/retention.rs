@@ -315,19 +315,23 @@ fn flush_messages_and_flush_ms_sync_in_both_modes() {
     let node =
         Node::start_with(&folder, &["log.flush.scheduler.interval.ms=50", "log.preallocate=true"]);
     let mut client = node.client();
+
     let memory = ("headwater.acks.all", "memory");
     client.create_topic("each", 1, &[memory, SMALL, ("flush.messages", "1")]);
     client.create_topic("each-on-disk", 1, &[SMALL, ("flush.messages", "1")]);
     client.create_topic("third", 1, &[memory, SMALL, ("flush.messages", "3")]);
     client.create_topic("old", 1, &[memory, ("flush.ms", "100"), SMALL]);
+
     // With `flush.messages=1`, each Produce response waits for an fsync. Check that requests
     // complete with both acks=1 and acks=all.
     produce_at_one(&mut client, "each", 20);
     produce_at_one(&mut client, "each-on-disk", 20);
     assert_eq!(client.produce_one("each", batch(&["x"])).error_code, 0);
+
     // With `flush.messages=3`, only every third record waits for a sync. The requests in between
     // must still complete.
     produce_at_one(&mut client, "third", 10);
+
     produce_at_one(&mut client, "old", 5);
     std::thread::sleep(Duration::from_millis(400));
     let files = files(&folder, "old-0", ".log");
@@ -336,6 +340,7 @@ fn flush_messages_and_flush_ms_sync_in_both_modes() {
         1000,
         "the segment has all its space from the start"
     );
+
     node.kill();
     let node = Node::start(&folder);
     let mut client = node.client();

@@ -24,6 +24,7 @@ fn a_configuration_names_the_same_directory_in_every_encoding() {
          controller.quorum.voters=1@127.0.0.1:9093\r\nlog.dirs={}\r\n",
         data.display()
     );
+
     let utf16 = [0xFEFF].into_iter().chain(text.encode_utf16()).flat_map(u16::to_le_bytes);
     let saved: [(&str, Vec<u8>); 4] = [
         ("latin1", text.chars().map(|letter| letter as u8).collect()),
@@ -31,6 +32,7 @@ fn a_configuration_names_the_same_directory_in_every_encoding() {
         ("utf8-with-mark", ["\u{feff}", &text].concat().into_bytes()),
         ("utf16", utf16.collect()),
     ];
+
     for (number, (name, bytes)) in saved.into_iter().enumerate() {
         let file = folder.path().join(name);
         std::fs::write(&file, bytes).unwrap();

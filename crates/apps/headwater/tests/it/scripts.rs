@@ -59,6 +59,7 @@ fn a_daemon_is_found_and_stopped_cleanly() {
     let (folder, file) = prepared();
     let root = folder.path();
     assert_eq!(run(root, "kafka-server-stop", &[]).status.code(), Some(1), "nothing runs yet");
+
     let log = root.join("logs/kafkaServer.out");
     let logged = |text: &str| fs::read_to_string(&log).is_ok_and(|log| log.contains(text));
     let overrides = ["--override", "headwater.metrics.listener=127.0.0.1:0"];
@@ -66,6 +67,7 @@ fn a_daemon_is_found_and_stopped_cleanly() {
         run(root, "kafka-server-start.sh", &["-daemon", &file, overrides[0], overrides[1]]);
     assert!(started.status.success(), "{started:?}");
     wait_until("it starts", || logged("Kafka Server started"));
+
     let is_daemon = |line: &String| line.contains(&file);
     let lines = fs::read_dir("/proc").unwrap().flatten().map(|it| it.path().join("cmdline"));
     let line = lines.flat_map(fs::read_to_string).find(is_daemon).expect("its process");
@@ -73,11 +75,13 @@ fn a_daemon_is_found_and_stopped_cleanly() {
         !line.contains(overrides[1]) && !logged(":9404"),
         "they hold and are not shown: {line}"
     );
+
     let other = run(root, "kafka-server-stop.sh", &["--node-id=8"]);
     assert_eq!((other.status.code(), said(&other).as_str()), (Some(0), ""));
     let other = run(root, "kafka-server-stop", &["--process-role=broker"]);
     assert_eq!((other.status.code(), said(&other).as_str()), (Some(0), ""));
     assert!(!logged("stopping"), "the others' signals are not for it");
+
     let stopped = run(root, "kafka-server-stop", &["--node-id=7", "--process-role=broker"]);
     assert!(stopped.status.success());
     assert!(
@@ -93,6 +97,7 @@ fn a_daemon_is_found_and_stopped_cleanly() {
 fn invalid_arguments_start_no_node() {
     let (folder, file) = prepared();
     let root = folder.path();
+
     let usage = run(root, "kafka-server-start", &[]);
     assert_eq!(usage.status.code(), Some(1));
     let name = root.join("bin/kafka-server-start");
@@ -103,8 +108,10 @@ fn invalid_arguments_start_no_node() {
             name.display()
         )
     );
+
     let version = run(root, "kafka-server-start", &["--version"]);
     assert_eq!((version.status.code(), said(&version).as_str()), (Some(0), "4.4.0\n"));
+
     let cases: [(&[&str], &str); 5] = [
         (
             &["--help"],

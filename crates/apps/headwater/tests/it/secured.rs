@@ -142,11 +142,13 @@ fn a_copy_without_the_hidden_files_does_not_open() {
 fn tools_find_credentials_for_any_node_address_and_password_location() {
     let home = Home::new();
     let (_, address) = start(&home, "--secure");
+
     let (_, endpoints) =
         home.run(&format!("kafka-metadata-quorum --bootstrap-server {address} describe --status"));
     let controller =
         endpoints.split("CONTROLLER://").nth(1).and_then(|rest| rest.split('"').next());
     let controller = controller.map(str::to_owned).expect(&endpoints);
+
     let client = home.path(FOLDER).join("client.properties");
     let indirect = format!(
         "{}\nsasl.jaas.config=${{file:{}:sasl.jaas.config}}\nconfig.providers=file\n\
@@ -156,6 +158,7 @@ fn tools_find_credentials_for_any_node_address_and_password_location() {
     );
     fs::write(home.path("indirect"), indirect).unwrap();
     let indirect = format!("--command-config {}", home.path("indirect").display());
+
     for line in [
         format!("kafka-cluster cluster-id -b {address}"),
         format!("kafka-cluster cluster-id -b {address} -c {}", client.display()),
@@ -168,6 +171,7 @@ fn tools_find_credentials_for_any_node_address_and_password_location() {
         let (code, said) = home.run(&line);
         assert_eq!(code, 0, "{line}: {said}");
     }
+
     let (_, said) = home.run("why denied");
     assert!(said.contains("left out of a list"), "{said}");
     stop(&home);
@@ -217,6 +221,7 @@ fn s6_secrets_are_in_no_log_and_no_description() {
     let home = Home::new();
     let (_, address) =
         start(&home, "--secure --log trace --override delegation.token.secret.key=s3cret-key");
+
     let client = fs::read_to_string(home.path(FOLDER).join("client.properties")).unwrap();
     let first = client
         .split("password\\=\"")
@@ -224,6 +229,7 @@ fn s6_secrets_are_in_no_log_and_no_description() {
         .and_then(|rest| rest.split('"').next())
         .expect(&client);
     fs::write(home.path("wrong"), client.replace(first, "s3cret-wrong")).unwrap();
+
     let module = "org.apache.kafka.common.security.plain.PlainLoginModule required";
     let users = format!("{module} user_admin=\"{first}\" user_bob=s3cret-plain;");
     fs::write(
@@ -231,6 +237,7 @@ fn s6_secrets_are_in_no_log_and_no_description() {
         format!("listener.name.sasl_ssl.plain.sasl.jaas.config={users}"),
     )
     .unwrap();
+
     let configs = format!("kafka-configs --bootstrap-server {address}");
     let mut told = String::new();
     for (line, code) in [
@@ -258,6 +265,7 @@ fn s6_secrets_are_in_no_log_and_no_description() {
         assert_eq!(ended, code, "{line}: {said}");
         told += &said;
     }
+
     stop(&home);
     told += &fs::read_to_string(home.path(FOLDER).join("headwater.log")).unwrap();
     assert!(told.contains("DEBUG") && told.contains("plain.sasl.jaas.config"), "{told}");

@@ -129,6 +129,7 @@ impl Drop for StopOnDrop<'_> {
 fn a_kill_a_panic_and_a_stack_overflow_in_the_child_leave_a_producer_undisturbed() {
     let user = User::new();
     let url = user.start("--topic t");
+
     let is_done = AtomicBool::new(false);
     let sent = AtomicUsize::new(0);
     // Produce on a single connection without retries, so that the test fails if a crash of the
@@ -143,9 +144,11 @@ fn a_kill_a_panic_and_a_stack_overflow_in_the_child_leave_a_producer_undisturbed
                 std::thread::sleep(Duration::from_millis(5));
             }
         });
+
         let mut child = user.child_after(0);
         assert_has(&http(&url, "POST /crashes/panic"), &["500 Internal Server Error"]);
         assert_eq!(user.child_after(0), child, "a panic in a handler ends only its request");
+
         for crash in ["kill", "/crashes/client-panic", "/crashes/overflow"] {
             match crash {
                 "kill" => signal("-KILL", child),
@@ -157,6 +160,7 @@ fn a_kill_a_panic_and_a_stack_overflow_in_the_child_leave_a_producer_undisturbed
             wait_until("the producer goes on", || sent.load(Ordering::Relaxed) > before);
         }
     });
+
     assert_eq!(client.read_all("t", 0).len(), sent.into_inner());
     let log = user.run(0, "logs");
     assert_has(&log, &["a planted bug", "SIGKILL", "overflowed its stack", "backoff_ms="]);
@@ -345,8 +349,10 @@ fn a_server_runs_services_only_if_its_configuration_has_their_listener() {
         texts.iter().map(|(key, text)| (key.as_str(), text.as_str())),
     );
     fs::write(user.0.path("server.properties"), file).unwrap();
+
     user.run(0, "start --background --listen 0");
     user.run(0, "stop");
+
     for (more, has_services) in
         [("", false), ("--override headwater.services.listener=127.0.0.1:0", true)]
     {
@@ -357,6 +363,7 @@ fn a_server_runs_services_only_if_its_configuration_has_their_listener() {
         wait_until("the node is ready", || user.0.path("port").exists());
         let url = user.fact("services");
         assert_eq!(!url.is_empty() && http(&url, "GET /health").contains("200 OK"), has_services);
+
         user.run(0, "stop");
         let log = String::from_utf8(server.wait_with_output().unwrap().stderr).unwrap();
         assert_eq!(log.matches("max.conections").count(), 1, "{log}");

@@ -124,6 +124,7 @@ fn ours(root: &Path) -> Vec<String> {
 fn theirs(jars: &Path, root: &Path) -> Vec<String> {
     let source = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../../../conformance/oracles/storage/StorageCases.java");
+
     let mut child = Command::new("java")
         .args([
             "-Xmx256m",
@@ -139,10 +140,12 @@ fn theirs(jars: &Path, root: &Path) -> Vec<String> {
         .stderr(Stdio::null())
         .spawn()
         .expect("java");
+
     let lines: Vec<String> = RUNS.iter().map(|run| arguments(run, root).join("\t")).collect();
     child.stdin.take().unwrap().write_all((lines.join("\n") + "\n").as_bytes()).unwrap();
     let output = child.wait_with_output().unwrap();
     assert!(output.status.success(), "{}", output.status);
+
     let mut said = vec![String::new()];
     for line in String::from_utf8(output.stdout).unwrap().lines() {
         let current = said.last_mut().unwrap();

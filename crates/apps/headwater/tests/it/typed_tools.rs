@@ -110,6 +110,7 @@ fn topics_are_made_listed_and_described() {
         "Created topic test.\n"
     );
     assert_eq!(tool(&node, "kafka-topics --list"), "test\n");
+
     let described = tool(&node, "kafka-topics --topic=test --describe");
     let lines: Vec<&str> = described.lines().collect();
     assert!(lines[0].starts_with("Topic: test\tTopicId: "), "{described}");
@@ -119,6 +120,7 @@ fn topics_are_made_listed_and_described() {
         let begin = format!("\tTopic: test\tPartition: {index}\tLeader: 1\tReplicas: 1\tIsr: 1");
         assert!(line.starts_with(&begin), "{line}");
     }
+
     let printed =
         tool_reading(&node, "kafka-topics --create --topic=many --replication-factor=3", "");
     let sentence = "Error while executing topic command : Unable to replicate the partition 3 \
@@ -126,6 +128,7 @@ fn topics_are_made_listed_and_described() {
                     broker(s) are registered or some brokers have all their log directories \
                     cordoned.\n";
     assert_eq!((printed.code, printed.out.as_str()), (Some(1), sentence));
+
     // Produce plain lines and consume them without `--group`, which must leave no consumer group in
     // the cluster.
     let lines = "one\ntwo\nthree\n";
@@ -142,6 +145,7 @@ fn console_consumers_share_a_topic_and_reread_it_after_a_reset() {
     let folder = TestDir::new();
     let node = Node::start(&folder);
     tool(&node, "kafka-topics --create --topic=test --partitions=3");
+
     let consumer = "kafka-console-consumer --topic=test --group=x";
     let terminals: Vec<Terminal> =
         (0..3).map(|_| Terminal::open(&node, &format!("{consumer} --from-beginning"))).collect();
@@ -153,6 +157,7 @@ fn console_consumers_share_a_topic_and_reread_it_after_a_reset() {
         members.dedup();
         (rows.len() == 3 && members.len() == 3 && !members.contains(&"-")).then_some(())
     });
+
     let written = produce(&node, "a", 60);
     wait_for("all records at the terminals", || {
         (terminals.iter().map(|it| it.shown().len()).sum::<usize>() >= written.len()).then_some(())
@@ -161,16 +166,19 @@ fn console_consumers_share_a_topic_and_reread_it_after_a_reset() {
     shown.sort_unstable();
     assert_eq!(shown, written, "each record at one terminal");
     assert!(terminals.iter().all(|it| !it.shown().is_empty()), "each terminal has a part");
+
     let header =
         "GROUP TOPIC PARTITION CURRENT-OFFSET LOG-END-OFFSET LAG CONSUMER-ID HOST CLIENT-ID";
     let described = tool(&node, DESCRIBE);
     let found = described.lines().find(|line| !line.is_empty()).unwrap_or_default();
     assert_eq!(found.split_whitespace().collect::<Vec<&str>>().join(" "), header);
+
     let reset = "kafka-consumer-groups --group=x --reset-offsets --topic=test --execute";
     let refused = tool_reading(&node, &format!("{reset} --to-earliest"), "");
     let state = "Assignments can only be reset if the group 'x' is inactive, but the current state \
                  is Stable.";
     assert!(refused.out.contains(state), "{}{}", refused.out, refused.err);
+
     for terminal in terminals {
         let count = terminal.shown().len();
         let (code, said) = terminal.interrupt();
@@ -183,9 +191,11 @@ fn console_consumers_share_a_topic_and_reread_it_after_a_reset() {
         rows(&described).iter().all(|row| row[3] == row[4] && row[5] == "0" && row[6] == "-"),
         "{described}"
     );
+
     assert!(rows(&tool(&node, &format!("{reset} --to-earliest"))).iter().all(|row| row[3] == "0"));
     let again = tool(&node, &format!("{consumer} --max-messages=60 --timeout-ms=30000"));
     assert_eq!(sorted(&again), written);
+
     tool(&node, &format!("{reset} --to-earliest"));
     let moved = tool(&node, &format!("{reset} --shift-by=2"));
     assert_eq!(rows(&moved).iter().map(|row| row[3]).collect::<Vec<&str>>(), ["2"; 3]);

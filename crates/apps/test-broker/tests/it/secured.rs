@@ -26,6 +26,7 @@ fn start() -> (TestBroker, BaseConfig) {
         ODD_PASSWORD.replace('"', "\\\"")
     );
     let bearer = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;";
+
     let broker = TestBroker::builder()
         .set("listeners", "SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
         .set("listener.security.protocol.map", "SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT")
@@ -43,6 +44,7 @@ fn start() -> (TestBroker, BaseConfig) {
         .set("delegation.token.secret.key", "a key for tests")
         .start()
         .unwrap();
+
     let module = "org.apache.kafka.common.security.plain.PlainLoginModule required";
     let base = BaseConfig::from_properties(&properties([
         ("bootstrap.servers", broker.bootstrap_servers()),

@@ -30,11 +30,13 @@ impl Queue {
             .topic("jobs", 1)
             .set("group.share.min.record.lock.duration.ms", "1000");
         let broker = broker.start().unwrap();
+
         headwater_client::run(async |runtime| {
             let address = broker.bootstrap_servers().to_owned();
             let settings = properties([("bootstrap.servers", &*address), ("linger.ms", "60000")]);
             let admin = Admin::from_properties(&runtime, &settings)?;
             let producer = Producer::from_properties(&runtime, &settings)?;
+
             let changes = [("share.auto.offset.reset", "earliest")]
                 .iter()
                 .chain(group_settings)
@@ -49,10 +51,12 @@ impl Queue {
                 .await
                 .remove(0)
                 .1?;
+
             for value in ["a", "b", "c", "d", "e"] {
                 drop(producer.enqueue(Record::new("jobs", value)).await?);
             }
             producer.close().await;
+
             test(&Queue { runtime, address, admin }).await
         })
         .unwrap();

@@ -130,6 +130,7 @@ impl<'a> AclOptions<'a> {
         let mut add = |filter: &Filter, entries: &BTreeSet<AccessControlEntry>| {
             rules.entry(filter.clone()).or_default().extend(entries.iter().cloned());
         };
+
         if !produces && !consumes {
             let operations = self.options.values("operation")?;
             let entries = self.entries(
@@ -137,6 +138,7 @@ impl<'a> AclOptions<'a> {
             )?;
             self.named(console)?.iter().for_each(|filter| add(filter, &entries));
         }
+
         let of = |kind| self.filters.iter().filter(move |filter| filter.kind == kind);
         if produces {
             let of_topics = self.entries(&[Write, Describe, Create])?;
@@ -148,12 +150,14 @@ impl<'a> AclOptions<'a> {
                 add(&cluster(), &self.entries(&[IdempotentWrite])?);
             }
         }
+
         if consumes {
             let (of_topics, of_groups) = (self.entries(&[Read, Describe])?, self.entries(&[Read])?);
             self.named(console)?;
             of(AclResourceType::Topic).for_each(|filter| add(filter, &of_topics));
             of(AclResourceType::Group).for_each(|filter| add(filter, &of_groups));
         }
+
         for (filter, entries) in &rules {
             self.check_operations(filter.kind, entries, console)?;
         }

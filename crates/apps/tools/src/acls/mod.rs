@@ -126,6 +126,7 @@ async fn list(
     console: &mut Console,
 ) -> Result<(), Stop> {
     let asked = AclOptions::of(options)?;
+
     let mut acls = Vec::new();
     let filters = match asked.filters() {
         filters if filters.is_empty() => vec![Filter::EVERYTHING.with(None)],
@@ -136,6 +137,7 @@ async fn list(
     }
     acls.sort_unstable();
     acls.dedup();
+
     let principals = asked::principals(options, "principal")?;
     if format == Format::Kafka {
         if principals.is_empty() {
@@ -148,6 +150,7 @@ async fn list(
         }
         return Ok(());
     }
+
     acls.retain(|acl| principals.is_empty() || principals.contains(&acl.entry.principal));
     if format == Format::Json {
         console.line(Json::Array(acls.iter().map(json).collect()).to_string());
@@ -174,6 +177,7 @@ async fn list(
         }
         table.show(console);
     }
+
     Ok(())
 }
 

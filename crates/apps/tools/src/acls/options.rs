@@ -155,6 +155,7 @@ pub(super) fn check(
     arguments: &[String],
 ) -> Result<(), Stop> {
     help_or_version(console, options, arguments, "This tool helps to manage acls on kafka.")?;
+
     let has = |name: &str| options.has(name);
     let given = |names: &[&str]| names.iter().filter(|name| has(name)).count();
     let bootstrap = match given(&["bootstrap-server", "bootstrap-controller"]) {
@@ -165,16 +166,19 @@ pub(super) fn check(
     if let Some(message) = bootstrap {
         return Err(usage(console, options.rows(), message));
     }
+
     if given(&["add", "remove", "list"]) != 1 {
         let message = "Command must include exactly one action: --list, --add, --remove. ";
         return Err(usage(console, options.rows(), message));
     }
+
     let of_changes =
         ["producer", "consumer", "allow-host", "allow-principal", "deny-host", "deny-principal"];
     exclude(console, options, "list", &of_changes)?;
     for role in ["producer", "consumer"] {
         exclude(console, options, role, &["operation", "deny-principal", "deny-host"])?;
     }
+
     let is_other = !has("producer") && (has("cluster") || has("transactional-id"));
     let rules = [
         (

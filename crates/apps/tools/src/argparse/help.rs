@@ -16,6 +16,7 @@ pub fn help_page(chain: &[&Parser], width: usize) -> String {
     if !parser.about.is_empty() {
         page.push_str(&format!("\n{}\n", wrap(parser.about, width, 0, "")));
     }
+
     let with_positionals = !parser.commands.is_empty() && parser.commands_title.is_empty();
     if has_plain(parser, &parser.positionals) || with_positionals {
         page.push_str("\npositional arguments:\n");
@@ -24,6 +25,7 @@ pub fn help_page(chain: &[&Parser], width: usize) -> String {
             command_entries(parser, width, &mut page);
         }
     }
+
     if has_plain(parser, &parser.options) {
         page.push_str("\noptional arguments:\n");
         plain_entries(parser, &parser.options, width, &mut page);
@@ -32,6 +34,7 @@ pub fn help_page(chain: &[&Parser], width: usize) -> String {
         page.push_str(&format!("\n{}:\n", parser.commands_title));
         command_entries(parser, width, &mut page);
     }
+
     for (index, group) in parser.groups.iter().enumerate().filter(|(_, group)| group.has_section())
     {
         page.push('\n');
@@ -45,6 +48,7 @@ pub fn help_page(chain: &[&Parser], width: usize) -> String {
             argument_entry(parser, argument, width, &mut page);
         }
     }
+
     page
 }
 

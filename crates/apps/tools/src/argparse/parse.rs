@@ -43,6 +43,7 @@ impl<'a> State<'a> {
         for argument in parser.positionals.iter().chain(&parser.options).filter(|it| !is_help(it)) {
             self.values.put(&argument.dest_name(), argument.default_value());
         }
+
         let mut run = Run {
             chain,
             parser,
@@ -66,6 +67,7 @@ impl<'a> State<'a> {
                 return Err(Halt::new(chain, Reason::Other, message));
             }
         }
+
         if !parser.commands.is_empty() {
             return Err(Halt::new(chain, Reason::Other, "too few arguments"));
         }
@@ -198,10 +200,12 @@ impl<'a> Run<'a, '_> {
             Some((flag, value)) => (flag, Some(value.to_owned())),
             None => (word, None),
         };
+
         if let Some(index) = self.resolve(flag)? {
             state.take();
             return self.obey(state, index, value);
         }
+
         let unknown = |state: &State<'a>| {
             let message = state.unrecognized(self.parser, word);
             Halt::new(self.chain, Reason::UnknownOption(word.to_owned()), message)
@@ -211,6 +215,7 @@ impl<'a> Run<'a, '_> {
             Some(letters) if !letters.starts_with('-') => letters,
             _ => return Err(unknown(state)),
         };
+
         for (at, letter) in letters.char_indices() {
             let Some(index) = self.find(&format!("-{letter}")) else { return Err(unknown(state)) };
             if self.parser.options[index].action.takes_text() {
@@ -220,6 +225,7 @@ impl<'a> Run<'a, '_> {
             }
             self.obey(state, index, None)?;
         }
+
         state.take();
         Ok(())
     }
@@ -233,6 +239,7 @@ impl<'a> Run<'a, '_> {
         let option = &self.parser.options[index];
         self.check_exclusive(index)?;
         let dest = option.dest_name();
+
         if !option.action.takes_text() {
             if let Some(value) = value {
                 return Err(
@@ -255,6 +262,7 @@ impl<'a> Run<'a, '_> {
                 _ => state.values.put(&dest, value),
             }
         }
+
         self.used[index] = true;
         Ok(())
     }
@@ -269,6 +277,7 @@ impl<'a> Run<'a, '_> {
         let convert = |text: String| {
             option.convert(&text).map_err(|error| self.refused_argument(option, &error.to_string()))
         };
+
         if option.count.is_single() {
             let text = match embedded {
                 Some(text) => Some(text),
@@ -280,6 +289,7 @@ impl<'a> Run<'a, '_> {
                 None => Err(self.refused_argument(option, "expected one argument")),
             };
         }
+
         let (fewest, most) = option.count.range();
         let mut values = Vec::new();
         match embedded {
@@ -291,6 +301,7 @@ impl<'a> Run<'a, '_> {
                 }
             }
         }
+
         if values.len() < fewest {
             return Err(self.refused_argument(option, &format!("expected {fewest} argument(s)")));
         }
@@ -325,6 +336,7 @@ impl<'a> Run<'a, '_> {
     /// Continues parsing with a subcommand's parser.
     fn command(&mut self, state: &mut State<'a>, word: &str) -> Result<(), Halt<'a>> {
         self.finish(state)?;
+
         let commands = &self.parser.commands;
         let exact = commands.iter().find(|command| command.name == word);
         let command = match exact {
@@ -344,12 +356,14 @@ impl<'a> Run<'a, '_> {
                 fitting.pop()
             }
         };
+
         let Some(command) = command else {
             let names: Vec<String> =
                 commands.iter().map(|command| format!("'{}'", command.name)).collect();
             let message = format!("invalid choice: '{word}' (choose from {})", names.join(", "));
             return Err(Halt::new(self.chain, Reason::UnknownCommand(word.to_owned()), message));
         };
+
         state.take();
         let mut chain = self.chain.to_vec();
         chain.push(&command.parser);

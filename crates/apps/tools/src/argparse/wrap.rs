@@ -40,15 +40,18 @@ fn spread(line: &str, width: usize, used: usize) -> String {
         .zip(trimmed.chars().skip(1))
         .filter(|(letter, next)| *letter != ' ' && *next == ' ')
         .count();
+
     // The number of spaces to insert to justify the line; zero if a long word already exceeds the
     // width.
     let missing = width.saturating_sub(used);
     if gaps == 0 || missing == 0 {
         return trimmed.to_owned();
     }
+
     let each = missing / gaps;
     let rest = missing % gaps;
     let wider = (gaps - rest).div_ceil(2);
+
     let mut out = String::new();
     let mut gap = 0;
     let mut within = false;
@@ -61,6 +64,7 @@ fn spread(line: &str, width: usize, used: usize) -> String {
         within = letter == ' ';
         out.push(letter);
     }
+
     out
 }
 

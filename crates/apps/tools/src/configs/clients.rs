@@ -26,9 +26,11 @@ pub(super) async fn describe(
     if format == Format::Kafka {
         limits.iter().for_each(|entry| console.line(quotas::line(entry)));
     }
+
     // Look up SCRAM credentials only for named users, because the default user entity has none.
     let users = kinds == ["users"] && !names.iter().any(String::is_empty);
     let credentials = if users { scram::find(admin, names).await? } else { Vec::new() };
+
     match format {
         Format::Kafka => credentials.iter().for_each(|found| console.line(scram::line(found))),
         Format::Json => {
@@ -61,6 +63,7 @@ pub(super) async fn alter(
 ) -> Result<(), Stop> {
     let keys: Vec<&String> =
         changes.added.iter().map(|(key, _)| key).chain(&changes.deleted).collect();
+
     if kinds == ["ips"] {
         let unknown: Vec<&str> =
             keys.iter().filter(|key| !quotas::is_ip_key(key)).map(|key| key.as_str()).collect();
@@ -72,12 +75,14 @@ pub(super) async fn alter(
         }
         return quotas::alter(admin, kinds, names, &changes.added, &changes.deleted).await;
     }
+
     let of_client = kinds.iter().any(|kind| kind == "clients");
     check(changes, of_client)?;
     let credentials = keys.iter().any(|key| scram::is_mechanism(key));
     if !credentials {
         return quotas::alter(admin, kinds, names, &changes.added, &changes.deleted).await;
     }
+
     if names.iter().any(String::is_empty) {
         let message = "The use of --entity-default or --user-defaults is not allowed with User \
                        SCRAM Credentials using --bootstrap-server.";
@@ -88,6 +93,7 @@ pub(super) async fn alter(
                        'users' using --bootstrap-server.";
         return Err(Thrown::illegal_argument(message).into());
     }
+
     let user = names.first().map_or("", String::as_str);
     scram::alter(admin, user, &changes.added, &changes.deleted).await
 }
@@ -105,6 +111,7 @@ fn check(changes: &Changes, of_client: bool) -> Result<(), Stop> {
         true => format!("Only quota configs can be {verb} for 'clients'"),
         false => format!("Only quota and SCRAM credential configs can be {verb} for 'users'"),
     };
+
     let unexpected = |keys: Vec<&String>| -> Vec<String> {
         let mut unknown: Vec<String> = Vec::new();
         let mut mechanisms: Vec<String> = Vec::new();
@@ -120,12 +127,14 @@ fn check(changes: &Changes, of_client: bool) -> Result<(), Stop> {
         }
         unknown
     };
+
     let added =
         hash_order(changes.added.iter().map(|(key, _)| key).collect(), |key| string_hash(key));
     let added = unexpected(added);
     if !added.is_empty() {
         return Err(refused(&what("added"), &added.join(",")));
     }
+
     let deleted = unexpected(changes.deleted.iter().collect());
     if !deleted.is_empty() {
         return Err(refused(&what("deleted"), &deleted.join(",")));

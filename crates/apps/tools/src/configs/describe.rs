@@ -54,6 +54,7 @@ pub(super) async fn describe(
         }
         None => everything(admin, kind).await?,
     };
+
     let mut json = Vec::new();
     for name in names {
         let title = if name.is_empty() {
@@ -68,6 +69,7 @@ pub(super) async fn describe(
         if format == Format::Kafka {
             console.line(&title);
         }
+
         let found = entries(admin, kind, &name, true, all).await?;
         match format {
             Format::Kafka => found.iter().for_each(|entry| console.line(line(entry))),
@@ -83,6 +85,7 @@ pub(super) async fn describe(
             }
         }
     }
+
     if format == Format::Json {
         console.line(Json::Array(json).to_string());
     }
@@ -253,11 +256,13 @@ pub(super) async fn entries(
         "client-metrics" => Some(7),
         _ => Some(8),
     };
+
     let resource = ConfigResource::new(resource_type(kind), name);
     let mut found = Vec::new();
     for (_, entries) in admin.describe_configs(vec![(resource, None)], synonyms, false).await {
         found.extend(entries.map_err(execution)?);
     }
+
     found.retain(|entry| all || wanted.is_none_or(|wanted| entry.config_source == wanted));
     found.sort_by(|one, other| one.name.cmp(&other.name));
     Ok(found)

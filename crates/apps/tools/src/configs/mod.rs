@@ -74,6 +74,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
                  user, broker, ip, client-metrics or group";
     help_or_version(console, &options, &arguments, about)?;
     options::check(console, &options)?;
+
     let kinds = options::types(&options)?;
     let names = options::names(&options)?;
     let properties = bootstrap_properties(
@@ -90,6 +91,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         )
         .into());
     }
+
     block_on(async |runtime| {
         let admin = admin(&runtime, config);
         let outcome = if options.has("describe") {
@@ -171,15 +173,18 @@ async fn alter(admin: &Admin, kind: &str, name: &str, changes: Changes) -> Resul
             return Err(Thrown::new(INVALID_CONFIGURATION, message).into());
         }
     }
+
     if kind == "brokers" && !name.is_empty() {
         describe::broker_id(name, kind)?;
     }
+
     let delete =
         |name| AlterConfig { name, operation: AlterOperation::Delete, value: Some(String::new()) };
     let set =
         |(name, value)| AlterConfig { name, operation: AlterOperation::Set, value: Some(value) };
     let changes = deleted.into_iter().map(delete).chain(added.into_iter().map(set)).collect();
     let resource = ConfigResource::new(resource_type(kind), name);
+
     for (_, result) in admin.incremental_alter_configs(vec![(resource, changes)], false).await {
         result.map_err(|error| {
             Thrown::from(error).wrapped("java.util.concurrent.ExecutionException")

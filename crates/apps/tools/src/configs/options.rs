@@ -262,6 +262,7 @@ pub(super) fn check(console: &mut Console, options: &OptionSet<'_>) -> Result<()
         return Err(usage(console, options.rows(), message));
     }
     exclude(console, options, "describe", &["alter", "add-config", "delete-config"])?;
+
     let kinds = types(options)?;
     let mut distinct: Vec<&String> = Vec::new();
     let mut doubled: Vec<&str> = Vec::new();
@@ -275,6 +276,7 @@ pub(super) fn check(console: &mut Console, options: &OptionSet<'_>) -> Result<()
     if !doubled.is_empty() {
         return refuse(format!("Duplicate entity type(s) specified: {}", doubled.join(",")));
     }
+
     if !options.has("bootstrap-server") && !options.has("bootstrap-controller") {
         return refuse("Either --bootstrap-server or --bootstrap-controller must be specified.");
     }
@@ -288,11 +290,13 @@ pub(super) fn check(console: &mut Console, options: &OptionSet<'_>) -> Result<()
     if kinds.is_empty() {
         return refuse("At least one entity type must be specified");
     }
+
     let pair = kinds.len() == 2
         && distinct.iter().all(|kind| ["users", "clients"].contains(&kind.as_str()));
     if kinds.len() > 1 && !pair {
         return refuse("Only 'users' and 'clients' entity types may be specified together");
     }
+
     let general =
         ["entity-name", "entity-type", "entity-default"].iter().any(|option| options.has(option));
     if general && FLAGS.iter().chain(&DEFAULT_FLAGS).any(|(flag, _)| options.has(flag)) {
@@ -304,6 +308,7 @@ pub(super) fn check(console: &mut Console, options: &OptionSet<'_>) -> Result<()
     if options.has("bootstrap-server") && options.has("bootstrap-controller") {
         return refuse("Only one of --bootstrap-server or --bootstrap-controller can be specified");
     }
+
     check_names(options, &kinds)
 }
 
@@ -313,6 +318,7 @@ fn check_names(options: &OptionSet<'_>, kinds: &[String]) -> Result<(), Stop> {
     let has_default = names.iter().any(String::is_empty);
     let has_kind = |kind: &str| kinds.iter().any(|it| it == kind);
     let all = kinds.join(",");
+
     if has_name && (has_kind("brokers") || has_kind("broker-loggers")) {
         for option in
             ["entity-name", "broker", "broker-logger"].into_iter().filter(|it| options.has(it))
@@ -326,6 +332,7 @@ fn check_names(options: &OptionSet<'_>, kinds: &[String]) -> Result<(), Stop> {
             }
         }
     }
+
     if has_name && has_kind("ips") {
         for option in ["entity-name", "ip"].into_iter().filter(|it| options.has(it)) {
             let name = options.value(option)?.unwrap_or_default();
@@ -338,6 +345,7 @@ fn check_names(options: &OptionSet<'_>, kinds: &[String]) -> Result<(), Stop> {
             }
         }
     }
+
     let with_defaults = ["users", "clients", "brokers", "ips"].into_iter().any(has_kind);
     if options.has("describe") {
         if !with_defaults && options.has("entity-default") {
@@ -350,6 +358,7 @@ fn check_names(options: &OptionSet<'_>, kinds: &[String]) -> Result<(), Stop> {
         }
         return Ok(());
     }
+
     if with_defaults && !has_name && !has_default {
         return refuse(
             "An entity-name or default entity must be specified with --alter of users, clients, \
@@ -359,6 +368,7 @@ fn check_names(options: &OptionSet<'_>, kinds: &[String]) -> Result<(), Stop> {
     if !with_defaults && !has_name {
         return refuse(format!("An entity name must be specified with --alter of {all}"));
     }
+
     if options.has("add-config") && options.has("add-config-file") {
         return refuse("Only one of --add-config or --add-config-file must be specified");
     }

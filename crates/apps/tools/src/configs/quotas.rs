@@ -130,10 +130,12 @@ pub(super) async fn alter(
         let message = format!("Invalid config(s): {}", unknown.join(","));
         return Err(Thrown::new(INVALID_CONFIGURATION, message).into());
     }
+
     let mut entity = QuotaEntity::new();
     for (kind, name) in kinds.iter().zip(names) {
         entity.insert(entity_type(kind)?, Some(name.clone()).filter(|name| !name.is_empty()));
     }
+
     let mut ops = Vec::new();
     for (key, text) in added {
         let value = parse_double(text).ok_or_else(|| {
@@ -144,6 +146,7 @@ pub(super) async fn alter(
         ops.push((key.clone(), Some(value)));
     }
     ops.extend(deleted.iter().map(|key| (key.clone(), None)));
+
     for (_, result) in admin.alter_client_quotas(vec![(entity, ops)], false).await {
         result.map_err(execution)?;
     }

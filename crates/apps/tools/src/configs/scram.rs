@@ -104,6 +104,7 @@ fn parse<'a>(mechanism: &str, text: &'a str) -> Result<(i32, &'a str), Thrown> {
             constant(mechanism)
         ))
     };
+
     let (iterations, rest) = match text.strip_prefix("iterations=") {
         Some(rest) => {
             let (digits, rest) = rest.split_once(',').ok_or_else(invalid)?;
@@ -120,6 +121,7 @@ fn parse<'a>(mechanism: &str, text: &'a str) -> Result<(i32, &'a str), Thrown> {
         }
         None => (-1, text),
     };
+
     let password =
         rest.strip_prefix("password=").filter(|it| !it.contains('\n')).ok_or_else(invalid)?;
     let iterations = if iterations == -1 { ITERATIONS } else { iterations };

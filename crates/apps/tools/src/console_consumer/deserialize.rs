@@ -52,6 +52,7 @@ impl Deserializer {
                 .find_map(|name| properties.get(&format!("{key}.{name}")));
             name.map_or(Ok(Charset::Utf8), |name| Charset::of(name))
         };
+
         Ok(match class.strip_prefix(PACKAGE).ok_or_else(unknown)? {
             "BooleanDeserializer" => Self::Boolean,
             "ByteArrayDeserializer" => Self::ByteArray,
@@ -185,6 +186,7 @@ impl Charset {
                     [0xff, 0xfe, rest @ ..] if marked => (true, rest),
                     _ => (little, data),
                 };
+
                 let (pairs, rest) = data.as_chunks::<2>();
                 let units = pairs.iter().map(|pair| {
                     if little { u16::from_le_bytes(*pair) } else { u16::from_be_bytes(*pair) }

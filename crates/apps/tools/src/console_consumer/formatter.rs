@@ -136,6 +136,7 @@ impl DefaultFormatter {
         let bytes = |key: &str, default: &str| {
             properties.get(key).map_or(default, String::as_str).as_bytes().to_vec()
         };
+
         let mut deserializer = |key: &str, is_key: bool| {
             let class = properties.get(key)?;
             let made = Deserializer::new(class, key, is_key, properties);
@@ -148,6 +149,7 @@ impl DefaultFormatter {
             })
             .ok()
         };
+
         Self {
             timestamp: shows("timestamp").unwrap_or(false),
             partition: shows("partition").unwrap_or(false),
@@ -238,6 +240,7 @@ impl DefaultFormatter {
             Column::Key => self.content(self.key_deserializer, record.key, out)?,
             Column::Value => self.content(self.value_deserializer, record.value, out)?,
         }
+
         Ok(())
     }
 

@@ -99,6 +99,7 @@ async fn consume(
         options::own_group(runtime.random_u64())
     });
     let config = consumer_config(&asked.consumer)?;
+
     let protocol = asked.consumer.get("group.protocol");
     if asked.partition.is_none() && protocol.is_none_or(|it| it.eq_ignore_ascii_case("classic")) {
         console.error_line(
@@ -107,10 +108,12 @@ async fn consume(
              https://kafka.apache.org/documentation/#consumer_rebalance_protocol",
         );
     }
+
     let client = config.client.clone();
     let group = config.group.clone();
     let consumer = Consumer::new(runtime, config);
     begin(&consumer, options, &asked)?;
+
     let output = Output::open(runtime)?;
     let most = options.integer("max-messages");
     let total = most.as_ref().ok().copied().flatten().and_then(|most| u64::try_from(most).ok());
@@ -127,12 +130,14 @@ async fn consume(
         Ok(most) => work.run(runtime, most.unwrap_or(-1), console).await,
         Err(error) => Err(error.into()),
     };
+
     let count = work.count;
     let was_member = consumer.membership().is_some();
     close(runtime, consumer, console).await;
     if let (true, true, Some(group)) = (own_group, was_member, group) {
         remove_group(runtime, Admin::new(runtime, client), group).await;
     }
+
     console.error_line(format!("Processed a total of {count} messages"));
     let code = match outcome {
         Ok(End::Done) => 0,

@@ -178,6 +178,7 @@ pub(super) fn ask(
     let about = "This tool helps to read data from Kafka topics and outputs it to standard output.";
     help_or_version(console, options, arguments, about)?;
     let partition = check_required(console, options)?;
+
     let pairs = [("consumer-property", "command-property"), ("consumer.config", "command-config")];
     for (old, new) in pairs {
         if options.has(old) && options.has(new) {
@@ -191,14 +192,17 @@ pub(super) fn ask(
         Properties::new()
     };
     let extra = key_values(&options.values(property)?, true)?;
+
     let group = named_group(console, options, "consumer.config", &from_file, &extra)?;
     if group.is_some() && partition.is_some() {
         let message = "Options group and partition cannot be specified together.";
         return Err(usage(console, options.rows(), message));
     }
+
     let mut consumer = from_file;
     consumer.extend(extra);
     complete(console, options, &mut consumer, group)?;
+
     let start = start(console, options)?;
     let timeout_ms = options.long("timeout-ms")?.and_then(|timeout| u64::try_from(timeout).ok());
     let (formatter_class, formatter) = formatter(console, options)?;
@@ -272,6 +276,7 @@ pub(super) fn named_group(
             groups.push(group.clone());
         }
     }
+
     if groups.len() > 1 {
         let quoted: Vec<String> = hash_order(groups, |group| string_hash(group))
             .iter()
@@ -284,6 +289,7 @@ pub(super) fn named_group(
         );
         return Err(usage(console, options.rows(), &message));
     }
+
     Ok(groups.pop())
 }
 
@@ -309,6 +315,7 @@ fn complete(
             consumer.insert("auto.offset.reset".to_owned(), reset.to_owned());
         }
     }
+
     let bootstrap = options.value("bootstrap-server")?.unwrap_or_default();
     consumer.insert("bootstrap.servers".to_owned(), bootstrap);
     consumer.entry("client.id".to_owned()).or_insert_with(|| "console-consumer".to_owned());
@@ -317,6 +324,7 @@ fn complete(
     {
         consumer.insert("isolation.level".to_owned(), level);
     }
+
     match group {
         Some(group) => {
             consumer.insert("group.id".to_owned(), group);
@@ -362,10 +370,12 @@ pub(super) fn formatter(
     if !super::formatter::is_known(&class) {
         return Err(usage(console, options.rows(), &class));
     }
+
     if options.has("formatter-property") && options.has("property") {
         return Err(together(console, options, "property", "formatter-property"));
     }
     let name = newest(console, options, "property", "formatter-property");
+
     let read = || -> Result<BTreeMap<String, String>, Thrown> {
         let mut properties = if options.has("formatter-config") {
             load_properties(&options.value("formatter-config")?.unwrap_or_default())?
@@ -382,6 +392,7 @@ pub(super) fn formatter(
         properties.extend(key_values(&options.values(name)?, true)?);
         Ok(properties)
     };
+
     match read() {
         Ok(properties) => Ok((class, properties)),
         Err(thrown) => Err(usage(console, options.rows(), thrown.text())),

@@ -76,6 +76,7 @@ impl PollLoop<'_> {
                     return Ok(End::Done);
                 }
             };
+
             let mut shown = 0;
             let outcome = self.show(&batch, most, &mut shown, signal.as_mut(), console).await;
             self.seek_to_unprinted(&batch, shown);
@@ -84,6 +85,7 @@ impl PollLoop<'_> {
             }
             self.progress.at(u64::from(self.count.unsigned_abs()), console);
         }
+
         Ok(End::Done)
     }
 
@@ -117,6 +119,7 @@ impl PollLoop<'_> {
             if self.count == most {
                 break;
             }
+
             self.count = self.count.wrapping_add(1);
             *shown += 1;
             if let Err(thrown) =
@@ -134,12 +137,14 @@ impl PollLoop<'_> {
                     &thrown,
                 );
             }
+
             if self.output.is_full()
                 && let Some(end) = self.write(signal.as_mut(), console).await
             {
                 return Ok(Some(end));
             }
         }
+
         let end = self.write(signal, console).await;
         failure.map_or(Ok(end), Err)
     }

@@ -207,9 +207,11 @@ async fn consume(
         .integer("timeout-ms")?
         .and_then(|ms| u64::try_from(ms).ok())
         .map(Duration::from_millis);
+
     let consumer = ShareConsumer::new(runtime, share_consumer_config(properties)?);
     let topic = options.value("topic")?.unwrap_or_default();
     consumer.subscribe([topic]).map_err(|error| Thrown::illegal_argument(error.message()))?;
+
     let mut printer = Printer {
         formatter,
         output: Output::open(runtime)?,
@@ -227,6 +229,7 @@ async fn consume(
     };
     let outcome =
         select2(pin!(runtime.shutdown_signal()), printer.run(&consumer, timeout, console)).await;
+
     if let Either::First(Err(error)) =
         select2(pin!(consumer.close()), pin!(runtime.impatient_signal())).await
     {
@@ -240,6 +243,7 @@ async fn consume(
     if options.has("enable-systest-events") {
         console.line("shutdown_complete");
     }
+
     match outcome {
         Either::First(Ok(Signal::Hangup)) => Ok(129),
         Either::First(Ok(Signal::Interrupt)) => Ok(130),
@@ -301,6 +305,7 @@ impl Printer {
     ) -> Result<bool, Thrown> {
         let mut printed = Vec::new();
         let mut outcome = Ok(true);
+
         for record in
             records.iter().take(usize::try_from(self.max_count - self.count).unwrap_or(usize::MAX))
         {
@@ -325,6 +330,7 @@ impl Printer {
                 }
             }
         }
+
         if !self.output.write().await {
             console.error_line("Unable to write to standard out, closing consumer.");
             return Ok(false);

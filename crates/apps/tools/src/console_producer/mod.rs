@@ -62,30 +62,36 @@ fn run(
         Err(error) => return Err(usage(console, options::OPTIONS, &error.to_string())),
     };
     options::check(console, &options, arguments)?;
+
     let class = options.value("line-reader")?.unwrap_or_default();
     if class != options::LINE_READER {
         return Err(Thrown::new("java.lang.ClassNotFoundException", class).into());
     }
+
     let topic = options.value("topic")?.unwrap_or_default();
     let reader_properties = options::reader(&options)?;
     let mut reader = LineReader::new(&topic, &reader_properties)?;
     let properties = options::producer(&options)?;
     let setup = Setup { topic: &topic, properties: &reader_properties, client: &properties };
     reader.encoder = conversion.map(|conversion| conversion(&setup)).transpose()?;
+
     let (config, _) = ProducerConfig::from_properties(&properties).map_err(|error| {
         Thrown::new("org.apache.kafka.common.config.ConfigException", error.message())
     })?;
     console.flush();
     let sync = options.has("sync");
+
     block_on(async |runtime| {
         let producer = Producer::new(&runtime, config);
         runtime.spawn_detached("refusals", warn_of_refusals(runtime.clone(), producer.clone()));
         let outcomes = Rc::new(Outcomes::default());
         let outcome = write(&runtime, &producer, reader, sync, &outcomes, console).await;
+
         // Flush and close the producer even after an error, so that the lines already read are
         // produced.
         producer.close().await;
         report(&outcomes, console);
+
         if let Err(Stop::Exit(code)) = outcome {
             // After a signal, exit directly: a thread is still blocked on standard input, possibly
             // forever.
@@ -120,11 +126,13 @@ async fn write(
         if std::io::stdin().is_terminal() { None } else { Some(Progress::quiet("lines", None)) };
     let mut count = 0;
     let mut signal = pin!(runtime.shutdown_signal());
+
     loop {
         if prompts {
             console.text(">");
             console.flush();
         }
+
         // Poll the input before the signal, so that lines typed before Ctrl-C are still produced.
         let line = match select2(lines.next(), signal.as_mut()).await {
             Either::First(line) => line,
@@ -136,6 +144,7 @@ async fn write(
                 _ => progress.end(console),
             }
         }
+
         let Some(line) = line? else { return Ok(()) };
         count += 1;
         let record = reader.record(&line)?;
@@ -146,6 +155,7 @@ async fn write(
             })?;
             continue;
         }
+
         let told = message(&record);
         let kept = outcomes.clone();
         let callback = {
@@ -158,6 +168,7 @@ async fn write(
         if let Err(error) = producer.send_with(record, callback).await {
             outcomes.failures.borrow_mut().push(failure(&told, &error));
         }
+
         report(outcomes, console);
     }
 }

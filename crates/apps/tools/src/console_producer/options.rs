@@ -209,12 +209,14 @@ pub(super) fn check(
     let about = "This tool helps to read data from standard input and publish it to Kafka.";
     help_or_version(console, options, arguments, about)?;
     require(console, options, &["topic"])?;
+
     for (new, old) in RENAMED {
         if options.has(new) && options.has(old) {
             let message = format!("Options --{new} and --{old} cannot be specified together.");
             return Err(usage(console, options.rows(), &message));
         }
     }
+
     for (new, old) in [RENAMED[1], RENAMED[0], RENAMED[2]] {
         if options.has(old) {
             console.line(format!(
@@ -229,6 +231,7 @@ pub(super) fn check(
              Kafka 5.0. Use --batch-size instead.",
         );
     }
+
     let bootstrap = options.value("bootstrap-server")?.unwrap_or_default();
     if bootstrap.trim().is_empty() {
         return Err(usage(
@@ -275,6 +278,7 @@ pub(super) fn producer(options: &OptionSet<'_>) -> Result<Properties, Stop> {
         properties.extend(load_client_properties(&options.value(file)?.unwrap_or_default())?);
     }
     properties.extend(key_values(&options.values(renamed(options, 1))?, true)?);
+
     let mut set = |key: &str, value: String| properties.insert(key.to_owned(), value);
     set("bootstrap.servers", options.value("bootstrap-server")?.unwrap_or_default());
     let codec = if options.has("compression-codec") {
@@ -287,6 +291,7 @@ pub(super) fn producer(options: &OptionSet<'_>) -> Result<Properties, Stop> {
     };
     set("compression.type", codec);
     properties.entry("client.id".to_owned()).or_insert_with(|| "console-producer".to_owned());
+
     let merged = [
         ("linger.ms", "timeout"),
         ("acks", "request-required-acks"),

@@ -19,6 +19,7 @@ pub(super) async fn groups(
 ) -> Result<(), Stop> {
     let mut names = super::groups(admin, options).await?;
     names.dedup();
+
     let mut removed = Vec::new();
     let mut failed = Vec::new();
     for (group, result) in admin.delete_groups(&names).await {
@@ -28,6 +29,7 @@ pub(super) async fn groups(
             Err(error) => failed.push((group, Thrown::from(error))),
         }
     }
+
     let removed = hash_order(removed, |group| string_hash(group));
     let quoted: Vec<String> = removed.iter().map(|group| format!("'{group}'")).collect();
     if failed.is_empty() {
@@ -37,6 +39,7 @@ pub(super) async fn groups(
         ));
         return Ok(());
     }
+
     print_error(console, "Deletion of some consumer groups failed:");
     for (group, thrown) in hash_order(failed, |(group, _)| string_hash(group)) {
         console
@@ -80,6 +83,7 @@ pub(crate) async fn offsets_of_topics(
             unknown.push(topic);
         }
     }
+
     let wrapped = |error| {
         Thrown::from(error).wrapped("java.util.concurrent.ExecutionException").text().to_owned()
     };
@@ -95,6 +99,7 @@ pub(crate) async fn offsets_of_topics(
     }
     partitions.sort();
     partitions.dedup();
+
     let mut overall: Option<ErrorCode> = None;
     let code_of = |error: &headwater_client::Error| match error.kind() {
         ErrorKind::Api(code) => code,
@@ -115,10 +120,12 @@ pub(crate) async fn offsets_of_topics(
             results.extend(partitions.into_iter().map(|partition| (partition, Some(text.clone()))));
         }
     }
+
     results.sort_by_key(|(it, _)| format!("{}{}", it.topic, it.partition.0));
     for (_, error) in &results {
         if error.is_some() { console.note_error() } else { console.note_change() }
     }
+
     if format == Format::Json {
         console.line(json(&group, &results).to_string());
         return Ok(());
@@ -165,6 +172,7 @@ fn report(
             print_error(console, &format!("Encountered some unknown error: {}", code.name()))
         }
     }
+
     if format == Format::Table {
         let mut table = Table::new(&["TOPIC", "PARTITION", "STATUS"]);
         for (it, error) in results {
@@ -176,11 +184,13 @@ fn report(
         table.show(console);
         return;
     }
+
     let width =
         results.iter().map(|(it, _)| it.topic.chars().count()).chain([15]).max().unwrap_or(15);
     let line = |topic: &str, partition: &str, status: &str| {
         format!("\n{topic:width$} {partition:10} {status:15}")
     };
+
     console.text(line("TOPIC", "PARTITION", "STATUS"));
     for (it, error) in results {
         let index = if it.partition.0 >= 0 { it.partition.0.to_string() } else { "-".to_owned() };

@@ -60,6 +60,7 @@ pub(super) async fn describe(
             group.map_err(|thrown| thrown.wrapped("java.util.concurrent.ExecutionException"))?;
         groups.insert(name, group);
     }
+
     let verbose = options.has("verbose");
     if options.has("members") {
         print::members(&groups, verbose, format, console);
@@ -108,6 +109,7 @@ fn group_of(name: &str, found: GroupDescription) -> Result<Group, Thrown> {
                 let message = format!("GroupId {name} is not a consumer group ({kind}).");
                 return Err(Thrown::illegal_argument(message));
             }
+
             Ok(Group {
                 id: name.to_owned(),
                 state: group.group_state,

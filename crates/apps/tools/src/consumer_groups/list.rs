@@ -103,12 +103,14 @@ pub(super) async fn list(
         consumer_groups(admin).await?.iter().for_each(|group| console.line(group));
         return Ok(());
     }
+
     let types = given(options, "type")?.unwrap_or_default();
     let types =
         if types.is_empty() { Vec::new() } else { names(&types, &TYPES, "types", "types")? };
     let states = given(options, "state")?.unwrap_or_default();
     let states =
         if states.is_empty() { Vec::new() } else { names(&states, &STATES, "state", "states")? };
+
     let groups = list_groups(admin, &states, &types)
         .await
         .map_err(|thrown| thrown.wrapped("java.util.concurrent.ExecutionException"))?;

@@ -166,6 +166,7 @@ pub(super) fn check(
     if !options.has("validate-regex") {
         require(console, options, &["bootstrap-server"])?;
     }
+
     let refuse =
         |console: &mut Console, message: &str| Err(usage(console, options.rows(), message));
     let no_group = !options.has("group") && !options.has("all-groups");
@@ -185,6 +186,7 @@ pub(super) fn check(
             return refuse(console, "Option [describe] does not take a value for [state]");
         }
     }
+
     if options.has("delete") {
         if no_group {
             return refuse(
@@ -198,6 +200,7 @@ pub(super) fn check(
             return refuse(console, message);
         }
     }
+
     if options.has("delete-offsets") && !(options.has("group") && options.has("topic")) {
         return refuse(
             console,
@@ -207,6 +210,7 @@ pub(super) fn check(
     if options.has("reset-offsets") {
         check_reset(console, options, no_group)?;
     }
+
     exclude(console, options, "group", &["all-groups"])?;
     exclude(console, options, "group", &["list"])?;
     exclude(console, options, "topic", &["list", "describe"])

@@ -143,6 +143,7 @@ pub(super) fn read(text: &str, single: Option<&str>) -> Result<BTreeMap<String, 
         let line = Line { cells, class: "CsvRecordNoGroup" };
         cells.len() <= 3 && line.partition(0).is_ok()
     });
+
     let mut plan: BTreeMap<String, Offsets> = BTreeMap::new();
     for (number, cells) in &lines {
         let (group, found, most) = match single.filter(|_| old) {
@@ -154,6 +155,7 @@ pub(super) fn read(text: &str, single: Option<&str>) -> Result<BTreeMap<String, 
                 (line.text(0), line.partition(1), 4)
             }
         };
+
         let (partition, offset) = found.map_err(|wrong| {
             let whole =
                 located(&wrong.what, *number, wrong.column).text().to_owned() + &wrong.target;
@@ -169,6 +171,7 @@ pub(super) fn read(text: &str, single: Option<&str>) -> Result<BTreeMap<String, 
         if offset < 0 {
             return Err(Thrown::illegal_argument("Invalid negative offset"));
         }
+
         plan.entry(group).or_default().insert(partition, offset);
     }
     Ok(plan)

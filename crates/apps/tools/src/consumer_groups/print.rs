@@ -70,9 +70,11 @@ pub(super) fn offsets(
         console.line(Json::Array(all.collect()).to_string());
         return;
     }
+
     let mut header = vec!["GROUP", "TOPIC", "PARTITION"];
     header.extend(verbose.then_some("LEADER-EPOCH"));
     header.extend(["CURRENT-OFFSET", "LOG-END-OFFSET", "LAG", "CONSUMER-ID", "HOST", "CLIENT-ID"]);
+
     for (group, rows) in groups.values().zip(rows) {
         if format == Format::Table && group.state != "Dead" {
             console.text(tables::offsets(group, rows, verbose, Screen::of_process()));
@@ -81,6 +83,7 @@ pub(super) fn offsets(
         if !introduce(group, rows.len(), console) {
             continue;
         }
+
         let cells: Vec<Vec<String>> =
             rows.iter().map(|row| offset_cells(group, row, verbose)).collect();
         let member = |row: &OffsetRow| row.member.clone().unwrap_or_else(missing_member);
@@ -98,6 +101,7 @@ pub(super) fn offsets(
         }
         widths.push(widest(15, ids.iter().map(|(id, _, _)| id.as_str())));
         widths.push(widest(15, ids.iter().map(|(_, host, _)| host.as_str())));
+
         let header: Vec<String> = header.iter().map(|it| (*it).to_owned()).collect();
         for row in [header].iter().chain(&cells) {
             console.text(format!("\n{}", line(row, &widths)));
@@ -154,12 +158,14 @@ pub(super) fn members(groups: &Groups, verbose: bool, format: Format, console: &
         console.line(Json::Array(groups.values().map(json::members).collect()).to_string());
         return;
     }
+
     for group in groups.values() {
         // Kafka prints the header even for a group without members.
         introduce(group, group.members.len(), console);
         let with_instance = group.members.iter().any(|member| !member.instance_id.is_empty());
         let mixed = group.members.iter().any(|member| member.upgraded == Some(false))
             && group.members.iter().any(|member| member.upgraded == Some(true));
+
         let mut header = vec!["GROUP", "CONSUMER-ID"];
         header.extend(with_instance.then_some("GROUP-INSTANCE-ID"));
         header.extend(["HOST", "CLIENT-ID", "#PARTITIONS"]);
@@ -172,6 +178,7 @@ pub(super) fn members(groups: &Groups, verbose: bool, format: Format, console: &
             ]);
             header.extend(mixed.then_some("UPGRADED"));
         }
+
         let cells: Vec<Vec<String>> = group
             .members
             .iter()
@@ -181,6 +188,7 @@ pub(super) fn members(groups: &Groups, verbose: bool, format: Format, console: &
             console.text(tables::members(group, &header, cells, Screen::of_process()));
             continue;
         }
+
         let least = |name: &str| match name {
             "GROUP-INSTANCE-ID" => 17,
             "CURRENT-ASSIGNMENT" | "TARGET-ASSIGNMENT" => 20,
@@ -195,6 +203,7 @@ pub(super) fn members(groups: &Groups, verbose: bool, format: Format, console: &
         if mixed && verbose {
             widths.pop();
         }
+
         let header: Vec<String> = header.iter().map(|it| (*it).to_owned()).collect();
         console.line("");
         for row in [header].iter().chain(&cells) {
@@ -242,15 +251,18 @@ pub(super) fn states(
         header.extend(["GROUP-EPOCH", "TARGET-ASSIGNMENT-EPOCH"]);
     }
     header.push("#MEMBERS");
+
     if format == Format::Json {
         let all = groups.values().zip(coordinators).map(|(group, at)| json::state(group, at));
         console.line(Json::Array(all.collect()).to_string());
         return;
     }
+
     for (group, (address, node)) in groups.values().zip(coordinators) {
         if !introduce(group, 1, console) {
             continue;
         }
+
         let coordinator = format!("{address}  ({node})");
         let mut widths = vec![
             widest(15, [group.id.as_str()].into_iter()),
@@ -265,6 +277,7 @@ pub(super) fn states(
             cells.extend([shown(group.epoch), shown(group.assignment_epoch)]);
         }
         cells.push(group.members.len().to_string());
+
         if format == Format::Table {
             let mut table = Table::new(&header);
             table.title(&group.id);
@@ -277,6 +290,7 @@ pub(super) fn states(
             table.show(console);
             continue;
         }
+
         let header: Vec<String> = header.iter().map(|it| (*it).to_owned()).collect();
         console.line(format!("\n{}\n{}", line(&header, &widths), line(&cells, &widths)));
     }

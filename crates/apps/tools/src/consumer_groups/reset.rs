@@ -35,6 +35,7 @@ pub(super) async fn reset(
     let names = hash_order(super::groups(admin, options).await?, |name| string_hash(name));
     let room = names.len() * 4 / 3 + 1;
     let names = hash_order_sized(names, room, |name| string_hash(name));
+
     let mut plan: Plan = Vec::new();
     let mut progress = Progress::quiet("groups", Some(names.len() as u64));
     for (group, found) in admin.describe_consumer_groups(&names).await {
@@ -46,6 +47,7 @@ pub(super) async fn reset(
                 return Err(thrown.wrapped("java.lang.RuntimeException").into());
             }
         };
+
         let mut offsets = Offsets::new();
         progress.at(plan.len() as u64, console);
         if let Some(state) = active_state {
@@ -60,9 +62,11 @@ pub(super) async fn reset(
         } else {
             offsets = reset_group(admin, options, &group, console).await?;
         }
+
         plan.retain(|(it, _)| *it != group);
         plan.push((group, hash_order(offsets.into_iter().collect(), |(it, _)| partition_hash(it))));
     }
+
     progress.end(console);
     let plan = hash_order(plan, |(group, _)| string_hash(group));
     match format {
@@ -169,6 +173,7 @@ async fn reset_group(
     };
     targets::check(admin, &partitions).await?;
     let offsets = prepare(admin, options, group, partitions, console).await?;
+
     if options.has("execute") && !options.has("dry-run") {
         let commits = offsets
             .iter()
@@ -185,6 +190,7 @@ async fn reset_group(
             console.note_change();
         }
     }
+
     Ok(offsets)
 }
 
@@ -224,6 +230,7 @@ pub(crate) async fn prepare(
         );
         return Err(usage(console, options.rows(), &message));
     };
+
     resolve(admin, group, &partitions, reset, console).await
 }
 

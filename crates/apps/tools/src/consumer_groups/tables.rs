@@ -9,12 +9,14 @@ use crate::table::{Cell, Screen, Table};
 pub(super) fn offsets(group: &Group, rows: &[OffsetRow], verbose: bool, screen: Screen) -> String {
     let mut rows: Vec<&OffsetRow> = rows.iter().collect();
     rows.sort_by_key(|row| &row.partition);
+
     let mut members: Vec<&(String, String, String)> = Vec::new();
     for member in rows.iter().filter_map(|row| row.member.as_ref()) {
         if !members.contains(&member) {
             members.push(member);
         }
     }
+
     let header =
         ["TOPIC", "PARTITION", "LEADER-EPOCH", "CURRENT-OFFSET", "LOG-END-OFFSET", "LAG", "MEMBER"];
     let table = |with_topics: bool| {
@@ -25,6 +27,7 @@ pub(super) fn offsets(group: &Group, rows: &[OffsetRow], verbose: bool, screen: 
             if !with_topics && (index == 0 || rows[index - 1].partition.topic != *topic) {
                 table.title(topic);
             }
+
             let epoch =
                 row.committed.as_ref().map(|it| it.leader_epoch).filter(|epoch| *epoch >= 0);
             let member =
@@ -39,6 +42,7 @@ pub(super) fn offsets(group: &Group, rows: &[OffsetRow], verbose: bool, screen: 
                 shown(member.map(|index| index + 1)).into(),
             ]);
         }
+
         if !verbose {
             table.leave_out("LEADER-EPOCH");
         }
@@ -48,6 +52,7 @@ pub(super) fn offsets(group: &Group, rows: &[OffsetRow], verbose: bool, screen: 
         table.leave_out_unused(&["MEMBER"]);
         table
     };
+
     let with_topics = table(true);
     let text = if with_topics.fits(screen) { with_topics } else { table(false) }.render(screen);
     if members.is_empty() { text } else { text + "\n" + &numbered(&members).render(screen) }

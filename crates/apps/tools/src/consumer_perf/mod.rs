@@ -149,20 +149,24 @@ async fn consume(
     if interval_ms <= 0 {
         return Err(Thrown::illegal_argument("Reporting interval must be greater than 0."));
     }
+
     let detailed = options.has("show-detailed-stats");
     let format = date_format(options)?;
     consumer.set_listener(Listener { runtime: runtime.clone(), joins: joins.clone() });
     subscribe(consumer, options)?;
+
     let mut now = runtime.wall_clock_ms();
     let mut last_record_ms = now;
     let mut progress = Progress { begin_ms: now, ..Progress::default() };
     let (mut records, mut bytes) = (0_i64, 0_i64);
+
     while records < wanted && now - last_record_ms <= timeout_ms {
         let batch = consumer.poll(POLL).await?;
         now = runtime.wall_clock_ms();
         if !batch.is_empty() {
             last_record_ms = now;
         }
+
         for record in batch.records() {
             records += 1;
             let length = |it: Option<&[u8]>| it.map_or(0, <[u8]>::len) as i64;
@@ -170,6 +174,7 @@ async fn consume(
             if now - progress.begin_ms < interval_ms {
                 continue;
             }
+
             let mut joins = joins.borrow_mut();
             if detailed {
                 console.line(progress.line(&format, records, bytes, now, joins.since_report_ms));
@@ -179,6 +184,7 @@ async fn consume(
             progress = Progress { begin_ms: now, records, bytes };
         }
     }
+
     if records < wanted {
         console.line(format!(
             "WARNING: Exiting before consuming the expected number of records: timeout \

@@ -15,6 +15,7 @@ pub(super) fn rows(group: String) -> Vec<Row> {
     // exits anyway.
     let group: &'static str = Box::leak(group.into_boxed_str());
     let groups: &'static [&'static str] = Box::leak(Box::new([group]));
+
     vec![
         HELP,
         DISPLAY_VERSION,

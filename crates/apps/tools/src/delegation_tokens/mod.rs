@@ -117,6 +117,7 @@ fn show(tokens: &[DelegationToken], console: &mut Console) -> Result<(), Stop> {
             .map(|(cell, width)| format!("{cell:width$}"));
         console.line(format!("\n{}", cells.collect::<Vec<_>>().join(" ")));
     };
+
     row([
         "TOKENID",
         "HMAC",
@@ -127,6 +128,7 @@ fn show(tokens: &[DelegationToken], console: &mut Console) -> Result<(), Stop> {
         "EXPIRYDATE",
         "MAXDATE",
     ]);
+
     for DelegationToken {
         id,
         hmac,

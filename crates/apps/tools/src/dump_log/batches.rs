@@ -130,11 +130,13 @@ pub(super) fn dump(
     console: &mut Console,
 ) -> Result<(), Thrown> {
     sheet.note(headline(file)?, console);
+
     let mut batches =
         Batches::open(&file.path, 0, u64::try_from(options.max_bytes).unwrap_or_default())?;
     let mut last_offset = -1;
     let mut at = 0;
     let mut progress = Progress::beside_output("bytes", Some(batches.end()));
+
     while let Some(bytes) = batches.next()? {
         let batch = view(&bytes, &file.shown)?;
         if sheet.is_kafka() {
@@ -149,6 +151,7 @@ pub(super) fn dump(
         }
         progress.at(at, console);
     }
+
     progress.end(console);
     let trailing = batches.end() - at;
     if trailing > 0 && options.max_bytes == i32::MAX {
@@ -192,6 +195,7 @@ fn batch_line(batch: &BatchView<'_>, at: u64) -> String {
         Some(horizon) => format!("OptionalLong[{horizon}]"),
         None => "OptionalLong.empty".to_owned(),
     };
+
     let last_offset = batch.last_offset().0;
     let text = match batch.magic {
         2 => format!(
@@ -210,6 +214,7 @@ fn batch_line(batch: &BatchView<'_>, at: u64) -> String {
         ),
         _ => format!("offset: {last_offset}"),
     };
+
     let valid = batch.verify_crc().is_ok();
     format!(
         "{text} position: {at} {}: {} size: {} magic: {} compresscodec: {} crc: {} isvalid: \
@@ -284,6 +289,7 @@ fn dump_records(
             Findings::add(&mut found.not_consecutive, file, line);
         }
         *last_offset = offset;
+
         if !sheet.is_kafka() {
             let (members, columns) = record_members(batch, record, options)?;
             sheet.put("record", members, columns, console);
@@ -292,6 +298,7 @@ fn dump_records(
         if !options.skip_metadata {
             console.text(metadata(batch, record, checksums.next())?);
         }
+
         if options.print && !batch.is_control() {
             let mut prefix = if options.skip_metadata { "| " } else { " " };
             let (key, value) = options.decoder.decode(record)?;
@@ -305,6 +312,7 @@ fn dump_records(
                 console.bytes(&value);
             }
         }
+
         console.line("");
         Ok(())
     })
@@ -327,6 +335,7 @@ fn record_members(
         ("sequence", Json::Number(i64::from(record.sequence))),
         ("headerKeys", Json::Array(headers.collect())),
     ];
+
     if batch.is_control() {
         members.push(("control", Json::text(control(record)?.trim())));
         return Ok((members, &["offset", "timestamp", "control"]));
@@ -334,6 +343,7 @@ fn record_members(
     if !options.print {
         return Ok((members, &["offset", "timestamp", "keySize", "valueSize", "headerKeys"]));
     }
+
     let (key, value) = options.decoder.decode(record)?;
     let shown = |bytes: Option<Vec<u8>>| match bytes {
         None => Json::Null,

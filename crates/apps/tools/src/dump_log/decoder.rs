@@ -110,6 +110,7 @@ fn metadata(value: &[u8]) -> Result<String, MetadataError> {
     if frame != 1 {
         return Err(MetadataError::UnknownFrame(frame));
     }
+
     let key = short(&mut input, "type")?;
     let version = short(&mut input, "version")?;
     let message = metadata_record(key).ok_or(MetadataError::UnknownType(key))?;
@@ -117,10 +118,12 @@ fn metadata(value: &[u8]) -> Result<String, MetadataError> {
     if !message.has_version(version) {
         return Err(failed(None));
     }
+
     let json = decode(&message, version, &mut input).map_err(|error| failed(Some(error)))?;
     if !input.0.is_empty() {
         return Err(MetadataError::TrailingBytes { key, count: input.0.len() });
     }
+
     let mut name = String::new();
     for letter in message.name.chars() {
         if letter.is_ascii_uppercase() && !name.is_empty() {

@@ -42,6 +42,7 @@ pub(super) fn dump(
     let log = file.sibling(".log");
     Batches::open(&log, 0, 0)?;
     let (entries, length) = entries(&file.path, base)?;
+
     if entries.is_empty() {
         sheet.note(format!("{} is empty.", file.shown), console);
         return Ok(());
@@ -51,6 +52,7 @@ pub(super) fn dump(
         sheet.note(format!("{} passed sanity check.", file.shown), console);
         return Ok(());
     }
+
     // Collect (index offset, log offset) for each index entry that does not match its batch. They
     // are reported in descending order.
     let mut mismatches: Vec<(i64, i64)> = Vec::new();
@@ -58,6 +60,7 @@ pub(super) fn dump(
         if entry.offset == base && index > 0 {
             break;
         }
+
         let position = u64::from(entry.position.unsigned_abs());
         let limit = u64::try_from(options.max_message_size).unwrap_or_default();
         let bytes = Batches::open(&log, position, limit)?.next()?;
@@ -70,6 +73,7 @@ pub(super) fn dump(
         if last != entry.offset {
             mismatches.push((entry.offset, last));
         }
+
         if options.verify_only {
             continue;
         }
@@ -81,6 +85,7 @@ pub(super) fn dump(
             sheet.put("index", members, &["offset", "position"], console);
         }
     }
+
     mismatches.sort_by_key(|(offset, _)| std::cmp::Reverse(*offset));
     for (offset, last) in mismatches {
         let line = format!("  Index offset: {offset}, log offset: {last}");

@@ -117,6 +117,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
                  for debugging a seemingly corrupt log segment.";
     help_or_version(console, &options, &arguments, about)?;
     require(console, &options, &["files"])?;
+
     let mut found = Findings::default();
     for name in options.value("files")?.unwrap_or_default().trim_end_matches(',').split(',') {
         // Normalize the path as `java.io.File` does.
@@ -124,6 +125,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         if format != Format::Json {
             console.line(format!("Dumping {path}"));
         }
+
         let file_name = path.rsplit('/').next().unwrap_or_default();
         let suffix = file_name.rfind('.').map(|at| &file_name[at..]);
         let file = File::new(&path);
@@ -149,10 +151,12 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
                 Ok(())
             }
         };
+
         // Rows read before an error are still printed.
         sheet.end(console);
         dumped?;
     }
+
     found.show(console);
     Ok(())
 }

@@ -35,6 +35,7 @@ pub(super) fn producers(
             return Ok(());
         }
     };
+
     for (id, entry) in producers {
         if !sheet.is_kafka() {
             let batch = entry.last_batch();
@@ -55,6 +56,7 @@ pub(super) fn producers(
             sheet.put("producer", members, &PRODUCER_COLUMNS, console);
             continue;
         }
+
         let first = match entry.transaction_first_offset {
             Some(offset) => format!("OptionalLong[{}]", offset.0),
             None => "OptionalLong.empty".to_owned(),
@@ -64,6 +66,7 @@ pub(super) fn producers(
              lastTimestamp: {}",
             id.0, entry.epoch.0, entry.coordinator_epoch, entry.last_timestamp
         ));
+
         if let Some(batch) = entry.last_batch() {
             console.text(format!(
                 " firstSequence: {} lastSequence: {} lastOffset: {} offsetDelta: {} timestamp: {}",
@@ -116,6 +119,7 @@ pub(super) fn transactions(
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
         Err(error) => return Err(unreadable(&file.path, &error)),
     };
+
     let name = &file.shown;
     for (at, entry) in bytes.chunks(TRANSACTION_ENTRY_SIZE).enumerate() {
         if entry.len() < TRANSACTION_ENTRY_SIZE {
@@ -128,11 +132,13 @@ pub(super) fn transactions(
                 ),
             ));
         }
+
         let version = i16::from_be_bytes([entry[0], entry[1]]);
         let number = |at: usize| {
             entry[at..at + 8].iter().fold(0_u64, |word, byte| word << 8 | u64::from(*byte))
         };
         let number = |at: usize| number(at).cast_signed();
+
         if !sheet.is_kafka() {
             let members = vec![
                 ("version", Json::Number(i64::from(version))),
@@ -144,6 +150,7 @@ pub(super) fn transactions(
             sheet.put("abortedTransaction", members, &TRANSACTION_COLUMNS, console);
             continue;
         }
+
         console.line(format!(
             "version: {version} producerId: {} firstOffset: {} lastOffset: {} lastStableOffset: {}",
             number(2),

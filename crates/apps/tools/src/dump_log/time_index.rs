@@ -28,6 +28,7 @@ pub(super) fn dump(
     let log = file.sibling(".log");
     Batches::open(&log, 0, 0)?;
     let (positions, _) = index::entries(&file.sibling(".index"), base)?;
+
     let bytes = fs::read(&file.path).map_err(|error| unreadable(&file.path, &error))?;
     let entries: Vec<Entry> = bytes
         .chunks_exact(ENTRY_SIZE)
@@ -41,20 +42,24 @@ pub(super) fn dump(
             }
         })
         .collect();
+
     if options.sanity_only {
         check(file, base, &entries, bytes.len())?;
         sheet.note(format!("{} passed sanity check.", file.shown), console);
         return Ok(());
     }
+
     let mut previous = -1;
     for (at, entry) in entries.iter().enumerate() {
         if entry.offset == base && at > 0 {
             break;
         }
+
         let after = positions.partition_point(|position| position.offset <= entry.offset);
         let position = after.checked_sub(1).map_or(0, |at| positions[at].position);
         compare(file, &log, u64::from(position.unsigned_abs()), entry, previous, found)?;
         previous = entry.timestamp;
+
         if options.verify_only {
             continue;
         }
@@ -83,6 +88,7 @@ fn compare(
     let mut batches = Batches::open(log, position, u64::MAX)?;
     let mut last = -1;
     let mut maximum = -1;
+
     while let Some(bytes) = batches.next()? {
         let batch = view(&bytes, &log.display().to_string())?;
         if batch.last_offset().0 < entry.offset {
@@ -97,11 +103,13 @@ fn compare(
         }
         break;
     }
+
     if last != entry.offset {
         let line = format!("Indexed offset: {}, found log offset: {last}", entry.offset);
         Findings::add(&mut found.not_found, file, line);
         return Ok(());
     }
+
     if maximum != entry.timestamp {
         let line = format!("  Index timestamp: {}, log timestamp: {maximum}", entry.timestamp);
         Findings::add(&mut found.time_mismatches, file, line);

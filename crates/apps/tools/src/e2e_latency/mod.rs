@@ -171,6 +171,7 @@ impl Test<'_> {
         let mut random = JavaRandom::new(0);
         let mut total = Duration::ZERO;
         let mut latencies_ms = Vec::new();
+
         for index in 0..self.sizes.records {
             let record = self.record(&mut random);
             let begin = self.runtime.now();
@@ -180,6 +181,7 @@ impl Test<'_> {
             })?;
             let batch = self.consumer.poll(POLL).await?;
             let elapsed = self.runtime.now().since(begin);
+
             if let Some(fault) = fault(&record, &batch) {
                 self.consumer.commit().await?;
                 return Err(Thrown::new("java.lang.RuntimeException", fault));
@@ -189,9 +191,11 @@ impl Test<'_> {
                 console.line(format!("{index}\t{ms}"));
                 console.flush();
             }
+
             total += elapsed;
             latencies_ms.push(elapsed.as_millis());
         }
+
         let average = total.as_nanos() as f64 / f64::from(self.sizes.records) / 1000.0 / 1000.0;
         console.line(format!("Avg latency: {} ms", fixed4(average)));
         latencies_ms.sort_unstable();

@@ -98,12 +98,14 @@ pub(super) fn check(
                  their reception.";
     help_or_version(console, options, arguments, about)?;
     require(console, options, &REQUIRED)?;
+
     let acks = options.value("producer-acks")?.unwrap_or_default();
     if !["1", "all"].contains(&acks.as_str()) {
         let message = "Invalid value for --producer-acks. Latency testing requires synchronous \
                        acknowledgement. Please use '1' or 'all'.";
         return Err(usage(console, options.rows(), message));
     }
+
     let least = [
         ("num-records", 1, "a positive integer."),
         ("record-size", 0, "a non-negative integer."),

@@ -36,6 +36,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         }
         refuse(console, halt.message())
     })?;
+
     match values.command() {
         "version-mapping" => {
             let release = values.text("release_version").unwrap_or_else(|| LATEST.to_owned());
@@ -47,6 +48,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         }
         _ => {}
     }
+
     let file = values.text("command_config");
     let servers = values.text("bootstrap_server");
     let controllers = values.text("bootstrap_controller");
@@ -58,6 +60,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
             },
         )?;
     let config = admin_config(&properties)?;
+
     block_on(async |runtime| {
         let admin = admin(&runtime, config);
         let outcome = match values.command() {
@@ -97,6 +100,7 @@ async fn describe(
         }
         Some(id) => Target::Node(id),
     };
+
     let mut found = admin.api_versions(&target).await.map_err(failed)?;
     found.supported_features.sort_by(|a, b| a.name.cmp(&b.name));
     let epoch = found.finalized_features_epoch;
@@ -107,6 +111,7 @@ async fn describe(
         .map(|finalized| finalized.map_or(0, |it| it.max_version_level))
         .collect();
     let features: Vec<_> = found.supported_features.into_iter().zip(finalized).collect();
+
     match format {
         Format::Kafka => list(&features, epoch, console),
         Format::Json => console.line(features_json(&features, epoch).to_string()),

@@ -13,6 +13,7 @@ pub fn options() -> Parser {
         option(&["--bootstrap-controller"], controllers),
     ];
     let config = "Property file containing configs to be passed to Admin Client.";
+
     Parser::new("kafka-features", "This tool manages feature flags in Kafka.")
         .group(Group::exclusive(), either)
         .argument(option(&["--command-config"], config).kind(Kind::File))

@@ -25,6 +25,7 @@ pub async fn update(admin: &Admin, values: &Values, console: &mut Console) -> Re
         (_, false) => SAFE_DOWNGRADE,
         (_, true) => UNSAFE_DOWNGRADE,
     };
+
     let levels = match command {
         "disable" => disabled(values)?,
         _ => wanted(values, kind, console)?,
@@ -32,6 +33,7 @@ pub async fn update(admin: &Admin, values: &Values, console: &mut Console) -> Re
     if levels.is_empty() {
         return Err(terse(format!("You must specify at least one feature to {command}")));
     }
+
     let dry_run = values.flag("dry_run");
     let updates: Vec<FeatureUpdate> = levels
         .iter()
@@ -48,6 +50,7 @@ pub async fn update(admin: &Admin, values: &Values, console: &mut Console) -> Re
         Ok(results) => results.into_iter().collect::<BTreeMap<_, _>>(),
         Err(error) => asked.into_iter().map(|feature| (feature, Err(error.clone()))).collect(),
     };
+
     let mut failures = 0;
     for (feature, result) in results {
         let level = levels.get(&feature).copied().unwrap_or_default();
@@ -67,6 +70,7 @@ pub async fn update(admin: &Admin, values: &Values, console: &mut Console) -> Re
             }
         }
     }
+
     if failures > 0 {
         return Err(terse(format!("{failures} out of {} operation(s) failed.", levels.len())));
     }

@@ -93,17 +93,20 @@ pub fn parse_duration_ms(text: &str) -> Option<i64> {
     if date.is_empty() && time.is_empty() {
         return None;
     }
+
     let mut total = 0_i64;
     let mut date = date;
     if let Some(days) = part(&mut date, 'D')? {
         total = total.checked_add(days.checked_mul(86_400_000)?)?;
     }
+
     let mut time = time;
     for (unit, factor) in [('H', 3_600_000), ('M', 60_000)] {
         if let Some(value) = part(&mut time, unit)? {
             total = total.checked_add(value.checked_mul(factor)?)?;
         }
     }
+
     if let Some(seconds) = time.strip_suffix('S') {
         let (whole, fraction) = seconds.split_once(['.', ',']).unwrap_or((seconds, ""));
         if fraction.len() > 9 || !fraction.bytes().all(|it| it.is_ascii_digit()) {
@@ -116,6 +119,7 @@ pub fn parse_duration_ms(text: &str) -> Option<i64> {
         total += if negative { -millis } else { millis };
         time = "";
     }
+
     (date.is_empty() && time.is_empty()).then_some(sign * total)
 }
 

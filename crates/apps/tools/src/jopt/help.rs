@@ -12,6 +12,7 @@ const INDENT: &str = "  ";
 pub fn help(rows: &[Row]) -> String {
     let mut sorted: Vec<&Row> = rows.iter().collect();
     sorted.sort_by_key(|row| row.names[0]);
+
     let header =
         if rows.iter().any(|row| row.required) { "Option (* = required)" } else { "Option" };
     let mut cells = vec![
@@ -19,6 +20,7 @@ pub fn help(rows: &[Row]) -> String {
         ("-".repeat(header.len()), "-".repeat("Description".len())),
     ];
     cells.extend(sorted.iter().map(|row| (option_cell(row), description_cell(row))));
+
     let (option_width, description_width) = widths(&cells);
     let mut fitted = Vec::new();
     for (option, description) in &cells {
@@ -29,6 +31,7 @@ pub fn help(rows: &[Row]) -> String {
             fitted.push((cell(&options), cell(&descriptions)));
         }
     }
+
     let (option_width, description_width) = widths(&fitted);
     let separator = " ".repeat(SEPARATOR_WIDTH);
     let mut page = String::new();

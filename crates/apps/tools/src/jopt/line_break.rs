@@ -26,12 +26,14 @@ pub fn parts(line: &str) -> Vec<&str> {
 /// of `part`.
 fn breaks(part: &str, last: char, rest: &str) -> bool {
     let Some(next) = rest.chars().next() else { return false };
+
     if is_control(last) {
         return true;
     }
     if next == ' ' || is_control(next) {
         return false;
     }
+
     match last {
         ' ' => true,
         '$' | '\'' | '(' | '[' | '{' => false,
@@ -161,6 +163,7 @@ mod tests {
             "e.|g. |b",
             "x.|y:|z-|q",
         ];
+
         for case in cases {
             assert_eq!(parts(&case.replace('|', "")).join("|"), case);
         }

@@ -22,6 +22,7 @@ fn leader(quorum: &PartitionData) -> Result<&ReplicaState, Stop> {
 pub async fn status(admin: &Admin, format: Format, console: &mut Console) -> Result<(), Stop> {
     let cluster = admin.describe_cluster(false).await.map_err(failed)?;
     let (quorum, response) = admin.describe_quorum().await.map_err(failed)?;
+
     let leader = leader(&quorum)?;
     let slowest =
         quorum.current_voters.iter().min_by_key(|voter| voter.log_end_offset).unwrap_or(leader);
@@ -33,6 +34,7 @@ pub async fn status(admin: &Admin, format: Format, console: &mut Console) -> Res
         -1
     };
     let lag = leader.log_end_offset - slowest.log_end_offset;
+
     if format == Format::Json {
         // Reuse Kafka's text format for the replica lists, because it is valid JSON.
         let parsed = |replicas: &[ReplicaState]| {
@@ -51,6 +53,7 @@ pub async fn status(admin: &Admin, format: Format, console: &mut Console) -> Res
         console.line(status.to_string());
         return Ok(());
     }
+
     let lines = [
         ("ClusterId:", cluster.cluster_id),
         ("LeaderId:", quorum.leader_id.to_string()),
@@ -116,6 +119,7 @@ pub async fn replication(
     let all = std::iter::once((leader, "Leader"))
         .chain(followers.map(|voter| (voter, "Follower")))
         .chain(quorum.observers.iter().map(|observer| (observer, "Observer")));
+
     if format == Format::Json {
         console.line(
             Json::Array(all.map(|(it, status)| replica_json(it, leader, status)).collect())
@@ -123,6 +127,7 @@ pub async fn replication(
         );
         return Ok(());
     }
+
     let mut rows = vec![HEADER.map(str::to_owned)];
     for (replica, status) in all {
         let time = |timestamp: i64, what: &str| match timestamp {
@@ -140,12 +145,14 @@ pub async fn replication(
             status.to_owned(),
         ]);
     }
+
     if format == Format::Table {
         let mut table = Table::new(&HEADER);
         rows.into_iter().skip(1).for_each(|row| table.row(row));
         table.show(console);
         return Ok(());
     }
+
     let width = |column: usize| rows.iter().map(|row| row[column].len()).max().unwrap_or_default();
     for row in &rows {
         let cells =

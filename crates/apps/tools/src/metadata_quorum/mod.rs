@@ -81,6 +81,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     let (format, arguments) = crate::format::take(arguments)?;
     let parser = options();
     let values = parse(&parser, &arguments).map_err(|halt| Stop::Exit(halt.show(console)))?;
+
     let file = values.text("command_config");
     if let Some(file) = file.as_ref().filter(|file| !std::path::Path::new(file).exists()) {
         return Err(terse(format!("Properties file {file} does not exist.")));
@@ -91,6 +92,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         values.text("bootstrap_controller").as_deref(),
     )?;
     let config = admin_config(&properties)?;
+
     block_on(async |runtime| {
         let admin = admin(&runtime, config);
         let outcome = match values.command() {
@@ -141,6 +143,7 @@ async fn remove(admin: &Admin, values: &Values, console: &mut Console) -> Result
     }
     let directory = parse_uuid(&values.text("controller_directory_id").unwrap_or_default())
         .map_err(|why| terse(format!("Failed to parse --controller-directory-id: {why}")))?;
+
     let unregisters = values.flag("unregister");
     let with_advice = |step: &str, error: &Error| {
         terse(format!(
@@ -149,6 +152,7 @@ async fn remove(admin: &Admin, values: &Values, console: &mut Console) -> Result
             error.message()
         ))
     };
+
     let done = if values.flag("dry_run") {
         "DRY RUN of removing "
     } else {
@@ -161,6 +165,7 @@ async fn remove(admin: &Admin, values: &Values, console: &mut Console) -> Result
         "Removed "
     };
     console.line(format!("{done} KRaft controller {id} with directory id {directory}"));
+
     if unregisters && values.flag("dry_run") {
         console.line(format!("DRY RUN of unregistering KRaft controller {id}"));
     } else if unregisters {

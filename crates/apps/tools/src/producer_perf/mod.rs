@@ -44,18 +44,21 @@ struct Progress {
 
 fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     let values = options::read(arguments, console)?;
+
     let delimiter = values.text("payloadDelimiter").unwrap_or_default();
     let delimiter = if delimiter == "\\n" { "\n" } else { &delimiter };
     let payloads = match values.text("payloadFile") {
         Some(path) => payload::read(&path, delimiter, console)?,
         None => Vec::new(),
     };
+
     let mut properties = options::properties(&values, console)?;
     // A transactional id enables transactions. If only a transaction duration is given, an id is
     // generated.
     let named = values.text("transactionalId").or_else(|| properties.remove("transactional.id"));
     properties.remove("transactional.id");
     let config = config(&properties)?;
+
     let payload = match (
         payloads.is_empty(),
         values.integer("recordSize"),
@@ -69,6 +72,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
             return Err(Thrown::illegal_argument(message).into());
         }
     };
+
     let duration_ms = values.long("transactionDurationMs");
     block_on(async |runtime| {
         let begin = |console: &mut Console| Load::new(&runtime, &values, &payload, console);
@@ -96,6 +100,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
             producer.close().await;
             load
         };
+
         load.finish(values.flag("printMetrics"), console);
         Ok(())
     })
@@ -155,12 +160,14 @@ impl<'a> Load<'a> {
             |name| values.long(name).and_then(|it| u64::try_from(it).ok()).unwrap_or_default();
         let (records, warmup) = (count("numRecords"), count("warmupRecords"));
         let interval_ms = values.long("reportingInterval").unwrap_or_default();
+
         if warmup > 0 {
             console.line(format!(
                 "Warmup first {warmup} records. Steady state results will print after the complete \
                  test summary."
             ));
         }
+
         let progress = Progress {
             all: Stats::new(records, interval_ms, false, runtime.wall_clock_ms()),
             steady: None,

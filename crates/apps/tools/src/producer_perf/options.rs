@@ -46,6 +46,7 @@ pub fn options() -> Parser {
     let delimiter = "Provides the delimiter to be used when --payload-file is provided. Defaults \
                      to new line. Note that this parameter will be ignored if --payload-file is \
                      not provided.";
+
     let parser = Parser::new("kafka-producer-perf-test", about)
         .argument(
             option(&["--bootstrap-server"], server)
@@ -140,11 +141,13 @@ fn rest(parser: Parser) -> Parser {
     let warmup = "The number of records to treat as warmup. These initial records will not be \
                   included in steady-state statistics. An additional summary line will be printed \
                   describing the steady-state statistics.";
+
     let pairs =
         |argument: Argument| argument.count(Count::AtLeastOne).metavar("PROP-NAME=PROP-VALUE");
     let file = |argument: Argument| argument.metavar("CONFIG-FILE");
     let long =
         |argument: Argument, default| argument.kind(Kind::Long).default(Value::Long(default));
+
     parser
         .argument(pairs(option(&["--producer-props"], old_props)).dest("producerConfig"))
         .argument(pairs(option(&["--command-property"], props)).dest("commandProperties"))
@@ -216,6 +219,7 @@ fn refusal(values: &Values) -> Option<&'static str> {
         "producerConfigFile",
         "commandConfigFile",
     ];
+
     let cases = [
         (records <= 0, "--num-records should be greater than zero."),
         (
@@ -249,6 +253,7 @@ fn refusal(values: &Values) -> Option<&'static str> {
             "--reporting-interval should be greater than zero.",
         ),
     ];
+
     cases.into_iter().find(|(wrong, _)| *wrong).map(|(_, message)| message)
 }
 
@@ -263,16 +268,19 @@ pub fn properties(
              instead."
         ));
     };
+
     let mut pairs = values.list("commandProperties");
     if let Some(old) = values.list("producerConfig") {
         replaced("--producer-props", "--command-property");
         pairs = Some(old);
     }
+
     let mut file = values.text("commandConfigFile");
     if let Some(old) = values.text("producerConfigFile") {
         replaced("--producer.config", "--command-config");
         file = Some(old);
     }
+
     let mut properties = match file {
         Some(file) => load_client_properties(&file)?,
         None => BTreeMap::new(),
@@ -284,6 +292,7 @@ pub fn properties(
         };
         properties.insert((*key).to_owned(), (*value).to_owned());
     }
+
     let serializer = "org.apache.kafka.common.serialization.ByteArraySerializer";
     properties.insert("key.serializer".to_owned(), serializer.to_owned());
     properties.insert("value.serializer".to_owned(), serializer.to_owned());

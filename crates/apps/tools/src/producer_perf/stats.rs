@@ -69,10 +69,12 @@ impl Stats {
         }
         self.total.add(latency_ms, bytes);
         self.window.add(latency_ms, bytes);
+
         let elapsed_ms = now_ms - self.window_started_ms;
         if elapsed_ms < self.interval_ms {
             return Vec::new();
         }
+
         let mut lines = Vec::new();
         if self.steady && self.total.count == self.window.count {
             lines.push("In steady state.".to_owned());
@@ -89,6 +91,7 @@ impl Stats {
                 self.window.max_latency_ms
             ));
         }
+
         self.window = Sum::default();
         self.window_started_ms = now_ms;
         lines

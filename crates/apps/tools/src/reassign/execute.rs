@@ -48,6 +48,7 @@ pub(super) async fn execute(
              the current reassignment.",
         ));
     }
+
     let cluster = admin.describe_cluster(false).await.map_err(execution)?;
     let known = |broker: &i32| cluster.brokers.iter().any(|it| it.broker_id == *broker);
     let brokers: BTreeSet<i32> =
@@ -56,6 +57,7 @@ pub(super) async fn execute(
     if let Some(broker) = brokers.iter().find(|broker| !known(broker)) {
         return Err(failed(format!("Unknown broker id {broker}")).into());
     }
+
     let mut partitions: Vec<TopicPartition> =
         plan.partitions.iter().map(|(it, _)| it.clone()).collect();
     let now = places_of(admin, &partitions).await?;
@@ -64,6 +66,7 @@ pub(super) async fn execute(
          --reassignment-json-file option during rollback",
         current(admin, &now).await?
     ));
+
     if asked.throttle >= 0 || asked.directory_throttle >= 0 {
         console.line(
             "Warning: You must run --verify periodically, until the reassignment completes, to \
@@ -76,6 +79,7 @@ pub(super) async fn execute(
     if asked.directory_throttle >= 0 {
         throttles::between_directories(admin, plan, asked.directory_throttle, console).await?;
     }
+
     let moves =
         plan.partitions.iter().map(|(it, replicas)| (it.clone(), Some(replicas.clone()))).collect();
     let results = admin.alter_partition_reassignments(moves, asked.may_change_factor).await;
@@ -83,10 +87,12 @@ pub(super) async fn execute(
     if !errors.is_empty() {
         return Err(terse(format!("Error reassigning partition(s):\n{}", errors.join("\n"))));
     }
+
     partitions.sort();
     let s = plural(partitions.len());
     let all = joined(&partitions);
     console.line(format!("Successfully started partition reassignment{s} for {all}"));
+
     move_replicas(runtime, admin, plan.directories.clone(), asked.timeout_ms, console).await
 }
 
@@ -116,6 +122,7 @@ async fn move_replicas(
                 }
             }
         }
+
         begun.sort();
         for replica in begun {
             let path = pending.remove(&replica).unwrap_or_default();
@@ -125,6 +132,7 @@ async fn move_replicas(
                  broker {broker} "
             ));
         }
+
         if !pending.is_empty() && runtime.now() >= end {
             let replicas: Vec<String> =
                 pending.keys().map(|(broker, it)| format!("{it}-{broker}")).collect();
@@ -159,6 +167,7 @@ pub(super) async fn cancel(
         .map(|(partition, _)| partition)
         .collect();
     active.sort();
+
     if active.is_empty() {
         console.line("None of the specified partition reassignments are active.");
     } else {
@@ -170,10 +179,12 @@ pub(super) async fn cancel(
             let all = errors.join("\n");
             return Err(terse(format!("Error cancelling partition reassignment{s} for:\n{all}")));
         }
+
         let s = plural(active.len());
         let all = joined(&active);
         console.line(format!("Successfully cancelled partition reassignment{s} for: {all}"));
     }
+
     let back: BTreeMap<Replica, String> = moving(admin, plan)
         .await?
         .into_iter()

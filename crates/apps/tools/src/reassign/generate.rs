@@ -157,6 +157,7 @@ pub(super) async fn generate(
             failed(format!("Broker list contains duplicate entries: {}", listed(&twice))).into()
         );
     }
+
     let topics = topics(text)?;
     let twice = doubled(&topics);
     if !twice.is_empty() {
@@ -164,6 +165,7 @@ pub(super) async fn generate(
             format!("List of topics to reassign contains duplicate entries: {}", listed(&twice));
         return Err(failed(message).into());
     }
+
     let places = places(admin, topics.into_iter().collect()).await?;
     let cluster = admin.describe_cluster(false).await.map_err(execution)?;
     let brokers: Vec<_> =
@@ -174,6 +176,7 @@ pub(super) async fn generate(
                        line to make replica assignment without rack information.";
         return Err(operation(message).into());
     }
+
     let proposed = propose(&places, &brokers, rack_aware)?;
     console.line(format!(
         "Current partition replica assignment\n{}\n",
@@ -201,6 +204,7 @@ fn propose(
             "All brokers are currently fenced, or have all their log directories cordoned.";
         return Err(refused(message.to_owned()));
     }
+
     let mut proposed = Assignments::new();
     let mut factors: BTreeMap<&str, usize> = BTreeMap::new();
     for (partition, replicas) in places {
@@ -213,6 +217,7 @@ fn propose(
             );
             return Err(refused(message));
         }
+
         let first = usize::try_from(partition.partition.0).unwrap_or_default() % brokers.len();
         let mut rest: Vec<&DescribeClusterBroker> =
             brokers[first..].iter().chain(&brokers[..first]).collect();
@@ -225,6 +230,7 @@ fn propose(
         }
         proposed.insert(partition.clone(), chosen.iter().map(|broker| broker.broker_id).collect());
     }
+
     Ok(proposed)
 }
 

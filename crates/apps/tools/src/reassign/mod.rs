@@ -100,6 +100,7 @@ async fn act(
     if options.has("list") {
         return list(admin, format, console).await;
     }
+
     if options.has("generate") {
         let text = read_text(&options.value("topics-to-move-json-file")?.unwrap_or_default())?;
         let brokers = options.value("broker-list")?.unwrap_or_default();
@@ -112,16 +113,19 @@ async fn act(
         )
         .await;
     }
+
     let text = read_text(&options.value("reassignment-json-file")?.unwrap_or_default())?;
     let plan = plan::parse(&text)?;
     if options.has("verify") {
         return verify::verify(admin, &plan, options.has("preserve-throttles"), console).await;
     }
+
     let timeout_ms = u64::try_from(options.long("timeout")?.unwrap_or_default()).unwrap_or(0);
     if options.has("cancel") {
         let preserve = options.has("preserve-throttles");
         return execute::cancel(runtime, admin, &plan, preserve, timeout_ms, console).await;
     }
+
     let asked = execute::ExecuteOptions {
         additional: options.has("additional"),
         may_change_factor: !options.has("disallow-replication-factor-change"),
@@ -135,6 +139,7 @@ async fn act(
 async fn list(admin: &Admin, format: Format, console: &mut Console) -> Result<(), Stop> {
     let mut found = admin.list_partition_reassignments(None).await.map_err(execution)?;
     found.sort_by(|(one, _), (other, _)| one.cmp(other));
+
     if format == Format::Json {
         let ids = |replicas: &[i32]| {
             Json::Array(replicas.iter().map(|id| Json::Number((*id).into())).collect())
@@ -151,10 +156,12 @@ async fn list(admin: &Admin, format: Format, console: &mut Console) -> Result<()
         console.line(Json::Array(found.iter().map(entry).collect()).to_string());
         return Ok(());
     }
+
     if found.is_empty() {
         console.line("No partition reassignments found.");
         return Ok(());
     }
+
     if format == Format::Table {
         let mut table = Table::new(&["PARTITION", "REPLICAS", "ADDING", "REMOVING"]);
         for (partition, it) in found {
@@ -166,6 +173,7 @@ async fn list(admin: &Admin, format: Format, console: &mut Console) -> Result<()
         table.show(console);
         return Ok(());
     }
+
     console.line("Current partition reassignments:");
     for (partition, it) in found {
         let part = |what: &str, replicas: &[i32]| match replicas {

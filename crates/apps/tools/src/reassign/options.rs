@@ -170,12 +170,14 @@ pub(super) fn read(
         arguments,
         "This tool helps to move topic partitions between replicas.",
     )?;
+
     let mut given = ACTIONS.iter().filter(|action| options.has(action.name));
     let (Some(action), None) = (given.next(), given.next()) else {
         let all: Vec<String> = ACTIONS.iter().map(|action| format!("--{}", action.name)).collect();
         let message = format!("Command must include exactly one action: {}", all.join(", "));
         return Err(usage(console, OPTIONS, &message));
     };
+
     match (options.has("bootstrap-server"), options.has("bootstrap-controller")) {
         (true, true) => {
             let message = "Please don't specify both --bootstrap-server and --bootstrap-controller";
@@ -188,6 +190,7 @@ pub(super) fn read(
         _ => {}
     }
     require(console, &options, action.needs)?;
+
     let fits = |name: &str| {
         name == action.name || action.needs.contains(&name) || action.may_have.contains(&name)
     };

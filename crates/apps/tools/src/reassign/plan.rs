@@ -98,6 +98,7 @@ impl Plan {
         if self.partitions.iter().any(|(_, replicas)| replicas.is_empty()) {
             return Err(failed("Partition replica list cannot be empty"));
         }
+
         let names: Vec<TopicPartition> = self.partitions.iter().map(|(it, _)| it.clone()).collect();
         let twice = doubled(&names);
         if !twice.is_empty() {
@@ -107,6 +108,7 @@ impl Plan {
             );
             return Err(failed(message));
         }
+
         let wrong = self.partitions.iter().filter_map(|(partition, replicas)| {
             let twice = doubled(replicas);
             let text = || format!("{partition} contains multiple entries for {}", joined(&twice));

@@ -98,6 +98,7 @@ pub(super) async fn between_brokers(
             it.replicas.iter().copied().filter(|broker| !destinations.contains(broker)).collect();
         moves.insert(partition.clone(), Move { sources, destinations });
     }
+
     for (partition, replicas) in &plan.partitions {
         let sources = match moves.remove(partition) {
             Some(ongoing) => ongoing.sources,
@@ -107,6 +108,7 @@ pub(super) async fn between_brokers(
             replicas.iter().copied().filter(|broker| !sources.contains(broker)).collect();
         moves.insert(partition.clone(), Move { sources, destinations });
     }
+
     // The leader and follower throttled replicas of each topic, sorted as strings.
     let mut topics: BTreeMap<&str, [BTreeSet<String>; 2]> = BTreeMap::new();
     let mut brokers: BTreeSet<i32> = BTreeSet::new();
@@ -117,6 +119,7 @@ pub(super) async fn between_brokers(
         receivers.extend(it.destinations.iter().map(text));
         brokers.extend(it.sources.iter().chain(&it.destinations));
     }
+
     let list = |replicas: BTreeSet<String>| replicas.into_iter().collect::<Vec<_>>().join(",");
     let changes = topics.into_iter().map(|(topic, [senders, receivers])| {
         let changes =
@@ -124,6 +127,7 @@ pub(super) async fn between_brokers(
         (ConfigResource::new(ResourceType::Topic, topic), changes)
     });
     alter(admin, changes.collect()).await?;
+
     // Throttle only live brokers: a broker that is down cannot be configured, and sends no data.
     let live = admin.describe_cluster(false).await.map_err(execution)?.brokers;
     brokers.retain(|broker| live.iter().any(|it| it.broker_id == *broker));

@@ -88,6 +88,7 @@ pub(super) async fn verify(
     if let Some(thrown) = rest.iter().find_map(|partition| one_too_far(partition, &now)) {
         return Err(thrown.into());
     }
+
     console.line("Status of partition reassignment:");
     // A partition that the plan lists twice is reported once, with its last entry.
     let wanted: BTreeMap<&TopicPartition, &Vec<i32>> =
@@ -108,12 +109,14 @@ pub(super) async fn verify(
             ));
         }
     }
+
     let states = moving(admin, plan).await?;
     let lines: Vec<String> = states
         .iter()
         .map(|(replica, state)| sentence(replica, state, &plan.directories[replica]))
         .collect();
     console.line(lines.join("\n"));
+
     let moves = states.values().any(|state| matches!(state, MoveState::Active { .. }));
     if ongoing.is_empty() && !moves && !preserve_throttles {
         throttles::clear(admin, plan, console).await?;

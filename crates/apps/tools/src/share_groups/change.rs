@@ -30,6 +30,7 @@ pub(super) async fn delete_groups(
         true => states.keys().cloned().collect(),
         false => options.values("group")?.into_iter().collect(),
     };
+
     let (mut empty, mut failed) = (Vec::new(), Vec::new());
     for group in names {
         let (class, message) = match states.get(&group).map(String::as_str) {
@@ -52,10 +53,12 @@ pub(super) async fn delete_groups(
         };
         failed.push((group, Thrown::new(class, message)));
     }
+
     // Print failures in the same order as Kafka's tool, which iterates over a `HashMap` whose
     // capacity depends on their number.
     let mut failed = hash_order(failed, |(group, _)| string_hash(group));
     let room = if failed.is_empty() { 16 } else { failed.len() * 4 / 3 + 1 };
+
     let mut deleted = Vec::new();
     for (group, result) in admin.delete_groups(&empty).await {
         console.note_result(&result);
@@ -64,6 +67,7 @@ pub(super) async fn delete_groups(
             Err(error) => failed.push((group, error.into())),
         }
     }
+
     let deleted: Vec<String> =
         hash_order(deleted, |it| string_hash(it)).iter().map(|it| format!("'{it}'")).collect();
     if failed.is_empty() {
@@ -73,6 +77,7 @@ pub(super) async fn delete_groups(
         ));
         return Ok(());
     }
+
     print_error(console, "Deletion of some share groups failed:");
     for (group, thrown) in hash_order_sized(failed, room, |(group, _)| string_hash(group)) {
         console
@@ -100,6 +105,7 @@ pub(super) async fn delete_offsets(
             Ok(results) => results.into_iter().collect(),
             Err(error) => topics.into_iter().map(|topic| (topic, Err(error.clone()))).collect(),
         };
+
     if let Some(error) =
         results.values().find_map(|result| result.as_ref().err()).filter(|_| format != Format::Json)
     {
@@ -120,6 +126,7 @@ pub(super) async fn delete_offsets(
             ),
         }
     }
+
     let mut listing = Listing::new(STATUS_COLUMNS);
     for (topic, result) in results {
         console.note_result(&result);
@@ -129,6 +136,7 @@ pub(super) async fn delete_offsets(
         );
         listing.rows.push(vec![topic, status]);
     }
+
     if format == Format::Kafka {
         console.line("");
     }
@@ -153,6 +161,7 @@ pub(super) async fn reset_offsets(
         console.error_line(refusal);
         return Err(Stop::Exit(1));
     }
+
     let offsets = Vec::from_iter(new_offsets(admin, options, &group, console).await?);
     if options.has("execute") {
         for (_, result) in admin.alter_share_group_offsets(&group, offsets.clone()).await? {
@@ -160,6 +169,7 @@ pub(super) async fn reset_offsets(
             console.note_change();
         }
     }
+
     let plan = vec![(group, hash_order(offsets, |(partition, _)| partition_hash(partition)))];
     match format {
         Format::Kafka | Format::Table if options.has("export") => {
@@ -181,6 +191,7 @@ async fn new_offsets(
     if let Some(file) = options.value("from-file")? {
         return reset::from_file(admin, options, group, &file, console).await;
     }
+
     let partitions = match options.has("topic") {
         true => targets::parse(admin, &options.values("topic")?).await?,
         false => describe::offsets(admin, group)
@@ -190,6 +201,7 @@ async fn new_offsets(
             .collect(),
     };
     targets::check(admin, &partitions).await?;
+
     let target = match (options.value("to-datetime")?, options.long("to-offset")?) {
         (Some(text), _) => reset::to_datetime(&text)?,
         (_, Some(offset)) => OffsetReset::Offset(offset),
@@ -197,6 +209,7 @@ async fn new_offsets(
         _ => OffsetReset::Latest,
     };
     let mut offsets = reset::resolve(admin, group, &partitions, target, console).await?;
+
     if options.has("to-current") {
         // Only a partition without a start offset falls back to the latest offset. A failed lookup
         // is an error, because that fallback would skip records.

@@ -64,6 +64,7 @@ pub(super) async fn describe(
     };
     names.sort();
     names.dedup();
+
     let verbose = options.has("verbose") || format == Format::Json;
     let (members, state) = (options.has("members"), options.has("state"));
     let columns = match (members, state) {
@@ -71,6 +72,7 @@ pub(super) async fn describe(
         (_, true) => [STATES, VERBOSE_STATES],
         _ => [OFFSETS, VERBOSE_OFFSETS],
     };
+
     let groups = admin
         .describe_share_groups(&names)
         .await
@@ -84,6 +86,7 @@ pub(super) async fn describe(
             (_, true) => state_rows(admin, &group, verbose).await?,
             _ => offset_rows(admin, id, verbose).await?,
         };
+
         match (members || state, group.group_state.as_str()) {
             _ if format == Format::Json => {}
             (true, "Dead") => print_error(console, &format!("Share group '{id}' does not exist.")),
@@ -103,6 +106,7 @@ pub(super) async fn describe(
             listing.rows.clear();
         }
     }
+
     if format == Format::Json || !listing.rows.is_empty() {
         listing.show(format, console);
     }

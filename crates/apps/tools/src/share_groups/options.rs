@@ -119,6 +119,7 @@ pub(super) fn check(
     if let Some(message) = violation(options)? {
         return Err(usage(console, OPTIONS, &message));
     }
+
     if options.has("reset-offsets") {
         for scope in ["topic", "all-topics"] {
             exclude(console, options, scope, &["from-file"])?;
@@ -129,9 +130,11 @@ pub(super) fn check(
             exclude(console, options, scenario, &others)?;
         }
     }
+
     exclude(console, options, "group", &["all-groups"])?;
     exclude(console, options, "group", &["list"])?;
     exclude(console, options, "topic", &["list", "describe"])?;
+
     if ACTIONS.iter().filter(|action| options.has(action)).count() != 1 {
         let message =
             format!("Command must include exactly one action: --{}.", ACTIONS.join(", --"));

@@ -23,6 +23,7 @@ pub(super) async fn groups(
     let mut ids = hash_order(selected_groups(admin, options).await?, |id| string_hash(id));
     ids.dedup();
     let existing = streams_groups(admin).await?;
+
     let mut deleted = Vec::new();
     let mut failed = Vec::new();
     let mut topics = BTreeMap::new();
@@ -41,6 +42,7 @@ pub(super) async fn groups(
             failed.push((id, thrown));
             continue;
         }
+
         let mut internal = Vec::new();
         if options.has("delete-all-internal-topics") {
             internal = internal_topics::deletable(
@@ -48,6 +50,7 @@ pub(super) async fn groups(
                 console,
             );
         }
+
         for (id, result) in admin.delete_groups(&[id]).await {
             console.note_result(&result);
             match result {
@@ -59,9 +62,11 @@ pub(super) async fn groups(
             }
         }
     }
+
     topics.retain(|_, topics| !topics.is_empty());
     let topic_failures = delete_topics(admin, &topics, console).await?;
     report(&deleted, &failed, console);
+
     deleted.retain(|id| topics.contains_key(id));
     if !topic_failures.is_empty() {
         console.line("Deletion of some associated internal topics failed:");

@@ -78,6 +78,7 @@ pub(super) async fn describe(
         (.., false) => OFFSETS,
         (.., true) => OFFSETS_VERBOSE,
     });
+
     for id in selected_groups(admin, options).await? {
         let group = describe_group(admin, &id).await.map_err(from_future)?;
         if members {
@@ -89,6 +90,7 @@ pub(super) async fn describe(
         } else {
             listing.rows.extend(offset_rows(admin, &group, format, verbose).await?);
         }
+
         // In Kafka's output format, print a separate table for each group. A group without members
         // is printed only with `--state`.
         if format == Format::Kafka {
@@ -101,6 +103,7 @@ pub(super) async fn describe(
             listing.rows.clear();
         }
     }
+
     if format != Format::Kafka {
         listing.show(format, console);
     }
@@ -173,12 +176,14 @@ async fn offset_rows(
     if format != Format::Kafka {
         partitions.extend(committed.keys().cloned());
     }
+
     let starts = log_offsets(admin, &partitions, OffsetSpec::Earliest).await?;
     let mut ends: Vec<_> =
         log_offsets(admin, &partitions, OffsetSpec::Latest).await?.into_iter().collect();
     if format == Format::Kafka {
         ends = hash_order(ends, |(partition, _)| partition_hash(partition));
     }
+
     let shown =
         |value: Option<i64>| value.map_or_else(|| MISSING.to_owned(), |value| value.to_string());
     let row = |(partition, end): (TopicPartition, i64)| {
@@ -188,6 +193,7 @@ async fn offset_rows(
             .map(|it| i64::from(it.leader_epoch))
             .filter(|epoch| *epoch >= 0);
         let lag = offset.or_else(|| starts.get(&partition).copied()).map(|position| end - position);
+
         let mut row =
             vec![group.group_id.clone(), partition.topic, partition.partition.0.to_string()];
         if verbose {
@@ -196,6 +202,7 @@ async fn offset_rows(
         row.push(shown(lag));
         row
     };
+
     Ok(ends.into_iter().map(row).collect())
 }
 

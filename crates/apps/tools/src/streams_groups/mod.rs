@@ -96,10 +96,12 @@ async fn list(
             STATES.join(", ")
         ))
     })?;
+
     // Filter the groups by state in the client, because Apache Kafka's ListGroups filter does not
     // recognize the name NotReady.
     let mut groups = streams_groups(admin).await?;
     groups.retain(|group| states.is_empty() || states.contains(&group.group_state.as_str()));
+
     if format == Format::Kafka && !options.has("state") {
         groups.iter().for_each(|group| console.line(&group.group_id));
         return Ok(());

@@ -157,6 +157,7 @@ pub(super) fn check(
         "This tool helps to list, describe, delete and manage the offsets of streams groups.",
     )?;
     require(console, options, &["bootstrap-server"])?;
+
     if let Some(message) = check_action(options)? {
         return Err(usage(console, options.rows(), &message));
     }
@@ -167,9 +168,11 @@ pub(super) fn check(
     if let Some(message) = check_modifiers(options) {
         return Err(usage(console, options.rows(), message));
     }
+
     exclude(console, options, "list", &["members", "offsets", "topology"])?;
     exclude(console, options, "group", &["all-groups", "list"])?;
     exclude(console, options, "input-topic", &["list", "describe", "delete"])?;
+
     if ACTIONS.iter().filter(|action| options.has(action)).count() == 1 {
         return Ok(());
     }
@@ -190,6 +193,7 @@ fn check_action(options: &OptionSet<'_>) -> Result<Option<String>, Stop> {
         groups.join(", ")
     );
     let (dry_run, execute) = (options.has("dry-run"), options.has("execute"));
+
     let rules = [
         (
             describe && no_group,
@@ -228,6 +232,7 @@ fn check_action(options: &OptionSet<'_>) -> Result<Option<String>, Stop> {
             "Option [reset-offsets] takes one of these options: [all-groups], [group]",
         ),
     ];
+
     Ok(rules
         .into_iter()
         .find(|(is_violated, _)| *is_violated)

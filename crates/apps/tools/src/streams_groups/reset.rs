@@ -24,6 +24,7 @@ pub(super) async fn reset(
 ) -> Result<(), Stop> {
     let mut ids = hash_order(selected_groups(admin, options).await?, |id| string_hash(id));
     ids.dedup();
+
     let mut plan = Plan::new();
     for id in ids {
         let group = match describe_group(admin, &id).await {
@@ -44,6 +45,7 @@ pub(super) async fn reset(
         };
         plan.push((id, hash_order(offsets, |(partition, _)| partition_hash(partition))));
     }
+
     match format {
         Format::Json => console.line(json(&plan).to_string()),
         _ if options.has("export") => export(options, &plan, console)?,
@@ -82,7 +84,9 @@ async fn reset_group(
             "One of the reset scopes should be defined: --all-input-topics, --input-topic.",
         ));
     };
+
     let offsets = prepare(admin, options, id, partitions, console).await?;
+
     if options.has("execute") {
         let commits = offsets
             .iter()
@@ -96,6 +100,7 @@ async fn reset_group(
             delete_internal_topics(admin, options, group, console).await?;
         }
     }
+
     Ok(offsets.into_iter().collect())
 }
 

@@ -26,6 +26,7 @@ pub(super) async fn describe(
 ) -> Result<(), Stop> {
     let mut outcome = Ok(());
     let mut rows = Vec::new();
+
     for id in selected_groups(admin, options).await? {
         let description =
             admin.describe_streams_topology(&id).await.map_err(from_future)?.as_ref().map(text);
@@ -46,6 +47,7 @@ pub(super) async fn describe(
             ),
         }
     }
+
     if format == Format::Json {
         console.line(Json::Array(rows).to_string());
     }
@@ -72,6 +74,7 @@ fn subtopology(title: &str, nodes: &[TopologyDescriptionNode]) -> String {
             predecessors.entry(successor).or_default().push(node.name.clone());
         }
     }
+
     let sorted =
         |names: &[String]| Vec::from_iter(BTreeSet::from_iter(names.iter().cloned())).join(", ");
     let edges = |arrow: &str, names: &[String]| {
@@ -80,6 +83,7 @@ fn subtopology(title: &str, nodes: &[TopologyDescriptionNode]) -> String {
             if names.is_empty() { "none".to_owned() } else { sorted(names) }
         )
     };
+
     let mut text = format!("   Sub-topology: {title}\n");
     for node in nodes {
         let name = &node.name;

@@ -43,6 +43,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
 fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
     let options = options::read(arguments, console)?;
     let application = options.value("application-id")?.unwrap_or_default();
+
     if options.has("config-file") {
         console.line(
             "Option --config-file has been deprecated and will be removed in a future version. Use \
@@ -56,6 +57,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
     admin_config(&properties)?;
     let starts_at_earliest =
         properties.get("auto.offset.reset").is_some_and(|it| it.trim() == "earliest");
+
     with_admin(&properties, async |admin| {
         let reset = Reset {
             admin,
@@ -65,6 +67,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
             starts_at_earliest,
         };
         reset.require_no_members(console).await?;
+
         let topics = admin
             .list_topics(false)
             .await
@@ -78,6 +81,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
                  Reset Tool----",
             );
         }
+
         let found_all = reset.reset_offsets(&topics, console).await?;
         reset.delete_internal_topics(topics, console).await?;
         Ok(i32::from(!found_all))
@@ -125,6 +129,7 @@ impl Reset<'_> {
         if members.is_empty() {
             return Ok(());
         }
+
         if !self.options.has("force") {
             let message = format!(
                 "Consumer group '{group}' is still active and has following members: [{}]. Make \
@@ -134,10 +139,12 @@ impl Reset<'_> {
             );
             return Err(Thrown::new("java.lang.IllegalStateException", message));
         }
+
         console.line(format!("Force deleting all active members in the group: {group}"));
         if self.dry_run {
             return Ok(());
         }
+
         let results: Vec<Result<(), Error>> = if is_streams_group {
             self.admin
                 .remove_streams_group_members(group, &members)
@@ -154,6 +161,7 @@ impl Reset<'_> {
                 .await;
             removed.map_err(from_future)?.into_iter().map(|it| it.1).collect()
         };
+
         // Ignore UNKNOWN_MEMBER_ID, which means that the member has already left the group.
         let mut errors = results.into_iter().filter_map(Result::err);
         errors
@@ -171,6 +179,7 @@ impl Reset<'_> {
                 .concat();
         topics
             .retain(|topic| !users.contains(topic) && is_named_internal(topic, &self.application));
+
         let specified = self.options.values("internal-topics")?;
         if !specified.iter().all(|topic| topics.contains(topic)) {
             return Err(Thrown::illegal_argument(
@@ -180,9 +189,11 @@ impl Reset<'_> {
             )
             .into());
         }
+
         let (kind, topics) =
             if specified.is_empty() { ("inferred", topics) } else { ("specified", specified) };
         console.line(format!("Deleting {kind} internal topics [{}]", topics.join(", ")));
+
         if !self.dry_run && !topics.is_empty() {
             let mut failure = None;
             for (topic, result) in self.admin.delete_topics(&topics).await? {
@@ -198,6 +209,7 @@ impl Reset<'_> {
                     .into());
             }
         }
+
         console.line("Done.");
         Ok(())
     }

@@ -33,6 +33,7 @@ impl Reset<'_> {
                  release",
             );
         }
+
         if inputs.is_empty() && intermediates.is_empty() {
             console.line("No input or intermediate topics specified. Skipping seek.");
             return Ok(true);
@@ -44,6 +45,7 @@ impl Reset<'_> {
                 console.line(format!("{action} topics [{}]", topics.join(", ")));
             }
         }
+
         let (inputs, missing_inputs): (Vec<_>, Vec<_>) =
             inputs.into_iter().partition(|it| existing.contains(it));
         let (mut intermediates, missing): (Vec<_>, Vec<_>) =
@@ -56,6 +58,7 @@ impl Reset<'_> {
             }
             topics.iter().for_each(|topic| console.line(format!("{label}{topic}")));
         }
+
         intermediates.retain(|topic| !inputs.contains(topic));
         if !inputs.is_empty() || !intermediates.is_empty() {
             self.commit(
@@ -66,6 +69,7 @@ impl Reset<'_> {
             .await?;
             console.line("Done.");
         }
+
         Ok(missing_inputs.is_empty() && missing.is_empty())
     }
 
@@ -97,6 +101,7 @@ impl Reset<'_> {
                 it.topic, it.partition.0, offsets[it]
             ));
         }
+
         if !intermediates.is_empty() {
             console.line(format!(
                 "Following intermediate topics offsets will be reset to end (for consumer group \
@@ -105,6 +110,7 @@ impl Reset<'_> {
             intermediates.iter().for_each(|it| console.line(format!("Topic: {}", it.topic)));
             offsets.extend(self.log_offsets(intermediates, OffsetReset::Latest).await?);
         }
+
         if !self.dry_run {
             let commits =
                 offsets.into_iter().map(|(partition, offset)| (partition, offset.into())).collect();
@@ -139,6 +145,7 @@ impl Reset<'_> {
             let default =
                 if self.starts_at_earliest { OffsetReset::Earliest } else { OffsetReset::Latest };
             let mut positions = self.log_offsets(partitions, default).await?;
+
             for (partition, position) in &mut positions {
                 *position = committed
                     .get(partition)
@@ -154,6 +161,7 @@ impl Reset<'_> {
                 .admin
                 .plan_offset_reset(&self.application, partitions, OffsetReset::Timestamp(time_ms))
                 .await?;
+
             for it in partitions.iter().filter(|it| plan.without_record.contains(it)) {
                 console.line(format!(
                     "Partition {} from topic {} is empty, without a committed record. Falling back \
@@ -167,6 +175,7 @@ impl Reset<'_> {
                 if options.has("to-latest") { OffsetReset::Latest } else { OffsetReset::Earliest };
             return self.log_offsets(partitions, end).await;
         };
+
         self.clamp(partitions, wanted, console).await
     }
 
@@ -229,6 +238,7 @@ fn read_plan(text: &str, partitions: &[TopicPartition]) -> Result<Offsets, Throw
             )
             .because(format!("line {line} {cause}"))
         };
+
         let [(topic, _), (index, _), (offset, _)] = cells.as_slice() else {
             return Err(malformed(&format!("has {} values", cells.len())));
         };
@@ -242,6 +252,7 @@ fn read_plan(text: &str, partitions: &[TopicPartition]) -> Result<Offsets, Throw
             offset,
         );
     }
+
     if plan.is_empty() {
         return Err(Thrown::new(
             PARSE_EXCEPTION,

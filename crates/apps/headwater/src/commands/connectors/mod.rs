@@ -100,6 +100,7 @@ pub enum ConnectorsCommand {
 
 pub fn run(arguments: &ConnectorsArguments) -> Result<ExitCode, Failure> {
     refuse_name_before_verb(arguments.name.as_ref(), arguments.command.is_some())?;
+
     let implied = arguments
         .name
         .clone()
@@ -107,6 +108,7 @@ pub fn run(arguments: &ConnectorsArguments) -> Result<ExitCode, Failure> {
     let format = arguments.format;
     let worker =
         Worker { client: connect::find(arguments.url.as_deref(), &arguments.server)?, format };
+
     let mut is_healthy = true;
     match arguments.command.as_ref().unwrap_or(&implied) {
         ConnectorsCommand::List => {
@@ -148,6 +150,7 @@ pub fn run(arguments: &ConnectorsArguments) -> Result<ExitCode, Failure> {
             format.print(&text::plugins(parse(&plugins)?), &plugins)?;
         }
     }
+
     Ok(if is_healthy { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
@@ -216,6 +219,7 @@ impl Worker {
         let class = config["connector.class"]
             .as_str()
             .ok_or_else(|| Failure::about(file.display(), "connector.class is not set."))?;
+
         let validation = self.call(
             "PUT",
             &["connector-plugins", class.trim(), "config", "validate"],
@@ -231,6 +235,7 @@ impl Worker {
                 .print("", &json!({ "name": name, "result": "invalid" }))
                 .map(|()| false);
         }
+
         if only_checks {
             let json = json!({ "name": name, "result": "valid" });
             return self
@@ -238,6 +243,7 @@ impl Worker {
                 .print(&format!("Connector {name} is valid.\n"), &json)
                 .map(|()| true);
         }
+
         let existing: Vec<String> = parse(&self.get(&["connectors"], "")?).unwrap_or_default();
         let outcome = match existing.iter().any(|it| it == name) {
             false => self
@@ -251,6 +257,7 @@ impl Worker {
                 .map(|_| ("updated", format!("Updated connector {name}.\n"))),
         };
         let (result, sentence) = outcome?;
+
         if self.format == OutputFormat::Text {
             terminal::print(&sentence)?;
         }

@@ -56,6 +56,7 @@ impl Decoder {
         let (Some(registry), Some(bytes)) = (&self.registry, bytes) else { return Ok(None) };
         let header = header_in(part, record.headers());
         let Ok(frame) = Frame::read(header, bytes) else { return Ok(None) };
+
         let topic = headwater_redrive::source_topic(record.headers()).unwrap_or(record.topic);
         match registry.decode_from(topic, part, frame, self.options).await {
             Ok(decoded) => return Ok(Some(decoded.json)),

@@ -20,6 +20,7 @@ pub async fn line(record: &ConsumedRecord<'_>, decoder: &mut Decoder) -> Result<
         record.offset(),
         record.timestamp()
     )];
+
     for (name, part, bytes) in
         [("key", Part::Key, record.key()), ("value", Part::Value, record.value())]
     {
@@ -34,6 +35,7 @@ pub async fn line(record: &ConsumedRecord<'_>, decoder: &mut Decoder) -> Result<
             None => member(name, bytes),
         });
     }
+
     let header =
         |(key, value)| format!("{{{},{}}}", member("key", Some(key)), member("value", value));
     members.push(format!(

@@ -93,6 +93,7 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
         (false, false) => None,
     };
     let decoder = Decoder::new(registry, arguments.decode);
+
     // The filter always evaluates decoded records, even if the output shows their raw bytes.
     let has_filter = arguments.selection.filter.is_some();
     let filter_decoder = Decoder::for_filter(if has_filter {
@@ -100,6 +101,7 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
     } else {
         None
     });
+
     ask(&arguments.server, async |runtime, mut given| {
         registry::remove_settings(&mut given);
         let admin = Admin::from_properties(&runtime, &given)?;
@@ -107,6 +109,7 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
             Watch::new(&runtime, &given, Topics::Named(vec![arguments.topic.name().to_owned()]))?;
         let selection =
             Selection::new(&arguments.selection, filter_decoder, runtime.wall_clock_ms())?;
+
         let ends = watch.run(ends(&admin, arguments, isolation(arguments, &mut given))).await?;
         let mut starts = watch.run(starts(&admin, arguments, selection.since_ms, &ends)).await?;
         if !starts.is_empty() {
@@ -114,6 +117,7 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
             // offset may have been deleted.
             given.entry("auto.offset.reset".to_owned()).or_insert_with(|| "earliest".to_owned());
         }
+
         let consumer = Consumer::from_properties(&runtime, &given)?;
         let left = arguments.max_messages.unwrap_or(u64::MAX);
         let mut reader = Reader {
@@ -129,6 +133,7 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
         if let Some(count) = arguments.selection.tail {
             starts = reader.find_tails(count, starts, &ends).await?;
         }
+
         reader.start(&starts, ends)?;
         reader.run().await?;
         consumer.close().await?;
@@ -237,6 +242,7 @@ impl Reader<'_> {
     async fn next_batch(&self, follows: bool) -> Result<Option<Batch>, Failure> {
         let mut silences = 0;
         let mut earlier_positions = None;
+
         loop {
             let batch = self.consumer.poll(SILENCE).await?;
             if !batch.is_empty() {
@@ -245,6 +251,7 @@ impl Reader<'_> {
             if follows {
                 continue;
             }
+
             // Compare the positions with the end offsets, because markers and aborted records may
             // follow the last visible record.
             let positions = self.consumer.positions();
@@ -253,6 +260,7 @@ impl Reader<'_> {
                     && positions.get(*partition).is_none_or(|it| it.offset < **end)
             });
             let Some((partition, end)) = unfinished else { return Ok(None) };
+
             silences =
                 if earlier_positions.as_ref() == Some(&positions) { silences + 1 } else { 1 };
             earlier_positions = Some(positions);
@@ -262,6 +270,7 @@ impl Reader<'_> {
                      {end}. `headwater status` may show why."
                 )));
             }
+
             if silences % SILENCES_PER_DIAGNOSIS == 0 {
                 self.watch.check().await?;
             }
@@ -351,12 +360,15 @@ async fn starts(
         committed.retain(|partition, _| ends.contains_key(partition));
         return Ok(committed);
     }
+
     let SelectionArguments { offset, tail, .. } = arguments.selection;
     if offset.is_none() && tail.is_none() && since_ms.is_none() {
         return Ok(Offsets::new());
     }
+
     let spec = since_ms.map_or(OffsetSpec::Earliest, |since| OffsetSpec::Timestamp(since.max(0)));
     let wanted = ends.keys().map(|partition| (partition.clone(), spec)).collect();
+
     let mut starts = Offsets::new();
     for (partition, listed) in admin.list_offsets(wanted, IsolationLevel::ReadUncommitted).await {
         let end = ends[&partition];
@@ -371,6 +383,7 @@ async fn starts(
         }
         starts.insert(partition, start);
     }
+
     Ok(starts)
 }
 

@@ -71,6 +71,7 @@ impl Selection {
         if !is_in_range || matches!(self.filter, Filter::All) {
             return Ok(is_in_range);
         }
+
         let key = self
             .decoder
             .json(record, Part::Key, record.key().filter(|_| self.filter.reads_key()))
@@ -79,6 +80,7 @@ impl Selection {
             .decoder
             .json(record, Part::Value, record.value().filter(|_| self.filter.reads_value()))
             .await?;
+
         let seen = Record {
             key: key.as_deref().map(Data::Json).or(record.key().map(Data::Raw)).unwrap_or_default(),
             value: value

@@ -130,9 +130,11 @@ fn group_type(group: &ListedGroup) -> String {
 pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
     let named = arguments.group.as_ref().or(arguments.group_flag.as_ref());
     refuse_name_before_verb(named, arguments.command.is_some())?;
+
     let format = arguments.format;
     ask(&arguments.server, async |runtime, given| {
         let admin = Admin::from_properties(&runtime, &given)?;
+
         let mut settings = given.clone();
         settings.retain(|name, _| !name.starts_with("group."));
         settings.extend(properties([
@@ -142,6 +144,7 @@ pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
             ("fetch.max.wait.ms", "10"),
         ]));
         let new_consumer = || Consumer::from_properties(&runtime, &settings);
+
         let work = async {
             let (named, shows_all) = match &arguments.command {
                 Some(GroupsCommand::Config(config)) => {
@@ -154,6 +157,7 @@ pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
                 Some(GroupsCommand::List { all }) => (None, *all || arguments.all),
                 None => (named, arguments.all),
             };
+
             let mut groups = read(&admin, named, new_consumer).await?;
             if matches!(format, OutputFormat::Text) && !std::io::stdout().is_terminal() {
                 groups.iter_mut().for_each(omit_uncommitted);
@@ -174,6 +178,7 @@ pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
             })?;
             Ok(ExitCode::SUCCESS)
         };
+
         Watch::new(&runtime, &given, Topics::All)?.run(work).await
     })
 }
@@ -227,6 +232,7 @@ async fn read(
             }
         }
     }
+
     let deadline = Instant::now() + MARKER_TIMEOUT;
     for GroupLag { positions, .. } in &mut groups {
         // Subtract transaction markers from the lag. Without READ on the topic this fails, and the
@@ -309,6 +315,7 @@ fn json(GroupLag { group, positions, uncommitted }: &GroupLag) -> Json {
             ("lag", Json::Number(it.lag)),
         ])
     };
+
     let mut members = vec![
         ("group", Json::text(&group.group_id)),
         ("type", Json::text(group_type(group))),
@@ -320,12 +327,14 @@ fn json(GroupLag { group, positions, uncommitted }: &GroupLag) -> Json {
         members
             .push(("uncommitted", Json::Array(uncommitted.iter().map(without_commit).collect())));
     }
+
     Json::Object(members.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
 }
 
 fn partition_table(GroupLag { group, positions, uncommitted }: &GroupLag) -> Table {
     let committed = if group_type(group) == "share" { "START" } else { "COMMITTED" };
     let mut table = Table::new(&["TOPIC", "PARTITION", committed, "END", "LAG"]);
+
     let mut rows = BTreeMap::new();
     for it in positions {
         rows.insert(
@@ -339,6 +348,7 @@ fn partition_table(GroupLag { group, positions, uncommitted }: &GroupLag) -> Tab
             ("-".to_owned(), it.end, lag_cell(&[], std::slice::from_ref(it))),
         );
     }
+
     for (partition, (committed, end, lag)) in rows {
         let cells = [
             partition.topic.clone(),
@@ -348,6 +358,7 @@ fn partition_table(GroupLag { group, positions, uncommitted }: &GroupLag) -> Tab
         ];
         table.row(cells.into_iter().map(Cell::from).chain([lag]));
     }
+
     if positions.len() + uncommitted.len() > 1 {
         table.row(
             ["all", "", "", ""]

@@ -99,6 +99,7 @@ fn report_command_topic(plan: &Plan) -> Result<(), Failure> {
 fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), SettingsError> {
     file.values_mut().for_each(|value| *value = value.trim().to_owned());
     file.retain(|_, value| !value.is_empty());
+
     let is_set = |(key, off): &&(&str, &str)| {
         file.get(*key).is_some_and(|value| !value.eq_ignore_ascii_case(off))
     };
@@ -109,6 +110,7 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), SettingsError>
             page: "docs/process/sql-server.md",
         });
     }
+
     let mut plan = Plan::default();
     let brokers = ["bootstrap.servers", "ksql.streams.bootstrap.servers"]
         .iter()
@@ -121,6 +123,7 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), SettingsError>
         .filter_map(servers::whole)
         .collect();
     plan.client.insert("bootstrap.servers".to_owned(), brokers.join(","));
+
     // Without the prefix `ksql.streams.`, key and trust stores apply to both the listener and the
     // Kafka clients.
     let is_of_client = |key: &str| {
@@ -132,9 +135,11 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), SettingsError>
         file.extract_if(.., |key, _| key.strip_prefix("ksql.streams.").is_some_and(is_of_client));
     plan.client
         .extend(prefixed.map(|(key, value)| (key["ksql.streams.".len()..].to_owned(), value)));
+
     file.entry("port".to_owned()).or_insert_with(|| "8088".to_owned());
     listen(&mut file, &mut plan)?;
     file.retain(|key, _| !is_of_client(key));
+
     if let Some(url) = file.remove("ksql.advertised.listener") {
         plan.set(
             ADVERTISED_LISTENER,
@@ -144,6 +149,7 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), SettingsError>
     if let Some(directory) = file.remove("ksql.streams.state.dir") {
         plan.set(DIRECTORY, directory);
     }
+
     for (key, value) in
         Vec::from_iter(file.extract_if(.., |key, _| STREAMS_SETTINGS.contains(&key.as_str())))
     {
@@ -158,6 +164,7 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), SettingsError>
         );
     }
     plan.settings.extend(file.extract_if(.., |key, _| key.starts_with("headwater.")));
+
     // Allow non-loopback listeners, because ksqlDB listens on any configured address, and by
     // default on every interface.
     plan.set_default(ALLOW_PUBLIC, "true");

@@ -107,6 +107,7 @@ pub fn run(file: Properties, source: &str) -> Result<(), Failure> {
 /// returns the settings that were ignored.
 fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), SettingsError> {
     file.values_mut().for_each(|value| *value = value.trim().to_owned());
+
     let names = restrictions(&file, &[]).join(", ");
     if !names.is_empty() {
         return Err(SettingsError::NotEnforced {
@@ -115,6 +116,7 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), SettingsError>
             page: "docs/develop/registry.md",
         });
     }
+
     let mut plan = Plan::default();
     for names in REGISTRY_SETTINGS {
         // If a setting is given under both names, use the old name's value, as Confluent's registry
@@ -125,6 +127,7 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), SettingsError>
             plan.set(&format!("headwater.registry.{}", names[0]), value);
         }
     }
+
     let brokers =
         file.remove("kafkastore.bootstrap.servers").ok_or(SettingsError::NoBootstrapServers)?;
     let is_of_client = |key: &str| {
@@ -136,6 +139,7 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), SettingsError>
         file.extract_if(.., |key, _| is_of_client(key))
             .map(|(key, value)| (key["kafkastore.".len()..].to_owned(), value)),
     );
+
     let protocol = plan.client.get("security.protocol").map_or("PLAINTEXT", String::as_str);
     let fits = |broker: &&str| {
         broker
@@ -147,9 +151,11 @@ fn translate(mut file: Properties) -> Result<(Plan, Vec<String>), SettingsError>
         return Err(SettingsError::NoBroker { protocol: protocol.to_owned() });
     }
     plan.client.insert("bootstrap.servers".to_owned(), brokers.join(","));
+
     listen(&mut file, &mut plan)?;
     plan.settings.extend(file.extract_if(.., |key, _| key.starts_with("headwater.")));
     plan.set_default("headwater.registry.leader.eligibility", "true");
+
     // Allow non-loopback listeners, because Confluent's registry listens on any configured address,
     // and by default on every interface.
     plan.set_default(ALLOW_PUBLIC, "true");
@@ -181,6 +187,7 @@ pub(super) fn restrictions<'a>(file: &'a Properties, more: &[(&str, &str)]) -> V
 pub fn listen(file: &mut Properties, plan: &mut Plan) -> Result<(), SettingsError> {
     let default = format!("http://0.0.0.0:{}", file.remove("port").as_deref().unwrap_or("8081"));
     let listener = file.remove("listeners").filter(|it| !it.is_empty()).unwrap_or(default);
+
     let malformed = || SettingsError::MalformedListener { listener: listener.clone() };
     let (scheme, bound) =
         listener.split_once("://").filter(|_| !listener.contains(',')).ok_or_else(malformed)?;
@@ -190,6 +197,7 @@ pub fn listen(file: &mut Properties, plan: &mut Plan) -> Result<(), SettingsErro
         bound.trim_end_matches('/')
     );
     let (_, port) = address::split(&bound).map_err(|_| malformed())?;
+
     match scheme.to_ascii_lowercase().as_str() {
         "http" => {}
         "https" if file.contains_key("ssl.keystore.location") => {
@@ -205,6 +213,7 @@ pub fn listen(file: &mut Properties, plan: &mut Plan) -> Result<(), SettingsErro
         "https" => return Err(SettingsError::NoKeyStore { listener }),
         _ => return Err(malformed()),
     }
+
     if let Some(host) = file.remove("host.name").filter(|host| !host.is_empty()) {
         plan.set(
             ADVERTISED_LISTENER,

@@ -54,6 +54,7 @@ pub fn run(file: Properties, source: &str) -> Result<(), Failure> {
 
 fn translate(mut file: Properties) -> Result<Plan, SettingsError> {
     file.values_mut().for_each(|value| *value = value.trim().to_owned());
+
     let refused = restrictions(&file, RESTRICTIONS).join(", ");
     if !refused.is_empty() {
         return Err(SettingsError::NotEnforced {
@@ -62,10 +63,12 @@ fn translate(mut file: Properties) -> Result<Plan, SettingsError> {
             page: "docs/develop/rest-proxy.md",
         });
     }
+
     let mut plan = Plan::default();
     file.entry("port".to_owned()).or_insert_with(|| "8082".to_owned());
     listen(&mut file, &mut plan)?;
     plan.set(ALLOW_PUBLIC, "true");
+
     plan.client.insert("bootstrap.servers".to_owned(), "localhost:9092".to_owned());
     for (key, value) in file {
         let name = key.strip_prefix("client.").unwrap_or(&key);
@@ -88,6 +91,7 @@ fn translate(mut file: Properties) -> Result<Plan, SettingsError> {
             );
         }
     }
+
     Ok(plan)
 }
 

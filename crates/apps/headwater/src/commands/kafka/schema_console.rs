@@ -180,20 +180,24 @@ fn encoder(
     let setting =
         |name: &str| setup.properties.get(&format!("{side}.{name}")).map(|text| text.trim());
     let class = |name| setting(name).map(|class| class.rsplit('.').next().unwrap_or_default());
+
     let strategy = strategy(side, class("subject.name.strategy"))?;
     let subject = |name: Option<&str>| {
         strategy.subject(setup.topic, part == Part::Key, name).ok_or_else(|| {
             Failure(format!("{side}.subject.name.strategy needs a schema with a name."))
         })
     };
+
     let codec_in = |schema: &ResolvedSchema| -> Result<_, Failure> {
         let codec = schema.codec()?.clone().with_options(json_options(setup.properties));
         setting("schema.full.name")
             .map_or(Ok(codec.clone()), |name| codec.with_message(name).map_err(Failure::of))
     };
     let codec_of = |schema: SchemaText| codec_in(&*block_on(registry.resolve(schema))?);
+
     let flag = |key| is_true(setup.properties, key);
     let registers = flag("auto.register").or(flag("auto.register.schemas")).unwrap_or(true);
+
     let text =
         setting("schema.file").map(|file| schema_file::read_text(Path::new(file))).transpose()?;
     let references = Reference::parse_list(setting("refs").unwrap_or("[]"))?;
@@ -202,6 +206,7 @@ fn encoder(
         text,
         references,
     });
+
     let (codec, registration) = match (setting("schema.id"), given) {
         (Some(id), _) => {
             let id = id
@@ -241,6 +246,7 @@ fn encoder(
             )));
         }
     };
+
     let in_header = class("schema.id.serializer") == Some("HeaderSchemaIdSerializer");
     Ok(Encoder::new(
         codec,

@@ -43,6 +43,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         ));
         return 1;
     }
+
     let (daemon, arguments) = match arguments {
         [first, rest @ ..] if first == "-daemon" => (true, rest),
         all => (false, all),
@@ -55,6 +56,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
             Stop::Exit(1)
         })
     });
+
     match outcome {
         Ok(code) => i32::from(code != ExitCode::SUCCESS),
         Err(Stop::Exit(code)) => code,

@@ -24,6 +24,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         console.line(USAGE);
         return 0;
     }
+
     // Accept positional arguments: many scripts pass a configuration file, which Kafka's tool
     // ignores.
     let known = |word: &&String| {
@@ -34,6 +35,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         console.error_line(format!("{word} is not an option: nothing was stopped.\n\n{USAGE}"));
         return 1;
     }
+
     let value = |option: &str| {
         arguments
             .iter()
@@ -47,6 +49,7 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
              precedence",
         );
     }
+
     let found = nodes::own_folder().and_then(|folder| nodes::running(&folder));
     let (running, others): (Vec<_>, Vec<_>) = match found {
         Ok(running) => running.into_iter().partition(|node| node.command == STARTER),
@@ -65,11 +68,13 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
         }
         return 1;
     }
+
     let chosen: Vec<u32> =
         running.iter().filter(|it| is_meant(it, roles, id)).map(|running| running.pid).collect();
     if chosen.is_empty() {
         return 0;
     }
+
     let signal = std::env::var("SIGNAL").unwrap_or_else(|_| "TERM".to_owned());
     let sent =
         Command::new("kill").args(["-s", &signal]).args(chosen.iter().map(u32::to_string)).status();

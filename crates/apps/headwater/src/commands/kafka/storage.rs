@@ -48,6 +48,7 @@ fn format_options(parser: Parser) -> Parser {
                    0@example.com:8082:JEXY6aqzQY-32P5TStzaFg,1@example.com:8083:MvDxzVmcRsaTz33bUuRU6A,2@example.com:8084:07R5amHmR32VDA6jHkGbTA\n\
                    . When setting this flag, the controller.quorum.voters config must not be set, \
                    and controller.quorum.bootstrap.servers is set instead.";
+
     config(parser)
         .argument(option(&["--cluster-id", "-t"], "The cluster ID to use.").required())
         .argument(option(&["--add-scram", "-S"], scram).append())
@@ -114,9 +115,11 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     let (format, arguments) = headwater_tools::format::take(arguments)?;
     let parser = options();
     let values = parse(&parser, &arguments).map_err(|halt| Stop::Exit(halt.show(console)))?;
+
     if let Some(file) = values.text("config") {
         settings::check(&load_properties(&file)?).map_err(|failure| config_exception(&failure))?;
     }
+
     let command = match values.command() {
         "version-mapping" => {
             let release = values.text("release_version").unwrap_or_else(|| LATEST.to_owned());
@@ -135,6 +138,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         "info" => StorageCommand::Info { config: config_path(&values) },
         _ => StorageCommand::Format(format_arguments(&values)?),
     };
+
     let (lines, outcome) = execute(&command);
     for line in lines {
         console.line(line);

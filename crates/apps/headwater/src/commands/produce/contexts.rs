@@ -40,6 +40,7 @@ impl ContextCheck {
         let Some(source) = record.topic.as_deref().filter(|source| *source != topic) else {
             return;
         };
+
         // Skip dead letters: their schema ids are resolved in the schema context of the source
         // topic named in their headers.
         let headers =
@@ -47,17 +48,20 @@ impl ContextCheck {
         if headwater_redrive::source_topic(headers).is_some() {
             return;
         }
+
         for (part, bytes) in
             [(Part::Key, record.key.as_deref()), (Part::Value, record.value.as_deref())]
         {
             let (Some(registry), Some(bytes)) = (&self.registry, bytes) else { continue };
             let Ok(frame) = Frame::read(id_header(part, &record.headers), bytes) else { continue };
+
             let (old, new) = (topic_subject(source, part), topic_subject(topic, part));
             if self.checked.len() >= MAX_CHECKED_IDS
                 || !self.checked.insert((old.clone(), frame.id))
             {
                 continue;
             }
+
             let outcome = differs(registry, &old, &new, frame.id);
             match outcome {
                 Ok(true) => eprintln!(

@@ -26,12 +26,14 @@ impl<'a> Mistakes<'a> {
         let key = record.key.as_deref();
         let value = record.value.as_deref().unwrap_or_default();
         let mut warnings = Vec::new();
+
         if is_first(&mut self.saw_carriage_return, || value.contains(&b'\r')) {
             warnings.push(
                 r"contains carriage returns, which do not end a record. `tr '\r' '\n'` converts them."
                     .to_owned(),
             );
         }
+
         let Some(separator) = self.separator else { return warnings };
         if is_first(&mut self.saw_missing_separator, || key.is_none()) {
             let hint =
@@ -40,6 +42,7 @@ impl<'a> Mistakes<'a> {
                 "does not contain the separator `{separator}`; such lines get no key.{hint}"
             ));
         }
+
         let opens_quote = |key: &[u8]| {
             key.starts_with(b"\"") && key.iter().filter(|it| **it == b'"').count() % 2 == 1
         };
@@ -50,6 +53,7 @@ impl<'a> Mistakes<'a> {
                     .to_owned(),
             );
         }
+
         warnings
     }
 }

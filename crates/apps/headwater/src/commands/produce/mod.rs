@@ -102,6 +102,7 @@ async fn send_lines(
     let mut line = Vec::new();
     let mut number = 0;
     let mut may_need_schema = false;
+
     while input
         .read_until(b'\n', &mut line)
         .map_err(|error| Failure::about("standard input", error))?
@@ -122,6 +123,7 @@ async fn send_lines(
                 );
             }
         }
+
         for warning in mistakes.check(&record) {
             eprintln!("Warning: line {number} {warning}");
         }
@@ -135,6 +137,7 @@ async fn send_lines(
                 },
             )
             .await?;
+
         line.clear();
         if !input.buffer().contains(&b'\n') {
             writer.flush().await?;
@@ -143,6 +146,7 @@ async fn send_lines(
             }
         }
     }
+
     writer.flush().await
 }
 
@@ -157,11 +161,13 @@ async fn import(
     let mut has_ended = false;
     let mut oldest_ms: Option<i64> = None;
     let mut contexts = ContextCheck::new(arguments);
+
     loop {
         let next = importer.next_record();
         for (line, warning) in importer.take_warnings() {
             eprintln!("Warning: line {line} {warning}");
         }
+
         match next {
             Ok(Some(imported)) => {
                 oldest_ms = oldest_ms.into_iter().chain(imported.timestamp).min();

@@ -92,6 +92,7 @@ pub fn importer(arguments: &ProduceArguments) -> Result<Option<Importer>, Failur
         None if given.schema.is_none() && given.key_schema.is_none() => return Ok(None),
         None => None,
     };
+
     let separator =
         arguments.key_separator.clone().filter(|it| !it.is_empty()).map(KeySource::Separator);
     if separator.is_some() && matches!(format, Some(Format::Csv | Format::Export)) {
@@ -103,6 +104,7 @@ pub fn importer(arguments: &ProduceArguments) -> Result<Option<Importer>, Failur
             "--key-schema needs keys: add --key-separator or --key-column.".to_owned(),
         ));
     }
+
     Ok(Some(Importer::new(Options {
         format,
         key,
@@ -133,6 +135,7 @@ fn open(arguments: &ProduceArguments, part: Part, name: &str) -> Result<Register
     let options = if part == Part::Value { &arguments.schema } else { &SchemaArguments::default() };
     let about = |error| Failure::about(name, error);
     let file = Path::new(name);
+
     let (subject, text, registration) = match (!file.is_file())
         .then(|| block_on(registry.version(name, Version::Latest)))
     {
@@ -150,8 +153,10 @@ fn open(arguments: &ProduceArguments, part: Part, name: &str) -> Result<Register
     if let Some(message) = &options.message {
         codec = codec.with_message(message).map_err(|error| Failure::about(name, error))?;
     }
+
     let register = || block_on(registry.register(&subject, schema.source(), false));
     let id = SchemaId::Id(registration.map_or_else(register, Ok).map_err(about)?.id);
+
     if subject != own_subject
         && block_on(registry.schema_in(&own_subject, id))
             .map_or_else(|error| error.is_not_found(), |found| !found.is_same(&schema))

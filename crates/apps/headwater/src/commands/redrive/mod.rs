@@ -114,10 +114,12 @@ impl RedriveArguments {
             .map(Filter::parse)
             .transpose()
             .map_err(|error| Failure::about("--filter", error))?;
+
         let replacements: Result<Vec<Edit>, _> =
             self.replace.chunks(2).map(|pair| Edit::replace(&pair[0], &pair[1])).collect();
         let mut edits = replacements.map_err(|error| Failure::about("--replace", error))?;
         edits.extend(self.set.iter().chain(&self.unset).cloned());
+
         Ok(Options {
             cause: self.cause.clone(),
             source: self.source.clone(),
@@ -175,6 +177,7 @@ async fn redrive(
         sent.set(progress.sent);
         if is_interrupted.get() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     };
+
     if !arguments.execute {
         return Ok(headwater_redrive::preview(
             clients,
@@ -184,6 +187,7 @@ async fn redrive(
         )
         .await?);
     }
+
     let signals = async {
         runtime.shutdown_signal().await?;
         is_interrupted.set(true);
@@ -203,6 +207,7 @@ async fn redrive(
         Either::Second(Err(error)) => format!("Cannot handle signals: {error}"),
         Either::First(Ok(_)) | Either::Second(Ok(_)) => "Interrupted.".to_owned(),
     };
+
     Err(Failure(format!(
         "{reason}\nSent {} before that. The same command continues with the others.",
         text::letters(sent.get())

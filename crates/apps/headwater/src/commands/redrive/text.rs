@@ -38,6 +38,7 @@ fn remedy(reason: SkipReason) -> &'static str {
 
 fn show_tables(report: &Report, now_ms: i64, console: &mut Console) {
     let or_dash = |text: &str| if text.is_empty() { "-".to_owned() } else { text.to_owned() };
+
     let mut causes =
         Table::new(&["CAUSE", "SOURCE", "LETTERS", "OLDEST", "NEWEST", "FIRST MESSAGE"]);
     for row in &report.causes {
@@ -60,6 +61,7 @@ fn show_tables(report: &Report, now_ms: i64, console: &mut Console) {
             or_dash(&message),
         ]);
     }
+
     let mut skipped = Table::new(&["SKIPPED", "FIRST LETTER", "REASON"]);
     for row in &report.skipped {
         let first = format!("partition {}, offset {}", row.partition, row.offset);
@@ -69,11 +71,13 @@ fn show_tables(report: &Report, now_ms: i64, console: &mut Console) {
             format!("{}{}", row.message, remedy(row.reason)),
         ]);
     }
+
     let mut edit = Table::new(&["EDIT", "FIRST VALUE"]);
     if let Some(example) = &report.edit_example {
         edit.row(["before", example.before.as_str()]);
         edit.row(["after", example.after.as_str()]);
     }
+
     for (table, is_empty) in [
         (causes, report.causes.is_empty()),
         (skipped, report.skipped.is_empty()),
@@ -88,6 +92,7 @@ fn show_tables(report: &Report, now_ms: i64, console: &mut Console) {
 
 pub fn show(report: &Report, arguments: &RedriveArguments, now_ms: i64, console: &mut Console) {
     show_tables(report, now_ms, console);
+
     let targets =
         report.targets.iter().map(|target| target.topic.as_str()).collect::<Vec<_>>().join(", ");
     let mut summary = match (arguments.execute, report.selected) {
@@ -106,12 +111,15 @@ pub fn show(report: &Report, arguments: &RedriveArguments, now_ms: i64, console:
         summary.push_str(" --max-messages was reached before the end of the topic.");
     }
     console.line(summary);
+
     for warning in report.warnings() {
         console.line(format!("Warning: {warning}"));
     }
+
     if arguments.execute || report.selected == 0 {
         return;
     }
+
     if let Some(to) =
         arguments.to.as_ref().filter(|to| report.targets.iter().all(|target| target.topic != **to))
     {

@@ -72,6 +72,7 @@ fn spring_variables(environment: &Properties) -> Result<Properties, Failure> {
 pub(super) fn kafbat_settings(environment: &Properties) -> Result<Properties, Failure> {
     let variables = spring_variables(environment)?;
     let mut given = settings_after("KAFKA_CLUSTERS_0_", &variables)?;
+
     let mut settings = Properties::new();
     if let (Some(user), Some(password)) =
         (given.remove("schemaregistryauth.username"), given.remove("schemaregistryauth.password"))
@@ -81,6 +82,7 @@ pub(super) fn kafbat_settings(environment: &Properties) -> Result<Properties, Fa
             format!("{user}:{password}"),
         );
     }
+
     for (key, value) in given {
         let name = match key.replace('.', "").as_str() {
             "bootstrapservers" => "client.bootstrap.servers",
@@ -95,6 +97,7 @@ pub(super) fn kafbat_settings(environment: &Properties) -> Result<Properties, Fa
         settings.insert(name.replacen("properties.", CLIENT, 1), value);
     }
     settings.extend(variables.get("SERVER_PORT").map(|port| ("port".to_owned(), port.clone())));
+
     for name in variables
         .keys()
         .filter(|name| name.starts_with("KAFKA_CLUSTERS_1_") || name.starts_with("SERVER_SERVLET_"))

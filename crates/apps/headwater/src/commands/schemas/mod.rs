@@ -113,6 +113,7 @@ type Report = (String, Value);
 
 pub fn run(arguments: &SchemasArguments) -> Result<ExitCode, Failure> {
     refuse_name_before_verb(arguments.subject.as_ref(), arguments.command.is_some())?;
+
     let registry = arguments.registry.require(&arguments.server);
     let (text, json) = match &arguments.command {
         Some(SchemasCommand::Delete { subjects, permanent }) => {
@@ -158,6 +159,7 @@ pub fn run(arguments: &SchemasArguments) -> Result<ExitCode, Failure> {
             }
         },
     };
+
     arguments.format.print(&text, &json)?;
     Ok(ExitCode::SUCCESS)
 }
@@ -214,9 +216,11 @@ fn show(
         );
         (version_json(&found), found.schema)
     };
+
     for reference in &schema.references {
         eprintln!("Reference: {}={}@{}", reference.name, reference.subject, reference.version);
     }
+
     json["schemaType"] = schema.format.as_str().into();
     json["references"] = json!(schema.references);
     json["schema"] = schema.text.as_str().into();
@@ -243,6 +247,7 @@ fn diff(
         [new] => ["latest".to_owned(), new.clone()],
         [old, new, ..] => [old.clone(), new.clone()],
     };
+
     let load = |side: &str| -> Result<(String, Arc<ResolvedSchema>), Failure> {
         let (name, owner, schema) = if is_version(side) {
             let found = block_on(
@@ -257,6 +262,7 @@ fn diff(
         Ok((name, schema))
     };
     let ((old_name, old), (new_name, new)) = (load(&sides[0])?, load(&sides[1])?);
+
     let lines = |schema: &ResolvedSchema| {
         let references = schema
             .source()
@@ -276,6 +282,7 @@ fn diff(
     if changes.is_empty() {
         return Ok((format!("{old_name} and {new_name} are the same.\n"), json));
     }
+
     let mut out = format!("--- {old_name}\n+++ {new_name}\n{changes}");
     for (direction, (reader, reader_role), (writer, writer_role)) in
         [("Backward", (&new, "new"), (&old, "old")), ("Forward", (&old, "old"), (&new, "new"))]
@@ -292,6 +299,7 @@ fn diff(
         json[format!("{}Problems", direction.to_lowercase())] = problem_list(&problems);
         out += &problems;
     }
+
     Ok((out, json))
 }
 

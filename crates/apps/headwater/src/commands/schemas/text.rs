@@ -15,10 +15,12 @@ pub fn pretty(format: SchemaType, stored: &str) -> String {
     if format == SchemaType::Protobuf {
         return stored.trim_end().to_owned() + "\n";
     }
+
     let mut out = String::new();
     let mut depth = 0_usize;
     let mut chars = stored.chars().peekable();
     let new_line = |out: &mut String, depth| out.extend(["\n", &"  ".repeat(depth)]);
+
     while let Some(c) = chars.next() {
         if matches!(c, '}' | ']') {
             depth = depth.saturating_sub(1);
@@ -46,6 +48,7 @@ pub fn pretty(format: SchemaType, stored: &str) -> String {
             _ => {}
         }
     }
+
     out + "\n"
 }
 

@@ -112,6 +112,7 @@ fn of(mut texts: Texts, variables: Texts, secrets: &Path) -> Result<FromEnv, Fai
     if !texts.contains_key("process.roles") {
         alone(&mut texts)?;
     }
+
     let advertised = texts.get("advertised.listeners").filter(|value| !value.is_empty()).cloned();
     if texts.get("process.roles").is_some_and(|roles| roles == "controller") {
         if advertised.is_some() {
@@ -123,8 +124,10 @@ fn of(mut texts: Texts, variables: Texts, secrets: &Path) -> Result<FromEnv, Fai
     } else if let Some(advertised) = advertised {
         texts.entry("listeners".to_owned()).or_insert_with(|| everywhere(&advertised));
     }
+
     secrets::resolve(&mut texts, secrets)?;
     jaas_file::apply(&mut texts, variables.get("KAFKA_OPTS").map_or("", String::as_str))?;
+
     // Default the replication factors and minimum ISR to 1 only for a single controller. With
     // several, keep Kafka's defaults, because a single replica of the offsets topic would be lost
     // with its node.
@@ -137,6 +140,7 @@ fn of(mut texts: Texts, variables: Texts, secrets: &Path) -> Result<FromEnv, Fai
             texts.entry(key).or_insert(value);
         }
     }
+
     let cluster_id = variables.get("CLUSTER_ID").filter(|id| !id.is_empty());
     Ok(FromEnv {
         texts,
@@ -179,12 +183,14 @@ fn alone(texts: &mut Texts) -> Result<(), Failure> {
                 .to_owned(),
         ));
     }
+
     if let Some(id) = texts.get("broker.id").cloned() {
         texts.entry("node.id".to_owned()).or_insert(id);
     }
     for (key, value) in DEFAULTS {
         texts.entry((*key).to_owned()).or_insert_with(|| (*value).to_owned());
     }
+
     let controller = texts["controller.listener.names"].clone();
     if !texts.contains_key("listeners") {
         let advertised =
@@ -192,6 +198,7 @@ fn alone(texts: &mut Texts) -> Result<(), Failure> {
         let listeners = everywhere(advertised);
         texts.insert("listeners".to_owned(), listeners);
     }
+
     if let Some(listeners) = texts.get_mut("listeners")
         && !names(listeners).any(|name| name == controller)
     {
@@ -201,6 +208,7 @@ fn alone(texts: &mut Texts) -> Result<(), Failure> {
         let voter = format!("{}@localhost:{port}", texts["node.id"]);
         texts.entry("controller.quorum.voters".to_owned()).or_insert(voter);
     }
+
     if let Some(map) = texts.get_mut("listener.security.protocol.map")
         && !names(map).any(|name| name == controller)
     {
@@ -308,8 +316,10 @@ mod tests {
             ("KAFKA_SSL_CLIENT_AUTH", "required"),
         ]);
         let read = || super::of(Texts::new(), variables.clone(), &secrets);
+
         let missing = read().expect_err("no files");
         assert!(missing.0.starts_with("KAFKA_SSL_KEYSTORE_FILENAME names "), "{missing}");
+
         let files =
             [("keystore_creds", "one\n"), ("key_creds", "two\r\n"), ("truststore_creds", "three")];
         for (name, text) in files.into_iter().chain([("keystore.jks", ""), ("truststore.jks", "")])
@@ -317,6 +327,7 @@ mod tests {
             std::fs::write(secrets.join(name), text).expect("written");
         }
         let found = read().expect("valid").texts;
+
         let passwords = ["ssl.keystore.password", "ssl.key.password", "ssl.truststore.password"];
         assert_eq!(passwords.map(|setting| found[setting].as_str()), ["one", "two", "three"]);
         assert_eq!(Path::new(&found["ssl.keystore.location"]), secrets.join("keystore.jks"));
@@ -351,8 +362,10 @@ mod tests {
             ("KAFKA_LISTENER_NAME_OWN_PLAIN_SASL_JAAS_CONFIG", &own),
             ("KAFKA_OPTS", &options),
         ]);
+
         let missing = of(Texts::new(), variables.clone()).expect_err("no file");
         assert!(missing.0.starts_with("KAFKA_OPTS names the JAAS file "), "{missing}");
+
         let text = format!(
             "\u{feff}KafkaServer {{\r\n  {plain} required // the broker\r\n  username=\"admin\" \
              password=\"a;}}\" user_admin=\"a;}}\";\r\n  {plain} required user_bob=\"b\";\r\n}};\n\
@@ -361,6 +374,7 @@ mod tests {
         std::fs::write(&file, text).expect("written");
         let config = settings::check(&of(Texts::new(), variables).expect("valid").texts)
             .expect("a node starts with it");
+
         let passwords = |listener: &str| {
             let logins = config.logins(listener).expect("it has SASL");
             ["admin", "bob", "eve", "own"]
@@ -407,6 +421,7 @@ mod tests {
             ("KAFKA_ADVERTISED_LISTENERS", "A://host:1,B://[::1]:2"),
             ("CLUSTER_ID", "c"),
         ]);
+
         let found = of(file, variables).expect("valid");
         let expected = texts(&[
             ("node.id", "7"),
@@ -421,12 +436,15 @@ mod tests {
             ("share.coordinator.state.topic.min.isr", "1"),
         ]);
         assert_eq!((found.texts, found.cluster_id.as_str()), (expected, "c"));
+
         let nothing = of(Texts::new(), Texts::new()).expect("valid");
         assert_eq!(nothing.cluster_id, DEFAULT_CLUSTER_ID);
+
         let own =
             of(Texts::new(), texts(&[("KAFKA_HEADWATER_FAULTS", "fetch:1x:drop")])).expect("valid");
         assert_eq!(own.texts["headwater.faults"], "fetch:1x:drop");
         assert_eq!(own.texts.len(), nothing.texts.len() + 1, "the rest is as without any");
+
         let controller = texts(&[
             ("KAFKA_PROCESS_ROLES", "controller"),
             ("KAFKA_ADVERTISED_LISTENERS", "A://host:1"),
@@ -443,6 +461,7 @@ mod tests {
             }
             settings::check(&found.texts).expect("a node starts with it");
         };
+
         let everywhere = "PLAINTEXT://0.0.0.0:9092,CONTROLLER://:9093";
         is(
             of(&[]).expect("valid"),
@@ -452,6 +471,7 @@ mod tests {
             of(&[("KAFKA_NUM_PARTITIONS", "3")]).expect("valid"),
             &[("num.partitions", "3"), ("listeners", everywhere)],
         );
+
         // Environment variables written for a ZooKeeper-mode broker also start a single-node
         // cluster, once `zookeeper.connect` is removed.
         let old = [
@@ -472,6 +492,7 @@ mod tests {
                 ),
             ],
         );
+
         let zookeeper =
             of(&[("KAFKA_ZOOKEEPER_CONNECT", "zookeeper:2181")]).expect_err("there is none");
         assert!(zookeeper.0.contains("Remove this variable"), "{zookeeper}");

@@ -56,17 +56,20 @@ pub fn run(arguments: &ServerArguments) -> Result<ExitCode, Failure> {
         }
     };
     settings::apply_overrides(&mut texts, &arguments.overrides)?;
+
     let variable = std::env::var("HEADWATER_TIERED_STORAGE")
         .ok()
         .filter(|it| arguments.from_env && !it.is_empty());
     if let Some(location) = arguments.tiered_storage.as_ref().or(variable.as_ref()) {
         crate::object_store::apply_location(&mut texts, location)?;
     }
+
     let config = settings::check(&texts)?;
     let services = settings::services(&texts)?.beside(&config, Demand::None)?;
     if let Some(cluster_id) = &cluster_id {
         first_format::if_new(&config, cluster_id, Levels::DEFAULT, BTreeMap::new())?;
     }
+
     let ready = Ready {
         command: "server",
         services,

@@ -34,11 +34,13 @@ pub fn start(directory: &Path, port_file: Option<&Path>, quiet: bool) -> Result<
             "A node runs on {directory} already. `{program} stop {port}` stops it."
         )));
     }
+
     let is_new_cluster = !data_directory::is_of_node(directory);
     let mut process = Detached::spawn(
         directory,
         std::env::args_os().skip(1).filter(|word| word != "--background"),
     )?;
+
     // No timeout: log recovery may take minutes, and Ctrl-C here does not stop the node.
     let mut next_report = Instant::now() + REPORT_INTERVAL;
     let mut reported = None;
@@ -49,6 +51,7 @@ pub fn start(directory: &Path, port_file: Option<&Path>, quiet: bool) -> Result<
         {
             break node;
         }
+
         if Instant::now() >= next_report {
             let cause = process.cause_of_wait();
             if let Some(text) = cause.as_ref().filter(|_| cause != reported) {
@@ -58,6 +61,7 @@ pub fn start(directory: &Path, port_file: Option<&Path>, quiet: bool) -> Result<
         }
         std::thread::sleep(INTERVAL);
     };
+
     if !quiet {
         let program = banner::program();
         let port = node.port().unwrap_or_default();
@@ -67,6 +71,7 @@ pub fn start(directory: &Path, port_file: Option<&Path>, quiet: bool) -> Result<
         let written = io::stdout().lock().write_all(text.as_bytes());
         written.map_err(|error| Failure::about("standard output", error))?;
     }
+
     Ok(node)
 }
 

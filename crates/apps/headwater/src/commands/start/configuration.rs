@@ -45,6 +45,7 @@ pub fn configuration(
             "{text}: a directory with a comma in its name cannot hold data (log.dirs is a list)"
         )));
     }
+
     let mut texts = member.properties(text);
     if let Some(secured) = secured {
         secured.configure(&mut texts);
@@ -58,6 +59,7 @@ pub fn configuration(
         texts.insert("headwater.faults".to_owned(), arguments.preparations.faults.join(","));
     }
     services::allow_short_sessions(member, arguments, &mut texts);
+
     settings::apply_overrides(&mut texts, &arguments.overrides)?;
     if let Some(location) = tiered::location(&directory, arguments.tiered_storage.as_deref())? {
         if Path::new(&location).starts_with(&directory) {
@@ -67,16 +69,19 @@ pub fn configuration(
         }
         crate::object_store::apply_location(&mut texts, &location)?;
     }
+
     if secured.is_some() {
         secure::add_super_users(&mut texts);
         let services = Plan::of_node(&texts)?;
         state::protect(&services.settings, &mut texts);
+
         // Protect the remote log metadata topic even without tiered storage: brokers would trust
         // its records once that is enabled.
         state::add_names(&mut texts, "headwater.acl.protected.topics", METADATA_TOPIC);
         protected_names::add_stored(&directory, &mut texts)?;
         secure::accept_sign_on(&services, &mut texts);
     }
+
     let config = settings::check(&texts)?;
     if !arguments.allow_public {
         private::check(&config)?;

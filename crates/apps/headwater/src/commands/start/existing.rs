@@ -17,6 +17,7 @@ pub fn nodes(root: &Path, count: u16) -> Result<Vec<PathBuf>, Failure> {
     let members: Vec<Membership> =
         found.iter().map(|it| Membership::read(it).unwrap_or_default()).collect();
     let Some(newest) = members.iter().max_by_key(|it| it.last_offset) else { return Ok(found) };
+
     if found.len() < usize::from(count)
         && newest.last_offset.is_none()
         && found.iter().all(|it| has_never_run(it))
@@ -28,12 +29,14 @@ pub fn nodes(root: &Path, count: u16) -> Result<Vec<PathBuf>, Failure> {
             .try_for_each(|it| unformat(it).map_err(|error| Failure::about(it.display(), error)))?;
         return Ok(Vec::new());
     }
+
     for (directory, member) in found.iter().zip(&members) {
         checks::not_removed(directory)?;
         if member.brokers.contains(&member.node_id) && !newest.contains(member.node_id) {
             return Err(checks::removed(directory));
         }
     }
+
     let mut absent = newest.others();
     absent.retain(|id| members.iter().all(|it| it.node_id != *id));
     if found.len() != usize::from(count) {
@@ -47,6 +50,7 @@ pub fn nodes(root: &Path, count: u16) -> Result<Vec<PathBuf>, Failure> {
             root.display()
         );
     }
+
     Ok(found)
 }
 

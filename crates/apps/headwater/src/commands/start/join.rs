@@ -47,10 +47,12 @@ pub fn prepare(folder: &Path, server: &str, arguments: &StartArguments) -> Resul
     if nodes::node_on(folder)?.is_some() {
         return Err(occupied("belongs to a node that runs"));
     }
+
     let mut member = Member::of(folder, arguments)?;
     let formatted = storage::read_meta_properties(folder)
         .map_err(|error| Failure::about(folder.display(), error))?;
     let Some(formatted) = formatted else { return first(folder, server, member, arguments) };
+
     let given = client(server, Secured::of(folder, arguments)?.as_ref(), LATER_TIMEOUT_MS)?;
     let look = async |runtime| open(&runtime, server, given).await?.view().await;
     match reach(server).and_then(|_| headwater_client::run(look)) {
@@ -75,11 +77,13 @@ fn first(
     arguments: &StartArguments,
 ) -> Result<(), Failure> {
     let own = reach(server)?;
+
     let local = credentials::node_at(server).filter(|node| node.command == "start");
     let local_directory = local.as_ref().and_then(|node| node.data.first()).map(Path::new);
     let requested = arguments.tiered_storage.as_deref();
     let location = tiered::location(local_directory.unwrap_or(folder), requested)?;
     let arguments = &StartArguments { tiered_storage: location.clone(), ..arguments.clone() };
+
     // Join the existing node's services (such as Connect) only if that node is on this machine,
     // because they listen on loopback by default.
     let has_services = local.as_ref().is_some_and(|node| node.services.is_some());
@@ -87,17 +91,20 @@ fn first(
         member.shared_services =
             Some(Member::of(directory, &StartArguments::default())?.services_to_share(directory));
     }
+
     let secured = Secured::of_joining(folder, server, arguments)?;
     let given = client(server, secured.as_ref(), FIRST_TIMEOUT_MS)?;
     headwater_client::run(async |runtime| {
         let session = open(&runtime, server, given).await?;
         let view = session.view().await?;
+
         if arguments.listen.is_none() {
             member.listen.host = own.to_string();
             member.listen.port = free_port(own, &member, &view)?;
         }
         check_addresses(&view, server, &member)?;
         enter(&mut member, &view);
+
         // Validate the configuration and listeners first, so that an invalid setup does not use up
         // a node id.
         let config = configuration(folder, &member, arguments, secured.as_ref())?;
@@ -105,9 +112,11 @@ fn first(
         if !config.remote_log().is_enabled {
             check_not_tiered(&session, &view).await?;
         }
+
         member.node_id = claim_id(&session, &view).await?;
         let config = configuration(folder, &member, arguments, secured.as_ref())?;
         member.save(folder)?;
+
         // Store the tiered storage location. A location given on the command line is stored later,
         // after the node has started with it.
         tiered::store(folder, location.as_deref().filter(|_| requested.is_none()))?;
@@ -238,6 +247,7 @@ fn check_addresses(view: &View, server: &str, member: &Member) -> Result<(), Fai
     let brokers = view.members.values().filter_map(|it| it.broker.as_ref());
     let known = brokers.chain(view.controllers().map(|(_, at)| at)).chain([&member.listen]);
     let taken: Vec<u16> = known.map(|at| at.port).collect();
+
     for (id, node) in &view.members {
         let Some((_, at)) = &node.controller else { continue };
         match (address::is_loopback(&at.host), is_private) {
@@ -370,9 +380,11 @@ mod tests {
                 .map(|failure| failure.0)
                 .unwrap_or_default()
         };
+
         assert_eq!(check("127.0.0.1", "localhost:9092", "127.0.0.1"), "");
         assert_eq!(check("host", "host:9092", "other"), "");
         assert!(check("host", "host:9092", "127.0.0.1").ends_with("Add --listen HOST:PORT."));
+
         let said = check("127.0.0.1", "host:9092", "other");
         assert!(
             said.contains(

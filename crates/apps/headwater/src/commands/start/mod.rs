@@ -50,15 +50,18 @@ pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
         end_with_parent()
             .map_err(|error| Failure::about("the process that started this one", error))?;
     }
+
     if let Some(count) = arguments.cluster {
         return several::run(count, arguments, None);
     }
+
     if !arguments.ephemeral && arguments.detached_in.is_none() {
         check_before_start(&data_directory::choose(arguments.data.as_deref())?, arguments)?;
     }
     if let Some(server) = joins(arguments) {
         join::prepare(&data_directory::choose(arguments.data.as_deref())?, server, arguments)?;
     }
+
     if arguments.background {
         let directory = if arguments.ephemeral {
             ephemeral::new_path()?
@@ -70,17 +73,20 @@ pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
         let secured = Secured::of(&directory, arguments)?;
         let config = configuration(&directory, &member, arguments, secured.as_ref())?;
         services::plan(&member, arguments, &config, secured.as_ref())?;
+
         let node = background::start(&directory, arguments.port_file.as_deref(), arguments.quiet)?;
         if joins(arguments).is_some() {
             join::complete_in_background(&node, arguments.quiet, arguments.balance)?;
         }
         return Ok(ExitCode::SUCCESS);
     }
+
     if arguments.detached_in.is_some()
         && let Err(error) = leave_terminal()
     {
         tracing::warn!(%error, "this node ends with its terminal");
     }
+
     let given = arguments.detached_in.as_deref().or(arguments.data.as_deref());
     if !arguments.ephemeral {
         return run_in(&data_directory::choose(given)?, None, Purpose::Start, arguments);
@@ -151,6 +157,7 @@ fn run_in(
             directory.display()
         )));
     }
+
     let secured = Secured::of(directory, arguments)?;
     let member = Member::of(directory, arguments)?;
     let config = configuration(directory, &member, arguments, secured.as_ref())?;
@@ -158,6 +165,7 @@ fn run_in(
     if let Some(secured) = &secured {
         secured.write(&config, services::host_names(services.as_ref()))?;
     }
+
     let is_new_cluster = !data_directory::is_of_node(directory);
     prepare_storage(&config, secured.is_some())?;
     if crate::nodes::node_on(directory).ok().flatten().is_none() {
@@ -166,6 +174,7 @@ fn run_in(
     if is_new_cluster {
         tracing::info!("the data directory was empty, so a new cluster was created");
     }
+
     let (quiet, balances) = (arguments.quiet, arguments.balance);
     let complete: &PostStartTask = &move |runtime, node| {
         Box::pin(async move {
@@ -182,6 +191,7 @@ fn run_in(
         Purpose::Run(companion) => ("run", Some(companion), None),
         Purpose::Demo(applications) => ("demo", None, Some(applications)),
     };
+
     // Store the protected resource names just before the node is ready: no service has written yet,
     // and a failed start stores nothing.
     let is_secured = secured.is_some();
@@ -189,6 +199,7 @@ fn run_in(
         tiered::store(directory, arguments.tiered_storage.as_deref())?;
         if is_secured { protected_names::store(directory, &arguments.overrides) } else { Ok(()) }
     };
+
     let ready = Ready {
         before_ready: Some(store_options),
         then,

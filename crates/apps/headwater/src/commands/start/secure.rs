@@ -54,6 +54,7 @@ impl Secured {
             std::path::absolute(folder).map_err(|error| Failure::about(folder.display(), error))?;
         let is_secured = folder.join(AUTHORITY_KEY_FILE).exists();
         let lacks_key = !is_secured && was_secured(&folder);
+
         if arguments.insecure {
             if is_secured || lacks_key {
                 tracing::warn!(
@@ -63,6 +64,7 @@ impl Secured {
             }
             return Ok(None);
         }
+
         // With `--join`, never create a new CA: the node could not connect to the others.
         if lacks_key && (!arguments.secure || arguments.join.is_some()) {
             return Err(Failure(format!(
@@ -76,6 +78,7 @@ impl Secured {
         if !is_secured && !arguments.secure {
             return Ok(None);
         }
+
         let password =
             if is_secured { password_in(&folder.join(CLIENT_FILE))? } else { new_password()? };
         Ok(Some(Self { folder, password }))
@@ -117,6 +120,7 @@ impl Secured {
         for (_, listeners) in texts.iter_mut().filter(|(key, _)| key.ends_with("listeners")) {
             *listeners = listeners.replace("PLAINTEXT://", &format!("{LISTENER}://"));
         }
+
         let module = format!(
             "{MODULE} required username=\"{USER}\" password=\"{0}\" user_{USER}=\"{0}\";",
             self.password
@@ -128,6 +132,7 @@ impl Secured {
         );
         let node_file = self.folder.join(NODE_FILE).display().to_string();
         let authority_file = self.folder.join(AUTHORITY_FILE).display().to_string();
+
         let entries = [
             ("listener.security.protocol.map", "SASL_SSL:SASL_SSL,CONTROLLER:SASL_SSL"),
             ("inter.broker.listener.name", LISTENER),

@@ -36,6 +36,7 @@ pub fn plan(
     let mut texts = Properties::new();
     settings::apply_overrides(&mut texts, &arguments.overrides)?;
     let mut plan = settings::services(&texts)?;
+
     let demand = demand(member, arguments);
     match arguments.services.as_deref() {
         Some(OFF) if arguments.usual_ports => {
@@ -51,6 +52,7 @@ pub fn plan(
         None | Some(ON | AUTO) => {}
         Some(listener) => plan.set(LISTENER, listener),
     }
+
     for (key, is_set) in
         [(USUAL_PORTS, arguments.usual_ports), (ALLOW_PUBLIC, arguments.allow_public)]
     {
@@ -68,6 +70,7 @@ pub fn plan(
     if let Some(secured) = secured {
         secured.configure_services(&mut plan);
     }
+
     let mut plan = plan.beside(config, demand)?;
     // Leave the services' default port free for the cluster's first node.
     if let Some(plan) = plan.as_mut().filter(|_| {

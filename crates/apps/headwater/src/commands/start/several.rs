@@ -55,6 +55,7 @@ pub fn run(
                 .to_owned(),
         ));
     }
+
     let ephemeral =
         arguments.ephemeral.then(|| Ephemeral::at(ephemeral::new_path()?)).transpose()?;
     let root = data_directory::of_cluster(
@@ -62,9 +63,11 @@ pub fn run(
     )?;
     let PreparedCluster { directories, plan, _controller_ports } =
         prepare(&root, count, arguments)?;
+
     headwater_client::run(async |runtime| {
         let mut started = Started(Vec::new());
         let mut signal = pin!(runtime.shutdown_signal());
+
         if let Some(companion) = companion {
             let nodes = match select2(
                 signal.as_mut(),
@@ -76,6 +79,7 @@ pub fn run(
                 Either::Second(nodes) => nodes?,
             };
             announce(&runtime, &nodes, ephemeral.as_ref(), arguments).await?;
+
             let addresses: Vec<String> = nodes.iter().filter_map(Running::address).collect();
             let client_config = nodes[0].client_config.as_deref().map(Path::new);
             return companion
@@ -88,6 +92,7 @@ pub fn run(
                 )
                 .await;
         }
+
         let serve = async {
             let nodes = started.start(&runtime, &directories, plan.as_ref(), arguments).await?;
             let _port_file = announce(&runtime, &nodes, ephemeral.as_ref(), arguments).await?;
@@ -97,6 +102,7 @@ pub fn run(
             started.watch(&runtime, arguments.quiet).await;
             Ok(ExitCode::SUCCESS)
         };
+
         match select2(signal, serve).await {
             Either::First(_) => Ok(ExitCode::SUCCESS),
             Either::Second(outcome) => outcome,
@@ -125,6 +131,7 @@ fn prepare(
             root.display()
         )));
     }
+
     let found = existing::nodes(root, count)?;
     let is_new = found.is_empty();
     let directories = if is_new {
@@ -132,6 +139,7 @@ fn prepare(
     } else {
         found
     };
+
     let mut members = Vec::new();
     for (index, directory) in (0..).zip(&directories) {
         let mut member = Member::of(directory, arguments)?;
@@ -144,9 +152,11 @@ fn prepare(
                     .and_then(|offset| member.listen.port.checked_add(offset))
                     .ok_or_else(|| Failure("--listen: the port is too high".to_owned()))?;
         }
+
         member.controller_port.get_or_insert(0);
         members.push(member);
     }
+
     if arguments.secure && !secure::has_authority(&directories[0]) {
         existing::may_secure(&directories)?;
     }
@@ -158,6 +168,7 @@ fn prepare(
         Err(failure) if !is_new => tracing::warn!("{failure}"),
         checked => checked?,
     }
+
     let services = services::plan(&members[0], arguments, &config, secured.as_ref())?;
     if let Some(secured) = &secured {
         secured.write(&config, services::host_names(services.as_ref()))?;
@@ -170,12 +181,14 @@ fn prepare(
             .iter()
             .try_for_each(|directory| secure::share(&directories[0], directory))?;
     }
+
     let ports = if is_new { format(&directories, &mut members, arguments)? } else { Vec::new() };
     if services.is_some() {
         let shared = members[0].services_to_share(&directories[0]);
         members.iter_mut().for_each(|member| member.shared_services = Some(shared.clone()));
     }
     members.iter().zip(&directories).try_for_each(|(member, directory)| member.save(directory))?;
+
     Ok(PreparedCluster { directories, plan: services, _controller_ports: ports })
 }
 
@@ -188,6 +201,7 @@ fn format(
     let mut listeners = Vec::new();
     let mut voters = Vec::new();
     let voting = if members.len() < VOTERS { 1 } else { VOTERS };
+
     for (id, (member, directory)) in (1..).zip(members.iter().zip(directories)).take(voting) {
         let host = Some(member.listen.host.clone()).filter(|host| !host.is_empty());
         let failed = |error| Failure::about(&member.listen, error);
@@ -195,6 +209,7 @@ fn format(
             TcpListener::bind((host.as_deref().unwrap_or("0.0.0.0"), 0)).map_err(failed)?;
         let port = listener.local_addr().map_err(failed)?.port();
         listeners.push(listener);
+
         files::put(directory, CONTROLLER_PORT_FILE, PUBLIC, &format!("{CONTROLLER}={port}\n"))?;
         let host = host.unwrap_or_else(address::host_name);
         voters.push(Voter {
@@ -204,6 +219,7 @@ fn format(
             directory_id: storage::random_uuid()?,
         });
     }
+
     let controllers: Vec<_> = voters
         .iter()
         .map(|it| HostPort { host: it.host.clone(), port: it.port }.to_string())
@@ -213,6 +229,7 @@ fn format(
     // shutdown, partitions can elect a leader without waiting for the node that stopped last.
     let levels =
         Levels { eligible_leader_replicas: i16::from(directories.len() > 1), ..Levels::DEFAULT };
+
     for (id, (member, directory)) in (1..).zip(members.iter_mut().zip(directories)) {
         (member.node_id, member.controllers) = (id, controllers.join(","));
         let config = configuration(
@@ -222,14 +239,17 @@ fn format(
             Secured::of(directory, arguments)?.as_ref(),
         )?;
         let own = voters.iter().any(|it| it.node_id == config.node_id).then(|| voters.clone());
+
         let mut defaults = cluster_level_defaults(directories.len());
         // Omit the cluster-wide default of each setting given on the command line, because it would
         // override that value.
         defaults.retain(|key, _| !config.is_set(key));
         defaults.extend(secure::new_cluster_settings(&config).filter(|_| arguments.secure));
+
         member.save(directory)?;
         first_format::with_voters(&config, &cluster_id, own, levels, defaults)?;
     }
+
     // Ignore a failure to reserve a port: a firewall can block connections to the bound address
     // although the advertised address works.
     Ok(listeners.iter().filter_map(|listener| ReservedPort::of(listener).ok()).collect())
@@ -262,6 +282,7 @@ impl Started {
                 "These nodes run already. `headwater list` shows them.".to_owned(),
             ));
         }
+
         loop {
             self.0.iter_mut().try_for_each(|node| node.ready().map(drop))?;
             let found: Vec<_> = directories
@@ -273,6 +294,7 @@ impl Started {
             {
                 return Ok(all);
             }
+
             runtime.sleep(INTERVAL).await;
         }
     }
@@ -346,6 +368,7 @@ async fn announce(
         true => format!("`{} stop --all` stops them.", banner::program()),
         false => "Ctrl-C stops them.".to_owned(),
     };
+
     let ready = Ready { port_file: arguments.port_file.clone(), ephemeral, ..Ready::default() };
     let address = first.address().unwrap_or_default();
     let client_config = first.client_config.as_deref();
@@ -357,6 +380,7 @@ async fn announce(
     )
     .await?;
     let port_file = launch::announce(first, &ready)?;
+
     if !arguments.quiet {
         let mut text = banner::of_cluster(nodes, &banner::program(), &ending);
         let voters =
@@ -373,5 +397,6 @@ async fn announce(
             .write_all(text.as_bytes())
             .map_err(|error| Failure::about("standard output", error))?;
     }
+
     Ok(port_file)
 }

@@ -108,6 +108,7 @@ impl Broker<'_> {
         let metadata = self.call(&Target::Any, &request).await?.ok_or_else(|| {
             Failure(format!("{} does not serve Metadata: it is no broker", self.bootstrap))
         })?;
+
         let mut health = of_metadata(&metadata);
         let mut brokers = broker_ids(&metadata);
         let mut silent = if brokers.len() > 1 {
@@ -115,6 +116,7 @@ impl Broker<'_> {
         } else {
             Vec::new()
         };
+
         let own = metadata
             .brokers
             .iter()
@@ -122,11 +124,13 @@ impl Broker<'_> {
         let own = own.map(|it| it.node_id);
         let mut directories = self.directories(&own.map_or(Target::Any, Target::Node)).await?;
         health.directories = directories.iter().map(Directory::from).collect();
+
         let mut view = View::of_brokers(&self.admin, &metadata).await?;
         brokers.retain(|id| !silent.contains(id));
         if self.read_integrity(&mut health, &brokers).await {
             self.read_tiers(&mut health, &brokers, &view).await;
         }
+
         if view.members.len() > 1 {
             brokers.retain(|id| Some(*id) != own);
             let described = self.admin.describe_log_dirs(&brokers, None).await;
@@ -136,11 +140,13 @@ impl Broker<'_> {
             health.nodes.min_in_sync = self.min_in_sync(&metadata).await;
             health.nodes.default_min_in_sync = self.default_min_in_sync().await;
         }
+
         health.unknown.extend(Unknown::list(
             Vec::new(),
             hidden_topics(&self.admin, &view, &directories).await?,
         ));
         health.leaderless.partitions = self.leaderless(&view).await;
+
         // DescribeQuorum is sent last, because it blocks the connection while the quorum has no
         // leader.
         health.quorum = self.quorum(&mut view, &mut silent).await;

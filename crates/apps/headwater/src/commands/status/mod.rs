@@ -146,18 +146,21 @@ pub fn run(arguments: &StatusArguments) -> Result<ExitCode, Failure> {
             return Ok(ExitCode::from(NO_ANSWER));
         }
     };
+
     // Query the services after the metrics scrapes, so that the services' Kafka requests do not
     // count as traffic.
     health.platform = match find_services(arguments, &health.cluster_id) {
         Ok(sources) => sources.read(arguments.timeout()),
         Err(failure) => Platform { unknown: vec![failure.to_string()], ..Platform::default() },
     };
+
     health.integrity.allows_damage = arguments.allow_damage;
     health.requires_services = arguments.services;
     if arguments.services {
         health.platform.require_instances();
     }
     health.judge();
+
     let text = match arguments.format {
         OutputFormat::Json => json::text(&health),
         OutputFormat::Text => {
@@ -172,6 +175,7 @@ pub fn run(arguments: &StatusArguments) -> Result<ExitCode, Failure> {
         }
         _ => {}
     }
+
     Ok(if health.is_healthy() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
@@ -190,6 +194,7 @@ fn find_services(arguments: &StatusArguments, cluster_id: &str) -> Result<Source
 fn look(arguments: &StatusArguments) -> Result<Health, Failure> {
     let timeout = arguments.timeout();
     let interval = Duration::from_secs_f64(arguments.interval_s.clamp(0.05, 60.0));
+
     let broker = arguments.broker(timeout)?;
     // If the broker address comes from a file or the environment and belongs to a local node, show
     // that node's metrics too.
@@ -197,6 +202,7 @@ fn look(arguments: &StatusArguments) -> Result<Health, Failure> {
         .as_deref()
         .filter(|_| arguments.bootstrap_server.is_none())
         .and_then(credentials::node_at);
+
     match (&arguments.metrics, &broker.filter(|_| local.is_none())) {
         (Some(metrics), bootstrap) => {
             let mut health = scrape_twice(metrics, interval, timeout)?;
@@ -238,6 +244,7 @@ fn look(arguments: &StatusArguments) -> Result<Health, Failure> {
                 }
                 (None, None) => return Err(not_serving(&node)),
             };
+
             health.listeners = node.listeners;
             health.services = node.services.map(|url| Services { url, pid: node.services_pid });
             Ok(health)

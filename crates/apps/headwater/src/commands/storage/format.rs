@@ -91,6 +91,7 @@ fn initial_voters(
                 .to_owned(),
         ));
     }
+
     if let Some(text) = &arguments.initial_controllers {
         return parse_voters(text).map(Some);
     }
@@ -100,6 +101,7 @@ fn initial_voters(
         }
         return Ok(Some(vec![standalone(config)?]));
     }
+
     if config.roles.controller && !fixed && !arguments.no_initial_controllers {
         return Err(Failure(
             "Because controller.quorum.voters is not set on this controller, you must specify one \

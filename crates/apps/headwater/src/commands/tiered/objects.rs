@@ -88,6 +88,7 @@ impl Objects {
             ObjectKind::ALL.map(|kind| object_key(segment, kind));
         let manifest = Manifest::parse(&self.get(&manifest_key, None).await?);
         let manifest = manifest.map_err(|error| Problem::damaged(&manifest_key, &error))?;
+
         let stored_range = |range| {
             manifest.stored_range(range).map_err(|error| Problem::damaged(&manifest_key, &error))
         };
@@ -104,9 +105,11 @@ impl Objects {
                 ));
             }
         }
+
         if !deep {
             return Ok(());
         }
+
         let indexes = manifest.decode_indexes(&self.get(&indexes_key, None).await?);
         let indexes = indexes.map_err(|error| Problem::damaged(&indexes_key, &error))?;
         let index = WindowIndex::new(segment, &indexes, WINDOW_BYTES)

@@ -22,6 +22,7 @@ pub async fn sweep(
     observer: &mut dyn Observer,
 ) -> Result<Value, Failure> {
     cluster.refresh().await?;
+
     let mut partitions = Vec::new();
     for (first, segments) in cluster.abandoned() {
         let (topic, id) = (&first.topic, first.partition);
@@ -29,6 +30,7 @@ pub async fn sweep(
         let bytes = segments.iter().map(|(it, _)| it.bytes).sum::<u64>();
         let index = id.partition.0;
         let topic_id = id.topic_id.to_string();
+
         observer.say(&format!(
             "{topic}-{index} (topic id {topic_id}): {}, {}",
             things(count, "segment"),
@@ -41,12 +43,14 @@ pub async fn sweep(
             "segments": count,
             "bytes": bytes
         }));
+
         if execute {
             let record =
                 records::partition_deleted(topic, id, NO_BROKER, cluster.runtime.wall_clock_ms());
             cluster.metadata.append(id, &[record]).await?;
         }
     }
+
     observer.say(match (partitions.is_empty(), execute) {
         (true, _) => "No deleted topic has segments that need to be marked for deletion.",
         (false, true) => {
@@ -71,6 +75,7 @@ pub async fn rebuild(
     let mut unknown = objects.list(cluster.topic).await?;
     cluster.refresh().await?;
     cluster.remove_known(&mut unknown);
+
     let mut added = 0_u64;
     let mut skipped = 0_u64;
     let mut problems = Vec::new();
@@ -83,6 +88,7 @@ pub async fn rebuild(
                     segment.offsets.start.0,
                     segment.offsets.end.0 - 1
                 ));
+
                 if execute {
                     let now_ms = cluster.runtime.wall_clock_ms();
                     let finished = records::state_changed(
@@ -105,6 +111,7 @@ pub async fn rebuild(
             }
         }
     }
+
     if skipped > 0 {
         observer.say(&format!(
             "Skipped {} whose topic id is not in this cluster.",
@@ -121,6 +128,7 @@ pub async fn rebuild(
             )
         }
     });
+
     Ok(json!({"segments": added, "skipped": skipped, "problems": problems, "executed": execute}))
 }
 

@@ -91,6 +91,7 @@ async fn check_segments<'a>(
     let runtime = &objects.runtime;
     let mut failed = Vec::new();
     let mut done = 0;
+
     for group in segments.chunks(CONCURRENT_SEGMENTS) {
         let mut checks = Vec::new();
         for segment in group {
@@ -101,6 +102,7 @@ async fn check_segments<'a>(
                 objects.check(&segment, &listing, deep).await
             }));
         }
+
         for (segment, check) in group.iter().zip(checks) {
             let result = check
                 .await
@@ -110,6 +112,7 @@ async fn check_segments<'a>(
             observer.progress("segments", done, segments.len() as u64);
         }
     }
+
     Ok(failed)
 }
 
@@ -123,6 +126,7 @@ fn check_partitions(cluster: &Cluster<'_>) -> Vec<(TopicIdPartition, Problem)> {
         let name = partition_name(&topic.name, partition.index);
         let id = TopicIdPartition { topic_id: topic.id, partition: name.partition };
         let segments = cluster.metadata.catalog.partition(id);
+
         let Some(needed) = cluster.remote_only(&name) else {
             if segments.iter().next().is_some() {
                 problems.push((
@@ -136,6 +140,7 @@ fn check_partitions(cluster: &Cluster<'_>) -> Vec<(TopicIdPartition, Problem)> {
             }
             continue;
         };
+
         let mut next = needed.start;
         let remote =
             segments.finished().map(|it| (it.offsets.start.0.min(needed.end), it.offsets.end.0));
@@ -150,6 +155,7 @@ fn check_partitions(cluster: &Cluster<'_>) -> Vec<(TopicIdPartition, Problem)> {
             next = next.max(end);
         }
     }
+
     for (first, _) in cluster.abandoned() {
         let TopicIdPartition { topic_id, partition } = first.partition;
         let message = format!(
@@ -161,5 +167,6 @@ fn check_partitions(cluster: &Cluster<'_>) -> Vec<(TopicIdPartition, Problem)> {
             Problem::new("unknown_topic", &partition_name(&first.topic, partition.0), &message),
         ));
     }
+
     problems
 }

@@ -50,15 +50,18 @@ fn process(node: Node<'_>, id: &str, is_done: &AtomicBool) {
 #[test]
 fn a_backup_under_overlapping_transactions_splits_none() {
     const IDS: [&str; 3] = ["a", "b", "c"];
+
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &[]);
     let topics = || IDS.into_iter().chain(["left", "right"]);
     topics().for_each(|topic| source.create(topic, &[]));
     IDS.iter().for_each(|id| source.commit(id, id, 0));
+
     let check = || {
         for _ in 0..4 {
             source.ok("backup saved");
             target.ok("restore saved --execute");
+
             let outputs = ["left", "right"].map(|topic| target.values(topic));
             for id in IDS {
                 let processed = numbers(0..target.committed(id, id).offset);
@@ -71,9 +74,11 @@ fn a_backup_under_overlapping_transactions_splits_none() {
                     );
                 }
             }
+
             topics().for_each(|topic| drop(target.ok(&format!("topics delete {topic}"))));
         }
     };
+
     let is_done = &AtomicBool::new(false);
     std::thread::scope(|scope| {
         for id in IDS {
@@ -90,10 +95,12 @@ fn an_open_transaction_hides_no_committed_record_and_a_later_run_adds_it() {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &[]);
     source.fill("out", 0..1);
+
     source.client(async |runtime, _| {
         let record = |value| Record::new("out", value).with_partition(0);
         let mut slow = source.transactional(runtime, "slow").await?;
         let mut fast = source.transactional(runtime, "fast").await?;
+
         let open = slow.begin().await?;
         open.send(record("1")).await?;
         for value in ["2", "aborted", "3"] {
@@ -105,6 +112,7 @@ fn an_open_transaction_hides_no_committed_record_and_a_later_run_adds_it() {
                 transaction.commit().await?
             }
         }
+
         source.ok("backup saved");
         says(
             &source.ok("backup saved"),
@@ -114,6 +122,7 @@ fn an_open_transaction_hides_no_committed_record_and_a_later_run_adds_it() {
         open.commit().await
     });
     assert_eq!(target.values("out"), ["0", "2", "3"]);
+
     wait_until("the marker is written", || source.extent("out") == [0, 9]);
     source.ok("backup saved");
     target.ok("topics delete out");
@@ -226,9 +235,11 @@ fn unauthorized_topics_are_reported_and_not_treated_as_deleted() {
     let user = User::with_own_address();
     let (source, target) =
         Node::pair(&user, &[super::AUTHORIZER, "allow.everyone.if.no.acl.found=true"]);
+
     let topics = ["hidden", "open", "unreadable"];
     topics.iter().for_each(|topic| source.fill(topic, 0..5));
     source.ok("backup saved");
+
     topics.iter().for_each(|topic| source.fill(topic, 5..10));
     source.client(async |runtime, _| {
         let mut producer = source.transactional(runtime, "secret").await?;
@@ -237,11 +248,13 @@ fn unauthorized_topics_are_reported_and_not_treated_as_deleted() {
         transaction.commit().await
     });
     wait_until("the marker is written", || source.extent("open") == [0, 12]);
+
     source.ok("kafka-acls --add --allow-principal User:ann --topic hidden --topic \
                _headwater-connect-offsets --transactional-id secret");
     source.ok("kafka-acls --add --allow-principal User:* --operation Describe --operation \
                DescribeConfigs --topic unreadable");
     user.until("kafka-acls --list --bootstrap-server HOST:9092", "unreadable");
+
     says(
         &source.exits(3, "backup saved"),
         &[

@@ -124,6 +124,7 @@ fn a_user_without_alter_cannot_choose_offsets_and_gets_a_translated_restore() {
     source.fill_with_gaps();
     source.commit("billing", "orders", 12);
     source.ok("backup saved");
+
     target.create("marked", &["headwater.copy=true"]);
     target.ok("kafka-acls --add --allow-principal User:* --topic orders --topic marked");
     target.ok(
@@ -135,6 +136,7 @@ fn a_user_without_alter_cannot_choose_offsets_and_gets_a_translated_restore() {
             "DENY",
         );
     }
+
     let topic_id = target.topic_id("marked");
     let refusal = target.client(async |runtime, admin| {
         let mut buffer = CopyBuffer::starting_at(0);
@@ -143,6 +145,7 @@ fn a_user_without_alter_cannot_choose_offsets_and_gets_a_translated_restore() {
         Ok(log.append_copied(&mut buffer).await.unwrap_err().to_string())
     });
     says(&refusal, &["authorization failed"]);
+
     says(
         &target.ok("restore saved --execute"),
         &["because the user lacks ALTER on orders", "new offsets in orders"],

@@ -62,11 +62,13 @@ fn a_rehearsal_can_be_repeated_and_its_consumer_is_noticed() {
 fn records_that_either_cluster_has_lost_prevent_the_switch() {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &[]);
+
     for topic in ["early", "short", "both", "unclean"] {
         source.fill(topic, 0..100);
     }
     source.fill("unclean", 100..101);
     user.ok(UNTIL_READY);
+
     source.fill("early", 100..600);
     source.delete_before("early", 500);
     target.delete_before("short", 40);
@@ -74,6 +76,7 @@ fn records_that_either_cluster_has_lost_prevent_the_switch() {
     target.delete_before("both", 30);
     source.lose_last_batch("unclean");
     source.fill("unclean", 101..105);
+
     let output = exits(&user, 1, UNTIL_READY);
     says(
         &output,
@@ -85,6 +88,7 @@ fn records_that_either_cluster_has_lost_prevent_the_switch() {
     );
     assert!(!output.contains("both-0") && !output.contains("Consumers can switch"), "{output}");
     assert_eq!(target.values("unclean"), numbers(0..105));
+
     user.ok(&format!("{UNTIL_READY} --accept-differences"));
     says(
         &user.ok(&format!("{MIRROR} --verify --topic both")),

@@ -44,11 +44,13 @@ fn inherited_retention_quotas_and_many_acls_are_restored() {
         &[AUTHORIZER, "super.users=User:ANONYMOUS", "log.retention.ms=-1"],
     );
     let target = Node::start(&user, 9093, &[AUTHORIZER, "super.users=User:ANONYMOUS"]);
+
     source.fill("orders", 0..10);
     source.commit("billing", "orders", 4);
     source.ok(
         "kafka-configs --alter --user ann --client-defaults --add-config producer_byte_rate=1234",
     );
+
     let acls = Vec::from_iter(numbers(0..10_001).into_iter().map(|name| AclBinding {
         pattern: ResourcePattern {
             resource_type: AclResourceType::Topic,
@@ -65,9 +67,11 @@ fn inherited_retention_quotas_and_many_acls_are_restored() {
     for acls in acls.chunks(2_000) {
         source.client(async |_, admin| admin.create_acls(acls.to_vec()).await);
     }
+
     user.until("backup saved -b HOST:9092", "10001 ACLs");
     target.ok("restore saved --execute");
     user.until("backup again -b HOST:9093", "10001 ACLs");
+
     let settings = target.ok("kafka-configs --describe --topic orders");
     assert!(
         settings.contains("retention.ms=-1") && !settings.contains("cleanup.policy"),

@@ -39,6 +39,7 @@ pub fn chapter(target: &mut Target) {
             );
         }
     }
+
     for version in versions::<DescribeAclsRequest>() {
         let all = DescribeAclsRequest {
             resource_type_filter: ANY,
@@ -51,6 +52,7 @@ pub fn chapter(target: &mut Target) {
         };
         target.ask_raw("describe all", ApiKey::DescribeAcls, version, &body(&all, version));
     }
+
     let all = DeleteAclsFilter {
         resource_type_filter: ANY,
         resource_name_filter: None,

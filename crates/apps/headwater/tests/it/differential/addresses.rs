@@ -51,6 +51,7 @@ fn of_transaction(
         ..BatchOptions::default()
     };
     let records = Records::Bytes(batch_with(options, T0, &["v"]));
+
     let of_topic = |name: &&str| {
         let partition_data = vec![PartitionProduceData { index: 0, records: records.clone() }];
         let topic = TopicProduceData { partition_data, ..TopicProduceData::default() };
@@ -60,6 +61,7 @@ fn of_transaction(
             TopicProduceData { name: (*name).to_owned(), ..topic }
         }
     };
+
     let topic_data = topics.iter().map(of_topic).collect();
     ProduceRequest {
         transactional_id: id.map(str::to_owned),

@@ -326,6 +326,7 @@ fn api_versions_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec<Strin
 fn fetch_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec<String>, String> {
     let mut message = m::fetch_response::FetchResponse::decode(reader, version)
         .map_err(|error| error.to_string())?;
+
     let mut taken = Vec::new();
     for (i, topic) in message.responses.iter_mut().enumerate() {
         for (j, partition) in topic.partitions.iter_mut().enumerate() {
@@ -333,6 +334,7 @@ fn fetch_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec<String>, Str
             taken.push((format!("responses.{i}.partitions.{j}.records"), records));
         }
     }
+
     let mut lines = flatten(&format!("{message:#?}"));
     lines.retain(|line| !line.contains(".records = "));
     for (path, records) in taken {
@@ -340,6 +342,7 @@ fn fetch_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec<String>, Str
             lines.push(format!("{path} = null"));
             continue;
         };
+
         let mut rest = bytes.len();
         for (i, batch) in batches(bytes).map_while(Result::ok).enumerate() {
             rest -= batch.bytes().len();
@@ -350,6 +353,7 @@ fn fetch_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec<String>, Str
             let sum = headwater_records::crc32c(batch.payload());
             lines.push(format!("{path}.{i}.payload = {sum:08x}"));
         }
+
         // The remainder is a partial batch, truncated by the size limit.
         lines.push(format!("{path}.rest = {rest}"));
     }

@@ -110,6 +110,7 @@ fn headers(cases: &mut Vec<(&str, &str, Vec<u8>)>) {
     ] {
         cases.push((what, "bad", with(good(), at, bytes, signed)));
     }
+
     cases.push(("half a header", "bad", good()[..30].to_vec()));
     cases.push(("a header alone", "bad", good()[..RECORDS].to_vec()));
     cases.push(("a byte missing", "bad", good()[..good().len() - 1].to_vec()));
@@ -143,6 +144,7 @@ fn records(cases: &mut Vec<(&str, &str, Vec<u8>)>) {
         let topic = if what.contains("offset delta") { "odd" } else { "bad" };
         cases.push((what, topic, with(good(), RECORDS + at, &[byte], true)));
     }
+
     for (what, codec) in [
         ("gzip", Codec::Gzip),
         ("snappy", Codec::Snappy),
@@ -150,12 +152,14 @@ fn records(cases: &mut Vec<(&str, &str, Vec<u8>)>) {
         ("zstd", Codec::Zstd),
     ] {
         cases.push((what, "bad", compressed(codec, T0, &["one", "two", "three"])));
+
         let whole = compressed(codec, T0, &["one", "two", "three"]);
         let mut cut = whole[..whole.len() - 6].to_vec();
         let length = (cut.len() as i32 - 12).to_be_bytes();
         cut[LENGTH..LENGTH + 4].copy_from_slice(&length);
         let name = Box::leak(format!("{what}, cut").into_boxed_str());
         cases.push((name, "bad", sign(cut)));
+
         let name = Box::leak(format!("{what}, a count too high").into_boxed_str());
         let counted = with(
             with(whole, RECORD_COUNT, &[0, 0, 0, 4], false),
@@ -191,6 +195,7 @@ fn topics(cases: &mut Vec<(&str, &str, Vec<u8>)>) {
         compressed(Codec::Gzip, T0, &[&large]),
     ));
     cases.push(("too large as a whole", "small", batch(T0, &[&large[..600], &large[..600]])));
+
     cases.push(("without a key", "compacted", keyless(Codec::None, &[None])));
     cases.push((
         "some without a key",
@@ -204,22 +209,26 @@ fn topics(cases: &mut Vec<(&str, &str, Vec<u8>)>) {
     ));
     cases.push(("with keys", "compacted", keyless(Codec::None, &[Some(b"k"), Some(b"")])));
     cases.push(("without a key where nobody cares", "bad", keyless(Codec::None, &[None, None])));
+
     for (what, topic) in
         [("made gzip", "to-gzip"), ("made plain", "to-none"), ("made zstd", "to-zstd")]
     {
         cases.push((what, topic, batch(T0, &["one", "two"])));
         let from_lz4: &str = Box::leak(format!("{what} from lz4").into_boxed_str());
         cases.push((from_lz4, topic, compressed(Codec::Lz4, T0, &["one", "two"])));
+
         let counted: &str = Box::leak(format!("{what}, a count too high").into_boxed_str());
         cases.push((
             counted,
             topic,
             with(batch(T0, &["one", "two"]), RECORD_COUNT, &[0, 0, 0, 3], true),
         ));
+
         let deltas: &str = Box::leak(format!("{what}, an offset delta").into_boxed_str());
         let odd: &str = Box::leak(format!("odd-{topic}").into_boxed_str());
         cases.push((deltas, odd, with(batch(T0, &["one", "two"]), RECORDS + 3, &[4], true)));
     }
+
     cases.push((
         "stamped, a last offset delta",
         "stamped",

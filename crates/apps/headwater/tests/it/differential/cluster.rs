@@ -121,12 +121,14 @@ fn features(target: &mut Target) {
             ],
         ),
     ];
+
     for version in versions::<UpdateFeaturesRequest>() {
         for (what, updates) in cases {
             for validate_only in [true, false] {
                 if version == 0 && validate_only {
                     continue;
                 }
+
                 let update = |(feature, level, upgrade_type): &Update<'_>| FeatureUpdateKey {
                     feature: (*feature).to_owned(),
                     max_version_level: *level,
@@ -143,6 +145,7 @@ fn features(target: &mut Target) {
             }
         }
     }
+
     // Send a timeout of zero, which UpdateFeatures must ignore.
     let request = UpdateFeaturesRequest { timeout_ms: 0, ..UpdateFeaturesRequest::default() };
     target.ask_raw("features: in no time", ApiKey::UpdateFeatures, 2, &body(&request, 2));

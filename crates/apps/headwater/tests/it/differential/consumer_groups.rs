@@ -140,6 +140,7 @@ fn refused(target: &mut Target) {
         }),
         ("nothing at all", |it| *it = Request::default()),
     ];
+
     for (what, change) in cases {
         for version in versions::<Request>() {
             // Each case uses its own group.
@@ -149,6 +150,7 @@ fn refused(target: &mut Target) {
                 &["plain"],
             );
             change(&mut request);
+
             // Skip these cases in version 0, where the coordinator generates a missing member id
             // instead of rejecting the request.
             if version == 0 && matches!(what, "no member id" | "a blank member id") {
@@ -163,6 +165,7 @@ fn refused(target: &mut Target) {
             );
         }
     }
+
     for (what, expression) in
         [("a wrong expression", "["), ("a look-ahead", "(?=a)"), ("a repetition of nothing", "*")]
     {
@@ -186,6 +189,7 @@ pub fn show(target: &mut Target, what: &str, group: &str) {
             target.ask_raw(&name, ApiKey::ConsumerGroupDescribe, version, &body(&request, version));
         }
     }
+
     for version in [0, 5, 6] {
         let request = DescribeGroupsRequest {
             groups: vec![group.to_owned()],
@@ -198,6 +202,7 @@ pub fn show(target: &mut Target, what: &str, group: &str) {
             &body(&request, version),
         );
     }
+
     for (filter, states, types) in [
         ("all", &[][..], &[][..]),
         ("consumer", &[], &["Consumer"]),
@@ -215,6 +220,7 @@ pub fn show(target: &mut Target, what: &str, group: &str) {
             &body(&request, 5),
         );
     }
+
     target.ask_raw(
         &format!("list: {what}"),
         ApiKey::ListGroups,
@@ -272,6 +278,7 @@ fn strangers(target: &mut Target, epoch: i32) {
 fn two_members(target: &mut Target, epoch: i32) {
     let second = beat(target, "a second member joins", &joining("modern", "member-b", &["plain"]));
     show(target, "a second member waits", "modern");
+
     let first = beat(target, "the first member hears of it", &alive("modern", "member-a", epoch));
     let second =
         beat(target, "the second member still waits", &alive("modern", "member-b", second));
@@ -284,6 +291,7 @@ fn two_members(target: &mut Target, epoch: i32) {
     let second = settle(target, "modern", "member-b", second);
     let first = settle(target, "modern", "member-a", first);
     show(target, "two members", "modern");
+
     let mut range = alive("modern", "member-b", second);
     range.server_assignor = Some("range".to_owned());
     range.subscribed_topic_names = Some(vec!["plain".to_owned(), "empty".to_owned()]);
@@ -293,10 +301,12 @@ fn two_members(target: &mut Target, epoch: i32) {
     let first = settle(target, "modern", "member-a", first);
     let second = settle(target, "modern", "member-b", second);
     show(target, "two members with different topics", "modern");
+
     beat(target, "the second member leaves", &alive("modern", "member-b", -1));
     beat(target, "the second member is gone", &alive("modern", "member-b", second));
     settle(target, "modern", "member-a", first);
     show(target, "one member is left", "modern");
+
     beat(target, "the first member leaves", &alive("modern", "member-a", -1));
     show(target, "an empty group", "modern");
 }
@@ -306,10 +316,12 @@ fn static_members(target: &mut Target) {
         request.instance_id = Some("i1".to_owned());
         request
     };
+
     let epoch =
         beat(target, "a static member joins", &instance(joining("static", "static-a", &["plain"])));
     let epoch = settle(target, "static", "static-a", epoch);
     show(target, "a static member", "static");
+
     beat(target, "its instance again", &instance(joining("static", "static-b", &["plain"])));
     beat(target, "its instance under another id", &instance(alive("static", "static-b", epoch)));
     beat(target, "without its instance", &alive("static", "static-a", epoch));
@@ -318,8 +330,10 @@ fn static_members(target: &mut Target) {
         request.instance_id = Some("ix".to_owned());
         request
     });
+
     beat(target, "the static member is away", &instance(alive("static", "static-a", -2)));
     show(target, "a static member away", "static");
+
     let epoch = beat(
         target,
         "the static member is back",
@@ -328,6 +342,7 @@ fn static_members(target: &mut Target) {
     let epoch = settle(target, "static", "static-c", epoch);
     show(target, "a static member back", "static");
     beat(target, "the old id of the static member", &instance(alive("static", "static-a", epoch)));
+
     beat(target, "the static member leaves for good", &instance(alive("static", "static-c", -1)));
     show(target, "no static member", "static");
 }

@@ -77,6 +77,7 @@ fn cluster(target: &mut Target) {
             body(&request, version)
         },
     );
+
     for version in versions::<DescribeClusterRequest>() {
         let types: &[i8] = if version == 0 { &[1] } else { &[0, 1, 2, 3] };
         for (endpoint_type, operations) in types.iter().flat_map(|it| [(*it, false), (*it, true)]) {
@@ -90,12 +91,14 @@ fn cluster(target: &mut Target) {
             target.ask_raw(&name, ApiKey::DescribeCluster, version, &body(&request, version));
         }
     }
+
     target.ask_each(
         "the quorum",
         ApiKey::DescribeQuorum,
         versions::<DescribeQuorumRequest>(),
         |version| body(&quorum(), version),
     );
+
     for broker_id in [7, -1] {
         let bytes = body(&UnregisterBrokerRequest { broker_id }, 0);
         target.ask_raw(
@@ -147,6 +150,7 @@ fn partitions(target: &mut Target) {
             target.ask_raw(&name, ApiKey::CreatePartitions, version, &body(&request, version));
         }
     }
+
     for version in versions::<ElectLeadersRequest>() {
         let request = ElectLeadersRequest { timeout_ms: 30_000, ..ElectLeadersRequest::default() };
         target.ask_raw(
@@ -158,6 +162,7 @@ fn partitions(target: &mut Target) {
         let request = ElectLeadersRequest { topic_partitions: None, ..request };
         target.ask_raw("elections of all", ApiKey::ElectLeaders, version, &body(&request, version));
     }
+
     for version in versions::<AlterPartitionReassignmentsRequest>() {
         for (what, replicas) in [
             ("here", Some(vec![1])),
@@ -175,6 +180,7 @@ fn partitions(target: &mut Target) {
             target.ask_raw(&name, ApiKey::AlterPartitionReassignments, version, &bytes);
         }
     }
+
     let bytes = body(&ListPartitionReassignmentsRequest::default(), 0);
     target.ask_raw("reassignments", ApiKey::ListPartitionReassignments, 0, &bytes);
 }
@@ -205,6 +211,7 @@ fn features(target: &mut Target) {
 fn of_nodes(target: &mut Target) {
     const STRANGER: i32 = 7;
     const EPOCH: i64 = 1;
+
     for version in versions::<AlterPartitionRequest>() {
         for (name, topics) in
             [("of nothing", Vec::new()), ("of a topic", vec![in_sync::TopicData::default()])]
@@ -215,6 +222,7 @@ fn of_nodes(target: &mut Target) {
             target.ask_raw(&name, ApiKey::AlterPartition, version, &body(&request, version));
         }
     }
+
     target.ask_each(
         "heartbeat",
         ApiKey::BrokerHeartbeat,
@@ -228,6 +236,7 @@ fn of_nodes(target: &mut Target) {
             body(&request, version)
         },
     );
+
     let registrations = versions::<BrokerRegistrationRequest>();
     target.ask_each(
         "another cluster's broker",
@@ -245,20 +254,24 @@ fn of_nodes(target: &mut Target) {
             )
         },
     );
+
     let request = AllocateProducerIdsRequest { broker_id: STRANGER, broker_epoch: EPOCH };
     target.ask_raw("producer ids", ApiKey::AllocateProducerIds, 0, &body(&request, 0));
+
     let request = AssignReplicasToDirsRequest {
         broker_id: STRANGER,
         broker_epoch: EPOCH,
         directories: Vec::new(),
     };
     target.ask_raw("directories", ApiKey::AssignReplicasToDirs, 0, &body(&request, 0));
+
     let request = EnvelopeRequest {
         request_principal: Some(vec![0, 9]),
         client_host_address: vec![127, 0, 0, 1],
         ..EnvelopeRequest::default()
     };
     target.ask_raw("an envelope of nobody", ApiKey::Envelope, 0, &body(&request, 0));
+
     target.ask_each(
         "snapshot of another cluster",
         ApiKey::FetchSnapshot,

@@ -205,6 +205,7 @@ fn same_cordons_as_the_reference() {
         ] {
             steps.alter(refused, true);
         }
+
         steps.placed("before", 3);
         steps.alter("set=~/b", false);
         steps.settle(1);
@@ -218,9 +219,11 @@ fn same_cordons_as_the_reference() {
         ] {
             steps.move_to(directory, topic, 0);
         }
+
         steps.alter("append=~/c", false);
         steps.settle(2);
         steps.placed("two", 3);
+
         steps.alter("append=*", false);
         steps.alter("set=*", false);
         steps.settle(3);
@@ -228,6 +231,7 @@ fn same_cordons_as_the_reference() {
         steps.placed("three", 1);
         steps.grow("two", 4);
         steps.move_to("~/c", "two", 0);
+
         steps.alter("delete", false);
         steps.settle(0);
         steps.controller_refuses(false);
@@ -246,9 +250,11 @@ fn same_cordons_of_the_file_as_the_reference() {
             steps.target.call(ApiKey::IncrementalAlterConfigs, 1, &any);
         steps.settle(1);
         steps.placed("one", 4);
+
         steps.alter("set=~/a,~/b", false);
         steps.settle(2);
         steps.placed("two", 2);
+
         // A config change sent directly to the controller may only remove entries from
         // `cordoned.log.dirs`.
         let broker = steps.target.address();
@@ -261,9 +267,11 @@ fn same_cordons_of_the_file_as_the_reference() {
         for asked in ["set=~/c", "set=~/a,~/b,~/c", "append=/nowhere", "set=*", "subtract=~/b"] {
             steps.alter(asked, false);
         }
+
         steps.target.redirect(broker);
         steps.settle(1);
         steps.placed("three", 2);
+
         steps.alter("delete", false);
         steps.alter("set=", false);
         steps.settle(0);

@@ -80,6 +80,7 @@ pub fn compare(expected: &Run, found: &Run) -> Report {
         found.iter().map(|(name, _)| name).collect::<Vec<_>>(),
         "the two runs did not ask the same",
     );
+
     for ((name, expected), (_, found)) in expected.iter().zip(found) {
         let differing = differing(expected, found);
         equal += usize::from(differing.is_empty());
@@ -102,9 +103,11 @@ pub fn compare(expected: &Run, found: &Run) -> Report {
         }
         excused += usize::from(all_known);
     }
+
     for entry in entries.iter().filter(|entry| entry.needed == 0) {
         failures.push(format!("no difference needs this any more: {}", entry.columns.join(" | ")));
     }
+
     let summary = format!(
         "{equal} equal, {excused} different on purpose ({} entries), {} fields unexplained",
         entries.len(),

@@ -83,6 +83,7 @@ fn partitions(target: &mut Target, version: i16) {
     ] {
         ask(target, what, version, request(), &[want("data", 0, offset)]);
     }
+
     for (what, wanted) in [
         ("an empty partition", want("empty", 0, 0)),
         ("behind an empty partition", want("empty", 0, 1)),
@@ -110,6 +111,7 @@ fn partitions(target: &mut Target, version: i16) {
     ] {
         ask(target, what, version, request(), &[wanted]);
     }
+
     let unknown: &[&str] =
         if version < 13 { &["nowhere", "", "a b"] } else { &["<nobody>", "<zero>"] };
     for topic in unknown {
@@ -122,6 +124,7 @@ fn partitions(target: &mut Target, version: i16) {
 fn requests(target: &mut Target, version: i16) {
     let both = [want("data", 0, 0), want("data", 1, 0), want("plain", 0, 0)];
     let small = |max_bytes| PartitionFetch { max_bytes, ..want("data", 0, 0) };
+
     for (what, request, wanted) in [
         ("three partitions", request(), &both[..]),
         ("a byte in all", FetchRequest { max_bytes: 1, ..request() }, &both),
@@ -169,6 +172,7 @@ fn requests(target: &mut Target, version: i16) {
     ] {
         ask(target, what, version, request, wanted);
     }
+
     if version >= 11 {
         let near = FetchRequest { rack_id: "here".into(), ..request() };
         ask(target, "from a rack", version, near, &both);

@@ -23,6 +23,7 @@ const IDENTITIES: &[&str] = &[
 pub fn flatten(printed: &str) -> Vec<String> {
     let mut lines = Vec::new();
     let mut open: Vec<Level> = Vec::new();
+
     for line in printed.lines() {
         let line = line.trim().trim_end_matches(',');
         match line {
@@ -35,6 +36,7 @@ pub fn flatten(printed: &str) -> Vec<String> {
                     || open.last_mut().map_or_else(String::new, Level::next),
                     str::to_owned,
                 );
+
                 if rest.ends_with(['{', '[', '(']) && !rest.starts_with('"') {
                     open.push(Level { name, array: rest == "[", count: 0 });
                 } else {
@@ -49,6 +51,7 @@ pub fn flatten(printed: &str) -> Vec<String> {
             }
         }
     }
+
     lines
 }
 

@@ -30,6 +30,7 @@ fn api_versions(target: &mut Target) {
             if version < 3 { ApiVersionsRequest::default() } else { software("corpus", "1.0") };
         target.ask_raw("ApiVersions", ApiKey::ApiVersions, version, &body(&request, version));
     }
+
     for (what, name, of) in [
         ("no name", "", "1.0"),
         ("no version", "corpus", ""),
@@ -50,6 +51,7 @@ fn api_versions(target: &mut Target) {
             );
         }
     }
+
     // The response to an unsupported version uses version 0.
     for version in [6, 100, i16::MAX, -1] {
         let frame = raw_frame(
@@ -129,6 +131,7 @@ fn foreign_versions(target: &mut Target) {
             target.send(&format!("{name} in version {version}, not served,"), key, lowest, &frame);
         }
     }
+
     for version in 0..3 {
         let bytes = produce_batch(target, 3, "bad", batch(T0, &["old"]));
         let frame = raw_frame(target, 0, version, &bytes[2..]);
@@ -139,6 +142,7 @@ fn foreign_versions(target: &mut Target) {
             &frame,
         );
     }
+
     for key in [4, 5, 6, 7, 1000, -1, i16::MAX] {
         let frame = raw_frame(target, key, 0, &[0; 16]);
         target.send(&format!("key {key}"), ApiKey::ApiVersions, 0, &frame);
@@ -161,6 +165,7 @@ fn valid(target: &Target) -> Vec<(ApiKey, i16, Vec<u8>)> {
     let delete = m::delete_topics_request::DeleteTopicsRequest::default();
     let epochs = m::offset_for_leader_epoch_request::OffsetForLeaderEpochRequest::default();
     let pages = m::describe_topic_partitions_request::DescribeTopicPartitionsRequest::default();
+
     vec![
         (ApiKey::Produce, 7, produce_batch(target, 7, "plain", batch(T0, &["x"]))),
         (ApiKey::Produce, 12, produce_batch(target, 12, "plain", batch(T0, &["x"]))),

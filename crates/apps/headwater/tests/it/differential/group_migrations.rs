@@ -22,6 +22,7 @@ pub fn classic_requests(target: &mut Target, what: &str, group: &str, member: &s
         target.ask_raw(&name("sync"), ApiKey::SyncGroup, 5, &body(&sync(group, epoch, id), 5));
         let beat: HeartbeatRequest = heartbeat(group, epoch, id);
         target.ask_raw(&name("classic heartbeat"), ApiKey::Heartbeat, 4, &body(&beat, 4));
+
         let leaving = LeaveGroupRequest {
             group_id: group.to_owned(),
             members: vec![MemberIdentity {
@@ -32,9 +33,11 @@ pub fn classic_requests(target: &mut Target, what: &str, group: &str, member: &s
         };
         target.ask_raw(&name("classic leave"), ApiKey::LeaveGroup, 5, &body(&leaving, 5));
     }
+
     let mut other = join(group, "");
     other.protocol_type = "connect".to_owned();
     target.ask_raw(&format!("join: {what}, another type"), ApiKey::JoinGroup, 9, &body(&other, 9));
+
     let mut other = join(group, "");
     other.protocols[0].metadata = b"nonsense".to_vec();
     target.ask_raw(
@@ -43,9 +46,11 @@ pub fn classic_requests(target: &mut Target, what: &str, group: &str, member: &s
         9,
         &body(&other, 9),
     );
+
     let mut other = join(group, "");
     other.protocols.clear();
     target.ask_raw(&format!("join: {what}, no protocols"), ApiKey::JoinGroup, 9, &body(&other, 9));
+
     target.ask_raw(
         &format!("join: {what}, as a stranger"),
         ApiKey::JoinGroup,
@@ -68,6 +73,7 @@ fn empty_groups(target: &mut Target) {
         "a consumer joins a classic group in which a classic member waits",
         &joining("turn", "member-t", &["plain"]),
     );
+
     let leaving = LeaveGroupRequest {
         group_id: "turn".to_owned(),
         members: vec![MemberIdentity { member_id: member, ..MemberIdentity::default() }],
@@ -81,6 +87,7 @@ fn empty_groups(target: &mut Target) {
     );
     show(target, "a turned group", "turn");
     beat(target, "the consumer of a turned group leaves", &alive("turn", "member-t", -1));
+
     let asked: Option<JoinGroupResponse> =
         target.ask("join: an empty consumer group", ApiKey::JoinGroup, 9, &join("turn", ""));
     let member = asked.map(|answer| answer.member_id).unwrap_or_default();
@@ -120,6 +127,7 @@ fn up_and_down(target: &mut Target) {
         &joining("mixed", "member-m", &["plain"]),
     );
     show(target, "a mixed group", "mixed");
+
     let name = |what: &str| format!("mixed: {what}");
     target.ask_raw(
         &name("the classic member's heartbeat"),
@@ -140,6 +148,7 @@ fn up_and_down(target: &mut Target) {
         5,
         &body(&sync("mixed", generation, &member), 5),
     );
+
     let epoch = settle(target, "mixed", "member-m", epoch);
     target.ask_raw(
         &name("the classic member's heartbeat again"),
@@ -156,7 +165,9 @@ fn up_and_down(target: &mut Target) {
     );
     let epoch = settle(target, "mixed", "member-m", epoch);
     show(target, "a settled mixed group", "mixed");
+
     classic_requests(target, "a mixed group", "mixed", &member, epoch);
+
     beat(target, "the last consumer of a mixed group leaves", &alive("mixed", "member-m", -1));
     show(target, "a group that went back", "mixed");
     target.ask_raw(

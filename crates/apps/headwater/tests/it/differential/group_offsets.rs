@@ -36,6 +36,7 @@ fn commit(
             committed_leader_epoch: if version >= 6 { 3 } else { -1 },
             committed_metadata: Some("note".to_owned()),
         };
+
         let mut topic = OffsetCommitRequestTopic {
             partitions: vec![partition(0, 5), partition(9, 1)],
             ..OffsetCommitRequestTopic::default()
@@ -49,6 +50,7 @@ fn commit(
         }
         topic
     };
+
     OffsetCommitRequest {
         group_id: group.to_owned(),
         generation_id_or_member_epoch: generation,
@@ -76,6 +78,7 @@ fn fetch(
             ..OffsetFetchRequest::default()
         };
     }
+
     let topic = |name: &&str| {
         let mut topic = OffsetFetchRequestTopics {
             partition_indexes: indexes.clone(),
@@ -90,6 +93,7 @@ fn fetch(
         }
         topic
     };
+
     let group = OffsetFetchRequestGroup {
         group_id: group.to_owned(),
         topics: topics.map(|topics| topics.iter().map(topic).collect()),

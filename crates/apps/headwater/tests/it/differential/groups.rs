@@ -130,6 +130,7 @@ fn without_group(target: &mut Target) {
                 &body(&request, version),
             );
         }
+
         target.ask_each(
             &format!("heartbeat: {what}"),
             ApiKey::Heartbeat,
@@ -149,6 +150,7 @@ fn without_group(target: &mut Target) {
             |version| body(&join(group, "m"), version),
         );
     }
+
     describe(target, "nothing", "nosuch");
     list(target, "nothing");
 }
@@ -222,6 +224,7 @@ fn around_a_member(target: &mut Target, member: &str) {
             );
         }
     }
+
     for version in versions::<JoinGroupRequest>() {
         let mut other = join("one", "");
         other.protocols[0].name = "roundrobin".to_owned();
@@ -230,8 +233,10 @@ fn around_a_member(target: &mut Target, member: &str) {
         other.protocol_type = "connect".to_owned();
         target.ask_raw("join: another type", ApiKey::JoinGroup, version, &body(&other, version));
     }
+
     describe(target, "a stable group", "one");
     list(target, "a stable group");
+
     let delete = DeleteGroupsRequest { groups_names: vec!["one".into(), "nosuch".into()] };
     target.ask_each(
         "delete: in use",
@@ -256,6 +261,7 @@ fn endings(target: &mut Target, member: &str) {
         );
         target.ask_raw("leave: nobody", ApiKey::LeaveGroup, version, &body(&request, version));
     }
+
     target.ask_raw(
         "leave: the member",
         ApiKey::LeaveGroup,
@@ -264,9 +270,11 @@ fn endings(target: &mut Target, member: &str) {
     );
     describe(target, "an empty group", "one");
     list(target, "an empty group");
+
     let delete = DeleteGroupsRequest { groups_names: vec!["one".into(), "simple".into()] };
     target.ask_raw("delete: empty groups", ApiKey::DeleteGroups, 2, &body(&delete, 2));
     describe(target, "a deleted group", "one");
+
     for version in 0..4 {
         let group = format!("old-{version}");
         let asked: Option<JoinGroupResponse> =

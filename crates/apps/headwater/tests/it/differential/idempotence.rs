@@ -84,6 +84,7 @@ fn ids(target: &mut Target) {
         let request =
             InitProducerIdRequest { transaction_timeout_ms: 60_000, ..Default::default() };
         target.ask_raw("a producer", ApiKey::InitProducerId, version, &body(&request, version));
+
         let zero = InitProducerIdRequest { transaction_timeout_ms: 0, ..Default::default() };
         target.ask_raw(
             "a producer with timeout 0",
@@ -91,6 +92,7 @@ fn ids(target: &mut Target) {
             version,
             &body(&zero, version),
         );
+
         let empty =
             InitProducerIdRequest { transactional_id: Some(String::new()), ..Default::default() };
         target.ask_raw(
@@ -100,6 +102,7 @@ fn ids(target: &mut Target) {
             &body(&empty, version),
         );
     }
+
     for version in 3..=5 {
         for (producer_id, producer_epoch) in
             [(5000, 0), (-1, 0), (5000, -1), (-2, -2), (i64::MAX, i16::MAX)]

@@ -63,6 +63,7 @@ fn deletions(target: &mut Target) {
         ("everything", &[("plain", &[(0, -1)])]),
         ("everything again", &[("plain", &[(0, -1)])]),
     ];
+
     for version in versions::<DeleteRecordsRequest>() {
         for (what, topics) in cases {
             let bytes = body(&deletion(topics, 30_000), version);
@@ -96,6 +97,7 @@ fn directories(target: &mut Target) {
         ("a partition twice", Some(&[("empty", &[0, 0])])),
         ("the metadata log", Some(&[("__cluster_metadata", &[0])])),
     ];
+
     for version in versions::<DescribeLogDirsRequest>() {
         for (what, topics) in cases {
             let topic = |(name, partitions): &TopicSelection<'_>| DescribableLogDirTopic {
@@ -123,6 +125,7 @@ fn moves(target: &mut Target) {
         &DescribeLogDirsRequest { topics: Some(Vec::new()) },
     );
     let own = own.results[0].log_dir.clone();
+
     let long = "x".repeat(249);
     let cases: &[(&str, &[DirectoryMove<'_>])] = &[
         ("nothing", &[]),
@@ -148,6 +151,7 @@ fn moves(target: &mut Target) {
         ),
         ("the metadata log", &[(&own, &[("__cluster_metadata", &[0])])]),
     ];
+
     for version in versions::<AlterReplicaLogDirsRequest>() {
         for (what, dirs) in cases {
             let topic = |(name, partitions): &TopicSelection<'_>| AlterReplicaLogDirTopic {
@@ -177,6 +181,7 @@ fn producers(target: &mut Target) {
         ("a topic twice", &[("empty", &[0]), ("empty", &[1])]),
         ("the metadata log", &[("__cluster_metadata", &[0])]),
     ];
+
     for version in versions::<DescribeProducersRequest>() {
         for (what, topics) in cases {
             let topic = |(name, partitions): &TopicSelection<'_>| TopicRequest {

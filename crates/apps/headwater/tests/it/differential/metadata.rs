@@ -143,6 +143,7 @@ fn pages(target: &mut Target) {
         ("from a cursor without a topic", &["plain"], 2000, cursor("", 0)),
         ("limit in the middle with unknown behind", &["many.partitions", "z-nowhere"], 4, None),
     ];
+
     for (what, names, limit, cursor) in cases {
         let request = DescribeTopicPartitionsRequest {
             topics: names.iter().map(|name| TopicRequest { name: (*name).into() }).collect(),

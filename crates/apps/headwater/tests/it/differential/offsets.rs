@@ -62,6 +62,7 @@ fn timestamps(target: &mut Target) {
         ("T0+100000", T0 + 100_000),
         ("the largest", i64::MAX),
     ];
+
     for version in versions::<ListOffsetsRequest>() {
         for (what, time) in times {
             let all = [("data", 0, -1, *time), ("data", 1, -1, *time), ("empty", 0, -1, *time)];
@@ -72,6 +73,7 @@ fn timestamps(target: &mut Target) {
                 &list(version, 0, -1, &all),
             );
         }
+
         for time in [-1, -2, -3, T0] {
             let bytes = list(version, 1, -1, &[("data", 0, -1, time), ("empty", 1, -1, time)]);
             target.ask_raw(&format!("committed, at {time}"), ApiKey::ListOffsets, version, &bytes);
@@ -93,6 +95,7 @@ fn mistakes(target: &mut Target) {
         ] {
             target.ask_raw(what, ApiKey::ListOffsets, version, &list(version, 0, -1, &[wanted]));
         }
+
         target.ask_raw("no topics", ApiKey::ListOffsets, version, &list(version, 0, -1, &[]));
         let twice = [("data", 0, -1, -1), ("data", 0, -1, -2)];
         target.ask_raw(
@@ -108,6 +111,7 @@ fn mistakes(target: &mut Target) {
             version,
             &list(version, 0, -1, &twice),
         );
+
         for replica_id in [-2, -3, 1, 5] {
             let bytes = list(version, 0, replica_id, &[("data", 0, -1, -1)]);
             target.ask_raw(
@@ -117,6 +121,7 @@ fn mistakes(target: &mut Target) {
                 &bytes,
             );
         }
+
         if version >= 2 {
             for isolation_level in [2, -1] {
                 let bytes = list(version, isolation_level, -1, &[("data", 0, -1, -1)]);
@@ -159,6 +164,7 @@ fn epochs(target: &mut Target) {
             let name = format!("end of {what}");
             target.ask_raw(&name, ApiKey::OffsetForLeaderEpoch, version, &body(&request, version));
         }
+
         let nothing = OffsetForLeaderEpochRequest::default();
         target.ask_raw(
             "end of nothing",

@@ -102,10 +102,12 @@ fn more_partitions(target: &mut Target) {
                 false,
             ),
         ];
+
         for (what, topics, validate_only) in cases {
             let bytes = body(&more(topics, *validate_only, 30_000), version);
             target.ask_raw(what, ApiKey::CreatePartitions, version, &bytes);
         }
+
         // With a timeout of zero or less, CreatePartitions expires before the controller handles
         // it.
         for timeout_ms in [0, -1] {
@@ -125,6 +127,7 @@ fn more_partitions(target: &mut Target) {
                 &bytes,
             );
         }
+
         let too_many = body(&more(&[("grows", i32::MAX, Some(&[&[1]]))], false, 30_000), version);
         target.ask_raw("as many as there can be", ApiKey::CreatePartitions, version, &too_many);
     }
@@ -158,6 +161,7 @@ fn elections(target: &mut Target) {
                 ("a topic twice", Some(&[("plain", &[1]), ("plain", &[1, 0])])),
                 ("unknown", Some(&[("nowhere", &[0]), ("plain", &[3, -1]), ("", &[0])])),
             ];
+
             for (what, topics) in cases {
                 let partitions = |(topic, partitions): &TopicSelection<'_>| TopicPartitions {
                     topic: (*topic).to_owned(),
@@ -200,6 +204,7 @@ fn reassignments(target: &mut Target) {
             ],
         ),
     ];
+
     for version in versions::<AlterPartitionReassignmentsRequest>() {
         let factors: &[bool] = if version == 0 { &[true] } else { &[true, false] };
         for (what, topics) in cases {
@@ -219,6 +224,7 @@ fn reassignments(target: &mut Target) {
                     allow_replication_factor_change: factor,
                     topics: topics.iter().map(topic).collect(),
                 };
+
                 let name = format!("reassigned {what}, factor {factor}, in {timeout_ms} ms");
                 let bytes = body(&request, version);
                 target.ask_raw(&name, ApiKey::AlterPartitionReassignments, version, &bytes);

@@ -53,11 +53,13 @@ fn every_version(target: &mut Target, v: i16) {
         let bytes = produce(target, v, topic, acks, &parts);
         target.ask_raw(what, KEY, v, &bytes);
     }
+
     let zstd = produce_batch(target, v, "plain", compressed(Codec::Zstd, T0, &["v"]));
     target.ask_raw("zstd", KEY, v, &zstd);
     let nothing =
         body(&ProduceRequest { acks: -1, timeout_ms: 1000, ..ProduceRequest::default() }, v);
     target.ask_raw("no topics", KEY, v, &nothing);
+
     if v < 13 {
         for topic in ["nowhere", "", "a b", "__consumer_offsets", "__cluster_metadata"] {
             let bytes = produce(target, v, topic, -1, &[(0, one())]);
@@ -107,6 +109,7 @@ fn many(target: &mut Target) {
         partition_data: parts.iter().map(|index| data(*index)).collect(),
         ..TopicProduceData::default()
     };
+
     for (what, topics) in [
         ("a topic twice", vec![topic("twice", &[0]), topic("twice", &[1])]),
         ("a topic and a partition twice", vec![topic("twice", &[2]), topic("twice", &[2])]),
@@ -129,6 +132,7 @@ fn many(target: &mut Target) {
             target.ask_raw(what, KEY, v, &body(&request, v));
         }
     }
+
     for timeout_ms in [0, -1, i32::MIN] {
         let request = ProduceRequest {
             acks: 1,
@@ -138,6 +142,7 @@ fn many(target: &mut Target) {
         };
         target.ask_raw(&format!("acks=1 with timeout {timeout_ms}"), KEY, 9, &body(&request, 9));
     }
+
     for transactional_id in ["", "tx"] {
         let request = ProduceRequest {
             transactional_id: Some(transactional_id.into()),

@@ -91,6 +91,7 @@ fn alter(target: &mut Target, version: i16) {
         ("removed", &[(alice, &[(PRODUCE, None), (REQUEST, None)]), (bob, &[(FETCH, None)])]),
         ("removed again", &[(alice, &[(PRODUCE, None)])]),
     ];
+
     for (what, entries) in cases {
         for validate_only in [true, false] {
             let name = format!("alter {what}, validate {validate_only}");
@@ -136,6 +137,7 @@ fn describe(target: &mut Target, version: i16) {
         ("an unknown match", &[("user", 3, None)]),
         ("addresses of users", &[("ip", 2, None), ("user", 2, None)]),
     ];
+
     for (what, components) in cases {
         for strict in [false, true] {
             let component = |(kind, match_type, name): &(&str, i8, Option<&str>)| ComponentData {

@@ -172,6 +172,7 @@ fn other_apis(target: &mut Target) {
     );
     ask(target, "a share group", 1, &consumer_groups::joining(GROUP, "c", &[TOPIC]));
     ask(target, "with a member", 2, &DeleteGroupsRequest { groups_names: vec![group_id.clone()] });
+
     let partitions = vec![commit::OffsetCommitRequestPartition::default()];
     let topics = vec![commit::OffsetCommitRequestTopic {
         name: TOPIC.to_owned(),
@@ -184,6 +185,7 @@ fn other_apis(target: &mut Target) {
         9,
         &commit::OffsetCommitRequest { group_id: group_id.clone(), topics, ..Default::default() },
     );
+
     let groups = vec![offset_fetch::OffsetFetchRequestGroup {
         group_id,
         topics: None,

@@ -131,6 +131,7 @@ impl Member {
                 &self.acknowledge_request(epoch, &[]),
             );
         }
+
         ask(
             target,
             "no group",
@@ -143,11 +144,13 @@ impl Member {
             self.version,
             &ShareFetchRequest { member_id: None, ..self.fetch_request(0, 1) },
         );
+
         let mut request = self.fetch_request(0, 1);
         request.topics[0].partitions[0]
             .acknowledgement_batches
             .push(fetch::AcknowledgementBatch::default());
         ask(target, "acknowledgements in the first request", self.version, &request);
+
         let mut request = self.fetch_request(0, 1);
         request.topics[0].partitions[0].partition_index = 9;
         request
@@ -165,8 +168,10 @@ impl Member {
             &self.group,
             None,
         );
+
         self.fetch(target, "the released record", 1, |_| {});
         self.acknowledge(target, "a renewal", &[(1, 1, &[RENEW])]);
+
         let mode = i8::from(self.version >= 2);
         self.fetch(
             target,
@@ -182,9 +187,11 @@ impl Member {
                 request.share_acquire_mode = mode;
             },
         );
+
         self.fetch(target, "the rest", 500, |request| request.topics.clear());
         self.fetch(target, "nothing left", 500, |request| request.max_wait_ms = 10);
         self.fetch(target, "no records wanted", 0, |_| {});
+
         ask(target, "a wrong epoch", self.version, &self.fetch_request(99, 1));
         ask(target, "a wrong epoch", self.version, &self.acknowledge_request(99, &[]));
         if self.version >= 2 {

@@ -27,20 +27,25 @@ pub fn chapter(target: &mut Target) {
         6,
         &FindCoordinatorRequest { key_type: 2, coordinator_keys, ..Default::default() },
     );
+
     key.read(target, "not initialized", 1);
     key.write(target, "not initialized", 1, (1, 1), &[]);
+
     key.initialize(target, "at offset 10", 5, 10);
     key.read(target, "initialized", 2);
     key.write(target, "two ranges", 0, (5, 2), &[(10, 19, 0, 1), (30, 39, 2, 1)]);
     key.write(target, "overlapping ranges", 1, (5, 2), &[(15, 32, 4, 2), (12, 13, 2, 1)]);
     key.read(target, "merged, by a new leader", 3);
+
     key.read(target, "an old leader", 2);
     key.write(target, "an old leader", 1, (5, 2), &[]);
     key.write(target, "an old state epoch", 1, (4, 3), &[]);
     key.initialize(target, "an old state epoch", 4, 0);
+
     key.delete(target, "initialized");
     key.read(target, "deleted", 3);
     key.delete(target, "deleted");
+
     for (name, key) in
         [("an unknown topic", Key(Uuid(77), 0)), ("an unknown partition", Key(key.0, 9))]
     {

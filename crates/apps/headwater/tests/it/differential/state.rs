@@ -152,6 +152,7 @@ pub fn prepare(target: &mut Target) {
     target.ask::<CreateTopicsResponse>("topics", ApiKey::CreateTopics, 6, &request);
     let names: Vec<&str> = TOPICS.iter().map(|(name, ..)| *name).collect();
     target.learn_topics(&names);
+
     // Fill data-0 with five batches of three records, one batch per codec: offsets 0–14, timestamps
     // T0, T0+10s, …
     for (i, codec) in
@@ -164,10 +165,12 @@ pub fn prepare(target: &mut Target) {
             compressed(codec, T0 + i as i64 * 10_000, &["one", "two", "three"]),
         );
     }
+
     // Give partition `data-1` out-of-order timestamps and a record without a timestamp.
     append(target, "data", 1, batch(T0 + 100_000, &["late"]));
     append(target, "data", 1, batch(T0, &["early", "early too"]));
     append(target, "data", 1, batch(-1, &["timeless"]));
+
     append(target, "stamped", 0, batch(T0, &["a", "b"]));
     append(target, "plain", 0, batch(T0, &["a", "b", "c"]));
     append(target, "plain", 1, batch(T0, &["a"]));

@@ -147,11 +147,13 @@ fn refused(target: &mut Target) {
             subtopology(it).repartition_source_topics.push(topic("r", 0))
         }),
     ];
+
     for (name, change) in cases {
         let mut request = joining("streams-refused", "a");
         change(&mut request);
         beat(target, &format!("refused: {name}"), &request);
     }
+
     describe(target, "no such group", &["streams-refused"]);
     describe(target, "no group id", &[""]);
 }
@@ -179,6 +181,7 @@ fn not_ready(target: &mut Target) {
             subtopology(it).copartition_groups = vec![group];
         }),
     ];
+
     for (name, change) in cases {
         let mut request = joining(&format!("streams-{name}"), "a");
         change(&mut request);
@@ -201,6 +204,7 @@ fn first_member(target: &mut Target) {
     {
         std::thread::sleep(Duration::from_millis(100));
     }
+
     describe(target, "one member", &[GROUP]);
     beat(target, "nothing new", &owning("a", 3, &[0, 1]));
     target.ask::<Response>(
@@ -209,6 +213,7 @@ fn first_member(target: &mut Target) {
         0,
         &owning("a", 3, &[0, 1]),
     );
+
     let description = DescriptionUpdate {
         group_id: GROUP.to_owned(),
         member_id: "a".to_owned(),
@@ -220,10 +225,12 @@ fn first_member(target: &mut Target) {
         0,
         &body(&description, 0),
     );
+
     beat(target, "a task that does not exist", &owning("a", 3, &[2]));
     beat(target, "a later epoch", &owning("a", 4, &[0, 1]));
     beat(target, "a much earlier epoch", &owning("a", 1, &[0, 1]));
     beat(target, "an unknown member", &owning("x", 3, &[]));
+
     let mut changed = joining(GROUP, "x");
     subtopology(&mut changed).state_changelog_topics.clear();
     beat(target, "another topology", &changed);
@@ -254,6 +261,7 @@ fn other_apis(target: &mut Target) {
         (9, "a", 5, 0),
         (9, "", -1, 0),
     ];
+
     for (version, member, epoch, partition_index) in commits {
         let partitions =
             vec![OffsetCommitRequestPartition { partition_index, ..Default::default() }];
@@ -272,16 +280,19 @@ fn other_apis(target: &mut Target) {
             format!("commit: member '{member}' in epoch {epoch}, partition {partition_index}");
         target.ask_raw(&name, ApiKey::OffsetCommit, version, &body(&request, version));
     }
+
     let request = ListGroupsRequest {
         states_filter: vec!["stable".to_owned()],
         types_filter: vec!["streams".to_owned()],
     };
     target.ask_raw("list", ApiKey::ListGroups, 5, &body(&request, 5));
+
     let request = DescribeGroupsRequest {
         groups: vec![GROUP.to_owned()],
         include_authorized_operations: false,
     };
     target.ask_raw("describe as a classic group", ApiKey::DescribeGroups, 6, &body(&request, 6));
+
     consumer_groups::beat(
         target,
         "a consumer joins",

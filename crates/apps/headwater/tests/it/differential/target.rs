@@ -321,6 +321,7 @@ impl Target {
             let tail = rest.split_once(']').map_or("", |(_, tail)| tail);
             line = format!("{head}within <its clock's bounds>{tail}");
         }
+
         let Some((path, value)) = line.split_once(" = ") else { return line };
         let field = path.rsplit('.').next().unwrap_or(path);
         let number: Option<i64> = value.parse().ok();
@@ -369,6 +370,7 @@ impl Target {
             ) if time > CLOCK_FROM_MS => "<now>",
             _ => return line,
         };
+
         format!("{path} = {word}")
     }
 }

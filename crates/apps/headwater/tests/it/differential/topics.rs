@@ -45,6 +45,7 @@ fn creations(target: &mut Target) {
             creatable("twice", 1, &[]),
             creatable("plain", 1, &[]),
         ];
+
         for (what, topics, validate_only) in [
             ("a topic, only tried", vec![creatable(&fresh, 2, &[("retention.ms", "1000")])], true),
             ("a topic", vec![creatable(&fresh, 2, &[("retention.ms", "1000")])], false),
@@ -72,6 +73,7 @@ fn creations(target: &mut Target) {
             target.ask_raw(what, key, version, &create(version, topics, validate_only));
         }
     }
+
     target.learn_topics(&["fresh-v7", "assigned-v7"]);
 }
 
@@ -110,6 +112,7 @@ fn deletions(target: &mut Target) {
             target.ask_raw(&format!("delete {what}"), key, version, &bytes);
         }
     }
+
     for (what, names) in [
         ("an unknown id", vec!["id:<nobody>"]),
         ("the zero id", vec!["id:<zero>"]),
@@ -122,6 +125,7 @@ fn deletions(target: &mut Target) {
         let bytes = delete(target, 6, &names);
         target.ask_raw(&format!("delete {what}"), key, 6, &bytes);
     }
+
     let both = DeleteTopicState { name: Some("plain".into()), topic_id: target.topic_id("plain") };
     let neither = DeleteTopicState { name: None, topic_id: Uuid(0) };
     for (what, state) in [("an id with its name", both), ("neither", neither)] {
@@ -145,8 +149,10 @@ fn after_deletion(target: &mut Target) {
             &[want("doomed", 0, 0)],
         );
     }
+
     let bytes = offsets::list(7, 0, -1, &[("doomed", 0, -1, -1)]);
     target.ask_raw("offsets of what is gone", ApiKey::ListOffsets, 7, &bytes);
+
     // Test an open fetch session whose topic is deleted and recreated with the same name.
     let key = ApiKey::Fetch;
     for version in [12, 13] {
@@ -154,6 +160,7 @@ fn after_deletion(target: &mut Target) {
         let bytes = create(6, vec![creatable(&topic, 1, &[])], false);
         target.ask_raw(&format!("{topic} comes"), ApiKey::CreateTopics, 6, &bytes);
         target.learn_topics(&[&*topic]);
+
         let open = headwater_protocol::messages::fetch_request::FetchRequest {
             session_epoch: 0,
             topics: fetch::topics(target, version, &[want(&topic, 0, 0), want("data", 0, 15)]),
@@ -166,10 +173,12 @@ fn after_deletion(target: &mut Target) {
             session_epoch,
             ..fetch::request()
         };
+
         let bytes = delete(target, 5, &[&topic]);
         target.ask_raw(&format!("{topic} goes"), ApiKey::DeleteTopics, 5, &bytes);
         target.wait_until_gone(&[&*topic]);
         target.ask_raw("phoenix: is gone", key, version, &body(&next(1), version));
+
         let bytes = create(6, vec![creatable(&topic, 1, &[])], false);
         target.ask_raw(&format!("{topic} comes again"), ApiKey::CreateTopics, 6, &bytes);
         target.learn_topics(&[&*topic]);

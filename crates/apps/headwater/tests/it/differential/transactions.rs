@@ -82,6 +82,7 @@ impl Producer {
         if state == State::Unknown {
             return producer;
         }
+
         for _ in 0..2 {
             let request =
                 InitProducerIdRequest { transaction_timeout_ms: 60_000, ..producer.init(false) };
@@ -98,12 +99,14 @@ impl Producer {
         if state == State::Empty {
             return producer;
         }
+
         let request = producer.add_partitions(3, false);
         target.call::<m::add_partitions_to_txn_response::AddPartitionsToTxnResponse>(
             ApiKey::AddPartitionsToTxn,
             3,
             &request,
         );
+
         if let State::Ended { committed, version } = state {
             let answer: EndTxnResponse =
                 target.call(ApiKey::EndTxn, version, &producer.end(committed));
@@ -248,8 +251,10 @@ fn offsets_of_members(target: &mut Target) {
         "a consumer joins",
         &consumer_groups::joining(GROUP, "c", &["plain"]),
     );
+
     let producer = Producer::prepare(target, "offsets of members", State::Empty);
     let known = target.topic_id("plain");
+
     for (name, group, epoch, topic_id) in [
         ("no such group", "no such group", 1, known),
         ("a stale epoch", GROUP, 0, known),
@@ -303,10 +308,12 @@ fn lists(target: &mut Target) {
         .iter()
         .map(|(name, state)| Producer::prepare(target, &format!("listed {name}"), *state))
         .collect();
+
     for producer in &producers {
         let name = format!("describe {}", producer.transactional_id);
         target.ask_raw(&name, ApiKey::DescribeTransactions, 0, &body(&producer.describe(), 0));
     }
+
     let ids: Vec<i64> = producers.iter().map(|producer| producer.id).collect();
     for version in versions::<ListTransactionsRequest>() {
         for (what, states) in [
@@ -324,6 +331,7 @@ fn lists(target: &mut Target) {
             target.ask_raw(what, ApiKey::ListTransactions, version, &body(&request, version));
         }
     }
+
     for (what, duration_filter, pattern) in [
         ("list old ones", 3_600_000, None),
         ("list by pattern", -1, Some("listed (empty|ongoing)")),

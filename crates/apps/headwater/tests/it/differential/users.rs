@@ -38,6 +38,7 @@ pub fn chapter(target: &mut Target) {
         ("one three times", &[("alice", 1, None), ("alice", 1, None), ("alice", 1, Some(4096))]),
         ("good and bad", &[("bob", 2, Some(16_384)), ("carol", 9, Some(4096)), ("dave", 1, None)]),
     ];
+
     for (what, changes) in changes {
         target.ask_raw(
             &format!("alter {what}"),
@@ -47,6 +48,7 @@ pub fn chapter(target: &mut Target) {
         );
     }
     await_user(target, "bob");
+
     let asked: &[Option<&[&str]>] =
         &[None, Some(&[]), Some(&["alice"]), Some(&["carol"]), Some(&["bob", "bob"]), Some(&[""])];
     for names in asked {
@@ -60,6 +62,7 @@ pub fn chapter(target: &mut Target) {
             &bytes,
         );
     }
+
     for version in versions::<SaslHandshakeRequest>() {
         let bytes = body(&SaslHandshakeRequest { mechanism: "PLAIN".to_owned() }, version);
         target.ask_raw("handshake out of place", ApiKey::SaslHandshake, version, &bytes);

@@ -29,6 +29,7 @@ pub(super) fn ask_all(target: &mut Target, epoch: i32) {
         ("of nobody", None, METADATA_TOPIC, -1, epoch),
         ("of an old epoch", None, METADATA_TOPIC, STRANGER, 0),
     ];
+
     for (name, cluster, topic, leader_id, leader_epoch) in cases {
         let cluster = || cluster.map(str::to_owned);
         let partitions =
@@ -39,6 +40,7 @@ pub(super) fn ask_all(target: &mut Target, epoch: i32) {
             name,
             &begin::BeginQuorumEpochRequest { cluster_id: cluster(), topics, ..Default::default() },
         );
+
         let partitions = vec![end::PartitionData { leader_id, leader_epoch, ..Default::default() }];
         let topics = vec![end::TopicData { topic_name: topic.to_owned(), partitions }];
         ask(
@@ -46,6 +48,7 @@ pub(super) fn ask_all(target: &mut Target, epoch: i32) {
             name,
             &end::EndQuorumEpochRequest { cluster_id: cluster(), topics, ..Default::default() },
         );
+
         ask(
             target,
             name,
@@ -54,6 +57,7 @@ pub(super) fn ask_all(target: &mut Target, epoch: i32) {
                 ..vote_request(topic, leader_id, leader_epoch)
             },
         );
+
         let update = update::UpdateRaftVoterRequest {
             cluster_id: cluster(),
             current_leader_epoch: leader_epoch,
@@ -63,9 +67,11 @@ pub(super) fn ask_all(target: &mut Target, epoch: i32) {
         };
         ask(target, name, &update);
     }
+
     let rival = vote_request(METADATA_TOPIC, STRANGER, epoch);
     ask(target, "of a rival", &rival);
     ask(target, "for another voter", &vote::VoteRequest { voter_id: 8, ..rival });
+
     let cluster_id = None;
     let voter_id = STRANGER;
     ask(

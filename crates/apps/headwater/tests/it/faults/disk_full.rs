@@ -87,15 +87,18 @@ fn d6_a_full_disk_refuses_records_and_serves_other_requests() {
     else {
         return;
     };
+
     let mut client = it.node.client();
     client.create_topic("t", 1, &[]);
     client.create_topic("ballast", 1, &[]);
+
     let value = "x".repeat(50_000);
     for _ in 0..40 {
         assert_eq!(client.produce_one("ballast", batch(&[&value])).error_code, 0);
     }
     let taken = it.fill(&mut client, &value);
     assert!(taken > 100, "{taken}");
+
     // Produce keeps failing, while reads, metadata, topic creation and checkpoints still work.
     for _ in 0..20 {
         assert_eq!(client.produce_one("t", batch(&["small", &value])).error_code, STORAGE_ERROR);
@@ -104,6 +107,7 @@ fn d6_a_full_disk_refuses_records_and_serves_other_requests() {
     client.create_topic("new", 1, &[]);
     client.new_producer();
     std::thread::sleep(std::time::Duration::from_millis(700));
+
     let log = log_of(&it.folder);
     assert_eq!(
         log.lines().filter(|line| line.contains("disk full: records are refused")).count(),
@@ -114,6 +118,7 @@ fn d6_a_full_disk_refuses_records_and_serves_other_requests() {
         !log.contains("goes offline") && !log.contains("not enough free space for a checkpoint"),
         "{log}"
     );
+
     // Free disk space by deleting a topic. The node must then accept records again, without a
     // restart.
     client.delete_topic("ballast");
@@ -133,11 +138,13 @@ fn d6_a_full_disk_refuses_records_and_serves_other_requests() {
 fn d6_a_full_disk_refuses_commits_and_keeps_group_members() {
     let few = ["offsets.topic.num.partitions=1", "log.flush.offset.checkpoint.interval.ms=300"];
     let Some(it) = OnSmallDisk::start("16m", &few) else { return };
+
     let mut client = it.node.client();
     client.create_topic("t", 1, &[]);
     let mut member = Member::new(&it.node, "g");
     member.alone(b"all");
     assert_eq!(member.commit(1, 1, ""), ErrorCode::None);
+
     it.fill(&mut client, &"x".repeat(50_000));
     let mut refused = ErrorCode::None;
     for offset in 2..1_000 {
@@ -147,17 +154,20 @@ fn d6_a_full_disk_refuses_commits_and_keeps_group_members() {
         }
     }
     assert_eq!(refused, ErrorCode::NotCoordinator, "as for a log that cannot be written");
+
     let before = member.offsets();
     for _ in 0..10 {
         assert_eq!(member.commit(1, 5_000, &"m".repeat(4_000)), ErrorCode::NotCoordinator);
         assert_eq!(member.heartbeat(), ErrorCode::None);
     }
     assert_eq!(member.offsets(), before);
+
     it.remount("size=32m");
     wait_until("it recovers", || member.commit(1, 6_000, "") == ErrorCode::None);
     assert_eq!(member.offsets(), [(0, 6_000)]);
     assert_eq!(member.heartbeat(), ErrorCode::None);
     assert_eq!(member.describe().members.len(), 1);
+
     let log = log_of(&it.folder);
     assert!(!log.contains("group coordinator ends") && !log.contains("goes offline"), "{log}");
 }

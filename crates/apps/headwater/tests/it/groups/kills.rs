@@ -28,6 +28,7 @@ fn t3_killed_in_the_middle_of_commits() {
     node.client().create_topic("t", PARTITIONS, &[]);
     let mut member = Member::new(&node, "g");
     member.alone(b"all");
+
     let mut next = 1;
     for round in 0..6 {
         let mut acknowledged = next - 1;
@@ -41,9 +42,11 @@ fn t3_killed_in_the_middle_of_commits() {
             assert_eq!(super::member::committed(&answer), ErrorCode::None);
             acknowledged += 1;
         }
+
         node.kill();
         node = Node::start(&folder);
         member = member.reconnected(&node);
+
         let found = offsets(&mut member.client, "g");
         if acknowledged > 0 {
             assert_eq!(found.len(), PARTITIONS as usize);
@@ -54,6 +57,7 @@ fn t3_killed_in_the_middle_of_commits() {
             (acknowledged..next + 60).contains(&first),
             "{first}, and {acknowledged} was acknowledged"
         );
+
         // Check that after the restart the member is still in the group, with the same generation
         // and assignment.
         assert_eq!(member.heartbeat(), ErrorCode::None);
@@ -72,6 +76,7 @@ fn t3_killed_in_the_middle_of_a_rebalance() {
     let mut leader = Member::new(&node, "g");
     leader.alone(b"all");
     assert_eq!(leader.commit(2, 3, ""), ErrorCode::None);
+
     // Kill the node during the join phase.
     let mut other = Member::new(&node, "g");
     other.come();
@@ -81,29 +86,34 @@ fn t3_killed_in_the_middle_of_a_rebalance() {
     leader = leader.reconnected(&node);
     other = other.reconnected(&node);
     assert_eq!(leader.heartbeat(), ErrorCode::None, "its generation was told, so it is there");
+
     other.id.clear();
     other.come();
     while leader.heartbeat() != ErrorCode::RebalanceInProgress {}
     assert_eq!(leader.join().error_code, 0);
     assert_eq!(other.joined().error_code, 0);
+
     // Kill the node before the leader has sent the assignment.
     other.ask_to_sync(&[]);
     node.kill();
     node = Node::start(&folder);
     leader = leader.reconnected(&node);
     other = other.reconnected(&node);
+
     let one = leader.id.clone();
     let two = other.id.clone();
     let told = leader.sync(&[(&one, b"a"), (&two, b"b")]).0;
     assert_eq!(told, ErrorCode::IllegalGeneration, "the new generation was never written down");
     assert_eq!(leader.commit(2, 4, ""), ErrorCode::IllegalGeneration);
     assert_eq!(leader.offsets(), [(0, 3), (1, 3)]);
+
     // Let both members rejoin and complete the rebalance, so that the coordinator persists the new
     // generation.
     other.id.clear();
     assert_eq!(leader.join().error_code, 0);
     let id = leader.id.clone();
     assert_eq!(leader.sync(&[(&id, b"all")]).0, ErrorCode::None);
+
     other.come();
     while leader.heartbeat() != ErrorCode::RebalanceInProgress {}
     assert_eq!(leader.join().error_code, 0);
@@ -113,6 +123,7 @@ fn t3_killed_in_the_middle_of_a_rebalance() {
     let two = other.id.clone();
     assert_eq!(leader.sync(&[(&one, b"a"), (&two, b"b")]).0, ErrorCode::None);
     assert_eq!(other.synced(), (ErrorCode::None, b"b".to_vec()));
+
     node.kill();
     node = Node::start(&folder);
     leader = leader.reconnected(&node);

@@ -11,6 +11,7 @@ fn p14_malformed_metadata_and_assignments_are_stored_unchanged() {
     let folder = TestDir::new();
     let node = Node::start(&folder);
     node.client().create_topic("t", 1, &[]);
+
     // Malformed member metadata: empty, truncated, with lengths beyond the end, and with negative
     // versions and lengths.
     let lies: [&[u8]; 7] = [
@@ -22,6 +23,7 @@ fn p14_malformed_metadata_and_assignments_are_stored_unchanged() {
         b"\0\0\xff\xff\xff\xfe\0\0",
         b"\0\x03\0\0\0\x01\0\x01t\x7f\xff\xff\xff\0\0\0\x01",
     ];
+
     let mut members = Vec::new();
     for (number, lie) in lies.iter().enumerate() {
         let mut member =
@@ -30,6 +32,7 @@ fn p14_malformed_metadata_and_assignments_are_stored_unchanged() {
         assert_eq!(member.commit(1, 7, ""), ErrorCode::None);
         members.push(member);
     }
+
     node.kill();
     let node = Node::start(&folder);
     for (member, lie) in members.into_iter().zip(lies) {
@@ -41,6 +44,7 @@ fn p14_malformed_metadata_and_assignments_are_stored_unchanged() {
         assert_eq!(described.members[0].member_assignment, lie);
         assert_eq!(member.offsets(), [(0, 7)]);
     }
+
     let log = log_of(&folder);
     assert!(!log.contains("panic") && !log.contains("cannot be read"), "{log}");
 }

@@ -14,17 +14,20 @@ const WINDOW: usize = 100;
 #[test]
 fn t9_many_groups_of_one_client_take_little_memory_each() {
     const GROUPS: usize = 10_000;
+
     let folder = TestDir::new();
     let node = Node::start(&folder);
     node.client().create_topic("t", 1, &[]);
     let mut member = Member::new(&node, "g");
     member.generation = -1;
+
     // Look up the coordinators of enough groups to cover all partitions of `__consumer_offsets`, so
     // that all are loaded before memory is measured.
     let mut client = node.client();
     for number in 0..500 {
         super::member::find(&mut client, &format!("group-{number}"));
     }
+
     let before = node.resident_kib();
     for number in 0..GROUPS + WINDOW {
         if number < GROUPS {
@@ -39,6 +42,7 @@ fn t9_many_groups_of_one_client_take_little_memory_each() {
     }
     let each = (node.resident_kib().saturating_sub(before)) * 1024 / GROUPS as u64;
     assert!(each < 8 * 1024, "{each} bytes for each group");
+
     // The groups survive a restart.
     node.kill();
     let node = Node::start(&folder);
@@ -54,6 +58,7 @@ fn t9_a_group_is_limited_to_its_maximum_size() {
     let folder = TestDir::new();
     let node = Node::start_with(&folder, &["group.max.size=3"]);
     node.client().create_topic("t", 1, &[]);
+
     let mut first = Member::new(&node, "g");
     first.alone(b"all");
     let mut others = [Member::new(&node, "g"), Member::new(&node, "g")];
@@ -63,6 +68,7 @@ fn t9_a_group_is_limited_to_its_maximum_size() {
     for other in &mut others {
         assert_eq!(other.joined().error_code, 0);
     }
+
     for number in 0..20 {
         let mut surplus = Member::new(&node, "g");
         surplus.ask_to_join();
@@ -74,6 +80,7 @@ fn t9_a_group_is_limited_to_its_maximum_size() {
             number + 4
         );
     }
+
     others.iter_mut().for_each(|other| other.ask_to_sync(&[]));
     let ids: Vec<String> =
         others.iter().map(|other| other.id.clone()).chain([first.id.clone()]).collect();

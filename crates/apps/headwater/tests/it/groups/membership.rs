@@ -34,24 +34,29 @@ fn t1_a_member_that_paused_too_long_commits_nothing() {
     let folder = TestDir::new();
     let node = Node::start_with(&folder, SHORT_SESSIONS);
     node.client().create_topic("t", 2, &[]);
+
     let mut stays = Member::new(&node, "g");
     stays.alone(b"all");
     let mut pauses = Member { session_timeout_ms: 4_000, ..Member::new(&node, "g") };
     two(&mut stays, &mut pauses);
     assert_eq!(pauses.commit(2, 5, "in time"), ErrorCode::None);
+
     // One member sends no heartbeat for longer than its session timeout, while the other continues.
     let begun = Instant::now();
     while stays.heartbeat() != ErrorCode::RebalanceInProgress {
         assert!(begun.elapsed() < Duration::from_secs(60), "it is never put out");
         std::thread::sleep(Duration::from_millis(20));
     }
+
     let old = stays.generation;
     assert_eq!(stays.join().error_code, 0);
     let id = stays.id.clone();
     assert_eq!(stays.sync(&[(&id, b"all")]).0, ErrorCode::None);
     assert_eq!(stays.commit(2, 9, "newer"), ErrorCode::None);
+
     assert_eq!(pauses.commit(2, 6, "too late"), ErrorCode::UnknownMemberId);
     assert_eq!(pauses.heartbeat(), ErrorCode::UnknownMemberId);
+
     // A commit with the previous generation is rejected too.
     stays.generation = old;
     assert_eq!(stays.commit(2, 7, "of the generation before"), ErrorCode::IllegalGeneration);
@@ -66,26 +71,31 @@ fn t2_the_older_of_two_with_one_instance_id_is_fenced() {
     let folder = TestDir::new();
     let node = Node::start(&folder);
     node.client().create_topic("t", 1, &[]);
+
     let mut older = Member::with_instance(&node, "g", "i");
     older.alone(b"all");
     assert_eq!(older.commit(1, 1, ""), ErrorCode::None);
+
     let mut newer = Member::with_instance(&node, "g", "i");
     let joined = newer.join();
     // The replacing static member keeps the generation and the assignment.
     assert_eq!((joined.error_code, joined.generation_id), (0, older.generation));
     assert!(joined.skip_assignment);
     assert_eq!(newer.sync(&[]), (ErrorCode::None, b"all".to_vec()));
+
     assert_eq!(older.heartbeat(), ErrorCode::FencedInstanceId);
     assert_eq!(older.commit(1, 2, ""), ErrorCode::FencedInstanceId);
     assert_eq!(older.sync(&[]).0, ErrorCode::FencedInstanceId);
     assert_eq!(older.join().error_code, ErrorCode::FencedInstanceId.code());
     assert_eq!(newer.commit(1, 3, ""), ErrorCode::None);
     assert_eq!(newer.offsets(), [(0, 3)]);
+
     // Fencing also applies during a rebalance: the older member's pending JoinGroup completes when
     // the newer one joins.
     let mut other = Member::new(&node, "g");
     other.come();
     while newer.heartbeat() != ErrorCode::RebalanceInProgress {}
+
     let mut waits = Member::with_instance(&node, "g", "j");
     waits.ask_to_join();
     let mut newest = Member::with_instance(&node, "g", "j");
@@ -97,6 +107,7 @@ fn t2_the_older_of_two_with_one_instance_id_is_fenced() {
             .any(|member| member.group_instance_id.as_deref() == Some("j"))
     };
     while !is_there(&mut newer) {}
+
     newest.ask_to_join();
     assert_eq!(waits.joined().error_code, ErrorCode::FencedInstanceId.code());
     assert_eq!(newer.join().error_code, 0);

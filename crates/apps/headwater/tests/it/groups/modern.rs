@@ -112,9 +112,11 @@ fn t1_a_member_of_an_old_epoch_commits_nothing_and_one_that_paused_is_out() {
     let folder = TestDir::new();
     let node = Node::start_with(&folder, SHORT);
     node.client().create_topic("t", 4, &[]);
+
     let mut one = Member::new(&node, "one");
     until("all partitions", &mut [&mut one], |members| members[0].partitions() == 4);
     let old = one.epoch;
+
     let mut other = Member::new(&node, "other");
     until("half of them each", &mut [&mut one, &mut other], |members| {
         members.iter().all(|member| member.partitions() == 2)
@@ -124,6 +126,7 @@ fn t1_a_member_of_an_old_epoch_commits_nothing_and_one_that_paused_is_out() {
         one.owned.iter().chain(&other.owned).flat_map(|(_, given)| given.clone()).collect();
     let distinct: std::collections::BTreeSet<i32> = both.iter().copied().collect();
     assert_eq!(distinct.len(), 4, "nothing is owned twice: {both:?}");
+
     let kept = one.owned[0].1[0];
     let moved = other.owned[0].1[0];
     let epoch = one.epoch;
@@ -132,6 +135,7 @@ fn t1_a_member_of_an_old_epoch_commits_nothing_and_one_that_paused_is_out() {
     assert_eq!(one.commit(old, kept, 4), ErrorCode::None);
     assert_eq!(one.commit(old, moved, 3), ErrorCode::StaleMemberEpoch);
     assert_eq!(one.commit(epoch, kept, 5), ErrorCode::None);
+
     // Let the second member's session expire, so that the remaining member gets all four
     // partitions.
     until("all partitions again", &mut [&mut one], |members| members[0].partitions() == 4);
@@ -139,6 +143,7 @@ fn t1_a_member_of_an_old_epoch_commits_nothing_and_one_that_paused_is_out() {
     assert_eq!(other.commit(epoch, moved, 1), ErrorCode::UnknownMemberId);
     assert_eq!(other.heartbeat(), ErrorCode::UnknownMemberId);
     assert_eq!(offsets(&mut one.client, "g"), [(kept, 5)]);
+
     // The expired member rejoins, and gets partitions only after the member that stayed in the
     // group has revoked them.
     (other.epoch, other.owned) = (0, Vec::new());
@@ -155,6 +160,7 @@ fn p11_pathological_regexes_are_refused_or_cheap() {
     node.client().create_topic(&"a".repeat(240), 1, &[]);
     let mut healthy = Member::new(&node, "healthy");
     assert_eq!(healthy.heartbeat(), ErrorCode::None);
+
     // Include a subscription regex of 32,767 bytes, the longest string that the Kafka protocol
     // allows.
     let long = "a".repeat(i16::MAX as usize);
@@ -172,11 +178,13 @@ fn p11_pathological_regexes_are_refused_or_cheap() {
         "[".to_owned(),
         "(?=a)b".to_owned(),
     ];
+
     for (number, regex) in lies.iter().enumerate() {
         let mut member = Member::new(&node, &format!("m{number}"));
         let mut request = member.request();
         request.subscribed_topic_names = None;
         request.subscribed_topic_regex = Some(regex.clone());
+
         let begun = Instant::now();
         let answer: ConsumerGroupHeartbeatResponse =
             member.client.call(ApiKey::ConsumerGroupHeartbeat, 1, &request);
@@ -187,6 +195,7 @@ fn p11_pathological_regexes_are_refused_or_cheap() {
         assert!(begun.elapsed() < Duration::from_secs(5), "{shown}: {:?}", begun.elapsed());
         assert_eq!(healthy.heartbeat(), ErrorCode::None);
     }
+
     let begun = Instant::now();
     assert_eq!(healthy.heartbeat(), ErrorCode::None);
     assert!(

@@ -47,6 +47,7 @@ pub fn parse(text: &str, open_metrics: bool) -> Exposition {
     if open_metrics {
         assert_eq!(lines.pop(), Some("# EOF"), "the end is not marked");
     }
+
     let mut out = Exposition::default();
     let mut family = Family::default();
     let mut seen = BTreeSet::new();
@@ -55,6 +56,7 @@ pub fn parse(text: &str, open_metrics: bool) -> Exposition {
             let (word, rest) = comment.split_once(' ').expect(line);
             let (name, rest) = rest.split_once(' ').expect(line);
             check_name(name, line);
+
             match word {
                 "HELP" => {
                     assert!(seen.insert(name.to_owned()), "family {name} twice, or torn apart");
@@ -75,10 +77,12 @@ pub fn parse(text: &str, open_metrics: bool) -> Exposition {
             }
             continue;
         }
+
         let (name, labels, value) = sample(line);
         check_sample(&family, &name, &labels, value, open_metrics, line);
         assert!(out.samples.insert((name, labels), value).is_none(), "twice: {line}");
     }
+
     check_histograms(&out);
     out
 }
@@ -92,6 +96,7 @@ fn sample(line: &str) -> (String, BTreeMap<String, String>, f64) {
     let end = line.find(['{', ' ']).expect(line);
     let (name, mut rest) = line.split_at(end);
     check_name(name, line);
+
     let mut labels = BTreeMap::new();
     if let Some(inside) = rest.strip_prefix('{') {
         rest = inside;
@@ -109,6 +114,7 @@ fn sample(line: &str) -> (String, BTreeMap<String, String>, f64) {
     } else {
         rest = rest.strip_prefix(' ').expect(line);
     }
+
     let value = match rest {
         "+Inf" => f64::INFINITY,
         "-Inf" => f64::NEG_INFINITY,

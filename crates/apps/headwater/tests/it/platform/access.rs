@@ -74,6 +74,7 @@ fn table() -> Vec<(String, [bool; 3])> {
         ("CREATE TYPE mine AS INT; DROP TYPE mine;", ALL),
         ("SHOW CONNECTORS;", NONE),
     ];
+
     let built = [
         (register("orders-value", "\"long\""), WITH_ACLS),
         (register("orders-com.acme.Refund", INT), WITH_ACLS),
@@ -84,6 +85,7 @@ fn table() -> Vec<(String, [bool; 3])> {
         (create_stream("mine", "orders") + " DROP STREAM mine;", WITH_ACLS),
         (create_stream("payments", "orders") + " DROP STREAM payments;", WILDCARD),
     ];
+
     fixed.map(|(action, allowed)| (action.to_owned(), allowed)).into_iter().chain(built).collect()
 }
 
@@ -293,6 +295,7 @@ fn the_java_workers_configured_names_stay_protected_after_a_start_without_them()
          --override headwater.connect.java.worker.config.storage.topic=jvm-configs",
     );
     platform.add_user("wildcard", &["--operation All --topic * --group * --transactional-id *"]);
+
     let check = |platform: &Platform| {
         for (command, ordinary, protected) in [
             (
@@ -323,6 +326,7 @@ fn the_java_workers_configured_names_stay_protected_after_a_start_without_them()
             }
         }
     };
+
     check(&platform);
     platform.ok("stop");
     platform.launch("");
@@ -333,6 +337,7 @@ fn the_java_workers_configured_names_stay_protected_after_a_start_without_them()
 fn a_producer_registers_a_schema_with_an_import_that_a_sink_and_the_console_decode() {
     let platform = Platform::start("--topic orders");
     platform.add_user("ann", &["--operation Read --operation Write --topic orders"]);
+
     let register = |subject: &str, text: &str, references| {
         let body = json!({
             "schemaType": "PROTOBUF",
@@ -350,6 +355,7 @@ fn a_producer_registers_a_schema_with_an_import_that_a_sink_and_the_console_deco
             &register("common%2Fmoney.proto", "message Money { int32 cents = 1; }", json!([])),
         );
     }
+
     let import =
         json!([{"name": "common/money.proto", "subject": "common/money.proto", "version": 1}]);
     platform.expect(
@@ -361,6 +367,7 @@ fn a_producer_registers_a_schema_with_an_import_that_a_sink_and_the_console_deco
             import,
         ),
     );
+
     platform.ok_with(
         "produce orders --schema orders-value --command-config ann",
         r#"{"price":{"cents":250}}"#,
@@ -370,6 +377,7 @@ fn a_producer_registers_a_schema_with_an_import_that_a_sink_and_the_console_deco
             .expect(200, "ann", "GET /api/topics/orders/records/0/0")
             .contains(r#"cents\":250"#)
     );
+
     let config = json!({
         "connector.class": "FileStreamSink", "topics": "orders", "file": "out.txt",
         "value.converter": "io.confluent.connect.protobuf.ProtobufConverter",

@@ -23,6 +23,7 @@ impl Platform {
 fn a_user_is_created_authorized_and_deleted() {
     let platform = Platform::start("--topic orders");
     platform.ok_with("produce orders", "tea\n");
+
     let created = platform.ok("users create ann");
     platform.write_client_file("ann", created.split_whitespace().last().unwrap());
     let consume = "consume orders --command-config ann";
@@ -47,6 +48,7 @@ fn a_user_is_created_authorized_and_deleted() {
     ] {
         platform.prints(line, succeeds, text);
     }
+
     assert_eq!(
         platform.ok_with("users password ann --password-file -", "\u{feff}a b\r\n"),
         "Updated user ann\n"
@@ -54,6 +56,7 @@ fn a_user_is_created_authorized_and_deleted() {
     platform.prints(consume, false, "uthentication");
     platform.write_client_file("ann", "a b");
     platform.prints(consume, true, "tea");
+
     platform.prints("users delete ann", true, "the ACLs of ann stay");
     platform.prints(consume, false, "uthentication");
 }
@@ -68,6 +71,7 @@ fn topics_groups_and_subjects_are_configured_and_deleted() {
     wait_until("the marker is written", || {
         platform.ok("topics --format json").contains(r#""records":3"#)
     });
+
     for (line, succeeds, text) in [
         ("topics", true, "_schemas"),
         ("topics t", true, "TOPIC PARTITION LEADER"),

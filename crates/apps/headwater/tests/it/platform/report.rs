@@ -105,6 +105,7 @@ fn a_stalled_queue_shows_everywhere() {
     platform.ok("topics create dlq.jobs --config errors.deadletterqueue.group.enable=true");
     platform.ok("groups config workers share.auto.offset.reset=earliest \
                  errors.deadletterqueue.topic.name=dlq.jobs");
+
     // Delete the share group's dead-letter topic, so that rejected records stay unfinished.
     platform.ok("topics delete dlq.jobs");
     let timestamp = crate::client::now_ms() - 600_000;
@@ -117,6 +118,7 @@ fn a_stalled_queue_shows_everywhere() {
         "headers": []
     });
     platform.ok_with("produce jobs --input-format export", &format!("{job}\n").repeat(100));
+
     let expect = |kind: &str, text: &str| {
         let sample = format!(r#"{{kind="{kind}",severity="warning",subject="group workers"}} 1"#);
         wait_until(&sample, || platform.request("admin", "GET /metrics").contains(&sample));
@@ -127,6 +129,7 @@ fn a_stalled_queue_shows_everywhere() {
             platform.request("admin", "GET /api/overview").contains(text)
         });
     };
+
     let mut command = platform.home.headwater(
         "kafka-console-share-consumer --topic jobs --group workers --reject --timeout-ms 120000",
     );
@@ -136,6 +139,7 @@ fn a_stalled_queue_shows_everywhere() {
         .spawn()
         .unwrap();
     expect("group-stuck", "Group workers is stuck");
+
     signal("-TERM", consumer.id());
     consumer.wait().unwrap();
     expect("group-behind", "it has no members");

@@ -260,12 +260,14 @@ pub fn committed(client: &mut Client) -> Vec<i64> {
         assert!(begun.elapsed() < Duration::from_secs(60), "a transaction stays open");
         std::thread::sleep(Duration::from_millis(10));
     };
+
     let aborted = part.aborted_transactions.clone().unwrap_or_default();
     let mut found = Vec::new();
     let mut hidden = BTreeSet::new();
     for batch in batches(part.records.bytes().unwrap_or_default()) {
         let batch = batch.unwrap();
         let header = batch.header();
+
         let begins = |it: &&_| -> bool {
             let it: &headwater_protocol::messages::fetch_response::AbortedTransaction = it;
             (it.producer_id, it.first_offset) == (header.producer_id.0, header.base_offset.0)
@@ -273,6 +275,7 @@ pub fn committed(client: &mut Client) -> Vec<i64> {
         if aborted.iter().find(begins).is_some() {
             hidden.insert(header.producer_id);
         }
+
         if header.is_control() {
             hidden.remove(&header.producer_id);
         } else if !hidden.contains(&header.producer_id) {
@@ -281,5 +284,6 @@ pub fn committed(client: &mut Client) -> Vec<i64> {
             found.extend(numbers.map(|number| number.parse::<i64>().unwrap()));
         }
     }
+
     found
 }

@@ -35,6 +35,7 @@ pub(super) fn translate(variables: &mut Texts, file: &Texts) -> Result<(), Failu
     if own.is_empty() || is_other_image {
         return own.keys().try_for_each(|name| ignore(name, variables));
     }
+
     for name in variables.keys() {
         if let Some((_, replacement)) =
             UNSUPPORTED.iter().find(|(start, _)| name.starts_with(start))
@@ -42,6 +43,7 @@ pub(super) fn translate(variables: &mut Texts, file: &Texts) -> Result<(), Failu
             return Err(Failure(format!("{name} is not supported. Set {replacement} instead.")));
         }
     }
+
     for (name, value) in own {
         // Double the underscore in `SASL_SSL` and `SASL_PLAINTEXT`, so that it does not become a
         // dot in the setting name.
@@ -50,12 +52,14 @@ pub(super) fn translate(variables: &mut Texts, file: &Texts) -> Result<(), Failu
             .replace("SASL_PLAINTEXT", "SASL__PLAINTEXT");
         variables.insert(format!("KAFKA_{name}"), value);
     }
+
     for name in ["KAFKA_KRAFT_CLUSTER_ID", "KAFKA_CLUSTER_ID"] {
         if let Some(id) = variables.remove(name) {
             variables.insert("CLUSTER_ID".to_owned(), id);
         }
     }
     variables.remove("KAFKA_ENABLE_KRAFT");
+
     // Unlike Kafka, Bitnami's image requires client certificates on SSL listeners by default.
     for (setting, default) in [("log.dirs", DATA), ("ssl.client.auth", "required")] {
         if !file.contains_key(setting) {

@@ -37,6 +37,7 @@ pub(super) fn apply(texts: &mut Texts, java_options: &str) -> Result<(), Failure
     let failed = |why: &dyn std::fmt::Display| {
         Failure(format!("KAFKA_OPTS names the JAAS file {path}: {why}"))
     };
+
     let mut missing = Vec::new();
     for listener in &listeners {
         let setting = |mechanism: SaslMechanism| {
@@ -50,9 +51,11 @@ pub(super) fn apply(texts: &mut Texts, java_options: &str) -> Result<(), Failure
     if missing.is_empty() {
         return Ok(());
     }
+
     let bytes = std::fs::read(path).map_err(|error| failed(&error))?;
     let text = headwater_base::text::decode(&bytes).map_err(|error| failed(&error))?;
     let sections = sections(&text).map_err(|why| failed(&why))?;
+
     for (listener, mechanism, setting) in missing {
         let section =
             sections.get(&format!("{listener}.{SERVER}")).or_else(|| sections.get(SERVER));
@@ -132,6 +135,7 @@ fn sections(text: &str) -> Result<Sections, SyntaxError> {
     let mut open = None;
     let mut piece = String::new();
     let mut rest = text;
+
     while let Some(letter) = rest.chars().next() {
         let mut length = letter.len_utf8();
         match (letter, &open) {
@@ -162,6 +166,7 @@ fn sections(text: &str) -> Result<Sections, SyntaxError> {
         }
         rest = &rest[length..];
     }
+
     if open.is_some() || !piece.trim().is_empty() {
         Err(SyntaxError::UnclosedSection)
     } else {

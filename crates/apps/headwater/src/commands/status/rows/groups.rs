@@ -145,6 +145,7 @@ fn lag(samples: &Samples) -> Option<Lag> {
 
 fn lines(health: &Health, paint: Paint) -> Vec<String> {
     let Some(known) = &health.groups else { return Vec::new() };
+
     let evicted = match known.evictions {
         0 => String::new(),
         1 => "   1 member put out".to_owned(),
@@ -157,9 +158,11 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
         "{classic} classic   {consumer} consumer   {rebalancing} rebalancing   {offsets} \
          offsets{evicted}"
     );
+
     let other_kinds = (known.share + known.streams > 0).then(|| {
         line(paint, "", &format!("{} share   {} streams", shown(known.share), shown(known.streams)))
     });
+
     let lag = known.lag.iter().map(|lag| {
         let records = number(lag.records);
         let waits = duration(lag.seconds);
@@ -169,6 +172,7 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
             &format!("{records} records, the oldest {waits} old, in {}", printable(&lag.group)),
         )
     });
+
     let share_lag = known.share_lag.iter().map(|lag| {
         let due = if lag.dead_letters_due > 0.0 {
             format!(", {} dead letters due", number(lag.dead_letters_due))
@@ -181,6 +185,7 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
             &format!("{} records{due}, in {}", number(lag.records), printable(&lag.group)),
         )
     });
+
     std::iter::once(line(paint, "groups", &text))
         .chain(other_kinds)
         .chain(lag)

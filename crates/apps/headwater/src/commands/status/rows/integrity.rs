@@ -64,6 +64,7 @@ fn read(health: &mut Health, metrics: &Metrics<'_>) {
                 last_offset: first_offset + *offsets as i64 - 1,
             })
         });
+
     let truncated = samples.of("headwater_partition_truncated_committed_bytes").iter().filter_map(
         |(labels, bytes)| {
             let topic = labels.get("topic")?.clone();
@@ -71,8 +72,10 @@ fn read(health: &mut Health, metrics: &Metrics<'_>) {
             Some(Truncated { topic, partition, bytes: *bytes as u64 })
         },
     );
+
     let full = samples.of("headwater_log_directory_full").iter().filter(|(_, full)| *full > 0.0);
     let full = full.filter_map(|(labels, _)| labels.get("directory").cloned());
+
     health.integrity = Integrity {
         damaged: damaged.collect(),
         truncated: truncated.collect(),
@@ -135,6 +138,7 @@ fn cluster_findings(health: &Health) -> Vec<(Severity, String)> {
     let report = &health.integrity.of_cluster;
     let unreadable = report.unreadable(&health.nodes.view);
     let is_other = |broker: &i32| health.node_id != Some(broker.to_string());
+
     let mut warnings = Vec::new();
     for (name, ranges) in
         report.damaged.iter().filter(|(name, _)| unreadable.iter().all(|it| it.partition != **name))
@@ -152,11 +156,13 @@ fn cluster_findings(health: &Health) -> Vec<(Severity, String)> {
             size(*bytes as f64)
         ));
     }
+
     if warnings.len() > SHOWN {
         let rest = warnings.split_off(SHOWN).len();
         warnings
             .push(format!("more damaged or truncated ranges: {rest}; see the status of each node"));
     }
+
     let problems = unreadable.iter().map(|range| {
         format!(
             "no in-sync replica has {range}; see `headwater cluster accept-loss {}`",

@@ -120,6 +120,7 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
     if nodes.view.members.len() < 2 {
         return Vec::new();
     }
+
     let heading = "id   state  quorum     lag  leads      in sync  address";
     let mut lines = vec![line(paint, "nodes", &paint.text(Style::Faint, heading))];
     for (id, member, NodeLoad { leads, replicas, out_of_sync, .. }) in nodes.each() {
@@ -130,6 +131,7 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
         } else {
             paint.text(Style::Bad, "DOWN")
         };
+
         let role = nodes.role(id, member);
         let lag = member.lag.map_or("-".to_owned(), |lag| lag.to_string());
         let in_sync = format!("{} of {replicas}", replicas - out_of_sync);
@@ -140,6 +142,7 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
             &format!("{id:<4} {state}   {role:<8} {lag:>5} {leads:>6} {in_sync:>12}  {address}"),
         ));
     }
+
     let risks = nodes.risks();
     if risks.is_empty() && health.unknown.is_empty() && nodes.view.leader.is_some() {
         lines.push(line(paint, "at risk", "nothing if one more node is lost"));
@@ -150,6 +153,7 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
             .zip(risks)
             .map(|(title, risk)| line(paint, title, &paint.text(Style::Warning, risk))),
     );
+
     lines
 }
 
