@@ -105,13 +105,13 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     block_on(async |runtime| {
         let controllers = config.controllers;
         let admin = admin(&runtime, config);
-        let outcome = obey(&admin, &values, format, controllers, console).await;
+        let outcome = run_subcommand(&admin, &values, format, controllers, console).await;
         admin.close();
         outcome
     })
 }
 
-async fn obey(
+async fn run_subcommand(
     admin: &Admin,
     values: &Values,
     format: Format,

@@ -54,7 +54,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     // offset file.
     admin_config(&properties)?;
     let path = options.value("offset-json-file")?.unwrap_or_default();
-    let wanted = wanted(&read_text(&path)?)?;
+    let wanted = parse_offset_file(&read_text(&path)?)?;
 
     if format != Format::Json {
         console.line("Executing records delete operation");
@@ -107,7 +107,7 @@ fn operation_error(message: impl Into<String>) -> Thrown {
 }
 
 /// Parses the offset file: for each partition, the offset before which records are deleted.
-fn wanted(text: &str) -> Result<Vec<(TopicPartition, i64)>, Thrown> {
+fn parse_offset_file(text: &str) -> Result<Vec<(TopicPartition, i64)>, Thrown> {
     let json = json_file::read(text, operation_error("The input string is not a valid JSON"))?;
     let version = json.get("version").map_or(Ok(1), |version| version.whole("Integer"))?;
     if version != 1 {
@@ -148,7 +148,7 @@ mod tests {
 
     #[test]
     fn a_version_in_quotes_is_named() {
-        let error = wanted(r#"{"version":"1","partitions":[]}"#).expect_err("a string");
+        let error = parse_offset_file(r#"{"version":"1","partitions":[]}"#).expect_err("a string");
         assert_eq!(error.text(), "Expected `Integer` value, received \"1\"");
     }
 }

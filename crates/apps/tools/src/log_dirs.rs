@@ -80,7 +80,7 @@ async fn describe(
     let present: Vec<i32> = cluster.brokers.iter().map(|broker| broker.broker_id).collect();
     let present = hash_order(present, |id| *id);
 
-    let asked = asked(options)?;
+    let asked = requested_brokers(options)?;
     let missing: Vec<i32> = asked.iter().copied().filter(|id| !present.contains(id)).collect();
     if !missing.is_empty() {
         let message = format!(
@@ -114,18 +114,20 @@ async fn describe(
     let count = answers.len();
     let answers = hash_order_sized(answers, count, |(broker, _)| *broker);
     let brokers = answers.into_iter().map(|(broker, directories)| {
-        hashed([
+        object_in_hash_order([
             ("broker", Json::Number(i64::from(broker))),
             ("logDirs", Json::Array(directories_of(directories, &topics))),
         ])
     });
     let brokers = Json::Array(brokers.collect());
-    console.line(hashed([("version", Json::Number(1)), ("brokers", brokers)]).to_string());
+    console.line(
+        object_in_hash_order([("version", Json::Number(1)), ("brokers", brokers)]).to_string(),
+    );
     Ok(())
 }
 
 /// The broker ids of `--broker-list`.
-fn asked(options: &OptionSet<'_>) -> Result<Vec<i32>, Stop> {
+fn requested_brokers(options: &OptionSet<'_>) -> Result<Vec<i32>, Stop> {
     let mut asked = Vec::new();
     for text in listed(options, "broker-list")? {
         let id: i32 = text.parse().map_err(|_| {
@@ -178,7 +180,7 @@ fn table(answers: &[(i32, Vec<DescribeLogDirsResult>)], topics: &[String]) -> Ta
 }
 
 /// Builds a JSON object whose members are in the iteration order of Java's `HashMap`.
-fn hashed<const N: usize>(members: [(&str, Json); N]) -> Json {
+fn object_in_hash_order<const N: usize>(members: [(&str, Json); N]) -> Json {
     let members: Vec<(String, Json)> =
         members.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
     Json::Object(hash_order(members, |(name, _)| string_hash(name)))
@@ -193,7 +195,7 @@ fn directories_of(directories: Vec<DescribeLogDirsResult>, topics: &[String]) ->
             code => Json::text(code_class(code)),
         };
         let partitions = partitions_of(&directory, topics);
-        hashed([
+        object_in_hash_order([
             ("logDir", Json::text(directory.log_dir)),
             ("error", error),
             ("partitions", Json::Array(partitions)),
@@ -216,7 +218,7 @@ fn partitions_of(directory: &DescribeLogDirsResult, topics: &[String]) -> Vec<Js
     all.retain(|(it, _)| topics.is_empty() || topics.contains(&it.topic));
     let all = hash_order(all, |(it, _)| partition_hash(it));
     let shown = all.into_iter().map(|(partition, it)| {
-        hashed([
+        object_in_hash_order([
             ("partition", Json::text(partition.to_string())),
             ("size", Json::Number(it.partition_size)),
             ("offsetLag", Json::Number(it.offset_lag)),

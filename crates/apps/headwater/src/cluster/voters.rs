@@ -23,7 +23,7 @@ enum Change {
 
 /// The next voter change. Voters that are down are removed first and running ones last, which keeps
 /// the largest majority.
-fn next(view: &View, leaving: Option<i32>) -> Option<Change> {
+fn next_change(view: &View, leaving: Option<i32>) -> Option<Change> {
     let stays = |id: &i32| Some(*id) != leaving;
     let (staying, going): (Vec<i32>, Vec<i32>) = view.voters().into_iter().partition(stays);
     let mut spare = view.those(|it| !it.is_voter && it.is_up && it.controller.is_some());
@@ -44,7 +44,7 @@ pub async fn settle(session: &Session, leaving: Option<i32>) -> Result<View, Fai
     let deadline = session.runtime.now() + PATIENCE;
     loop {
         let view = with_candidates(session).await?;
-        let Some(change) = next(&view, leaving) else { return Ok(view) };
+        let Some(change) = next_change(&view, leaving) else { return Ok(view) };
         let (Change::Add(id) | Change::Remove(id)) = change;
 
         let member = &view.members[&id];
@@ -125,7 +125,7 @@ mod tests {
         for (nodes, leaving, expected) in cases {
             let mut view = View::sample(nodes, &[]);
             let step = || {
-                let change = next(&view, leaving)?;
+                let change = next_change(&view, leaving)?;
                 let (Add(id) | Remove(id)) = change;
                 view.members.get_mut(&id)?.is_voter = change == Add(id);
                 Some(change)

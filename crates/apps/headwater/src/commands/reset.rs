@@ -80,7 +80,7 @@ pub fn run(arguments: &ResetArguments) -> Result<ExitCode, Failure> {
     if let Some(warning) = member_warning(&folder) {
         eprintln!("{warning}");
     }
-    if !arguments.yes && !agreed(&folder, !nodes.is_empty())? {
+    if !arguments.yes && !confirm_deletion(&folder, !nodes.is_empty())? {
         return Err(Failure("Nothing was deleted.".to_owned()));
     }
 
@@ -114,7 +114,7 @@ fn member_warning(folder: &Path) -> Option<String> {
     })
 }
 
-fn agreed(folder: &Path, runs: bool) -> Result<bool, Failure> {
+fn confirm_deletion(folder: &Path, runs: bool) -> Result<bool, Failure> {
     if !io::stdin().is_terminal() {
         return Err(Failure(format!(
             "This deletes all topics and records in {}. Add --yes to do so.",

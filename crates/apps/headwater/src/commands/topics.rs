@@ -128,7 +128,7 @@ async fn execute(
             });
 
             let made = admin.create_topics(wanted.collect(), false).await?;
-            tell(
+            report_outcomes(
                 "Created",
                 format,
                 made.into_iter().map(|(name, outcome)| (name, outcome.map(drop))),
@@ -144,13 +144,13 @@ async fn execute(
             Ok(ExitCode::SUCCESS)
         }
         TopicsCommand::Delete { names } => {
-            tell("Deleted", format, admin.delete_topics(names).await?.into_iter())
+            report_outcomes("Deleted", format, admin.delete_topics(names).await?.into_iter())
         }
     }
 }
 
 /// Prints a line for each topic. The exit code is 0 if all succeeded.
-fn tell(
+fn report_outcomes(
     done: &str,
     format: OutputFormat,
     outcomes: impl Iterator<Item = (String, headwater_client::Result<()>)>,

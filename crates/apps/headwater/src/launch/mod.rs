@@ -115,7 +115,7 @@ async fn serve(
     config: NodeConfig,
     ready: &Ready<'_>,
 ) -> Result<ExitCode, Failure> {
-    let mut this = starting(&config, ready);
+    let mut this = describe_starting_node(&config, ready);
     let run_file = run_file(&this, ready)?.map(Arc::new);
     let started = runtime.now();
     let mut signal = pin!(runtime.shutdown_signal());
@@ -235,7 +235,7 @@ async fn serve_until_stopped(
 }
 
 /// The contents of the run file before the node has started.
-fn starting(config: &NodeConfig, ready: &Ready<'_>) -> Running {
+fn describe_starting_node(config: &NodeConfig, ready: &Ready<'_>) -> Running {
     let of = |key: &str| {
         config.file_texts().get(key).map(|text| text.trim().to_owned()).unwrap_or_default()
     };

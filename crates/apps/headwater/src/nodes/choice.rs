@@ -11,7 +11,7 @@ use crate::failure::Failure;
 pub fn choose(wanted: Option<&str>, command: &str) -> Result<Running, Failure> {
     let all =
         run_files::all_running().map_err(|error| Failure::about("the list of nodes", error))?;
-    among(all, wanted, command)
+    choose_among(all, wanted, command)
 }
 
 /// Like [`choose`], for commands that can use any node of a cluster.
@@ -24,7 +24,7 @@ pub fn choose_in_cluster(wanted: Option<&str>, command: &str) -> Result<Running,
         Some(first) if brokers().all(|node| node.cluster_id == first.cluster_id) => {
             Ok(first.clone())
         }
-        _ => among(all, wanted, command),
+        _ => choose_among(all, wanted, command),
     }
 }
 
@@ -61,7 +61,11 @@ fn uses(node: &Running, folder: &Path) -> bool {
     folder.is_some() && node.data.iter().any(|data| whole(Path::new(data)) == folder)
 }
 
-fn among(all: Vec<Running>, wanted: Option<&str>, command: &str) -> Result<Running, Failure> {
+fn choose_among(
+    all: Vec<Running>,
+    wanted: Option<&str>,
+    command: &str,
+) -> Result<Running, Failure> {
     let mut meant: Vec<Running> = all
         .iter()
         .filter(|node| wanted.map_or(!node.owned, |wanted| is_named(node, wanted)))
@@ -119,7 +123,7 @@ mod tests {
         let test = node(5, "/tmp", true);
         let chosen = |all: &[&Running], wanted: Option<&str>| {
             let all = all.iter().map(|&node| node.clone()).collect();
-            among(all, wanted, "stop").map(|node| node.port()).map_err(|failure| failure.0)
+            choose_among(all, wanted, "stop").map(|node| node.port()).map_err(|failure| failure.0)
         };
         assert_eq!(chosen(&[&mine, &test], None), Ok(Some(9092)));
         assert_eq!(chosen(&[&mine, &other, &test], Some("9192")), Ok(Some(9192)));

@@ -93,7 +93,7 @@ pub fn format_directories(plan: &Plan, out: &mut Vec<Progress>) -> Result<(), Fo
     let mut formatted = Vec::new();
     let mut unreadable = Vec::new();
     for directory in &plan.directories {
-        match look(plan, directory)? {
+        match inspect_directory(plan, directory)? {
             DirectoryState::Formatted => formatted.push(directory),
             DirectoryState::Empty => empty.push(directory),
             DirectoryState::Unreadable => unreadable.push(directory),
@@ -130,7 +130,7 @@ pub fn format_directories(plan: &Plan, out: &mut Vec<Progress>) -> Result<(), Fo
     let configs = configs(plan);
     out.push(Progress::BootstrapRecords(format!(
         "Bootstrap metadata: {}",
-        shown(&levels, &configs, plan)
+        describe_bootstrap_metadata(&levels, &configs, plan)
     )));
 
     // Format the metadata directory last, so that a node has a metadata log only if all other
@@ -152,7 +152,7 @@ pub fn format_directories(plan: &Plan, out: &mut Vec<Progress>) -> Result<(), Fo
     Ok(())
 }
 
-fn look(plan: &Plan, directory: &str) -> Result<DirectoryState, FormatError> {
+fn inspect_directory(plan: &Plan, directory: &str) -> Result<DirectoryState, FormatError> {
     let path = Path::new(directory);
     if path.exists() && !path.is_dir() {
         return Ok(DirectoryState::Unreadable);
@@ -237,7 +237,11 @@ fn configs(plan: &Plan) -> Vec<ConfigRecord> {
 }
 
 /// Formats the bootstrap metadata records as Java's `toString` does, omitting the SCRAM secrets.
-fn shown(levels: &[FeatureLevelRecord], configs: &[ConfigRecord], plan: &Plan) -> String {
+fn describe_bootstrap_metadata(
+    levels: &[FeatureLevelRecord],
+    configs: &[ConfigRecord],
+    plan: &Plan,
+) -> String {
     let levels = levels.iter().map(|it| {
         format!("FeatureLevelRecord(name='{}', featureLevel={})", it.name, it.feature_level)
     });

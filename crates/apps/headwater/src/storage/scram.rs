@@ -39,7 +39,7 @@ pub fn parse(argument: &str) -> Result<UserScramCredentialRecord, Failure> {
         .remove("name")
         .ok_or_else(|| Failure("You must supply 'name' to add-scram".to_owned()))?;
     let salt = match parts.remove("salt") {
-        Some(text) => Some(decoded(text, "Failed to decode given salt")?),
+        Some(text) => Some(decode_base64(text, "Failed to decode given salt")?),
         None => None,
     };
     let iterations = iterations(parts.remove("iterations"), mechanism)?;
@@ -52,7 +52,7 @@ pub fn parse(argument: &str) -> Result<UserScramCredentialRecord, Failure> {
             (salt, salted)
         }
         (None, Some(text), Some(salt)) => {
-            (salt, decoded(text, "Failed to decode given saltedPassword")?)
+            (salt, decode_base64(text, "Failed to decode given saltedPassword")?)
         }
         (None, Some(_), None) => {
             return Err(Failure(
@@ -91,7 +91,7 @@ fn parts(list: &str) -> Result<BTreeMap<&str, &str>, Failure> {
     list.split(',').map(part).collect()
 }
 
-fn decoded(text: &str, failure: &str) -> Result<Vec<u8>, Failure> {
+fn decode_base64(text: &str, failure: &str) -> Result<Vec<u8>, Failure> {
     base64::decode(text).ok_or_else(|| Failure(failure.to_owned()))
 }
 

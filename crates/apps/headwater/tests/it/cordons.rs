@@ -39,7 +39,7 @@ fn counts(folder: &TestDir) -> Vec<usize> {
 }
 
 #[test]
-fn cordoned_directories_get_nothing_new() {
+fn cordoned_directories_get_no_new_partitions() {
     let folder = TestDir::new();
     let node = start(&folder, 3);
     let mut client = node.client();

@@ -139,7 +139,7 @@ fn topics_can_be_deleted_during_flushes_and_checkpoints() {
 }
 
 #[test]
-fn a_partition_is_moved_with_all_that_belongs_to_it() {
+fn a_moved_partition_keeps_its_offsets_and_producer_state() {
     let folder = TestDir::new();
     let node = start(&folder, 2);
     let mut client = node.client();
@@ -354,7 +354,7 @@ fn throttle(client: &mut Client, rate: Option<&str>) {
 }
 
 #[test]
-fn a_move_keeps_to_its_rate_and_follows_when_that_changes() {
+fn moves_follow_changes_of_the_throttle() {
     let folder = TestDir::new();
     let node = start(&folder, 2);
     let mut client = node.client();

@@ -31,7 +31,7 @@ fn ask(client: &mut Client, version: i16, topics: &[(Option<&str>, Uuid)]) -> Me
 }
 
 #[test]
-fn one_id_makes_it_a_request_by_ids() {
+fn topic_names_are_ignored_if_the_request_has_a_topic_id() {
     let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();

@@ -113,16 +113,16 @@ fn a_produce_to_many_new_partitions_stays_ahead_of_the_next_request() {
 
 #[test]
 fn a_long_poll_does_not_keep_the_next_request_from_starting() {
-    a_poll_of(1);
+    check_produce_completes_waiting_fetch(1);
 }
 
 /// Uses 700 partitions, so that the broker reads the Fetch on an I/O thread, in several rounds.
 #[test]
 fn a_long_poll_of_many_partitions_is_woken_by_the_last_one() {
-    a_poll_of(700);
+    check_produce_completes_waiting_fetch(700);
 }
 
-fn a_poll_of(partitions: i32) {
+fn check_produce_completes_waiting_fetch(partitions: i32) {
     let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();

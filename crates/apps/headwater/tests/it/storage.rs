@@ -121,7 +121,7 @@ fn ours(root: &Path) -> Vec<String> {
     RUNS.iter().map(run).collect()
 }
 
-fn theirs(jars: &Path, root: &Path) -> Vec<String> {
+fn run_kafka_storage_tool(jars: &Path, root: &Path) -> Vec<String> {
     let source = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../../../conformance/oracles/storage/StorageCases.java");
 
@@ -211,7 +211,7 @@ fn reference_storage_commands_say_and_write_the_same() {
     let here = folder.path().join("place");
     let there = folder.path().join("theirs");
     prepare(&here);
-    let theirs = theirs(&jars, &here);
+    let theirs = run_kafka_storage_tool(&jars, &here);
     std::fs::rename(&here, &there).unwrap();
     prepare(&here);
     let ours = ours(&here);

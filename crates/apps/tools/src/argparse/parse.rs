@@ -203,7 +203,7 @@ impl<'a> Run<'a, '_> {
 
         if let Some(index) = self.resolve(flag)? {
             state.take();
-            return self.obey(state, index, value);
+            return self.apply_option(state, index, value);
         }
 
         let unknown = |state: &State<'a>| {
@@ -221,16 +221,20 @@ impl<'a> Run<'a, '_> {
             if self.parser.options[index].action.takes_text() {
                 let rest = &letters[at + letter.len_utf8()..];
                 state.take();
-                return self.obey(state, index, (!rest.is_empty()).then(|| rest.to_owned()));
+                return self.apply_option(
+                    state,
+                    index,
+                    (!rest.is_empty()).then(|| rest.to_owned()),
+                );
             }
-            self.obey(state, index, None)?;
+            self.apply_option(state, index, None)?;
         }
 
         state.take();
         Ok(())
     }
 
-    fn obey(
+    fn apply_option(
         &mut self,
         state: &mut State<'a>,
         index: usize,

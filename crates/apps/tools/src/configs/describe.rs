@@ -52,7 +52,7 @@ pub(super) async fn describe(
             }
             vec![name.clone()]
         }
-        None => everything(admin, kind).await?,
+        None => list_entity_names(admin, kind).await?,
     };
 
     let mut json = Vec::new();
@@ -162,7 +162,7 @@ async fn group_resources(admin: &Admin) -> Result<Option<Vec<String>>, Stop> {
     }
 }
 
-async fn everything(admin: &Admin, kind: &str) -> Result<Vec<String>, Stop> {
+async fn list_entity_names(admin: &Admin, kind: &str) -> Result<Vec<String>, Stop> {
     Ok(match kind {
         "topics" => {
             let topics = admin.list_topics(true).await.map_err(execution)?;

@@ -201,7 +201,7 @@ pub(super) fn ask(
 
     let mut consumer = from_file;
     consumer.extend(extra);
-    complete(console, options, &mut consumer, group)?;
+    complete_consumer_properties(console, options, &mut consumer, group)?;
 
     let start = start(console, options)?;
     let timeout_ms = options.long("timeout-ms")?.and_then(|timeout| u64::try_from(timeout).ok());
@@ -294,7 +294,7 @@ pub(super) fn named_group(
 }
 
 /// Applies the options to the consumer's configuration.
-fn complete(
+fn complete_consumer_properties(
     console: &mut Console,
     options: &OptionSet<'_>,
     consumer: &mut Properties,

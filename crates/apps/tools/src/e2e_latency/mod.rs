@@ -182,7 +182,7 @@ impl Test<'_> {
             let batch = self.consumer.poll(POLL).await?;
             let elapsed = self.runtime.now().since(begin);
 
-            if let Some(fault) = fault(&record, &batch) {
+            if let Some(fault) = find_mismatch(&record, &batch) {
                 self.consumer.commit().await?;
                 return Err(Thrown::new("java.lang.RuntimeException", fault));
             }
@@ -253,7 +253,7 @@ impl Test<'_> {
 }
 
 /// Describes the mismatch unless the poll returned exactly the record that was sent.
-fn fault(sent: &Record, batch: &Batch) -> Option<String> {
+fn find_mismatch(sent: &Record, batch: &Batch) -> Option<String> {
     let text = |bytes: &Option<Vec<u8>>| utf8_text(bytes.as_deref().unwrap_or_default());
     let Some(read) = batch.records().next().map(|record| record.to_owned()) else {
         return Some("poll() timed out before finding a result (timeout:[60000ms])".to_owned());
@@ -316,7 +316,7 @@ mod tests {
     #[test]
     fn a_poll_must_return_the_sent_record() {
         let sent = Record::new("t", "v").with_key("k");
-        let timed_out = fault(&sent, &Batch::default());
+        let timed_out = find_mismatch(&sent, &Batch::default());
         assert_eq!(
             timed_out.as_deref(),
             Some("poll() timed out before finding a result (timeout:[60000ms])")

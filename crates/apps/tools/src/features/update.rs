@@ -27,8 +27,8 @@ pub async fn update(admin: &Admin, values: &Values, console: &mut Console) -> Re
     };
 
     let levels = match command {
-        "disable" => disabled(values)?,
-        _ => wanted(values, kind, console)?,
+        "disable" => disabled_levels(values)?,
+        _ => requested_levels(values, kind, console)?,
     };
     if levels.is_empty() {
         return Err(terse(format!("You must specify at least one feature to {command}")));
@@ -95,7 +95,7 @@ fn add(levels: &mut Levels, feature: &str, level: i16, kind: i8) -> Result<(), S
     }
 }
 
-fn disabled(values: &Values) -> Result<Levels, Stop> {
+fn disabled_levels(values: &Values) -> Result<Levels, Stop> {
     let mut levels = Levels::new();
     for feature in values.list("feature").unwrap_or_default() {
         add(&mut levels, &feature, 0, SAFE_DOWNGRADE)?;
@@ -104,7 +104,7 @@ fn disabled(values: &Values) -> Result<Levels, Stop> {
 }
 
 /// The levels that `--release-version`, `--metadata` and `--feature` ask for.
-fn wanted(values: &Values, kind: i8, console: &mut Console) -> Result<Levels, Stop> {
+fn requested_levels(values: &Values, kind: i8, console: &mut Console) -> Result<Levels, Stop> {
     let (release, metadata) = (values.text("release_version"), values.text("metadata"));
     let named = values.list("feature");
     if release.is_some() && (metadata.is_some() || named.is_some()) {

@@ -10,7 +10,8 @@ pub fn parts(line: &str) -> Vec<&str> {
     let mut start = 0;
     let mut previous: Option<char> = None;
     for (at, letter) in line.char_indices() {
-        if previous.is_some_and(|previous| breaks(&line[start..at], previous, &line[at..])) {
+        if previous.is_some_and(|previous| can_break_after(&line[start..at], previous, &line[at..]))
+        {
             parts.push(&line[start..at]);
             start = at;
         }
@@ -24,7 +25,7 @@ pub fn parts(line: &str) -> Vec<&str> {
 
 /// Whether help text may wrap to a new line between `part` and `rest`. `last` is the last character
 /// of `part`.
-fn breaks(part: &str, last: char, rest: &str) -> bool {
+fn can_break_after(part: &str, last: char, rest: &str) -> bool {
     let Some(next) = rest.chars().next() else { return false };
 
     if is_control(last) {

@@ -76,10 +76,10 @@ pub fn options() -> Parser {
                 .required()
                 .metavar("THROUGHPUT"),
         );
-    keys(rest(parser))
+    add_key_options(add_producer_options(parser))
 }
 
-fn keys(parser: Parser) -> Parser {
+fn add_key_options(parser: Parser) -> Parser {
     let range = "The range of keys to use when --key-distribution is 'range' or 'random'. Keys \
                  will be integers in [0, KEY-RANGE). Required for range and random distributions.";
     let distribution = "The key distribution to use: 'none' for null keys, 'range' for round-robin \
@@ -118,7 +118,7 @@ fn key_refusal(values: &Values) -> Option<&'static str> {
     }
 }
 
-fn rest(parser: Parser) -> Parser {
+fn add_producer_options(parser: Parser) -> Parser {
     let old_props = "(DEPRECATED) Kafka producer related configuration properties like client.id. \
                      These configs take precedence over those passed via --command-config or \
                      --producer.config. This option will be removed in a future version. Use \

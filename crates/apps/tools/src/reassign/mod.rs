@@ -84,13 +84,13 @@ fn run(options: &OptionSet<'_>, format: Format, console: &mut Console) -> Result
     let config = admin_config(&properties)?;
     block_on(async |runtime| {
         let admin = admin(&runtime, config);
-        let outcome = act(&runtime, &admin, options, format, console).await;
+        let outcome = run_action(&runtime, &admin, options, format, console).await;
         admin.close();
         outcome
     })
 }
 
-async fn act(
+async fn run_action(
     runtime: &Runtime,
     admin: &Admin,
     options: &OptionSet<'_>,

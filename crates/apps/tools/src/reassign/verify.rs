@@ -44,7 +44,7 @@ pub(super) async fn moving(
     Ok(plan.directories.iter().map(state).collect())
 }
 
-fn sentence((broker, partition): &Replica, state: &MoveState, target: &str) -> String {
+fn describe_move((broker, partition): &Replica, state: &MoveState, target: &str) -> String {
     let replica = format!("{partition}-{broker}");
     match state {
         MoveState::Missing => format!(
@@ -113,7 +113,7 @@ pub(super) async fn verify(
     let states = moving(admin, plan).await?;
     let lines: Vec<String> = states
         .iter()
-        .map(|(replica, state)| sentence(replica, state, &plan.directories[replica]))
+        .map(|(replica, state)| describe_move(replica, state, &plan.directories[replica]))
         .collect();
     console.line(lines.join("\n"));
 

@@ -110,8 +110,10 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
         let selection =
             Selection::new(&arguments.selection, filter_decoder, runtime.wall_clock_ms())?;
 
-        let ends = watch.run(ends(&admin, arguments, isolation(arguments, &mut given))).await?;
-        let mut starts = watch.run(starts(&admin, arguments, selection.since_ms, &ends)).await?;
+        let ends =
+            watch.run(end_offsets(&admin, arguments, isolation(arguments, &mut given))).await?;
+        let mut starts =
+            watch.run(start_offsets(&admin, arguments, selection.since_ms, &ends)).await?;
         if !starts.is_empty() {
             // Default to `auto.offset.reset=earliest`, because the record at a requested start
             // offset may have been deleted.
@@ -349,7 +351,7 @@ fn isolation(arguments: &ConsumeArguments, given: &mut Properties) -> IsolationL
 }
 
 /// The start offsets. A partition without an entry is read from its beginning.
-async fn starts(
+async fn start_offsets(
     admin: &Admin,
     arguments: &ConsumeArguments,
     since_ms: Option<i64>,
@@ -388,7 +390,7 @@ async fn starts(
 }
 
 /// The current end offset of each selected partition.
-async fn ends(
+async fn end_offsets(
     admin: &Admin,
     arguments: &ConsumeArguments,
     isolation: IsolationLevel,

@@ -109,7 +109,8 @@ async fn send_lines(
         > 0
     {
         number += 1;
-        let record = record(arguments, if number == 1 { without_mark(&line)? } else { &line });
+        let record =
+            record(arguments, if number == 1 { strip_byte_order_mark(&line)? } else { &line });
         if number == 1 {
             may_need_schema = Frame::read(
                 id_header(Part::Value, &arguments.headers),
@@ -386,7 +387,7 @@ fn record(arguments: &ProduceArguments, line: &[u8]) -> Record {
 }
 
 /// Strips the byte order mark that editors and spreadsheets write, and rejects UTF-16.
-fn without_mark(line: &[u8]) -> Result<&[u8], Failure> {
+fn strip_byte_order_mark(line: &[u8]) -> Result<&[u8], Failure> {
     match line {
         [0xFF, 0xFE, ..] | [0xFE, 0xFF, ..] => Err(Failure(
             "standard input is UTF-16, and lines are read as UTF-8: `iconv -f UTF-16 -t UTF-8` \
@@ -437,8 +438,8 @@ mod tests {
 
     #[test]
     fn a_byte_order_mark_is_stripped() {
-        assert_eq!(without_mark(b"\xEF\xBB\xBFid\n").expect("UTF-8"), b"id\n");
-        assert_eq!(without_mark(b"id\n").expect("UTF-8"), b"id\n");
-        assert!(without_mark(b"\xFF\xFEi\0").expect_err("UTF-16").0.contains("iconv"));
+        assert_eq!(strip_byte_order_mark(b"\xEF\xBB\xBFid\n").expect("UTF-8"), b"id\n");
+        assert_eq!(strip_byte_order_mark(b"id\n").expect("UTF-8"), b"id\n");
+        assert!(strip_byte_order_mark(b"\xFF\xFEi\0").expect_err("UTF-16").0.contains("iconv"));
     }
 }

@@ -110,7 +110,7 @@ fn of(mut texts: Texts, variables: Texts, secrets: &Path) -> Result<FromEnv, Fai
         }
     }
     if !texts.contains_key("process.roles") {
-        alone(&mut texts)?;
+        apply_single_node_defaults(&mut texts)?;
     }
 
     let advertised = texts.get("advertised.listeners").filter(|value| !value.is_empty()).cloned();
@@ -122,7 +122,7 @@ fn of(mut texts: Texts, variables: Texts, secrets: &Path) -> Result<FromEnv, Fai
         }
         texts.remove("advertised.listeners");
     } else if let Some(advertised) = advertised {
-        texts.entry("listeners".to_owned()).or_insert_with(|| everywhere(&advertised));
+        texts.entry("listeners".to_owned()).or_insert_with(|| on_all_interfaces(&advertised));
     }
 
     secrets::resolve(&mut texts, secrets)?;
@@ -171,7 +171,7 @@ pub fn property_value(name: &str, value: &str) -> Result<String, Failure> {
 }
 
 /// Adds the settings that a single-node cluster needs.
-fn alone(texts: &mut Texts) -> Result<(), Failure> {
+fn apply_single_node_defaults(texts: &mut Texts) -> Result<(), Failure> {
     if texts.contains_key("zookeeper.connect") {
         return Err(Failure(
             "KAFKA_ZOOKEEPER_CONNECT is for a broker with ZooKeeper, which Kafka 4 does not have \
@@ -195,7 +195,7 @@ fn alone(texts: &mut Texts) -> Result<(), Failure> {
     if !texts.contains_key("listeners") {
         let advertised =
             texts.entry("advertised.listeners".to_owned()).or_insert_with(|| ADVERTISED.to_owned());
-        let listeners = everywhere(advertised);
+        let listeners = on_all_interfaces(advertised);
         texts.insert("listeners".to_owned(), listeners);
     }
 
@@ -254,7 +254,7 @@ pub fn in_variables(failure: Failure) -> Failure {
 }
 
 /// Derives `listeners` from the advertised listeners, by replacing each host with `0.0.0.0`.
-fn everywhere(advertised: &str) -> String {
+fn on_all_interfaces(advertised: &str) -> String {
     let listener = |listener: &str| match (listener.split_once("://"), listener.rsplit_once(':')) {
         (Some((name, _)), Some((_, port))) => format!("{name}://0.0.0.0:{port}"),
         _ => listener.to_owned(),

@@ -51,7 +51,9 @@ pub fn prepare(folder: &Path, server: &str, arguments: &StartArguments) -> Resul
     let mut member = Member::of(folder, arguments)?;
     let formatted = storage::read_meta_properties(folder)
         .map_err(|error| Failure::about(folder.display(), error))?;
-    let Some(formatted) = formatted else { return first(folder, server, member, arguments) };
+    let Some(formatted) = formatted else {
+        return prepare_first_join(folder, server, member, arguments);
+    };
 
     let given = client(server, Secured::of(folder, arguments)?.as_ref(), LATER_TIMEOUT_MS)?;
     let look = async |runtime| open(&runtime, server, given).await?.view().await;
@@ -70,7 +72,7 @@ pub fn prepare(folder: &Path, server: &str, arguments: &StartArguments) -> Resul
     }
 }
 
-fn first(
+fn prepare_first_join(
     folder: &Path,
     server: &str,
     mut member: Member,

@@ -274,7 +274,7 @@ impl Started {
                     true => services::arguments_of_first(arguments),
                     false => services::arguments_of_other(plan, directory),
                 };
-                self.0.push(Detached::spawn(directory, words(arguments, services))?);
+                self.0.push(Detached::spawn(directory, node_arguments(arguments, services))?);
             }
         }
         if self.0.is_empty() {
@@ -335,7 +335,10 @@ impl Drop for Started {
 }
 
 /// The command line of one node. Its other settings are stored in its data directory.
-fn words(arguments: &StartArguments, services: Vec<String>) -> impl Iterator<Item = OsString> {
+fn node_arguments(
+    arguments: &StartArguments,
+    services: Vec<String>,
+) -> impl Iterator<Item = OsString> {
     let flags = [
         ("start", true),
         ("--allow-public", arguments.allow_public),

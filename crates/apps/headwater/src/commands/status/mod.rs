@@ -139,7 +139,7 @@ impl StatusArguments {
 const NO_ANSWER: u8 = 2;
 
 pub fn run(arguments: &StatusArguments) -> Result<ExitCode, Failure> {
-    let mut health = match look(arguments) {
+    let mut health = match read_health(arguments) {
         Ok(health) => health,
         Err(failure) => {
             eprintln!("{failure}");
@@ -191,7 +191,7 @@ fn find_services(arguments: &StatusArguments, cluster_id: &str) -> Result<Source
     servers::ask(&server, async |runtime, given| Sources::at_brokers(&runtime, &given, file).await)
 }
 
-fn look(arguments: &StatusArguments) -> Result<Health, Failure> {
+fn read_health(arguments: &StatusArguments) -> Result<Health, Failure> {
     let timeout = arguments.timeout();
     let interval = Duration::from_secs_f64(arguments.interval_s.clamp(0.05, 60.0));
 

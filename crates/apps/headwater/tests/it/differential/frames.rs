@@ -18,7 +18,7 @@ fn software(name: &str, version: &str) -> ApiVersionsRequest {
 pub fn chapter(target: &mut Target) {
     api_versions(target);
     expected_node(target);
-    foreign_versions(target);
+    unsupported_versions(target);
     cut_and_trailing(target);
     tagged_fields(target);
     foreign_frames(target);
@@ -110,7 +110,7 @@ fn raw_frame(target: &mut Target, key: i16, version: i16, body: &[u8]) -> Vec<u8
     writer.into_bytes()
 }
 
-fn foreign_versions(target: &mut Target) {
+fn unsupported_versions(target: &mut Target) {
     for (key, above) in [
         (ApiKey::Produce, 14),
         (ApiKey::Fetch, 19),
@@ -150,7 +150,7 @@ fn foreign_versions(target: &mut Target) {
 }
 
 /// Valid bodies of a few requests.
-fn valid(target: &Target) -> Vec<(ApiKey, i16, Vec<u8>)> {
+fn valid_requests(target: &Target) -> Vec<(ApiKey, i16, Vec<u8>)> {
     let metadata = m::metadata_request::MetadataRequest::default();
     let cluster = m::describe_cluster_request::DescribeClusterRequest::default();
     let find = m::find_coordinator_request::FindCoordinatorRequest {
@@ -192,7 +192,7 @@ fn valid(target: &Target) -> Vec<(ApiKey, i16, Vec<u8>)> {
 }
 
 fn cut_and_trailing(target: &mut Target) {
-    for (key, version, bytes) in valid(target) {
+    for (key, version, bytes) in valid_requests(target) {
         let name = key.row().name;
         if let Some((_, cut)) = bytes.split_last() {
             target.ask_raw(&format!("{name} without its last byte"), key, version, cut);
@@ -204,7 +204,7 @@ fn cut_and_trailing(target: &mut Target) {
 }
 
 fn tagged_fields(target: &mut Target) {
-    for (key, version, bytes) in valid(target) {
+    for (key, version, bytes) in valid_requests(target) {
         // The last byte of a flexible body is its number of tagged fields, zero here.
         if version < key.row().flexible_from || bytes.is_empty() {
             continue;

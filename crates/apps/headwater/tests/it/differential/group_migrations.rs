@@ -61,7 +61,7 @@ pub fn classic_requests(target: &mut Target, what: &str, group: &str, member: &s
 
 pub fn chapter(target: &mut Target) {
     empty_groups(target);
-    up_and_down(target);
+    upgrade_and_downgrade(target);
     connect_group(target);
 }
 
@@ -119,7 +119,7 @@ fn classic_member(target: &mut Target, group: &str) -> String {
 
 /// Tests group upgrade and downgrade: a member that uses the consumer protocol joins a classic
 /// group, and then leaves it.
-fn up_and_down(target: &mut Target) {
+fn upgrade_and_downgrade(target: &mut Target) {
     let member = classic_member(target, "mixed");
     let epoch = beat(
         target,

@@ -89,7 +89,7 @@ pub fn chapter(target: &mut Target) {
     group_offsets::of_member(target, "one", &member);
     around_a_member(target, &member);
     group_offsets::without_members(target);
-    endings(target, &member);
+    leave_and_delete(target, &member);
 }
 
 /// Waits until the coordinators have loaded their partitions, which takes a machine-dependent time.
@@ -246,7 +246,7 @@ fn around_a_member(target: &mut Target, member: &str) {
     );
 }
 
-fn endings(target: &mut Target, member: &str) {
+fn leave_and_delete(target: &mut Target, member: &str) {
     target.ask_each(
         "leave: a stranger",
         ApiKey::LeaveGroup,

@@ -13,7 +13,7 @@ const SHORT_SESSIONS: &[&str] = &["group.min.session.timeout.ms=100"];
 
 /// Rebalances the group so that both members are in one generation. The first member leads, and
 /// gives itself the assignment `a` and the second member `b`.
-fn two(first: &mut Member, second: &mut Member) {
+fn join_second_member(first: &mut Member, second: &mut Member) {
     second.come();
     let begun = Instant::now();
     while first.heartbeat() != ErrorCode::RebalanceInProgress {
@@ -38,7 +38,7 @@ fn t1_a_member_that_paused_too_long_commits_nothing() {
     let mut stays = Member::new(&node, "g");
     stays.alone(b"all");
     let mut pauses = Member { session_timeout_ms: 4_000, ..Member::new(&node, "g") };
-    two(&mut stays, &mut pauses);
+    join_second_member(&mut stays, &mut pauses);
     assert_eq!(pauses.commit(2, 5, "in time"), ErrorCode::None);
 
     // One member sends no heartbeat for longer than its session timeout, while the other continues.
