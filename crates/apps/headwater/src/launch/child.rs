@@ -35,7 +35,7 @@ pub fn spawn(
         if let Some(Err(error)) =
             run_file.upgrade().map(|file| file.rewrite(&Running { services_pid, ..node.clone() }))
         {
-            tracing::warn!(%error, "`headwater list` does not know the services' process");
+            tracing::warn!(%error, "cannot record the pid of the services for `headwater list`");
         }
     })
 }

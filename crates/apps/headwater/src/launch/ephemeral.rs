@@ -54,7 +54,7 @@ impl Ephemeral {
     pub fn keep(&self, file: &PortFile) {
         let pipe = self.keeper.as_ref().and_then(|keeper| keeper.stdin.as_ref());
         if let Some(Err(error)) = pipe.map(|mut pipe| pipe.write_all(&file.to_bytes())) {
-            tracing::warn!(%error, "after a kill this node's port file stays");
+            tracing::warn!(%error, "if this node is killed, its port file will not be deleted");
         }
     }
 }

@@ -190,7 +190,7 @@ async fn serve_until_stopped(
 
     // Write the node's addresses to its run file. `start --background` waits for this update.
     if let Some(Err(error)) = run_file.map(|file| file.rewrite(&this)) {
-        tracing::warn!(%error, "`headwater list` does not know where this node listens");
+        tracing::warn!(%error, "cannot record the listeners of this node for `headwater list`");
     }
     let _port_file = announce(&this, ready)?;
 

@@ -84,7 +84,7 @@ pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
     if arguments.detached_in.is_some()
         && let Err(error) = leave_terminal()
     {
-        tracing::warn!(%error, "this node ends with its terminal");
+        tracing::warn!(%error, "cannot detach from the terminal; closing it will stop this node");
     }
 
     let given = arguments.detached_in.as_deref().or(arguments.data.as_deref());
