@@ -226,6 +226,7 @@ impl Table {
             .header_separator(LineStyle::none().fill(RULE).junction(RULE))
             .content_lines(line);
         let mut table = comfy_table::Table::new();
+
         // Kafka's column names are hyphenated, so wrap them at the hyphens.
         let header =
             self.header.iter().map(|it| comfy_table::Cell::new(clean(it)).set_delimiter('-'));
@@ -233,6 +234,7 @@ impl Table {
         if let Some(columns) = screen.columns.filter(|columns| *columns >= LEAST_COLUMNS) {
             table.set_content_arrangement(ContentArrangement::Dynamic).set_width(columns);
         }
+
         for row in &self.rows {
             let mark = |(index, cell): (usize, &Cell)| {
                 let row = if index == 0 { ROW.to_string() } else { String::new() };
@@ -246,17 +248,20 @@ impl Table {
             };
             table.add_row(row.iter().enumerate().map(mark).collect::<Vec<_>>());
         }
+
         let last = self.header.len().saturating_sub(1);
         let least = if self.fits(screen) { self.least_widths() } else { Vec::new() };
         let number = |cell: &Cell| cell.text.parse::<i64>().is_ok();
         for (index, column) in table.column_iter_mut().enumerate() {
             let padding = u16::from(index != last);
             column.set_padding((0, padding));
+
             // Wrap headers rather than cells.
             if let Some(width) = least.get(index).and_then(|width| u16::try_from(*width).ok()) {
                 column
                     .set_constraint(ColumnConstraint::LowerBoundary(Width::Fixed(width + padding)));
             }
+
             let cells: Vec<&Cell> = self.rows.iter().filter_map(|row| row.get(index)).collect();
             let numbers = cells.iter().filter(|cell| number(cell)).count();
             let missing = cells.iter().filter(|cell| cell.is_missing()).count();
@@ -264,6 +269,7 @@ impl Table {
                 column.set_cell_alignment(CellAlignment::Right);
             }
         }
+
         let (mut header, mut body) = (Vec::new(), Vec::new());
         let mut in_header = true;
         for line in table.lines() {
@@ -275,6 +281,7 @@ impl Table {
                 body.push(line);
             }
         }
+
         (header, body)
     }
 }

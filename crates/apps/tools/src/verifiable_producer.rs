@@ -21,12 +21,14 @@ fn options() -> Parser {
     let about = "This tool produces increasing integers to the specified topic and prints JSON \
                  metadata to stdout on each \"send\" request, making externally visible which \
                  messages have been acked and which have not.";
+
     let server = "REQUIRED: The server(s) to connect to. Comma-separated list of Kafka brokers in \
                   the form HOST1:PORT1,HOST2:PORT2,...";
     let server = option(&["--bootstrap-server"], server)
         .dest("bootstrapServer")
         .metavar("HOST1:PORT1[,HOST2:PORT2[...]]");
     let group = Group::exclusive().required().title("Connection Group");
+
     let messages = "Produce this many messages. If -1, produce messages until the process is \
                     killed externally.";
     let throughput = "If set >= 0, throttle maximum message throughput to *approximately* \
@@ -41,6 +43,7 @@ fn options() -> Parser {
                 to the number specified (exclusive), then the key is set to 0 again";
     let config = "Config properties file (config options shared with command line parameters will \
                   be overridden).";
+
     let integer = |argument: Argument| argument.kind(Kind::Integer);
     let unlimited = |argument: Argument| integer(argument).default(Value::Integer(-1));
     Parser::new("verifiable-producer", about)
@@ -121,6 +124,7 @@ fn properties(values: &Values, console: &mut Console) -> Result<BTreeMap<String,
     .into_iter()
     .map(|(key, value)| (key.to_owned(), value.to_owned()))
     .collect();
+
     let (old, new) = (values.text("producer.config"), values.text("commandConfigFile"));
     if old.is_some() && new.is_some() {
         return Err(Thrown::illegal_argument(
@@ -133,6 +137,7 @@ fn properties(values: &Values, console: &mut Console) -> Result<BTreeMap<String,
              Use --command-config instead.",
         );
     }
+
     if let Some(file) = old.or(new) {
         properties.extend(load_client_properties(&file)?);
     }
@@ -161,9 +166,11 @@ async fn produce(
 ) -> i32 {
     let told = Rc::new(RefCell::new(SendResults::default()));
     let throughput = values.integer("throughput").unwrap_or(-1);
+
     let started_ms = runtime.wall_clock_ms();
     console.line(event("startup_complete", started_ms, Vec::new()));
     console.flush();
+
     let mut sent = 0;
     let mut signal = pin!(runtime.shutdown_signal());
     let code = {
@@ -176,10 +183,12 @@ async fn produce(
             Either::Second(()) => 0,
         }
     };
+
     producer.close().await;
     tell(&told, console);
     let stopped_ms = runtime.wall_clock_ms();
     console.line(event("shutdown_complete", stopped_ms, Vec::new()));
+
     let acknowledged = told.borrow().acknowledged;
     #[expect(clippy::cast_precision_loss, reason = "a figure for people")]
     let average = 1000.0 * (acknowledged as f64 / (stopped_ms - started_ms) as f64);
@@ -190,6 +199,7 @@ async fn produce(
         ("avg_throughput", Json::double(average)),
     ];
     console.line(event("tool_data", stopped_ms, members));
+
     code
 }
 
@@ -206,11 +216,13 @@ async fn send_all(
     let topic = values.text("topic").unwrap_or_default();
     let throughput = f64::from(values.integer("throughput").unwrap_or(-1));
     let mut throttle = Throttle::new(throughput, runtime);
+
     let started_ms = runtime.wall_clock_ms();
     let mut create_time = values.long("createTime").filter(|time| *time != -1);
     let prefix =
         values.integer("valuePrefix").map(|prefix| format!("{prefix}.")).unwrap_or_default();
     let mut key = 0;
+
     for number in 0..most {
         let value = format!("{prefix}{number}");
         let mut record = Record::new(&topic, value.clone());
@@ -222,11 +234,13 @@ async fn send_all(
         record.key = shown_key.clone().map(String::into_bytes);
         record.timestamp = create_time;
         create_time = create_time.map(|time| time + runtime.wall_clock_ms() - started_ms);
+
         *sent += 1;
         send(runtime, producer, record, (shown_key, value), told).await;
         tell(told, console);
         throttle.after(number, runtime).await;
     }
+
     producer.flush().await;
 }
 
@@ -241,6 +255,7 @@ async fn send(
     let clock = runtime.clone();
     let kept = told.clone();
     let named = (topic.clone(), shown.clone());
+
     let callback = move |outcome: Result<RecordMetadata, Error>| {
         let (topic, (key, value)) = named;
         let told = &mut *kept.borrow_mut();
@@ -260,6 +275,7 @@ async fn send(
         };
         told.lines.push(line);
     };
+
     if let Err(error) = producer.send_with(record, callback).await {
         told.borrow_mut().lines.push(failure(runtime.wall_clock_ms(), topic, shown, error));
     }

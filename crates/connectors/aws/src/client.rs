@@ -53,6 +53,7 @@ impl Aws {
         let options = config.options(context, request_timeout)?;
         let mut credentials = Source::find(config, environment, &region, service.process_name)?
             .provider(options.proxy.clone())?;
+
         if config.role.arn.is_some() {
             // Use a separate HTTP client for STS, as for web identity credentials: the connector's
             // endpoint and CAs do not apply to STS.
@@ -71,6 +72,7 @@ impl Aws {
             };
             credentials = role::provider(&config.role, sts);
         }
+
         Ok(Self {
             service: service.name,
             endpoint: endpoint(

@@ -60,6 +60,7 @@ impl Environment {
             (Some(rest), Some(home)) => format!("{home}/{rest}"),
             (Some(_), None) => return Ok(String::new()),
         };
+
         match std::fs::read(&path) {
             Ok(bytes) if bytes.contains(&0) => {
                 Err(ConnectError::config(format!("{path} must be saved as UTF-8")))

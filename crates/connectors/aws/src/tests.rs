@@ -34,6 +34,7 @@ fn respond(requests: &mut Vec<Request>, request: Request) -> Reply {
         let fields = format!(r#""AccessKeyId":"{id}","SecretAccessKey":"s","Token":"t-{id}""#);
         Reply::new(200, format!(r#"{{{fields},"Expiration":"{expiration}"}}"#))
     };
+
     let has_session = request.header("x-aws-ec2-metadata-token") == "session";
     let reply = match request.target.as_str() {
         "/latest/api/token" if request.method == "PUT" => Reply::new(200, "session"),
@@ -69,6 +70,7 @@ fn respond(requests: &mut Vec<Request>, request: Request) -> Reply {
             "<Error><Code>AccessDenied</Code><Message>Not authorized\nsecret</Message></Error>",
         ),
     };
+
     requests.push(request);
     reply
 }

@@ -175,6 +175,7 @@ impl Envelopes {
         let config = &settings.events;
         let prefix = settings.prefix.as_str();
         let named = |name: &str| settings.connector_struct(name);
+
         let transactions = Topic {
             name: settings.topic(&[prefix, &config.transaction_topic]).into(),
             key: named("common.TransactionMetadataKey").field("id", Schema::string()).build(),
@@ -189,6 +190,7 @@ impl Envelopes {
                 .field("ts_ms", Schema::required(Int64))
                 .build(),
         };
+
         let heartbeats = Topic {
             name: match config.heartbeat_topic.as_deref() {
                 Some(name) => name.into(),
@@ -197,6 +199,7 @@ impl Envelopes {
             key: named("common.ServerNameKey").field("serverName", Schema::string()).build(),
             value: named("common.Heartbeat").field("ts_ms", Schema::required(Int64)).build(),
         };
+
         Self {
             constants: [DEBEZIUM_VERSION, connector, prefix].map(Value::from),
             markers: SNAPSHOT_MARKERS.map(Value::from),

@@ -55,6 +55,7 @@ pub fn captured_table(
     let (mut key, mut row) = nulls;
     fill_required(&mut key.value);
     fill_required(&mut row);
+
     let obstacles = [
         (key.value.is_null(), "it has no key"),
         (
@@ -66,11 +67,13 @@ pub fn captured_table(
             "snapshot.include.collection.list excludes it",
         ),
     ];
+
     let mut deletion = Vec::new();
     if !settings.skips(Operation::Delete.code()) {
         let delete = event(Change::new(Operation::Delete, key.clone(), row.clone(), Value::Null));
         envelopes.push(delete, Operation::Delete, &mut deletion);
     }
+
     CapturedTable {
         name,
         obstacle: obstacles.into_iter().find_map(|(applies, reason)| applies.then_some(reason)),

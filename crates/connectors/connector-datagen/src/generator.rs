@@ -78,6 +78,7 @@ impl Generator {
     pub fn write(&self, out: &mut Vec<u8>, iteration: i64, random: &mut Random) {
         let between =
             |range: &Range<f64>, share: f64| range.start * (1.0 - share) + range.end * share;
+
         match self {
             Self::Options(values) => out.extend(&values[random.index(values.len())]),
             Self::Boolean(odds) => out.push(u8::from(random.fraction() < *odds)),

@@ -58,6 +58,7 @@ impl<'a> Expansion<'a> {
             depth <= MAX_DEPTH && self.bytes <= MAX_EXPANDED_BYTES,
             "it is recursive, too deep or too large",
         )?;
+
         let namespace = schema["namespace"].as_str().unwrap_or(namespace);
         let name = schema.as_str().or(schema["name"].as_str()).unwrap_or_default();
         let (namespace, name) = name.rsplit_once('.').unwrap_or((namespace, name));
@@ -67,10 +68,12 @@ impl<'a> Expansion<'a> {
         } else if let Some(definition) = self.named.get(&full_name) {
             return self.expand(definition, namespace, depth + 1);
         }
+
         let mut child = |schema| self.expand(schema, namespace, depth + 1);
         if let Json::Array(branches) = schema {
             return branches.iter().map(child).collect();
         }
+
         let mut expanded = schema.clone();
         for member in ["items", "values"].into_iter().filter(|member| schema.get(member).is_some())
         {
@@ -80,6 +83,7 @@ impl<'a> Expansion<'a> {
             ensure(field.is_object(), "a field must be an object")?;
             expanded["fields"][index]["type"] = child(&field["type"])?;
         }
+
         Ok(expanded)
     }
 }
@@ -119,10 +123,12 @@ fn with_properties(schema: &Json, properties: &Json) -> Result<Generator> {
     if let Some(values) = properties.get("options").or(schema.get("symbols")) {
         return options(schema, values);
     }
+
     let length = || length(&properties["length"]);
     let field = |it: &Json| {
         generator(&it["type"]).map_err(|error| error.context(format_args!("field {}", it["name"])))
     };
+
     Ok(match kind(schema) {
         "null" => Generator::Record(Vec::new()),
         "boolean" => Generator::Boolean(member(properties, "odds", Json::as_f64, 0.5)?),
@@ -304,5 +310,6 @@ fn encode(schema: &Json, value: &Json) -> Option<Vec<u8>> {
         }
         _ => return None,
     }
+
     Some(out)
 }

@@ -92,12 +92,14 @@ impl Settings {
                 ));
             }
         };
+
         let invalid =
             |error: ConnectError| Problem::error(source, format!("Invalid {source}: {error}"));
         let (text, default_key) = schema.map_err(invalid)?;
         let text = text.trim_start_matches('\u{feff}');
         let json: Json = serde_json::from_str(text)
             .map_err(|error| invalid(ConnectError::config(error.to_string())))?;
+
         let find_field = |name: &str| {
             let index = json["fields"]
                 .as_array()
@@ -106,6 +108,7 @@ impl Settings {
                 Problem::error(KEY_FIELD, format!("The schema has no field {name} ({KEY_FIELD})."))
             })
         };
+
         Ok(Self {
             topic: config.topic,
             generator: schema::compile(&json).map_err(invalid)?,

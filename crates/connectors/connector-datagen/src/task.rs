@@ -90,11 +90,13 @@ impl SourceTask for Task {
             sleep(MAX_POLL_WAIT).await;
             return Ok(batch);
         }
+
         // After a pause, the task does not generate extra records to catch up.
         if self.next_record.elapsed() > MAX_POLL_WAIT {
             self.next_record = Instant::now();
         }
         sleep_until(self.next_record.min(Instant::now() + MAX_POLL_WAIT)).await;
+
         let now = Instant::now();
         let mut bytes = Vec::new();
         while self.next_record <= now
@@ -108,6 +110,7 @@ impl SourceTask for Task {
             self.iteration += 1;
             self.next_record += self.settings.max_interval.mul_f64(self.random.fraction());
         }
+
         if !batch.records.is_empty() {
             let offset = Fields::new()
                 .with(GENERATION, self.generation.saturating_add(1))
@@ -115,6 +118,7 @@ impl SourceTask for Task {
                 .with(SEED, self.random.0.cast_signed());
             batch.offsets.set(self.partition.clone(), offset);
         }
+
         Ok(batch)
     }
 }

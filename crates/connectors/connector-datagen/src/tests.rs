@@ -88,6 +88,7 @@ async fn a_task_continues_at_the_java_connectors_offset_and_then_is_idle() -> Re
 async fn properties_decide_the_values() -> Result<()> {
     let symbol = json!({"type": "enum", "name": "E", "symbols": ["X"]});
     let fields = json!([{"name": "a", "type": symbol}, {"name": "b", "type": "a.E"}]);
+
     for (field_type, expected) in [
         (typed("int", json!({"iteration": {"start": 1, "restart": 4, "initial": 2}})), "2 3 1 2"),
         (

@@ -39,6 +39,7 @@ impl<R: BufRead> Lines<R> {
             Units::Utf16Le => (b"\r\0", b"\n\0"),
             Units::Utf16Be => (b"\0\r", b"\0\n"),
         };
+
         self.line.clear();
         let end_bytes = loop {
             let has_more = self.extend()?;
@@ -48,6 +49,7 @@ impl<R: BufRead> Lines<R> {
                     self.position
                 )));
             }
+
             match self.line.rchunks(lf.len()).next() {
                 _ if !has_more && self.is_complete && !self.line.is_empty() => break 0,
                 _ if !has_more => return Ok(None),
@@ -59,6 +61,7 @@ impl<R: BufRead> Lines<R> {
                         self.line.extend_from_slice(lf);
                         break 2 * lf.len();
                     }
+
                     // Wait for more input: the file is incomplete, so an LF may still follow this
                     // CR.
                     if ahead.len() < lf.len() && !self.is_complete {
@@ -69,6 +72,7 @@ impl<R: BufRead> Lines<R> {
                 _ => {}
             }
         };
+
         self.is_unterminated = end_bytes == 0;
         self.position += self.line.len() as u64;
         Ok(Some(&self.line[..self.line.len() - end_bytes]))
@@ -125,6 +129,7 @@ mod tests {
                 .map(|line| encode(line, units))
                 .collect();
             let bytes = encode(&text, units);
+
             let mut found = Vec::new();
             let mut position = 0;
             for (end, is_complete) in [(random.below(bytes.len() + 1), false), (bytes.len(), true)]
@@ -139,6 +144,7 @@ mod tests {
                 }
                 position = lines.position;
             }
+
             assert_eq!((found, position), (expected, bytes.len() as u64), "seed {seed}");
         }
         Ok(())

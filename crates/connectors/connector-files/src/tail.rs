@@ -122,6 +122,7 @@ impl Tail {
         if self.cursor.matches(&file)? && !self.is_rotated_before_first_line(&file)? {
             return self.read_lines(file, false);
         }
+
         let rotated = match self.last.take() {
             Some(last) if self.cursor.matches(&last)? => Some(last),
             _ => self.find_rotated(path),
@@ -140,10 +141,12 @@ impl Tail {
             },
             None => "The previous file was not found, so any further lines in it were not read",
         };
+
         let name = &self.name;
         self.context.warn(format!(
             "The file {name} was rotated or replaced, and is read from its start. {gap}."
         ));
+
         self.cursor = Cursor::default();
         self.read_lines(file, false)
     }

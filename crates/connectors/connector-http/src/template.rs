@@ -154,10 +154,12 @@ mod tests {
             "/", ".", "..", "?", "#", "&r=2", "%2e", "%", "\\", "\"", "\r\n", "${key}", "}", "é",
             " ", "+", "@", "|", "a",
         ];
+
         for seed in seeds(500) {
             let mut random = Random::new(seed);
             let key: String = (0..random.below(4)).map(|_| *random.pick(&pieces)).collect();
             let variables = |_: &str| Some(key.clone());
+
             match url.render(&variables) {
                 Ok(url) => {
                     let path = Vec::from_iter(url.path_segments().expect("a path"));
@@ -174,6 +176,7 @@ mod tests {
                 }
                 Err(_) => assert!(matches!(&*key, "" | "." | ".."), "{seed}"),
             }
+
             match headers.render(&variables) {
                 Ok(headers) => {
                     assert!(
@@ -183,6 +186,7 @@ mod tests {
                 }
                 Err(_) => assert!(key.contains('\n'), "{seed}"),
             }
+
             let json = Template::new(r#"["${key}"]"#)
                 .render(&variables, push_json)
                 .expect("a valid template");

@@ -124,6 +124,7 @@ mod tests {
         ] {
             assert_eq!(parse_timestamp(text), Some(noon), "{text}");
         }
+
         assert_eq!(timestamp_text(-MICROSECOND).as_deref(), Some("1969-12-31 23:59:59.999999"));
         assert_eq!(
             parse_timestamp("0044-03-15 BC").and_then(date_text).as_deref(),
@@ -134,10 +135,12 @@ mod tests {
             Some("0005-02-29 BC")
         );
         assert_eq!(parse_time("-838:59:59.5").map(time_text).as_deref(), Some("-838:59:59.500000"));
+
         for text in ["0000-00-00", "infinity", "2023-02-29", "2024-02-29 12:00:00+é", "123456789é"]
         {
             assert_eq!(parse_timestamp(text), None, "{text}");
         }
+
         let berlin = TimeZone::get("Europe/Berlin").expect("a zone");
         let last = parse_timestamp("9999-12-31 23:59:59").expect("a timestamp");
         for local in [noon, last] {

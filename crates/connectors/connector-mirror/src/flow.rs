@@ -76,6 +76,7 @@ impl Flow {
         for (name, value) in &mut settings {
             *value = self.allowed_file(name, value)?;
         }
+
         let client_id = format!(
             "{}->{}|{}",
             self.naming.source_alias,
@@ -83,6 +84,7 @@ impl Flow {
             self.context.connector_name()
         );
         settings.entry("client.id".to_owned()).or_insert(client_id);
+
         let mut set_default = |name: &str, value: &str| {
             settings.entry(name.to_owned()).or_insert_with(|| value.to_owned());
         };
@@ -102,6 +104,7 @@ impl Flow {
             }
             _ => {}
         }
+
         if msk::uses_iam(&settings) {
             return msk::client(settings, &self.context)
                 .map_err(|error| error.context(format!("The {} cluster", cluster.name())));
@@ -154,11 +157,13 @@ impl Flow {
         replicas_setting: &Named<i16>,
     ) -> Result<()> {
         let admin = self.admin(cluster)?;
+
         let create = async {
             match admin.describe_topic(name).await {
                 Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => {}
                 outcome => return outcome.map(drop),
             }
+
             let replication_factor = self.replicas(replicas_setting, &admin).await?;
             let configs = vec![("cleanup.policy".to_owned(), Some("compact".to_owned()))];
             admin
@@ -180,6 +185,7 @@ impl Flow {
                     )
                 })
         };
+
         match create.await {
             Err(error) if !error.is(ErrorCode::TopicAlreadyExists) => {
                 Err(cluster.error(error).context(format!("Cannot create topic {name}")))

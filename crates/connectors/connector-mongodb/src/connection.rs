@@ -77,6 +77,7 @@ impl Deployment {
     ) -> Result<Self, Problem> {
         let invalid = |reason: &str| Problem::from(setting.invalid(reason));
         let mut uri = parse_uri(setting.expose()).map_err(|reason| invalid(reason.message()))?;
+
         let mechanism =
             uri.credential.as_ref().and_then(|credential| credential.mechanism.as_ref());
         if mechanism == Some(&AuthMechanism::MongoDbOidc) {
@@ -84,6 +85,7 @@ impl Deployment {
                 "MONGODB-OIDC is not supported, because it would use the worker's own credentials.",
             ));
         }
+
         let mut paths: Vec<&mut PathBuf> = Vec::new();
         if let Some(Tls::Enabled(tls)) = &mut uri.tls {
             paths.extend(tls.ca_file_path.iter_mut().chain(&mut tls.cert_key_file_path));
@@ -97,6 +99,7 @@ impl Deployment {
         for path in paths {
             *path = context.allowed_path(&*path).map_err(|error| invalid(error.message()))?;
         }
+
         if defaults_to_tls {
             uri.tls.get_or_insert_with(|| Tls::Enabled(TlsOptions::default()));
         }
@@ -104,6 +107,7 @@ impl Deployment {
             Some(tls) => matches!(tls, Tls::Enabled(_)),
             None => matches!(uri.host_info, HostInfo::DnsRecord(_)),
         };
+
         Ok(Self {
             setting: setting.name.clone(),
             uri,

@@ -95,6 +95,7 @@ impl Catalog {
         let Session { schema_changes: Some(changes), events, server, .. } = session else {
             return Vec::new();
         };
+
         let record = |ddl: &str, id: &TableId, kind, definition| {
             changes.record(events, source, ddl, &TableChange { id: id.clone(), kind, definition })
         };
@@ -109,6 +110,7 @@ impl Catalog {
         records.extend(self.tables.iter().map(|it| {
             record(&format!("DROP TABLE IF EXISTS {}", it.id.quoted()), &it.id, "DROP", None)
         }));
+
         for tables in self.tables.chunk_by(|left, right| left.id.database == right.id.database) {
             let id = TableId::of_database(&tables[0].id.database);
             if let Some((charset, collation)) = self.databases.get(&id) {
@@ -123,6 +125,7 @@ impl Catalog {
                     .map(|it| record(&it.sql, &it.id, "CREATE", Some(it.definition.clone()))),
             );
         }
+
         records
     }
 }

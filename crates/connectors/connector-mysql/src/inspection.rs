@@ -53,6 +53,7 @@ pub async fn log_problems(
     if problems.iter().any(|problem| !problem.is_warning) {
         return Ok(problems);
     }
+
     let [_, _, only, ignored, _] = match connection.log_status(server).await {
         Err(error) if !error.is_retriable() => {
             return Ok(vec![Problem::error("database.user", error.message())]);
@@ -62,6 +63,7 @@ pub async fn log_problems(
     if !settings.streams() {
         return Ok(problems);
     }
+
     if let Some(name) = ["log_replica_updates", "log_slave_updates"]
         .into_iter()
         .find(|name| server.variable(name) == "OFF")
@@ -73,6 +75,7 @@ pub async fn log_problems(
         );
         problems.push(Problem::error("database.hostname", message));
     }
+
     if !only.is_empty() || !ignored.is_empty() {
         let has = |list: &str, database: &str| {
             list.split(',').any(|name| *server.table_id(name, "").database == *database)
@@ -81,6 +84,7 @@ pub async fn log_problems(
         let is_logged = |database: &str| {
             if only.is_empty() { !has(&ignored, database) } else { has(&only, database) }
         };
+
         let tables = connection.tables(server).await?.into_iter().map(|(id, _)| id);
         let names: Vec<_> = tables
             .filter(|id| settings.captures(id) && !is_logged(&id.database))
@@ -88,6 +92,7 @@ pub async fn log_problems(
             .collect();
         problems.extend((!names.is_empty()).then(|| filtered_tables(&names, settings)));
     }
+
     Ok(problems)
 }
 
@@ -123,9 +128,11 @@ async fn column_warnings(
         ),
         ("database.hostname", "column_type LIKE '%?%'", label_warning),
     ];
+
     let mut warnings = Vec::new();
     for (setting, condition, message) in checks {
         let Some(message) = message else { continue };
+
         let sql = format!(
             "SELECT table_schema, table_name, column_name FROM information_schema.columns WHERE \
              {condition}"
@@ -141,6 +148,7 @@ async fn column_warnings(
                 .then(|| Problem::warning(setting, format!("{message}: {}.", list(&names)))),
         );
     }
+
     Ok(warnings)
 }
 
@@ -152,6 +160,7 @@ fn server_problems(settings: &Settings, server: &Server) -> Vec<Problem> {
         ("binlog_row_value_options", ""),
         ("log_bin_compress", "OFF"),
     ];
+
     let mut problems = Vec::new();
     // A snapshot without streaming needs only a binlog position, so it checks only that the binlog
     // is enabled.
@@ -164,6 +173,7 @@ fn server_problems(settings: &Settings, server: &Server) -> Vec<Problem> {
             problems.push(Problem::error("database.hostname", message));
         }
     }
+
     if server.variable("server_id") == settings.config.connection.server_id.to_string() {
         problems.push(Problem::error(
             "database.server.id",
@@ -174,6 +184,7 @@ fn server_problems(settings: &Settings, server: &Server) -> Vec<Problem> {
         problems
             .push(Problem::error("include.query", "include.query is not supported with MariaDB."));
     }
+
     if settings.config.database_whitelist.is_some() {
         let message = "database.whitelist selects the databases unless database.include.list is \
                        set, but Debezium 2.0 and later ignore it. Rename or remove it.";
@@ -189,6 +200,7 @@ fn server_problems(settings: &Settings, server: &Server) -> Vec<Problem> {
                        worker's memory.";
         problems.push(Problem::warning("database.hostname", message));
     }
+
     problems
 }
 
@@ -202,12 +214,14 @@ async fn table_warnings(
                             ('CASCADE', 'SET NULL') OR update_rule IN ('CASCADE', 'SET NULL')";
     const UNSIGNED: &str = "SELECT table_schema, table_name FROM information_schema.columns WHERE \
                             column_type LIKE 'bigint%unsigned%'";
+
     let mut warnings = Vec::new();
     let first_captured = |rows: Vec<[String; 2]>| {
         rows.iter()
             .map(|[database, name]| server.table_id(database, name))
             .find(|id| settings.captures(id))
     };
+
     if let Some(id) = first_captured(connection.rows(CASCADES).await?) {
         let message = format!(
             "A foreign key of {id} cascades. The binary log may lack the rows that a cascade \
@@ -215,6 +229,7 @@ async fn table_warnings(
         );
         warnings.push(Problem::warning("table.include.list", message));
     }
+
     if !settings.modes.has_precise_unsigned
         && let Some(id) = first_captured(connection.rows(UNSIGNED).await?)
     {
@@ -224,5 +239,6 @@ async fn table_warnings(
         );
         warnings.push(Problem::warning("bigint.unsigned.handling.mode", message));
     }
+
     Ok(warnings)
 }

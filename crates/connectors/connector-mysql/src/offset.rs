@@ -75,6 +75,7 @@ impl Offset {
         let number = |name: &str| fields.integer(name).or_else(|| fields.text(name)?.parse().ok());
         let is_true =
             |name: &str| fields.get(name).is_some_and(|value| value == true || value == "true");
+
         let gtids = fields
             .text("gtids")
             .map(|text| GtidSet::parse(text).ok_or_else(|| invalid("a valid set in gtids")));
@@ -88,6 +89,7 @@ impl Offset {
                 .ok_or_else(|| invalid("a position in pos"))?,
             gtids: gtids.transpose()?,
         };
+
         let counts = fields.iter().filter_map(|(name, count)| {
             Some((name.strip_prefix(COUNT_PREFIX)?.to_owned(), count.as_i64()?))
         });
@@ -96,6 +98,7 @@ impl Offset {
             rows: number("row").unwrap_or(0),
             counts: counts.collect(),
         };
+
         let is_in_snapshot = (is_true("snapshot") || fields.text("snapshot") == Some("INITIAL"))
             && !is_true("snapshot_completed");
         let snapshot = is_in_snapshot.then(|| Cursor {
@@ -103,6 +106,7 @@ impl Offset {
             table: fields.text("snapshot_table").unwrap_or_default().to_owned(),
             key: fields.text("snapshot_key").and_then(|key| key.parse().ok()),
         });
+
         Ok(Self {
             position,
             progress,

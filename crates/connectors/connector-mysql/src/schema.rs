@@ -156,6 +156,7 @@ impl Column {
 
     fn sql_type(&self) -> (Family, i32) {
         let suffixes = [" BINARY", " ZEROFILL", " UNSIGNED", " SIGNED"];
+
         match suffixes
             .iter()
             .fold(self.type_name.as_str(), |name, suffix| name.trim_end_matches(suffix))

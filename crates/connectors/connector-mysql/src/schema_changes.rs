@@ -29,6 +29,7 @@ impl SchemaChanges {
         let flag = || Schema::optional(Boolean);
         let texts = || SchemaBuilder::array(Schema::string()).optional().build();
         let array = |it: &Schema| SchemaBuilder::array(it.clone()).build();
+
         let column = common
             .connector_struct("schema.Column")
             .field("name", Schema::string())
@@ -47,17 +48,20 @@ impl SchemaChanges {
             .field("defaultValueExpression", text())
             .field("enumValues", texts())
             .build();
+
         let table = common
             .connector_struct("schema.Table")
             .optional()
             .field("defaultCharsetName", text())
             .field("primaryKeyColumnNames", texts());
         let table = table.field("columns", array(&column)).field("comment", text()).build();
+
         let change = common
             .connector_struct("schema.Change")
             .field("type", Schema::string())
             .field("id", Schema::string());
         let change = change.field("table", table.clone()).build();
+
         let topic = Topic {
             name: common.prefix.as_str().into(),
             key: common
@@ -74,6 +78,7 @@ impl SchemaChanges {
                 .field("tableChanges", array(&change))
                 .build(),
         };
+
         let has_comments = common.events.has_comments;
         settings.config.includes_schema_changes.then_some(Self {
             topic,
@@ -106,6 +111,7 @@ impl SchemaChanges {
         ];
         let changes =
             (!id.is_database()).then(|| Struct::from_values(self.change.clone(), values).into());
+
         let source = events.source(
             source,
             &id.database,
@@ -121,6 +127,7 @@ impl SchemaChanges {
             ddl.into(),
             changes,
         ];
+
         Record {
             partition: Some(0),
             headers: events.envelopes.headers().to_vec(),

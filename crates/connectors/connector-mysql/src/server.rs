@@ -188,10 +188,12 @@ impl Server {
             .into_iter()
             .map(|[name, value]| (name, value))
             .collect();
+
         let variable = |name: &str| variables.get(name).map_or("", String::as_str);
         let is_mariadb = variable("version").contains("MariaDB");
         let mut numbers = variable("version").split('.').map(|number| number.parse().unwrap_or(0));
         let version = (numbers.next().unwrap_or(0), numbers.next().unwrap_or(0));
+
         // From MariaDB 10.10, read `collation_character_set_applicability`, the only table with the
         // ids of collations that apply to several character sets.
         let table = if is_mariadb && version >= (10, 10) {
@@ -202,6 +204,7 @@ impl Server {
         let collations = connection
             .rows(&format!("SELECT id, character_set_name FROM information_schema.{table}"))
             .await?;
+
         Ok(Self {
             is_mariadb,
             has_gtids: is_mariadb || variable("gtid_mode") == "ON",

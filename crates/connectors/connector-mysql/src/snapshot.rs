@@ -135,6 +135,7 @@ impl Scan {
     ) -> Result<Arc<Self>> {
         let Entry { id, definition, estimated_rows, .. } = entry;
         let table = Table::new(id.clone(), definition.clone(), session)?;
+
         let custom = session.settings.common.snapshot_queries.get(&id.to_string());
         let order = match &definition.key[..] {
             [name] if custom.is_none() => definition.position(name),
@@ -143,6 +144,7 @@ impl Scan {
         let order = order.filter(|column| {
             matches!(definition.columns[*column].family(), Family::Integer { .. })
         });
+
         // Select only the needed columns, because the user may lack the privilege to read the
         // others.
         let needed = (0..definition.columns.len())
@@ -150,6 +152,7 @@ impl Scan {
         let mut columns: Vec<_> =
             needed.map(|column| quoted(&definition.columns[column].name)).collect();
         columns.extend(columns.is_empty().then(|| "1".to_owned()));
+
         let mut sql = format!("SELECT {} FROM {}", columns.join(", "), id.quoted());
         if let Some(name) = order.map(|column| quoted(&definition.columns[column].name)) {
             sql.extend(
@@ -160,6 +163,7 @@ impl Scan {
             );
             sql = format!("{sql} ORDER BY {name}");
         }
+
         let sql = custom.cloned().unwrap_or(sql);
         let is_custom = custom.is_some();
         Ok(Arc::new(Self { index, table, sql, is_custom, order, estimated_rows: *estimated_rows }))
@@ -254,11 +258,13 @@ impl Reader {
             .exec_iter(scan.sql.as_str(), ())
             .await
             .map_err(|error| scan.error(error))?;
+
         let found = result.columns_ref();
         let find = |name: &str| found.iter().position(|it| is_same_name(&it.name_str(), name));
         let places = scan.table.definition.columns.iter().map(|column| find(&column.name));
         let places: Vec<_> =
             places.map(|place| place.map(|index| (index, found[index].column_type()))).collect();
+
         self.rows = 0;
         while let Some(row) = result.next().await.map_err(|error| scan.error(error))? {
             let cells: Vec<_> = places
@@ -271,6 +277,7 @@ impl Reader {
                     Some(Wire::UInt(key)) => Some((*key).into()),
                     _ => None,
                 };
+
             self.batch.bytes += cells
                 .iter()
                 .map(|it| {
@@ -281,6 +288,7 @@ impl Reader {
                     }
                 })
                 .sum::<usize>();
+
             let next = HeldRow {
                 scan: scan.clone(),
                 row: scan.table.convert(&cells)?,
@@ -288,6 +296,7 @@ impl Reader {
                 is_first: self.rows == 0,
             };
             self.rows += 1;
+
             if let Some(cursor) = self.hold(next) {
                 let description = format!("snapshot of {}", scan.table.id);
                 self.session.context.set_progress(Some(Progress {

@@ -35,6 +35,7 @@ pub async fn begin(
         add_unique_indexes(&mut connection, session, schemas).await?;
         return Ok((offset, None));
     }
+
     let (position, lock) = begin_transaction(&mut connection, session).await?;
     let catalog = Catalog::read(&mut connection, session).await?;
     let changed = Catalog::changed_since(&mut connection, session, &position).await?;
@@ -48,6 +49,7 @@ pub async fn begin(
             table.id
         )));
     }
+
     // When resuming an interrupted snapshot, keep the first attempt's binlog position. Streaming
     // from a later one would miss changes to rows that were already sent.
     let offset = resumed.unwrap_or_else(|| {
@@ -58,6 +60,7 @@ pub async fn begin(
             ..Offset::default()
         }
     });
+
     let snapshot = Snapshot::start(connection, lock, session.clone(), &catalog, &offset, position)?;
     Ok((offset, Some(snapshot)))
 }
@@ -76,12 +79,14 @@ async fn resumable(
         );
         return if mode == SnapshotMode::Recovery { Err(error) } else { Ok(None) };
     };
+
     let is_in_snapshot = offset.snapshot.is_some();
     if (mode == SnapshotMode::Always && !is_in_snapshot)
         || (is_in_snapshot && offset.schema_version.is_none())
     {
         return Ok(None);
     }
+
     match missing(connection, session, &offset).await? {
         None => Ok(Some(offset)),
         Some(reason) if is_in_snapshot || mode == SnapshotMode::WhenNeeded => {
@@ -108,6 +113,7 @@ async fn missing(
     if !settings.streams() {
         return Ok(None);
     }
+
     let position = &offset.position;
     if let Some(stored) = offset.server.as_deref().filter(|stored| *stored != server.identity())
         && server.usable_gtids(settings, position).is_none()
@@ -117,6 +123,7 @@ async fn missing(
             server.identity()
         )));
     }
+
     // Check that the server has all GTIDs of the stored position. MySQL itself checks only those
     // with its own server UUID.
     if let Some(gtids) = server.usable_gtids(settings, position).filter(|_| !server.is_mariadb) {
@@ -129,6 +136,7 @@ async fn missing(
             )));
         }
     }
+
     binlog::missing(settings, server, position).await
 }
 
@@ -142,6 +150,7 @@ async fn add_unique_indexes(
     const WITHOUT_PRIMARY_KEY: &str = "SELECT table_schema, table_name FROM \
         information_schema.statistics WHERE non_unique = 0 GROUP BY table_schema, table_name \
         HAVING SUM(index_name = 'PRIMARY') = 0";
+
     for [database, name] in connection.rows(WITHOUT_PRIMARY_KEY).await? {
         let id = session.server.table_id(&database, &name);
         let is_incomplete = |it: &&Arc<Definition>| {
@@ -152,6 +161,7 @@ async fn add_unique_indexes(
         else {
             continue;
         };
+
         let unique_indexes = connection.definition(&id).await?.1.unique_indexes.clone();
         if unique_indexes.iter().any(|index| index.columns == stored.key) {
             let completed = Definition { unique_indexes, ..Definition::clone(stored) };
@@ -163,6 +173,7 @@ async fn add_unique_indexes(
             ));
         }
     }
+
     Ok(())
 }
 
@@ -224,10 +235,12 @@ async fn lock(session: &Session) -> Result<Connection> {
     let Session { settings, server, .. } = session;
     let mut connection = Connection::open(settings).await?;
     tracing::info!("blocking writers for the snapshot");
+
     // Set a timeout for acquiring the snapshot's read lock, because even a pending lock request
     // blocks writers.
     let timeout_s = settings.config.lock_timeout.as_secs().max(1);
     connection.run(&format!("SET lock_wait_timeout = {timeout_s}")).await?;
+
     let outcome = match connection.0.query_drop("FLUSH TABLES WITH READ LOCK").await {
         // Fall back to locking the captured tables, because managed database services do not allow
         // the global read lock.
@@ -246,6 +259,7 @@ async fn lock(session: &Session) -> Result<Connection> {
         }
         other => other.map_err(driver_error),
     };
+
     outcome.map_err(|error| {
         error.context("Cannot lock the tables for the snapshot (see snapshot.locking.mode)")
     })?;

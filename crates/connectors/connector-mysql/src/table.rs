@@ -48,17 +48,20 @@ struct Field {
 impl Table {
     pub fn new(id: TableId, definition: Arc<Definition>, session: &Session) -> Result<Self> {
         let common = &session.settings.common;
+
         let names: Vec<_> = definition.columns.iter().map(|column| column.name.as_str()).collect();
         let key = common.custom_key(&id, &names).unwrap_or_else(|| definition.key.clone());
         let key: Vec<_> = key.iter().filter_map(|name| definition.position(name)).collect();
         let included: Vec<_> = (0..names.len())
             .filter(|index| common.columns.accepts(&format!("{id}.{}", names[*index])))
             .collect();
+
         let topic = common.topic(&[&common.prefix, &id.database, &id.name]);
         let builder = Builder { id: &id, topic: &topic, columns: &definition.columns, session };
         let (key, value) = (builder.project(&key, false)?, builder.project(&included, true)?);
         let identity: Vec<_> =
             definition.key.iter().filter_map(|name| definition.position(name)).collect();
+
         Ok(Self {
             identity: builder.project(&identity, false)?,
             envelope: envelope_schema(
@@ -195,6 +198,7 @@ impl Builder<'_> {
         let description =
             ColumnDescription { name, type_name, length: *length, scale: *scale, comment };
         let mut mapper = common.mappers.of(self.id, &description).filter(|_| is_value);
+
         let schema = mapper
             .iter()
             .fold(kind.schema(), |schema, mapper| mapper.annotate(schema, &description));
@@ -202,6 +206,7 @@ impl Builder<'_> {
         let schema = comment.into_iter().fold(schema, SchemaBuilder::doc).build();
         let default =
             column.default.as_ref().and_then(|literal| kind.default_value(literal, &schema));
+
         if schema.schema_type() != SchemaType::String
             && mapper.take_if(|mapper| mapper.hides_value()).is_some()
         {
@@ -210,6 +215,7 @@ impl Builder<'_> {
                 self.id
             ));
         }
+
         let absent =
             default.clone().or_else(|| kind.epoch(&schema)).filter(|_| column.is_required).into();
         (

@@ -58,12 +58,14 @@ impl Task {
             &settings.common.prefix,
             stored.as_ref().and_then(|it| it.schema_version),
         )?;
+
         let mut connection = Connection::open(&settings).await?;
         let server = Server::inspect(&mut connection).await?;
         inspection::report(
             inspection::problems(&mut connection, &settings, &server).await?,
             &context,
         )?;
+
         let events = Events::new(&settings, &context);
         let session = Arc::new(Session {
             schema_changes: SchemaChanges::new(&settings, &events),
@@ -72,6 +74,7 @@ impl Task {
             server,
             context,
         });
+
         let phase = match startup::begin(connection, &session, stored, &mut schemas).await? {
             (offset, Some(snapshot)) => Phase::Snapshot(snapshot, offset),
             (offset, None) => Phase::BeforeStream(offset),
@@ -79,6 +82,7 @@ impl Task {
         if let (Phase::BeforeStream(_), Some(fields)) = (&phase, fields) {
             selection::warn_of_added_tables(fields, &session).await?;
         }
+
         let selection = selection::to_text(&session.settings);
         Ok(Self {
             session,
@@ -111,12 +115,15 @@ impl Task {
                 if let Some(time) = self.next_poll.take() {
                     sleep_until(time).await;
                 }
+
                 let mut batch = Batch::start();
                 let is_offset_due = stream.poll(&mut self.schemas, &mut batch).await?;
                 self.next_poll = batch.next_poll();
+
                 let offset = stream.offset();
                 let boundary =
                     if stream.is_in_transaction() { Boundary::Continue } else { Boundary::Commit };
+
                 // If Kafka transactions follow database transactions, emit even an empty batch at a
                 // commit, so that the Kafka transaction does not stay open until the next record.
                 let ends_transaction = boundary == Boundary::Commit
@@ -141,6 +148,7 @@ impl Task {
             );
             offsets
         };
+
         if let Some(definitions) = self.schemas.take_changes(prefix) {
             for offsets in self.reported.as_ref().map(position).into_iter().chain([definitions]) {
                 self.ready.push_back(SourceBatch {
@@ -150,6 +158,7 @@ impl Task {
                 });
             }
         }
+
         let server = Some(self.session.server.identity().to_owned());
         let offset = Offset { schema_version: Some(self.schemas.version()), server, ..offset };
         if !records.is_empty() || self.reported.as_ref() != Some(&offset) {

@@ -30,6 +30,7 @@ impl SourceTables for BinlogConnector {
             connect(Settings::parse(*self, properties, context)?, context).await?;
         let Session { settings, server, events, .. } = &session;
         require_stream(settings.streams())?;
+
         let end = connection.position(server).await?;
         let source = Source {
             time_us: now_us(),
@@ -37,14 +38,17 @@ impl SourceTables for BinlogConnector {
             offset: end.offset,
             ..Source::default()
         };
+
         let mut tables = Vec::new();
         for (id, _) in connection.tables(server).await? {
             if !settings.captures(&id) {
                 continue;
             }
+
             let table = Table::new(id.clone(), connection.definition(&id).await?.1, &session)?;
             let nulls = table
                 .convert(&Vec::from_iter(table.definition.columns.iter().map(|_| Cell::Null)))?;
+
             let block = events.source(&source, &id.database, id.name.clone().into());
             let event = |change| {
                 events.envelopes.change(
@@ -63,6 +67,7 @@ impl SourceTables for BinlogConnector {
                 event,
             ));
         }
+
         Ok(tables)
     }
 
@@ -98,6 +103,7 @@ impl SourceTables for BinlogConnector {
             connect(Settings::parse(*self, properties, context)?, context).await?;
         let end = Offset::parse(task_position)?;
         require_same_server(end.server.as_deref(), session.server.identity())?;
+
         let mut own = scan_properties(properties, tables);
         // Without GTIDs, set the snapshot locking mode to `minimal`. Only a lock then guarantees
         // that the table scan sees every transaction that the connector has already streamed.
@@ -107,6 +113,7 @@ impl SourceTables for BinlogConnector {
             own.insert(LOCKING.to_owned(), "minimal".to_owned());
         }
         session.settings = Settings::parse(*self, &own, context)?;
+
         let (_, snapshot) =
             startup::begin(connection, &Arc::new(session), None, &mut Schemas::default()).await?;
         let mut snapshot = snapshot.expect("a start without an offset has a snapshot");

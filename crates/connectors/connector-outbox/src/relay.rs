@@ -58,6 +58,7 @@ impl Relay {
         let mut connection = Connection::open(&settings.database).await?;
         configure_session(&mut connection, &settings).await?;
         let outbox = Outbox::describe(&mut connection, &settings).await?;
+
         let Some(lock) = TableLock::acquire(&mut connection, &settings, &context).await? else {
             return Err(ConnectError::retriable(format!(
                 "Another relay is sending the rows of {}.",
@@ -65,6 +66,7 @@ impl Relay {
             )));
         };
         tracing::info!(table = %settings.table, "acquired the outbox's lock");
+
         let mut relay = Self {
             connection,
             outbox,
@@ -79,6 +81,7 @@ impl Relay {
             settings,
             context,
         };
+
         if let Some(offset) = offsets.get(&Receipt::partition()) {
             let invalid = || {
                 ConnectError::fatal(
@@ -88,6 +91,7 @@ impl Relay {
             };
             relay.recover(&Receipt::from_offset(offset).ok_or_else(invalid)?).await?;
         }
+
         tracing::info!(table = %relay.settings.table, "relaying rows");
         Ok(relay)
     }

@@ -146,11 +146,13 @@ impl Settings {
         let invalid = |setting: &str, error: &dyn Error| {
             Problem::error(setting, format!("Invalid {setting}: {error}"))
         };
+
         let resolve = |path: &Path| context.allowed_path(path);
         let database =
             Database::parse(config.url.expose(), &resolve).map_err(|error| invalid(URL, &error))?;
         let database = database
             .or_credentials(config.user.as_deref(), config.password.as_ref().map(Secret::expose));
+
         Ok(Self {
             table: TableName::parse(&config.table, database.dialect())
                 .map_err(|error| invalid(TABLE, &error))?,

@@ -117,6 +117,7 @@ impl Outbox {
         let found = connection.table(name).await?.ok_or_else(missing)?;
         let table = dialect.quote_table(name);
         check_state_columns(&found, dialect)?;
+
         let column = |name: &str, setting: &str| {
             found.column(name).ok_or_else(|| {
                 ConnectError::config(format!(
@@ -130,6 +131,7 @@ impl Outbox {
         let named = |setting: &Named<String>| column(setting, &setting.name);
         let quoted =
             |setting: &Named<String>| named(setting).map(|column| dialect.quote(&column.name));
+
         let sequence = quoted(&columns.sequence)?;
         let route = quoted(&columns.route)?;
         let key = quoted(&columns.key)?;
@@ -138,6 +140,7 @@ impl Outbox {
                 "The column {sequence} (table.field.sequence) must be an integer."
             )));
         }
+
         let mut list = vec![
             sequence.clone(),
             "failures".to_owned(),
@@ -153,6 +156,7 @@ impl Outbox {
         for (name, _) in &settings.additional {
             list.push(dialect.quote(&column(name, "table.fields.additional.placement")?.name));
         }
+
         let is_primary_key = found.primary_key == [named(&columns.sequence)?.name.as_str()];
         Ok(Self {
             dialect,
@@ -198,6 +202,7 @@ impl Outbox {
                 _ => format!("retry_at IS NULL AND {is_not_held}"),
             },
         };
+
         let mut cursor = connection
             .cursor(&format!("{select_unsent} AND {condition} ORDER BY o.{sequence} LIMIT {limit}"))
             .await?;
@@ -209,6 +214,7 @@ impl Outbox {
                 events.push(self.event(row)?);
             }
         }
+
         if events.windows(2).any(|pair| pair[0].sequence == pair[1].sequence) {
             return Err(ConnectError::fatal(format!(
                 "Two rows of {table} have the same {sequence}. The column must be unique."
@@ -266,6 +272,7 @@ impl Outbox {
             }
             (true, _) => format!("DELETE FROM {table} WHERE {}", self.is_among(rows)),
         };
+
         self.run_atomically(
             connection,
             &sequences.chunks(LIST_ROWS).map(statement).collect::<Vec<_>>(),

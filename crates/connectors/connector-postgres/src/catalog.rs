@@ -142,6 +142,7 @@ impl Catalog {
             FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace LEFT JOIN pg_am am ON am.oid = c.relam
               LEFT JOIN pg_class toast ON toast.oid = c.reltoastrelid
             WHERE c.relkind IN ('r', 'p') AND nspname !~ '^pg_' AND nspname <> 'information_schema'";
+
         let entry = |row: &Row| {
             Ok(TableEntry {
                 id: TableId {
@@ -168,8 +169,10 @@ impl Catalog {
                 ancestors: Vec::new(),
             })
         };
+
         let rows = self.connection.query(sql).await?;
         let mut tables = rows.iter().map(entry).collect::<Result<Vec<_>>>()?;
+
         let parents: HashMap<u32, (TableId, Option<u32>)> = tables
             .iter()
             .zip(&rows)
@@ -181,6 +184,7 @@ impl Catalog {
             });
             table.ancestors = lineage.skip(1).map(|(id, _)| id.clone()).collect();
         }
+
         tables.sort_by(|left, right| left.id.cmp(&right.id));
         Ok(tables)
     }
@@ -194,6 +198,7 @@ impl Catalog {
              FROM pg_attribute JOIN pg_type t ON t.oid = atttypid LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
              WHERE attrelid = {oid} AND attnum > 0 AND NOT attisdropped ORDER BY attnum"
         );
+
         let mut columns = Vec::new();
         for row in self.connection.query(&sql).await? {
             columns.push(ColumnDefinition {
@@ -204,6 +209,7 @@ impl Catalog {
                 comment: row.optional(5).map(str::to_owned),
             });
         }
+
         let sql = format!(
             "SELECT attname, indisprimary FROM (SELECT indisprimary, indkey, indnkeyatts FROM pg_index JOIN pg_class c ON c.oid = indexrelid
                  WHERE indrelid = {oid} AND indisunique AND indexprs IS NULL AND indpred IS NULL AND (indisvalid OR indisprimary)
@@ -213,6 +219,7 @@ impl Catalog {
         );
         let rows = self.connection.query(&sql).await?;
         let key = rows.iter().map(|row| row.text(0).to_owned()).collect();
+
         Ok(TableDefinition {
             id,
             columns,
@@ -230,6 +237,7 @@ impl Catalog {
         relation: &Relation<'_>,
     ) -> Result<TableDefinition> {
         let mut table = self.define(id).await?;
+
         let mut columns = Vec::new();
         for column in &relation.columns {
             let current = table.columns.iter().find(|current| current.name == column.name).cloned();
@@ -240,6 +248,7 @@ impl Catalog {
                 ..current.unwrap_or_default()
             });
         }
+
         let identity = relation
             .columns
             .iter()
@@ -253,6 +262,7 @@ impl Catalog {
         {
             table.key = identity;
         }
+
         Ok(TableDefinition { columns, ..table })
     }
 
@@ -275,6 +285,7 @@ impl Catalog {
                 "SELECT typname, typtype, typbasetype, typtypmod, typinput = 'array_in'::regproc, \
                  typelem, typdelim FROM pg_type WHERE oid = {oid}"
             );
+
             // Fall back to `text` for a type that was dropped after the change was written to the
             // WAL.
             let Some(row) = self.connection.query(&sql).await?.pop() else {
@@ -283,6 +294,7 @@ impl Catalog {
             if resolved.declared_name.is_empty() {
                 row.text(0).clone_into(&mut resolved.declared_name);
             }
+
             match row.text(1) {
                 "d" => {
                     (oid, resolved.modifier) = (row.parse(2)?, resolved.modifier.max(row.parse(3)?))

@@ -120,6 +120,7 @@ impl Incremental {
             Some(current) => current,
             empty => empty.insert(open(request, session).await?),
         };
+
         let table = &current.table;
         let size = session.settings.common.incremental.chunk_rows;
         let order = table.quoted_columns(current.order.iter().copied());
@@ -142,6 +143,7 @@ impl Incremental {
                 .filter(|condition| !condition.is_empty())
                 .unwrap_or("true"),
         );
+
         let rows = session.catalog.connection.query(&sql).await?;
         let texts = |row: &Row, columns: &[usize]| {
             columns.iter().map(|index| row.text(*index).to_owned()).collect::<Vec<_>>()
@@ -205,6 +207,7 @@ impl Incremental {
     ) -> Result<()> {
         let chunk = self.chunk.take_if(|chunk| chunk.high_watermark <= streamed);
         let Some((chunk, current)) = chunk.zip(self.current.as_mut()) else { return Ok(()) };
+
         let source = Source {
             time_us: now_us(),
             snapshot: Some(SnapshotMarker::Incremental),
@@ -222,12 +225,14 @@ impl Incremental {
             };
             batch.records.push(session.events.change(table, change, &source, Value::Null));
         }
+
         current.rows += chunk.rows.len() as u64;
         session.context.set_progress(Some(Progress {
             description: format!("incremental snapshot of {}", current.table.id),
             done: current.rows,
             total: (current.estimated_rows > 0).then(|| current.estimated_rows.max(current.rows)),
         }));
+
         if chunk.last_key.is_none() {
             self.current = None;
         }

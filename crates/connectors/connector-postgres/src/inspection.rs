@@ -44,6 +44,7 @@ pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
     let mut catalog = Catalog::new(settings.connect(false).await?);
     let setup = Setup::read(&mut catalog, settings).await?;
     let mut problems = warnings(&mut catalog, &setup).await?;
+
     if settings.streams() {
         if catalog.connection.query_one("SHOW wal_level").await?.text(0) != "logical" {
             problems.push(Problem::error(
@@ -51,6 +52,7 @@ pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
                 "The server needs wal_level=logical, and a restart after that change.",
             ));
         }
+
         match settings.connect(true).await {
             Ok(mut connection) => connection.close().await,
             Err(error) => problems.push(Problem::error(
@@ -58,12 +60,14 @@ pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
                 format!("Cannot open a replication connection: {error}"),
             )),
         }
+
         match setup.plan(SetupPhase::Start) {
             Ok(plan) => problems.extend(coverage::problems(&setup, &plan.publication)),
             Err(error) => {
                 problems.push(Problem::error("publication.autocreate.mode", error.message()))
             }
         }
+
         if !settings.config.drops_slot_on_stop {
             let slot = &settings.config.slot;
             let message = format!(
@@ -73,6 +77,7 @@ pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
             problems.push(Problem::warning("slot.name", message));
         }
     }
+
     catalog.connection.close().await;
     Ok(problems)
 }
@@ -82,6 +87,7 @@ pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
 pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Problem>> {
     const DEFAULTS: &str = "SELECT attrelid, attname FROM pg_attribute WHERE atthasdef AND \
                             attgenerated = '' AND NOT attnotnull";
+
     let settings = setup.settings;
     let captured: BTreeMap<_, _> =
         setup.captured().map(|table| (table.id.oid, &table.id)).collect();
@@ -92,6 +98,7 @@ pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Pr
             "No existing table matches the include and exclude lists.",
         ));
     }
+
     let mut warn = |setting: &str, mut names: Vec<String>, message: &str| {
         names.sort();
         problems.extend(
@@ -104,6 +111,7 @@ pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Pr
         let Some(column) = row.optional(1) else { return Some(table.to_string()) };
         Some(format!("{table}.{column}")).filter(|name| settings.common.columns.accepts(name))
     };
+
     let null_warning = null_default_warning(&settings.config.properties);
     let mut checks = Vec::from(CHECKS);
     checks.extend(null_warning.as_deref().map(|message| ("value.converter", DEFAULTS, message)));
@@ -122,6 +130,7 @@ pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Pr
             "Generated columns are in snapshots, but by default PostgreSQL does not stream them",
         ));
     }
+
     for (setting, sql, message) in checks {
         warn(
             setting,
@@ -129,6 +138,7 @@ pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Pr
             message,
         );
     }
+
     if settings.streams() {
         let toasted = setup
             .captured()
@@ -140,6 +150,7 @@ pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Pr
         );
         problems.extend(failover_warning(catalog, settings).await?);
     }
+
     Ok(problems)
 }
 

@@ -173,6 +173,7 @@ impl Offset {
                 "The offset {fields} has no number in the field lsn."
             )));
         };
+
         // Accept a boolean in the offset's `snapshot` field too, as Debezium wrote it before
         // version 3.
         let is_initial_snapshot = is_true("snapshot") || fields.text("snapshot") == Some("INITIAL");
@@ -185,6 +186,7 @@ impl Offset {
         if is_initial_snapshot {
             return Ok(Self::Stream(Position::after_snapshot(lsn)));
         }
+
         let message_types = ["BEGIN", "INSERT", "UPDATE", "DELETE", "TRUNCATE", "MESSAGE"];
         let message_type =
             message_types.into_iter().find(|name| fields.text("messageType") == Some(name));
@@ -204,6 +206,7 @@ impl Offset {
                 counts: counts.collect(),
             }
         });
+
         // If the stored offset has no transaction id, the transaction that contains `lsn` is resent
         // from its start.
         let complete = lsn_of("lsn_commit")

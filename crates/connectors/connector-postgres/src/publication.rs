@@ -66,6 +66,7 @@ impl Publication {
             literal(&settings.publication)
         );
         let Some(row) = catalog.connection.query(&sql).await?.pop() else { return Ok(None) };
+
         let oid = row.parse(4)?;
         let mut publication = Self {
             operations: (0..OPERATIONS.len())
@@ -80,6 +81,7 @@ impl Publication {
             may_be_shared: row.flag(9),
             ..Self::default()
         };
+
         let sql = format!(
             "SELECT prrelid, oid, to_jsonb(r) ->> 'prattrs' IS NOT NULL, to_jsonb(r) ->> 'prqual' IS NOT NULL
              FROM pg_publication_rel r WHERE prpubid = {oid}"
@@ -94,6 +96,7 @@ impl Publication {
                 },
             );
         }
+
         if catalog.connection.major_version() >= 15 {
             let sql = format!(
                 "SELECT nspname, p.oid FROM pg_publication_namespace p JOIN pg_namespace n ON \
@@ -103,6 +106,7 @@ impl Publication {
                 publication.schemas.insert(row.text(0).to_owned(), row.parse(1)?);
             }
         }
+
         Ok(Some(publication))
     }
 

@@ -124,6 +124,7 @@ impl<'a> Setup<'a> {
     fn create(&self, phase: SetupPhase) -> Result<Plan> {
         let Settings { publication: name, config, common, .. } = self.settings;
         let mode = config.publication_mode.value;
+
         let mut publication = Publication {
             has_all_tables: mode == PublicationMode::AllTables,
             is_via_root: self.wants_root(),
@@ -139,6 +140,7 @@ impl<'a> Setup<'a> {
             let blocks_none = self.newly_blocked(&publication, phase).next().is_none();
             publication.has_all_tables = blocks_none;
         }
+
         let tables = match (mode, self.add_captured(&mut publication, phase)) {
             (PublicationMode::Disabled, _) => {
                 return Err(ConnectError::fatal(format!(
@@ -156,6 +158,7 @@ impl<'a> Setup<'a> {
             (_, None) if publication.has_all_tables => "FOR ALL TABLES".to_owned(),
             (_, None) => String::new(),
         };
+
         let name = identifier(name);
         let statements = vec![
             format!("CREATE PUBLICATION {name} {tables} WITH ({})", options(&publication)),
@@ -173,6 +176,7 @@ impl<'a> Setup<'a> {
                  cannot change it. Choose another publication.name."
             )));
         }
+
         let mut publication = existing.clone();
         let mut clauses = Vec::new();
         if existing.is_created_by_connector
@@ -185,6 +189,7 @@ impl<'a> Setup<'a> {
                 clauses.push(format!("SET ({})", options(&publication)));
             }
         }
+
         if phase == SetupPhase::Start
             && existing.is_managed(self.settings)
             && !existing.may_be_shared
@@ -198,6 +203,7 @@ impl<'a> Setup<'a> {
         clauses.extend(
             self.add_captured(&mut publication, phase).map(|names| format!("ADD TABLE {names}")),
         );
+
         let statements = clauses
             .iter()
             .map(|clause| format!("ALTER PUBLICATION {} {clause}", identifier(name)))

@@ -69,11 +69,13 @@ impl Snapshot {
         stored: Option<SnapshotCursor>,
     ) -> Result<Self> {
         let mut catalog = Catalog::new(connection);
+
         // Disable synchronized and parallel scans, so that rows arrive in physical order. Avoid
         // `txid_current`, which would make other connectors' new slots wait for this snapshot.
         let sql = "SET LOCAL synchronize_seqscans = off; SET LOCAL max_parallel_workers_per_gather = 0;
             SELECT txid_snapshot_xmin(txid_current_snapshot()), txid_snapshot_xmax(txid_current_snapshot()) - 1";
         let ids = catalog.connection.query_one(sql).await?;
+
         let mut tables = catalog.tables().await?;
         let publication = match settings.streams() {
             true => Publication::find(&mut catalog, &settings).await?.unwrap_or_default(),
@@ -83,6 +85,7 @@ impl Snapshot {
                 ..Publication::default()
             },
         };
+
         let is_wanted = |id: &TableId| settings.captures(id) && settings.snapshots(id);
         let is_read_with_root = |table: &TableEntry| {
             publication
@@ -93,6 +96,7 @@ impl Snapshot {
         tables.sort_by_cached_key(|table| {
             settings.common.tables.include.position(&table.id.to_string()).unwrap_or(usize::MAX)
         });
+
         if settings.config.locking_mode == LockingMode::Shared && !tables.is_empty() {
             let names = tables.iter().map(|table| table.id.quoted()).collect::<Vec<_>>().join(", ");
             let timeout_ms = settings.config.lock_timeout.as_millis();
@@ -103,6 +107,7 @@ impl Snapshot {
                 ))
                 .await?;
         }
+
         let hash = to_hex(&Md5::digest(
             tables.iter().flat_map(|table| table.id.oid.to_be_bytes()).collect::<Vec<_>>(),
         ));
@@ -122,6 +127,7 @@ impl Snapshot {
             ..Source::default()
         };
         let next_table = cursor.table;
+
         info!(%lsn, tables = tables.len(), completed_tables = next_table, "starting the snapshot");
         Ok(Self {
             catalog,
@@ -156,6 +162,7 @@ impl Snapshot {
                 self.next_scan(events, batch).await?;
                 continue;
             };
+
             let frame = self.catalog.connection.buffered()?.map(Frame::checked).transpose();
             match frame
                 .map_err(|error| error.context(format_args!("Cannot read {}", scan.table.id)))?
@@ -179,6 +186,7 @@ impl Snapshot {
                 None => break,
             }
         }
+
         self.context.set_progress(self.progress());
         let cursor = (!self.is_complete).then_some(&self.cursor);
         Ok((self.is_complete || !batch.is_empty())
@@ -195,15 +203,18 @@ impl Snapshot {
             info!(rows = self.rows, "the snapshot is complete");
             return self.catalog.connection.query("COMMIT").await.map(drop);
         };
+
         info!(table = %entry.id, "reading a table for the snapshot");
         let own_query = self.settings.common.snapshot_queries.get(&entry.id.to_string());
         if own_query.is_none() {
             lock(&mut self.catalog.connection, &entry.id).await?;
         }
         check_unchanged(&mut self.catalog.connection, &entry.id).await?;
+
         let (definition, filter) =
             published_part(&mut self.catalog, &self.settings, &entry.id).await?;
         let table = Table::new(definition, Columns::Needed, &self.settings, &self.context)?;
+
         // Do not track progress by `ctid` if there is a row filter: the server may then use an
         // index, and return rows out of physical order.
         let has_addresses = entry.has_row_addresses
@@ -224,6 +235,7 @@ impl Snapshot {
             }
             _ => format!("SELECT {columns}, ctid FROM {name}"),
         };
+
         self.catalog.connection.send_query(&sql).await?;
         self.scan = Some(Arc::new(Scan { index, table, places: Vec::new(), has_addresses }));
         Ok(())
@@ -272,6 +284,7 @@ impl Snapshot {
             place.and_then(|place| result.get(place).copied()).unwrap_or(Cell::Null)
         };
         let cells: Vec<_> = places.iter().map(cell).collect();
+
         let change = Change {
             operation: Operation::Read,
             header: None,
@@ -283,6 +296,7 @@ impl Snapshot {
         batch.records.push(events.change(table, change, &self.source, Value::Null));
         batch.bytes += row.body.len();
         self.rows += 1;
+
         let address =
             result.last().and_then(|cell| row_address(cell.text()?)).filter(|_| *has_addresses);
         let file = self.tables[*index].file;

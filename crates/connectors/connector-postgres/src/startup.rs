@@ -45,11 +45,13 @@ pub fn decide(
         }
         None => (None, None),
     };
+
     if !settings.streams() {
         return Ok(
             position.map_or(Start::Snapshot { lsn: end_of_log, cursor: None }, |_| Start::Finished)
         );
     }
+
     slot.map(|slot| check_usable(settings, slot)).transpose()?;
     let usable = slot.filter(|slot| !slot.is_lost);
     let from_slot = |with_snapshot| match usable {
@@ -60,6 +62,7 @@ pub fn decide(
             Start::Snapshot { lsn: slot.confirmed, cursor }
         }
     };
+
     let Some(position) = position else { return Ok(from_slot(mode != SnapshotMode::NoData)) };
     let end = position.end();
     let Some(gap) = divergence.or_else(|| gap(&settings.config.slot, slot, end, end_of_log)) else {
@@ -68,6 +71,7 @@ pub fn decide(
             _ => Start::Stream(position),
         });
     };
+
     let accepts_loss =
         if usable.is_some() { settings.trusts_slot() } else { settings.config.drops_slot_on_stop };
     if accepts_loss || matches!(mode, SnapshotMode::Always | SnapshotMode::WhenNeeded) {
@@ -76,6 +80,7 @@ pub fn decide(
              that no longer exist or lack changes."
         ));
     }
+
     match mode {
         SnapshotMode::Always => Ok(from_slot(true)),
         _ if accepts_loss => Ok(from_slot(false)),
@@ -148,9 +153,11 @@ pub async fn create_slot(
         (true, false) => "USE_SNAPSHOT",
         (false, false) => "NOEXPORT_SNAPSHOT",
     };
+
     if with_snapshot {
         begin_snapshot(connection).await?;
     }
+
     let command = format!(
         "CREATE_REPLICATION_SLOT {} LOGICAL pgoutput {options}",
         identifier(&settings.config.slot)

@@ -79,18 +79,21 @@ impl Table {
                     || record_key.contains(&column.name)
             });
         }
+
         let indexes = |names: &[String]| -> Vec<usize> {
             names
                 .iter()
                 .filter_map(|name| columns.iter().position(|column| column.name == *name))
                 .collect()
         };
+
         let topic = settings.common.topic(&[&settings.common.prefix, &id.schema, &id.name]);
         let builder = Builder { id: &id, topic: &topic, columns: &columns, settings, context };
         let included: Vec<_> =
             (0..columns.len()).filter(|index| is_included(&columns[*index])).collect();
         let key_fields = builder.project(&indexes(&record_key), false)?;
         let value = builder.project(&included, true)?;
+
         Ok(Self {
             envelope: envelope_schema(builder.schema_name("Envelope"), &value.schema, &SOURCE),
             key: Some(key_fields).filter(|key| !key.fields.is_empty()),
@@ -218,6 +221,7 @@ impl Builder<'_> {
     fn field(&self, index: usize, kind: Kind, is_value: bool) -> (Schema, Field) {
         let mut column = self.columns[index].clone();
         column.comment = column.comment.filter(|_| self.settings.common.events.has_comments);
+
         let (length, scale) = length_and_scale(&column.pg_type);
         let description = ColumnDescription {
             name: &column.name,
@@ -228,6 +232,7 @@ impl Builder<'_> {
         };
         let mut mapper =
             self.settings.common.mappers.of(self.id, &description).filter(|_| is_value);
+
         let mut schema = mapper
             .iter()
             .fold(kind.schema(), |schema, mapper| mapper.annotate(schema, &description));
@@ -240,6 +245,7 @@ impl Builder<'_> {
         let default =
             column.default.as_ref().and_then(|text| default_value(text, &column.pg_type, &kind));
         let schema = schema.default_value(default.clone()).build();
+
         if schema.schema_type() != SchemaType::String
             && mapper.take_if(|mapper| mapper.hides_value()).is_some()
         {
@@ -248,6 +254,7 @@ impl Builder<'_> {
                 self.id, column.name
             ));
         }
+
         let absent = if column.is_required {
             default.unwrap_or_else(|| kind.zero(&schema))
         } else {

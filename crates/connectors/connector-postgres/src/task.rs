@@ -66,9 +66,11 @@ impl Task {
         let partition = partition(&settings.common.prefix);
         let settings = Arc::new(settings);
         let stored = offsets.get(&partition);
+
         let mut catalog = Catalog::new(settings.connect(false).await?);
         let slot = catalog.slot(&settings.config.slot).await?;
         let mut connection = settings.connect(settings.streams()).await?;
+
         let mut timeline = Timeline::default();
         let mut standby = None;
         if settings.streams() {
@@ -83,6 +85,7 @@ impl Task {
             }
             timeline.refresh(&mut connection).await?;
         }
+
         let offset = stored.map(Offset::parse).transpose()?;
         let divergence = stored
             .zip(offset.as_ref())
@@ -95,6 +98,7 @@ impl Task {
             divergence,
             &context,
         )?;
+
         let continued = stored.filter(|_| {
             matches!(start, Start::Stream(_) | Start::Snapshot { cursor: Some(_), .. })
         });
@@ -110,14 +114,17 @@ impl Task {
             // each change.
             _ => coverage.prepare(&mut session).await?,
         }
+
         let Session { settings, context, catalog, .. } = &mut session;
         let setup = Setup::read(catalog, settings).await?;
         for warning in inspection::warnings(catalog, &setup).await? {
             context.warn(warning.message);
         }
+
         if slot.is_some() && matches!(start, Start::NewSlot { .. }) {
             catalog.drop_slot(&settings.config.slot).await?;
         }
+
         let gauges = Timer::new(settings.config.status_interval);
         let incremental =
             Incremental::new(stored.map(SnapshotQueue::from_offset).unwrap_or_default());
@@ -155,11 +162,13 @@ impl Task {
         if let Some(error) = self.failure.take() {
             return Err(error);
         }
+
         if let Some(time) = self.next_poll.take() {
             sleep_until(time).await;
         }
         self.update_gauges().await?;
         self.leave_complete_snapshot().await?;
+
         let mut batch = Batch::start();
         let (offset, is_in_transaction) = match &mut self.phase {
             Phase::Snapshot(snapshot) => {
@@ -185,6 +194,7 @@ impl Task {
                 (None, false)
             }
         };
+
         self.next_poll = batch.next_poll();
         let offsets = self.offsets(offset).await?;
         let boundary = if is_in_transaction { Boundary::Continue } else { Boundary::Commit };
@@ -266,6 +276,7 @@ async fn first_phase(
             Snapshot::start(connection, settings.clone(), session.context.clone(), lsn, cursor);
         Ok(Phase::Snapshot(Box::new(snapshot.await?)))
     };
+
     let position = match start {
         Start::Finished => return Ok(Phase::Finished),
         Start::Stream(position) => position,
@@ -286,6 +297,7 @@ async fn first_phase(
             return snapshot(connection, lsn, cursor).await;
         }
     };
+
     Ok(Phase::Stream(Box::new(Stream::start(connection, session, position, incremental).await?)))
 }
 

@@ -28,6 +28,7 @@ impl SourceTables for PostgresConnector {
     async fn list(&self, properties: &Properties, context: &Context) -> Result<Vec<CapturedTable>> {
         let settings = Settings::parse(properties, context)?;
         require_stream(settings.streams())?;
+
         let mut catalog = Catalog::new(settings.connect(false).await?);
         let publication = Publication::find(&mut catalog, &settings).await?.unwrap_or_default();
         let source = Source {
@@ -37,11 +38,13 @@ impl SourceTables for PostgresConnector {
         };
         let envelopes = Envelopes::new("postgresql", &settings.common, context);
         let mut events = Events::new(&settings, context);
+
         let mut tables = Vec::new();
         for entry in catalog.tables().await? {
             if !settings.captures(&entry.id) || publication.is_part_of_captured(&entry, &settings) {
                 continue;
             }
+
             let (definition, _) = published_part(&mut catalog, &settings, &entry.id).await?;
             let table = Table::new(definition, Columns::Needed, &settings, context)?;
             let mut event = |change| events.change(&table, change, &source, Value::Null);
@@ -55,6 +58,7 @@ impl SourceTables for PostgresConnector {
                 &envelopes,
                 &mut event,
             );
+
             let mut unchanged = table.value(&unchanged)?;
             fill_required(&mut unchanged);
             captured.placeholders = Some(event(Change::new(
@@ -63,6 +67,7 @@ impl SourceTables for PostgresConnector {
                 Value::Null,
                 unchanged,
             )));
+
             if publication.delivery(&entry).is_none() {
                 captured.obstacle = Some("it is not published");
             } else if entry.is_partitioned && !publication.is_via_root {
@@ -70,6 +75,7 @@ impl SourceTables for PostgresConnector {
             }
             tables.push(captured);
         }
+
         catalog.connection.close().await;
         Ok(tables)
     }

@@ -43,6 +43,7 @@ impl Mapping {
             command
         };
         let ttl_s = self.ttl_s(record)?;
+
         let mut commands = Vec::new();
         match self.kind {
             Kind::Stream if value.is_null() => return Ok(commands),
@@ -73,6 +74,7 @@ impl Mapping {
                 })?);
             }
         }
+
         commands.extend(ttl_s.map(|seconds| command("EXPIRE").arg(seconds).take()));
         Ok(commands)
     }

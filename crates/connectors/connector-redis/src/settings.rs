@@ -112,6 +112,7 @@ fn certificates(
             .next();
         return unused.map_or(Ok(None), |file| Err(file.invalid("It needs redis.tls=true")));
     }
+
     let read = |file: &FilePath| file.read(context, MAX_STORE_BYTES);
     let trusted =
         |file: &FilePath| trust_store_as_pem(&read(file)?, None).map_err(|why| file.invalid(why));
@@ -128,6 +129,7 @@ fn certificates(
         }
         _ => return Err(config.key_file.invalid("It must be set together with redis.key.cert")),
     };
+
     Ok(Some(TlsCertificates {
         client_tls,
         root_cert: config.ca_file.as_ref().map(trusted).transpose()?.map(Vec::from),

@@ -127,6 +127,7 @@ impl SinkTask for Task {
             put.back_off(REPLICA_BACKOFF).await;
             return Ok(put.defer());
         }
+
         // Collect the Redis commands, and for each the index of the record that it came from.
         let (mut commands, mut indexes) = (Vec::new(), Vec::new());
         for (index, SinkRecord { record, .. }) in records.iter().enumerate() {
@@ -140,6 +141,7 @@ impl SinkTask for Task {
             }
             indexes.resize(commands.len(), index);
         }
+
         if commands.is_empty() {
             return Ok(Durable::All);
         }
@@ -157,6 +159,7 @@ impl SinkTask for Task {
                 _ => {}
             }
         }
+
         self.awaits_replicas = self.settings.replicas > 0;
         self.wait_for_replicas().await
     }

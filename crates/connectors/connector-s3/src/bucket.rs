@@ -151,6 +151,7 @@ impl Bucket {
             true => aws.endpoint().to_owned(),
             false => aws.endpoint().replacen("://", &format!("://{name}."), 1),
         };
+
         let retry = RetryConfig {
             max_retries: config.max_retries,
             backoff: BackoffConfig {
@@ -168,6 +169,7 @@ impl Bucket {
         if let Some(checksum) = checksum {
             builder = builder.with_checksum_algorithm(checksum);
         }
+
         let store = with_encryption(builder, config).build();
         store.map(Self).map_err(|error| ConnectError::from_source(ErrorKind::Config, error))
     }

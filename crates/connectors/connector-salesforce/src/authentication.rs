@@ -35,6 +35,7 @@ impl Grant {
         };
         let user = || config.user.required_by(cause).cloned();
         let client = secret(&config.client_id)?;
+
         if *config.grant_type == GrantType::Jwt {
             let file = config.key_store.required_by(cause)?;
             let signer = signer(
@@ -47,6 +48,7 @@ impl Grant {
                 user: user()?,
             });
         }
+
         let mut form = vec![
             ("grant_type", config.grant_type.to_string().to_lowercase()),
             ("client_id", client),

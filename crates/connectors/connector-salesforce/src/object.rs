@@ -51,6 +51,7 @@ impl Object {
         let Description { name, replicateable, updateable, mut fields } = description
             .map_err(|error| error.context(format_args!("Cannot describe {}", settings.object)))?;
         fields.retain(|field| !OMITTED_TYPES.contains(&&*field.field_type));
+
         // Order field history objects by `CreatedDate`: they have no `SystemModstamp`, and their
         // records never change.
         let is_history = updateable == Some(false)
@@ -58,6 +59,7 @@ impl Object {
                 .iter()
                 .all(|field| !["SystemModstamp", "LastModifiedDate"].contains(&&*field.name));
         let time_field = if is_history { "CreatedDate" } else { "SystemModstamp" };
+
         let needed =
             ["Id", time_field].into_iter().chain(settings.created_since_ms.map(|_| "CreatedDate"));
         let mut needed = needed.chain(settings.fields.iter().map(String::as_str));
@@ -69,12 +71,14 @@ impl Object {
                  or compound fields"
             )));
         }
+
         let is_listed = |name: &str| {
             ALWAYS.contains(&name)
                 || name == time_field
                 || settings.fields.iter().any(|it| it.eq_ignore_ascii_case(name))
         };
         fields.retain(|field| settings.fields.is_empty() || is_listed(&field.name));
+
         let schema = fields.iter().fold(SchemaBuilder::structure().name(&name), |all, it| {
             all.field(&*it.name, it.schema())
         });

@@ -210,6 +210,7 @@ impl Task {
         if end_ms <= start_ms {
             return Ok((start_ms, Vec::new()));
         }
+
         let path = self.session.path(&format!("sobjects/{}/deleted/", self.settings.object));
         let log: DeleteLog = loop {
             let response = self
@@ -228,6 +229,7 @@ impl Task {
                 _ => break parse(response)?,
             }
         };
+
         let earliest_ms = log.earliest_date_available.as_deref().map(time).transpose()?;
         if cursor.as_ref().is_some_and(|cursor| earliest_ms > Some(cursor.time_ms)) {
             self.context.warn(
@@ -235,8 +237,10 @@ impl Task {
                  be missing.",
             );
         }
+
         let covered_ms = log.latest_date_covered.as_deref().map_or(Ok(end_ms), time)?;
         let end_ms = self.end_of_round(covered_ms, end_ms, now_ms);
+
         let entry = |it: DeletedRecord| Ok(Cursor { time_ms: time(&it.deleted_date)?, id: it.id });
         let mut deletes = log.deleted_records.into_iter().map(entry).collect::<Result<Vec<_>>>()?;
         deletes
@@ -303,15 +307,18 @@ impl Task {
     /// follows.
     async fn write_page(&mut self, round: &mut Round, records: &mut Vec<Record>) -> Result<bool> {
         let page = self.read_page(round).await?;
+
         for row in &page.records {
             let text = |name: &str| row[name].as_str().unwrap_or_default();
             let cursor =
                 Cursor { time_ms: time(text(round.object.time_field))?, id: text("Id").to_owned() };
+
             // Skip a row modified at or after the query's end time, so that it does not advance the
             // read position. A later query reads it.
             if cursor.time_ms >= round.query_end_ms {
                 continue;
             }
+
             match row["IsDeleted"] == true {
                 true if round.object.is_replicable => {}
                 true => records.push(self.record(&cursor.id, SchemaAndValue::NULL)),
@@ -319,6 +326,7 @@ impl Task {
             }
             self.position.records = Some(cursor);
         }
+
         round.rows_read += page.records.len() as u64;
         let description = format!("query of {}", self.settings.object);
         self.context.set_progress(Some(Progress {
@@ -326,6 +334,7 @@ impl Task {
             done: round.rows_read,
             total: Some(page.total_size),
         }));
+
         round.next_page = page.next_records_url;
         if round.next_page.is_none() {
             advance(&mut self.position.records, round.query_end_ms);

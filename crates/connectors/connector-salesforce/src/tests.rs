@@ -121,6 +121,7 @@ impl Org {
                 |prefix: &str| operand(prefix).map(|text| parse_time(&text).expect("a valid time"));
             let after =
                 (time("SystemModstamp >= ").unwrap_or(0), operand("OR Id > '").unwrap_or_default());
+
             let mut rows =
                 Vec::from_iter(self.rows.iter().map(|(id, (time, _))| (*time, id.clone())));
             rows.retain(|row| *row > after && Some(row.0) < time("SystemModstamp < "));
@@ -130,6 +131,7 @@ impl Org {
             rows.sort();
             self.locator = rows.into_iter().map(|(_, id)| id).collect();
         }
+
         let row = |id: String| {
             let (time, is_deleted) = self.rows[&id];
             json!({"Id": id, "IsDeleted": is_deleted, "SystemModstamp": response_time(time), "Since": "1969-12-31",
@@ -137,6 +139,7 @@ impl Org {
         };
         let records = Vec::from_iter(self.locator.drain(..self.locator.len().min(PAGE)).map(row));
         let next = (!self.locator.is_empty()).then_some("/services/data/v62.0/query/01g-40");
+
         (
             200,
             json!({

@@ -105,6 +105,7 @@ impl Action {
             _ => (Operation::Index, "index"),
         };
         let id = id(settings, source)?;
+
         let mut lines = format!("{{\"{name}\":{{\"_index\":").into_bytes();
         write_string(&mut lines, &target.index);
         if let Some(id) = &id {
@@ -121,10 +122,12 @@ impl Action {
             );
         }
         lines.extend_from_slice(b"}}\n");
+
         if operation != Operation::Delete {
             write_source(&mut lines, settings, record)?;
             lines.push(b'\n');
         }
+
         let version = is_versioned_by_offset(settings, &record.topic)
             .then(|| Version { epoch: target.epoch, partition: source.partition.clone() });
         Ok(Self {

@@ -112,6 +112,7 @@ impl Cluster {
             let mut url = self.nodes[0].clone();
             url.path_segments_mut().expect("an HTTP URL has a path").pop_if_empty().extend(path);
             url.set_query(query);
+
             let mut request = self.client.request(method.clone(), url);
             request = match &self.credentials {
                 Credentials::None => request,
@@ -121,10 +122,12 @@ impl Cluster {
             if let Some((content_type, body)) = &body {
                 request = request.header(CONTENT_TYPE, *content_type).body(body.clone());
             }
+
             let outcome = self.client.send(request).await;
             if !outcome.as_ref().map_or_else(ConnectError::is_retriable, Response::is_retriable) {
                 return outcome;
             }
+
             self.nodes.rotate_left(1);
             remaining -= 1;
             if remaining == 0 {

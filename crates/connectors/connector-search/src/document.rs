@@ -64,6 +64,7 @@ pub(crate) fn write(out: &mut Vec<u8>, value: &Value, compacts_maps: bool) -> Re
         })?,
         _ => json::write(out, None, value, json::Options::default())?,
     }
+
     Ok(())
 }
 

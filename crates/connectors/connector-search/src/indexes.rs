@@ -104,6 +104,7 @@ impl Indexes {
         let failed = |error: ConnectError| {
             error.context(format_args!("{cause}, and its epoch cannot be raised"))
         };
+
         let response = cluster
             .send(Method::GET, &[index, "_mapping"], None)
             .await?
@@ -113,6 +114,7 @@ impl Indexes {
         let (name, mapping) =
             newest(&mappings).ok_or_else(|| response.unexpected("a mapping", "it has no index"))?;
         let mut epoch = Epoch::of(mapping);
+
         // Increase the version epoch stored in the index mapping, so that new records override the
         // existing documents. Skip this if another task has already done so.
         if epoch.number <= refused.epoch.number {
@@ -124,6 +126,7 @@ impl Indexes {
                 .map_err(failed)?;
             context.warn(format!("{cause}. New records now supersede its documents."));
         }
+
         for (target, _) in self.targets.values_mut().filter(|(target, _)| *target.index == *index) {
             target.epoch = epoch;
         }
@@ -142,6 +145,7 @@ impl Indexes {
         let consumed = &source.partition.topic;
         let record = &source.record;
         let key = (Arc::clone(consumed), Arc::clone(&record.topic));
+
         // Reuse the cached index, unless it has only received tombstones and this record is a
         // document. Tombstones have no schema, so the index mapping must still be added.
         match self.targets.get(&key) {
@@ -150,6 +154,7 @@ impl Indexes {
             }
             _ => {}
         }
+
         let mut target =
             Target { index: index_name(settings, &record.topic)?.into(), epoch: Epoch::default() };
         // Create only ordinary indexes; the server creates a data stream from its index template.
@@ -176,6 +181,7 @@ impl Indexes {
                 (Some(_), None) => {}
             }
         }
+
         if self.targets.len() >= MAX_CACHED_TARGETS {
             self.targets.clear();
         }
@@ -194,18 +200,22 @@ async fn open(cluster: &mut Cluster, index: &str, mapping: Option<Value>) -> Res
         if response.status.is_success() {
             tracing::info!(index, "created an index");
         }
+
         let exists = json(&response)
             .is_ok_and(|body| body["error"]["type"] == "resource_already_exists_exception");
         if response.status.is_success() || exists {
             response = cluster.send(Method::GET, &[index, "_mapping"], None).await?;
         }
     }
+
     if response.status == StatusCode::FORBIDDEN {
         return Ok(None);
     }
+
     let failed =
         |error: ConnectError| error.context(format_args!("Cannot prepare the index {index}"));
     let mappings = json(&response.success().map_err(failed)?)?;
+
     let has_fields = concrete(&mappings).any(|(_, mapping)| mapping.get("properties").is_some());
     if let Some(mapping) = mapping.filter(|_| !has_fields) {
         cluster
@@ -260,6 +270,7 @@ async fn epoch(
     context: &Context,
 ) -> Result<Epoch> {
     let Some((index, mapping)) = newest(mappings) else { return Ok(Epoch::default()) };
+
     let stored = Epoch::of(mapping);
     let known = &mapping["_meta"][META]["topics"][&topic.name];
     let change = match known["partitions"].as_i64() {
@@ -272,6 +283,7 @@ async fn epoch(
         Some(_) => Epoch::after(stored.number)?,
         None => Epoch { is_inherited: mapping.get("properties").is_some(), ..stored },
     };
+
     let response = store(cluster, index, mapping, epoch, Some(topic)).await?;
     let name = &topic.name;
     if change.is_none() && response.status == StatusCode::FORBIDDEN {
@@ -283,6 +295,7 @@ async fn epoch(
     response.success().map_err(|error| {
         error.context(format_args!("Cannot record the topic {name} in the index {index}"))
     })?;
+
     if let Some(change) = change {
         context.warn(format!(
             "The topic {name} {change}. Its records now supersede all earlier documents in {index}."

@@ -70,6 +70,7 @@ pub(crate) fn outcome(action: &Action, item: &Value) -> Outcome {
     if matches!((status, action.operation), (200..300, _) | (404, Operation::Delete)) {
         return Outcome::Done;
     }
+
     let error = &item["error"];
     let index = &action.index;
     let kind = error["type"].as_str().unwrap_or_default();
@@ -77,6 +78,7 @@ pub(crate) fn outcome(action: &Action, item: &Value) -> Outcome {
         [error, &error["caused_by"]].into_iter().filter_map(|it| it["reason"].as_str()),
     );
     let why = format!("The index {index} responded {status} {kind}: {}", reasons.join(": "));
+
     // Treat a read-only, closed or deleted index as a retriable error, regardless of the HTTP
     // status.
     let is_unavailable = matches!(

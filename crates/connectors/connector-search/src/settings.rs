@@ -76,6 +76,7 @@ impl Settings {
             max_bytes: config.max_bytes.try_into().unwrap_or(usize::MAX),
             retries: Retries::new(config.max_retries, config.backoff),
         };
+
         settings.conflict().map_or(Ok(settings), Err)
     }
 

@@ -118,6 +118,7 @@ impl Task {
             )?;
             return Ok(None);
         }
+
         let target =
             self.indexes.target(&mut self.cluster, &self.settings, &self.context, source).await;
         match target.and_then(|target| Action::new(&self.settings, &target, position, source)) {
@@ -179,6 +180,7 @@ impl Task {
                     let first = failed[0].record;
                     put.acknowledge(first);
                     self.context.set_retrying(Some(error.clone()));
+
                     // Let `put` return early only if the failed bulk operations are the last ones.
                     // Otherwise the successful operations after them would be repeated when the
                     // worker redelivers the remaining records.
@@ -189,6 +191,7 @@ impl Task {
                     } else {
                         retries.wait(after).await
                     };
+
                     if !is_repeated {
                         return Err(error);
                     }
@@ -199,6 +202,7 @@ impl Task {
                 }
             }
         }
+
         self.remaining_retries = self.settings.retries;
         self.context.set_retrying(None);
         Ok(None)
@@ -286,22 +290,26 @@ impl Task {
             Err(error) if error.is_retriable() => return retry_all(error, None),
             outcome => outcome?.success()?,
         };
+
         let body = json(&response)?;
         let items = body["items"].as_array().filter(|items| items.len() == actions.len());
         let items = items.ok_or_else(|| {
             response.unexpected("a bulk response", "it lacks an item for each action")
         })?;
+
         let mut repeated = Vec::new();
         let mut documents = HashSet::new();
         let mut outage = None;
         for (&action, item) in actions.iter().zip(items) {
             let document = action.id.as_ref().map(|id| (&action.index, id));
+
             // When an action is retried, retry the later actions on the same document too, because
             // the retry would undo them.
             if document.is_some_and(|document| documents.contains(&document)) {
                 repeated.push(action);
                 continue;
             }
+
             match outcome(action, item) {
                 Outcome::Done => {}
                 Outcome::Conflict { why, stored_version } => {
@@ -318,6 +326,7 @@ impl Task {
                 Outcome::Failed(error) => return Err(error),
             }
         }
+
         Ok(outage.map_or(Remainder::Nothing, |error| Remainder::Retry {
             actions: repeated,
             error,

@@ -51,6 +51,7 @@ impl Mock {
                 if let Some(status) = self.request_faults.next_status() {
                     return Reply::new(status, "");
                 }
+
                 let mut lines = request
                     .body
                     .lines()
@@ -65,6 +66,7 @@ impl Mock {
                         .expect("it is not empty");
                     let (status, kind) =
                         self.apply(action, if name == "delete" { None } else { lines.next() });
+
                     let stored =
                         action["_id"].as_str().and_then(|id| self.versions.get(id)).unwrap_or(&1);
                     let conflict =
@@ -74,6 +76,7 @@ impl Mock {
                         name: {"status": status, "error": {"type": kind, "reason": reason}}
                     }));
                 }
+
                 self.bulks.push(request.body);
                 Reply::new(200, json!({"items": items}))
             }
@@ -229,6 +232,7 @@ async fn a_repeated_item_does_not_undo_a_later_one_of_its_document() {
 async fn only_the_fault_of_a_record_makes_it_bad() {
     let fixture = Fixture::new().await;
     let mut task = fixture.task(&[("max.retries", "0")]).await;
+
     for (fault, kind) in [
         ((403, "cluster_block_exception"), ErrorKind::Retriable),
         ((400, "index_closed_exception"), ErrorKind::Retriable),
@@ -247,6 +251,7 @@ async fn only_the_fault_of_a_record_makes_it_bad() {
             "{fault:?}"
         );
     }
+
     fixture.server.state().max_request_bytes = Some(300);
     let routed = Record { topic: "a,*".into(), ..fixture.record(9) };
     let large = record("large", json!({"n": 9, "text": "x".repeat(300)}).to_string());
@@ -262,6 +267,7 @@ async fn only_the_fault_of_a_record_makes_it_bad() {
         .into_iter()
         .chain((1..6).map(|id| fixture.record(id)))
         .chain([record("6", "{\"n\":\r\n6}")]);
+
     assert_eq!(put(&mut task, 0, records).await.expect("the call succeeds"), [0, 1, 2, 3, 4, 5]);
     assert_eq!(fixture.numbers(), [1, 2, 3, 4, 5, 6]);
 }
@@ -370,6 +376,7 @@ async fn a_version_that_the_partition_has_not_written_is_superseded() {
     });
     let mut inherited = ours.clone();
     inherited["_meta"]["headwater"]["inherited"] = true.into();
+
     for (mappings, version) in
         [(&foreign, 5000), (&foreign, 50), (&foreign, 3 << 48), (&ours, 100), (&inherited, 50)]
     {
@@ -380,6 +387,7 @@ async fn a_version_that_the_partition_has_not_written_is_superseded() {
             versions: ["a", "b"].map(|id| (id.to_owned(), version)).into(),
             ..Mock::default()
         };
+
         for conflicts in [None, Some(&2)] {
             let mut task = fixture.task(&[]).await;
             task.set_topic(TopicInfo {
@@ -387,6 +395,7 @@ async fn a_version_that_the_partition_has_not_written_is_superseded() {
                 id: "A".to_owned(),
                 partitions: 3,
             });
+
             assert_eq!(
                 put(&mut task, 0, [record("a", r#"{"n":1}"#), record("b", Value::Null)]).await,
                 Ok(vec![])

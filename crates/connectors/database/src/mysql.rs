@@ -97,6 +97,7 @@ async fn connect_to(
         .max_allowed_packet(max_packet)
         .stmt_cache_size(MAX_STATEMENTS)
         .init(vec![SETUP]);
+
     let mut connection = match Conn::new(options.clone().ssl_opts(ssl_options(&settings.tls)?))
         .await
     {
@@ -111,12 +112,14 @@ async fn connect_to(
     if settings.primary_only && connection.query_first("SELECT @@read_only + 0").await? == Some(1) {
         return Err(Error::outage("the server is read-only"));
     }
+
     // Use READ COMMITTED, because the gap locks of REPEATABLE READ would deadlock writers of
     // different rows. A statement-based binlog needs REPEATABLE READ, so the level is then left
     // unchanged.
     if connection.query_first("SELECT @@binlog_format = 'STATEMENT'").await? != Some(1) {
         connection.query_drop("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED").await?;
     }
+
     Ok(connection)
 }
 
@@ -170,6 +173,7 @@ fn is_binary(column: &mysql_async::Column) -> bool {
 fn column_type(column: &mysql_async::Column) -> ColumnType {
     let is_unsigned = column.flags().contains(ColumnFlags::UNSIGNED_FLAG);
     let integer = |bits: u8| ColumnType::Integer(if is_unsigned { bits * 2 } else { bits });
+
     match column.column_type() {
         Wire::MYSQL_TYPE_BIT if column.column_length() == 1 => ColumnType::Boolean,
         Wire::MYSQL_TYPE_TINY => integer(8),

@@ -96,11 +96,13 @@ fn server(
         .ok_or_else(|| Error::fatal("the database URL must have //HOST after its scheme"))?;
     let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
     let (authority, database) = rest.split_once('/').unwrap_or((rest, ""));
+
     // Reject a password with an unescaped `/` or `?`. Part of it would be parsed as a port or a
     // name, and appear in an error message.
     if database.contains('@') || parameters(query).any(|(name, _)| name.contains('@')) {
         return Err(Error::fatal("in the database URL's password, write / as %2F and ? as %3F"));
     }
+
     let (credentials, hosts) = authority.rsplit_once('@').unwrap_or(("", authority));
     let (user, password) = credentials
         .split_once(':')
@@ -115,6 +117,7 @@ fn server(
         password: password.map(|text| decode(text, false)).transpose()?.map(Password::new),
         ..ServerSettings::default()
     };
+
     let mut flags = TlsFlags::default();
     for (name, value) in properties {
         apply(&mut settings, &mut flags, name, (*value).to_owned(), resolve)?;
@@ -122,6 +125,7 @@ fn server(
     for (name, value) in parameters(query) {
         apply(&mut settings, &mut flags, name, decode(value, is_jdbc)?, resolve)?;
     }
+
     settings.tls.mode = flags.mode();
     Ok(settings)
 }
@@ -186,6 +190,7 @@ fn apply(
         Error::fatal(format!("the parameter {name} of the database URL has an unsupported value"))
     };
     let flag = || value.to_ascii_lowercase().parse::<bool>().map_err(|_| invalid());
+
     match name.to_ascii_lowercase().as_str() {
         "user" => settings.user = value,
         "password" => settings.password = Some(Password::new(value)),
@@ -229,6 +234,7 @@ fn apply(
         _ if is_tuning(name) => {}
         _ => return Err(unsupported(name)),
     }
+
     Ok(())
 }
 

@@ -74,6 +74,7 @@ pub(crate) fn open(settings: &Properties) -> Result<Bucket> {
              aws.ssl.truststore.location",
         ));
     }
+
     let aws = connect(settings).or_else(|error| {
         // Retry with the region `us-east-1`, which S3-compatible servers accept. Amazon's own
         // endpoints need an explicit region.
@@ -81,6 +82,7 @@ pub(crate) fn open(settings: &Properties) -> Result<Bucket> {
         settings.entry(SERVICE.region_setting.to_owned()).or_insert_with(|| "us-east-1".to_owned());
         connect(&settings).and_then(|aws| if is_amazon(&aws) { Err(error) } else { Ok(aws) })
     })?;
+
     let virtual_host = aws.endpoint().replacen("://", &format!("://{name}."), 1);
     // As AWS's SDKs do, use path-style S3 URLs if the endpoint is an IP address or the bucket name
     // is not a single DNS label.
@@ -88,6 +90,7 @@ pub(crate) fn open(settings: &Properties) -> Result<Bucket> {
         .unwrap_or(!is_amazon(&aws))
         || name.contains(|it: char| matches!(it, '.' | '_' | 'A'..='Z'))
         || parse_url(&virtual_host).is_err();
+
     let mut builder = aws
         .s3_builder()
         .with_bucket_name(name)
@@ -99,6 +102,7 @@ pub(crate) fn open(settings: &Properties) -> Result<Bucket> {
         Some(true) => builder.with_checksum_algorithm(Checksum::SHA256),
         _ => builder.with_unsigned_payload(true),
     };
+
     Ok(Bucket {
         client: builder
             .build()

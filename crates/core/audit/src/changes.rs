@@ -129,6 +129,7 @@ impl Changes {
             ..Event::new(Category::Change, Outcome::Omitted, action)
                 .detail("further changes of the same request")
         });
+
         let events = listed.into_iter().map(move |Change { key, resource, detail }| {
             let code = results.as_ref().map(|it| {
                 ErrorCode::from_code(
@@ -141,6 +142,7 @@ impl Changes {
                 Some(code) if code.name().ends_with("AUTHORIZATION_FAILED") => Outcome::Denied,
                 Some(_) => Outcome::Failure,
             };
+
             let resource =
                 results.as_ref().and_then(|it| it.resources.get(&key).cloned()).unwrap_or(resource);
             // Record only the error code's name in the audit event, because the error message can
@@ -151,6 +153,7 @@ impl Changes {
                 .detail(detail)
                 .error(error)
         });
+
         events.chain(rest)
     }
 }

@@ -42,9 +42,11 @@ struct Measured {
 fn main() {
     let mut it = Measured::new();
     (0..BROKERS).for_each(|id| it.start_broker(id));
+
     let empty_mib = memory_mib("VmRSS:");
     it.figure("a new topic", TOPICS, Measured::create_topic);
     println!("memory: {} MiB", memory_mib("VmRSS:") - empty_mib);
+
     it.figure("a look for misplaced leaders", 10, |it, _| assert!(!it.ask(&BalanceLeaders)));
     it.figure("a change of an ISR", TOPICS, Measured::shrink_isr);
     it.figure("a broker's failover", 1, |it, _| {
@@ -55,12 +57,14 @@ fn main() {
         it.controller.begin_sessions(0);
         it.ask(&Activate(Bootstrap::default()));
     });
+
     let mut snapshot = Vec::new();
     it.figure("writing a snapshot", 1, |it, _| {
         snapshot = it.controller.image().records().iter().map(encode).collect();
         (it.records, it.bytes) = (snapshot.len(), snapshot.iter().map(Vec::len).sum());
     });
     println!("memory at its peak: {} MiB", memory_mib("VmHWM:") - empty_mib);
+
     let mut image = Image::default();
     let mut loaded = None;
     it.figure("loading a snapshot", 1, |it, _| {
@@ -72,6 +76,7 @@ fn main() {
         }
         image = delta.apply(it.controller.image().provenance).0;
     });
+
     it.figure("a controller from an image", 1, |it, _| {
         loaded = Some(Controller::from_image(it.controller.config().clone(), image.clone()));
     });

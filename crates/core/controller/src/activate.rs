@@ -126,14 +126,17 @@ impl Controller {
             Some((_, before)) => before.image.features.metadata_version(),
             None => self.state.image.features.metadata_version(),
         };
+
         let aborted = open
             .map(|(offset, _)| format!("aborting the transaction that began at offset {offset}; "));
         let aborted_text = aborted.as_deref().unwrap_or_default();
         let mut records: Vec<MetadataRecord> = aborted.iter().map(|_| abort()).collect();
+
         if let Some(version) = version {
             let text = format!("activating: {aborted_text}metadata.version is {version}");
             return Decision::atomic(records, text);
         }
+
         let version = bootstrap.metadata_version().unwrap_or(MetadataVersion::DEFAULT);
         let count = bootstrap.records().len();
         let text = format!(
@@ -144,6 +147,7 @@ impl Controller {
             records.extend_from_slice(bootstrap.records());
             return Decision::atomic(records, text);
         }
+
         records.push(begin());
         records.extend_from_slice(bootstrap.records());
         records.extend(self.min_isr_at_bootstrap(bootstrap.records()));

@@ -85,12 +85,14 @@ impl Controller {
         let request = &operation.request;
         let mut records = Vec::new();
         let mut results: Vec<(QuotaEntity, Result<(), ApiError>)> = Vec::new();
+
         for entry in &request.entries {
             let parts = entry.entity.iter();
             let entity: QuotaEntity =
                 parts.map(|part| (part.entity_type.clone(), part.entity_name.clone())).collect();
             let keys: BTreeSet<&str> = entry.ops.iter().map(|op| op.key.as_str()).collect();
             let known = results.iter().position(|(it, _)| *it == entity);
+
             if known.is_some() || keys.len() < entry.ops.len() {
                 // Report a duplicate quota key as a duplicate entity. Kafka has a separate message
                 // for it, but overwrites that with the duplicate entity message.
@@ -102,15 +104,18 @@ impl Controller {
                 }
                 continue;
             }
+
             let result = self.alter_quotas_of(&entity, &entry.ops, &operation.unknown_hosts);
             results.push((entity, result.map(|of_entity| records.extend(of_entity))));
         }
+
         if records.len() > MAX_RECORDS_PER_USER_OP {
             return Decision::answer(AlterClientQuotas::refused(
                 request,
                 ErrorCode::PolicyViolation,
             ));
         }
+
         let results = order_by_hash(results, 16, |(entity, _)| quota_entity::hash(entity));
         let response = AlterClientQuotasResponse {
             throttle_time_ms: 0,
@@ -139,8 +144,10 @@ impl Controller {
                 entity_name: name.map(str::to_owned),
             })
             .collect();
+
         let none = BTreeMap::new();
         let present = self.state.image.quotas.of(entity).map_or(&none, |quotas| &**quotas);
+
         let mut records = Vec::new();
         for op in order_by_hash(ops.iter().collect(), ops.len(), |op| text_hash(&op.key)) {
             let value = if op.remove { None } else { Some(QuotaValue(op.value)) };
@@ -154,6 +161,7 @@ impl Controller {
                 records.push(ClientQuotaRecord { entity, key, value, remove: op.remove }.into());
             }
         }
+
         Ok(records)
     }
 }

@@ -50,9 +50,11 @@ impl Controller {
             let error_code = error.code.code();
             return Decision::answer(AlterPartitionResponse { error_code, ..Default::default() });
         }
+
         let leader = NodeId(request.broker_id);
         let mut records = Vec::new();
         let mut topics = Vec::with_capacity(request.topics.len());
+
         for topic in &request.topics {
             let found = self.state.image.topics.by_id(topic.topic_id);
             let mut partitions = Vec::with_capacity(topic.partitions.len());
@@ -69,6 +71,7 @@ impl Controller {
             }
             topics.push(TopicData { topic_id: topic.topic_id, partitions });
         }
+
         Decision::records(
             records,
             AlterPartitionResponse { topics, ..AlterPartitionResponse::default() },
@@ -84,6 +87,7 @@ impl Controller {
     ) -> Result<PartitionData, ErrorCode> {
         let index = PartitionIndex(wanted.partition_index);
         let partition = topic.partition(index).ok_or(ErrorCode::UnknownTopicOrPartition)?;
+
         let members = wanted.new_isr_with_epochs.iter();
         let (isr, recovery) = if members
             .clone()
@@ -96,6 +100,7 @@ impl Controller {
                 self.check_isr(sender, partition, wanted)?,
             )
         };
+
         let successor = self.successor(partition, &isr);
         let acceptable =
             |replica| self.can_lead(partition, replica) && successor.is_none_or(|it| it == replica);
@@ -106,6 +111,7 @@ impl Controller {
             .target_recovery(recovery)
             .build(&|replica| self.state.image.cluster.default_directory(replica));
         let Some(record) = change else { return Ok(registered(index, partition)) };
+
         let after = partition.merge(&record).map_err(|_| ErrorCode::UnknownServerError)?;
         records.push(record.into());
         if after.leader == partition.leader {
@@ -166,11 +172,13 @@ impl Controller {
         if self.is_outdated(wanted, partition) {
             return Err(ErrorCode::InvalidUpdateVersion);
         }
+
         let mut isr: Vec<NodeId> =
             wanted.new_isr_with_epochs.iter().map(|member| NodeId(member.broker_id)).collect();
         isr.sort_unstable();
         let is_distinct = isr.windows(2).all(|pair| pair[0] != pair[1]);
         let is_replicated = isr.iter().all(|member| partition.replicas.contains(member));
+
         let recovery = LeaderRecoveryState::from_code(wanted.leader_recovery_state);
         let recovery = recovery.ok_or(ErrorCode::InvalidRequest)?;
         let recovers = recovery == LeaderRecoveryState::Recovering;
@@ -182,6 +190,7 @@ impl Controller {
         {
             return Err(ErrorCode::InvalidRequest);
         }
+
         let eligible = wanted.new_isr_with_epochs.iter().all(|member| {
             self.may_be_in_sync(member)
                 && !self.joins_from_offline_directory(partition, NodeId(member.broker_id))

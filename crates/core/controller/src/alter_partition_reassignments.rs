@@ -38,6 +38,7 @@ impl Controller {
         if request.topics.is_empty() {
             return Decision::answer(AlterPartitionReassignmentsResponse::default());
         }
+
         let mut records = Vec::new();
         let may_change_factor = request.allow_replication_factor_change;
         let mut responses = Vec::with_capacity(request.topics.len());
@@ -54,6 +55,7 @@ impl Controller {
             }
             responses.push(ReassignableTopicResponse { name: topic.name.clone(), partitions });
         }
+
         let response = AlterPartitionReassignmentsResponse {
             throttle_time_ms: 0,
             allow_replication_factor_change: may_change_factor,
@@ -72,6 +74,7 @@ impl Controller {
         records: &mut Vec<MetadataRecord>,
     ) -> Result<(), ApiError> {
         let unknown = |message| ApiError::new(ErrorCode::UnknownTopicOrPartition, message);
+
         let topic = self.state.image.topics.by_name(name);
         let topic =
             topic.ok_or_else(|| unknown(format!("Unable to find a topic named {name}.")))?;
@@ -79,6 +82,7 @@ impl Controller {
         let partition = topic.partition(index);
         let partition = partition
             .ok_or_else(|| unknown(format!("Unable to find partition {name}:{index}.")))?;
+
         let record = match &target.replicas {
             None => self.cancel_reassignment(topic, index, partition)?,
             Some(replicas) => {
@@ -90,6 +94,7 @@ impl Controller {
                 self.change_reassignment(topic, index, partition, &target)
             }
         };
+
         if record.is_some() && records.len() >= MAX_RECORDS_PER_USER_OP {
             return Err(ApiError::of(ErrorCode::UnknownServerError));
         }
@@ -130,11 +135,13 @@ impl Controller {
         if !partition.is_reassigning() {
             return Err(ApiError::of(ErrorCode::NoReassignmentInProgress));
         }
+
         let refused = |message| ApiError::new(ErrorCode::InvalidReplicaAssignment, message);
         let stays = |replica: &NodeId| !partition.adding_replicas.contains(replica);
         let replicas: Vec<NodeId> = partition.replicas.iter().copied().filter(stays).collect();
         let mut isr: Vec<NodeId> = partition.isr.iter().copied().filter(stays).collect();
         let unclean_allowed = self.unclean_election_enabled(&topic.name);
+
         if isr.is_empty() {
             let first = replicas.first().copied().ok_or_else(|| {
                 refused(
@@ -150,6 +157,7 @@ impl Controller {
                 )));
             }
         }
+
         let acceptable = |replica| self.can_lead(partition, replica);
         let change = PartitionChange::new(partition, self.rules_of(topic), index, &acceptable)
             .election(if unclean_allowed { Election::Unclean } else { Election::Online })

@@ -67,6 +67,7 @@ impl Controller {
             let checked = self.check_level().and_then(|()| check_upsertion(upsertion));
             users.add(&upsertion.name, checked.map(|()| Change::Upsert(upsertion)));
         }
+
         let mut response = AlterUserScramCredentialsResponse::default();
         let mut records: Vec<MetadataRecord> = Vec::new();
         let done = |user: &str| AlterUserScramCredentialsResult {
@@ -74,6 +75,7 @@ impl Controller {
             error_code: ErrorCode::None.code(),
             error_message: None,
         };
+
         for change in users.in_order(|change| matches!(change, Change::Delete(_))) {
             let Change::Delete(deletion) = change else { continue };
             response.results.push(done(&deletion.name));
@@ -81,11 +83,13 @@ impl Controller {
             let mechanism = deletion.mechanism;
             records.push(RemoveUserScramCredentialRecord { name, mechanism }.into());
         }
+
         for change in users.in_order(|change| matches!(change, Change::Upsert(_))) {
             let Change::Upsert(upsertion) = change else { continue };
             response.results.push(done(&upsertion.name));
             records.extend(record(upsertion).map(MetadataRecord::from));
         }
+
         let names = users
             .0
             .iter()
@@ -102,6 +106,7 @@ impl Controller {
                 error_message: error.message.clone(),
             });
         }
+
         Decision::atomic(records, response)
     }
 

@@ -81,6 +81,7 @@ impl State {
             }
             _ => self.image.replay(record, &mut changes)?,
         }
+
         match record {
             MetadataRecord::RegisterBroker(r) => {
                 self.registered_at.insert(NodeId(r.broker_id), offset);
@@ -110,6 +111,7 @@ impl State {
             }
             _ => {}
         }
+
         Ok(())
     }
 

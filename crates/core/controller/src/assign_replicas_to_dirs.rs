@@ -34,6 +34,7 @@ impl Controller {
                 });
             }
         };
+
         let mut records = Vec::new();
         let mut directories = Vec::with_capacity(request.directories.len());
         for directory in &request.directories {
@@ -51,6 +52,7 @@ impl Controller {
             }
             directories.push(DirectoryData { id: directory.id, topics });
         }
+
         let response = AssignReplicasToDirsResponse {
             throttle_time_ms: 0,
             error_code: ErrorCode::None.code(),
@@ -75,6 +77,7 @@ impl Controller {
         if !partition.replicas.contains(&broker.id) {
             return ErrorCode::NotLeaderOrFollower;
         }
+
         let is_online = broker.has_online_directory(directory);
         let acceptable = |replica| {
             if replica == broker.id {
@@ -95,6 +98,7 @@ impl Controller {
                 .target_isr(isr)
                 .election(self.allowed_election(rules, partition, None));
         }
+
         let record = change.build(&|replica| self.state.image.cluster.default_directory(replica));
         records.extend(record.map(MetadataRecord::from));
         ErrorCode::None

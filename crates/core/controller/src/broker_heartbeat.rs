@@ -95,10 +95,12 @@ impl Controller {
                 });
             }
         };
+
         let registered_at =
             self.state.registered_at.get(&broker.id).copied().unwrap_or(Offset::ZERO);
         let caught_up = request.current_metadata_offset >= registered_at.0;
         let next = self.next_state(broker, request, caught_up);
+
         let mut records = Vec::new();
         // Repeat the transition to controlled shutdown if the broker still leads partitions: the
         // previous controller may have failed partway through moving them.
@@ -117,8 +119,10 @@ impl Controller {
                 &mut records,
             );
         }
+
         self.directories_offline(broker, &request.offline_log_dirs, &mut records);
         self.directories_cordoned(broker, request.cordoned_log_dirs.as_deref(), &mut records);
+
         let mut decision = Decision::records(
             records,
             BrokerHeartbeatResponse {
@@ -139,12 +143,14 @@ impl Controller {
                 now_ms: context.now_ms,
             });
         }
+
         if next == ControlState::Unfenced && self.sessions.is_presumed_dead(broker.id) {
             decision.soft.push(Soft::PresumptionEnded { broker: broker.id });
         }
         if next == ControlState::ControlledShutdown {
             decision.soft.push(Soft::ControlledShutdown { broker: broker.id });
         }
+
         decision
     }
 
@@ -236,6 +242,7 @@ impl Controller {
         if gone.is_empty() {
             return;
         }
+
         let mut places = [self.in_sync_on(broker.id), self.eligible_on(broker.id)].concat();
         places.sort_unstable();
         places.retain(|(topic, index)| {
@@ -244,6 +251,7 @@ impl Controller {
             directory.is_some_and(|directory| gone.contains(&directory))
         });
         self.leader_and_isr_updates(&places, AvailabilityChange::Crashed(broker.id), records);
+
         let online: Vec<Uuid> = broker
             .directories
             .iter()

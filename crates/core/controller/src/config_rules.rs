@@ -29,6 +29,7 @@ impl Controller {
         set: impl IntoIterator<Item = &'a String>,
     ) -> Result<(), ApiError> {
         check_value_lengths(set)?;
+
         match resource.kind {
             ResourceType::TOPIC => {
                 if resource.name.is_empty() {
@@ -37,6 +38,7 @@ impl Controller {
                 }
                 topic_name::validate(&resource.name)?;
                 self.validate_topic_configs(all)?;
+
                 if self.state.image.topics.id_of(&resource.name).is_none() {
                     let message = format!("The topic '{}' does not exist.", resource.name);
                     return Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, message));

@@ -27,12 +27,14 @@ impl Controller {
         let Some((_, value)) = altered.into_iter().find(|(name, _)| *name == KEY) else {
             return Ok(());
         };
+
         if !self.metadata_version().has_cordoned_directories() {
             return Err(invalid_config(format!(
                 "The {KEY} configuration value cannot be set because it requires metadata.version \
                  >= 4.3-IV0"
             )));
         }
+
         let Some(value) =
             value.map(|value| value.trim()).filter(|value| direct && !value.is_empty())
         else {
@@ -42,6 +44,7 @@ impl Controller {
         if entries(value).iter().all(|entry| before.iter().flatten().any(|known| known == entry)) {
             return Ok(());
         }
+
         Err(invalid_config(format!(
             "When updating {KEY} via controllers,  the new value must be a subset of the current \
              configuration value."

@@ -58,6 +58,7 @@ impl Controller {
 fn check(acl: &AclBinding, version: MetadataVersion) -> Result<(), ApiError> {
     let invalid = |message: String| Err(ApiError::new(ErrorCode::InvalidRequest, message));
     let (pattern, entry) = (&acl.pattern, &acl.entry);
+
     if matches!(pattern.resource_type, AclResourceType::Unknown | AclResourceType::Any) {
         return invalid(format!("Invalid resourceType {}", pattern.resource_type));
     }
@@ -70,6 +71,7 @@ fn check(acl: &AclBinding, version: MetadataVersion) -> Result<(), ApiError> {
     if !matches!(entry.permission_type, AclPermissionType::Deny | AclPermissionType::Allow) {
         return invalid(format!("Invalid permissionType {}", entry.permission_type));
     }
+
     if pattern.name.is_empty() {
         return invalid("Resource name should not be empty".to_owned());
     }
@@ -80,6 +82,7 @@ fn check(acl: &AclBinding, version: MetadataVersion) -> Result<(), ApiError> {
             entry.principal
         ));
     }
+
     if entry.host.is_empty() {
         return invalid("Host pattern cannot be null or empty".to_owned());
     }
@@ -93,5 +96,6 @@ fn check(acl: &AclBinding, version: MetadataVersion) -> Result<(), ApiError> {
             return invalid(format!("Invalid CIDR notation '{}': {error}", entry.host));
         }
     }
+
     Ok(())
 }

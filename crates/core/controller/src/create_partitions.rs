@@ -80,6 +80,7 @@ impl Controller {
         };
         let additional = additional(request, topic)?;
         tiered::check_new_partitions(&request.name)?;
+
         if topic_name::is_internal(&request.name) {
             let message = format!(
                 "Cannot add partitions to {}: its partition count determines the coordinator of \
@@ -89,10 +90,12 @@ impl Controller {
             );
             return Err(ApiError::new(ErrorCode::InvalidTopicException, message));
         }
+
         if additional > MAX_RECORDS_PER_USER_OP - records.len() {
             return Err(too_many_partitions());
         }
         quota.take(additional)?;
+
         let (first, factor) = match topic.partitions().next() {
             Some((_, partition)) => (topic.partition_count(), partition.replicas.len()),
             // A topic without partitions cannot occur, because a topic and its partitions are
@@ -103,6 +106,7 @@ impl Controller {
             Some(assignments) => self.partitions_by_hand(assignments, first, factor)?,
             None => self.partitions_by_placement(additional, factor, random)?,
         };
+
         for (index, partition) in (first..).zip(&partitions) {
             let index =
                 i32::try_from(index).map_err(|_| ApiError::of(ErrorCode::UnknownServerError))?;

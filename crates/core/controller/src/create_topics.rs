@@ -74,6 +74,7 @@ impl Controller {
                 duplicates.insert(topic.name.as_str());
             }
         }
+
         let creatable = |topic: &&CreatableTopic| {
             !duplicates.contains(topic.name.as_str()) && topic.name != topic_name::CLUSTER_METADATA
         };
@@ -87,6 +88,7 @@ impl Controller {
                 return Decision::answer(CreateTopicsResponse { throttle_time_ms: 0, topics });
             }
         };
+
         let duplicate = invalid(ErrorCode::InvalidRequest, "Duplicate topic name.");
         results.extend(duplicates.iter().map(|name| failed(name, &duplicate)));
         if names.contains(topic_name::CLUSTER_METADATA)
@@ -101,6 +103,7 @@ impl Controller {
                 &invalid(ErrorCode::InvalidRequest, message),
             ));
         }
+
         let response =
             CreateTopicsResponse { throttle_time_ms: quota.throttle_time_ms(), topics: results };
         let records = if request.validate_only { Vec::new() } else { records };
@@ -119,10 +122,12 @@ impl Controller {
         if partitions > MAX_PARTITIONS_PER_REQUEST {
             return Err(too_many_partitions());
         }
+
         let mut records = Vec::new();
         let mut results = Vec::with_capacity(topics.len());
         let mut other_records = 0;
         let mut spellings = CaseFoldedNames::new(self.config.ignores_case, &self.state.image);
+
         for topic in topics {
             let before = records.len();
             match spellings
@@ -135,6 +140,7 @@ impl Controller {
                 }
                 Err(error) => results.push(failed(&topic.name, &error)),
             }
+
             other_records += records[before..]
                 .iter()
                 .filter(|it| !matches!(it, MetadataRecord::Partition(_)))
@@ -147,6 +153,7 @@ impl Controller {
                 return Err(invalid(ErrorCode::PolicyViolation, message));
             }
         }
+
         Ok((results, records))
     }
 
@@ -177,6 +184,7 @@ impl Controller {
             self.assigned_partitions(topic)?
         };
         quota.take(partitions.len())?;
+
         let topic_id = self.fresh_topic_id(random);
         records.push(TopicRecord { name: topic.name.clone(), topic_id }.into());
         let resource = ConfigResource::topic(&topic.name);
@@ -191,6 +199,7 @@ impl Controller {
         for (index, partition) in (0i32..).zip(&partitions) {
             records.push(partition.to_record(topic_id, index).into());
         }
+
         let replication_factor = partitions.first().map_or(0, |partition| partition.replicas.len());
         Ok(CreatableTopicResult {
             name: topic.name.clone(),
@@ -273,12 +282,14 @@ impl Controller {
             let message = "Number of partitions was set to an invalid non-positive value.";
             return Err(invalid(ErrorCode::InvalidPartitions, message));
         }
+
         let count = usize::try_from(self.requested_partitions(topic)).unwrap_or(0);
         let factor = if requested_factor == DEFAULT {
             self.default_replication_factor()
         } else {
             topic.replication_factor
         };
+
         let unable = |why: &str| {
             let message = format!("Unable to replicate the partition {factor} time(s): {why}");
             invalid(ErrorCode::InvalidReplicationFactor, message)
@@ -296,12 +307,14 @@ impl Controller {
             );
             invalid(ErrorCode::InvalidRequest, message)
         };
+
         if i32::from(topic.replication_factor) != DEFAULT {
             return Err(not_default("replication factor"));
         }
         if topic.num_partitions != DEFAULT {
             return Err(not_default("numPartitions"));
         }
+
         let refused = |message: String| invalid(ErrorCode::InvalidReplicaAssignment, message);
         let mut partitions = BTreeMap::new();
         let mut factor = None;
@@ -312,6 +325,7 @@ impl Controller {
                     format!("Found multiple manual partition assignments for partition {index}");
                 return Err(refused(message));
             }
+
             self.check_assignment(&assignment.broker_ids, factor)?;
             factor = Some(assignment.broker_ids.len());
             let replicas: Vec<NodeId> = assignment.broker_ids.iter().copied().map(NodeId).collect();
@@ -323,6 +337,7 @@ impl Controller {
             })?;
             partitions.insert(index, partition);
         }
+
         if (0i32..).zip(partitions.keys()).any(|(expected, index)| expected != *index) {
             return Err(refused(
                 "partitions should be a consecutive 0-based integer sequence".to_owned(),

@@ -95,6 +95,7 @@ impl Controller {
             };
             return Decision::answer(respond(refused(request, version, code)));
         }
+
         let mut results = Vec::new();
         let deletable = self.resolve(request, &mut results);
         if deletable.len() > MAX_RECORDS_PER_USER_OP {
@@ -104,6 +105,7 @@ impl Controller {
                 ErrorCode::PolicyViolation,
             )));
         }
+
         let mut records: Vec<MetadataRecord> = Vec::with_capacity(deletable.len());
         let mut quota = self.partition_quota(context, client);
         for (id, name) in &deletable {
@@ -116,6 +118,7 @@ impl Controller {
             }
             results.push(result(Some(name), *id, taken.err().as_ref()));
         }
+
         let response =
             DeleteTopicsResponse { throttle_time_ms: quota.throttle_time_ms(), responses: results };
         Decision { soft: quota.soft(), ..Decision::atomic(records, response) }

@@ -42,6 +42,7 @@ impl Controller {
         if let Some(value) = overrides.get(row.name) {
             return (Some(value.clone()), ConfigSource::Topic);
         }
+
         let configs: &ConfigsImage = &self.state.image.configs;
         let own = ConfigResource::broker(self.config.node_id);
         let all = ConfigResource::cluster();
@@ -54,11 +55,13 @@ impl Controller {
                 }
             }
         }
+
         for synonym in topic::synonyms(row.name) {
             if let Some(value) = self.config.static_config.get(synonym.name) {
                 return (Some(scaled(value, synonym.factor)), ConfigSource::StaticBroker);
             }
         }
+
         let default = match row.default {
             Fallback::Required | Fallback::Null => None,
             Fallback::Text(text) => Some(text.to_owned()),

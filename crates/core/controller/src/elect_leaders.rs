@@ -72,6 +72,7 @@ impl Controller {
             Ok(election) => election,
             Err(error) => return Decision::answer(failed(request, &error)),
         };
+
         let mut records = Vec::new();
         let results = match &request.topic_partitions {
             Some(topics) => topics
@@ -98,6 +99,7 @@ impl Controller {
                 .map(|topic| self.elect_in(topic, election, &mut records))
                 .collect(),
         };
+
         if records.len() > MAX_RECORDS_PER_USER_OP {
             let message = "Unable to perform excessively large batch operation.";
             return Decision::answer(failed(
@@ -105,6 +107,7 @@ impl Controller {
                 &ApiError::new(ErrorCode::PolicyViolation, message),
             ));
         }
+
         let response = ElectLeadersResponse {
             throttle_time_ms: 0,
             error_code: ErrorCode::None.code(),
@@ -145,6 +148,7 @@ impl Controller {
         let partition = topic.partition(PartitionIndex(index));
         let partition =
             partition.ok_or_else(|| unknown(format!("No such partition as {name}-{index}")))?;
+
         let needed = match election {
             ElectionType::Preferred => !partition.has_preferred_leader(),
             ElectionType::Unclean => !partition.has_leader(),
@@ -152,6 +156,7 @@ impl Controller {
         if !needed {
             return Err(ApiError::with_default_message(ErrorCode::ElectionNotNeeded));
         }
+
         let (election, in_vain) = match election {
             ElectionType::Preferred => {
                 (Election::Preferred, ErrorCode::PreferredLeaderNotAvailable)
@@ -170,6 +175,7 @@ impl Controller {
             self.state.image.cluster.is_active(replica)
         }))
         .build(&|replica| self.state.image.cluster.default_directory(replica));
+
         let record = change.ok_or_else(|| ApiError::with_default_message(in_vain))?;
         records.push(record.into());
         Ok(())

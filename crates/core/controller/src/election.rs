@@ -176,6 +176,7 @@ impl Controller {
                 && self.is_alive_after(movement, *member)
                 && self.has_directory_online(partition, *member)
         });
+
         // A broker that leaves an ISR at or below `min.insync.replicas` can still be elected: it
         // becomes an eligible leader replica (ELR), or stays as the last ISR member.
         let remains_electable = partition.isr.len() <= rules.min_isr.unwrap_or(1);
@@ -192,6 +193,7 @@ impl Controller {
         };
         let isr: Vec<NodeId> =
             partition.isr.iter().copied().filter(|member| !leaves(*member)).collect();
+
         // Empty an ISR that is below its minimum and has no live member, because eligible leader
         // replicas can lead only if the ISR is empty. Its fenced members become eligible too.
         let is_under_min_isr = rules.min_isr.is_some_and(|min_isr| isr.len() < min_isr);

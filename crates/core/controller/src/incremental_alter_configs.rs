@@ -123,6 +123,7 @@ impl Controller {
         let mut all: BTreeMap<String, String> =
             current.map(|configs| (**configs).clone()).unwrap_or_default();
         let mut altered = BTreeMap::new();
+
         for (key, (operation, operand)) in &change.operations {
             let before = all.get(key).cloned();
             let after =
@@ -132,12 +133,14 @@ impl Controller {
             if before == after && resource.kind != ResourceType::BROKER {
                 continue;
             }
+
             match &after {
                 Some(value) => all.insert(key.clone(), value.clone()),
                 None => all.remove(key),
             };
             altered.insert(key.clone(), after);
         }
+
         let named = altered.iter().map(|(key, value)| (key, value.as_ref()));
         self.check_min_isr(resource, named.clone())?;
         self.check_cordons(resource, named, direct)?;
@@ -194,6 +197,7 @@ fn operate(
         AlterConfigOp::Delete => return Ok(None),
         AlterConfigOp::Append | AlterConfigOp::Subtract => {}
     }
+
     let row =
         definition(resource.kind, key).filter(|row| row.kind == Kind::List).ok_or_else(|| {
             let name = operation.name();
@@ -205,6 +209,7 @@ fn operate(
     };
     let mut entries: Vec<&str> =
         before.unwrap_or(default).split(',').filter(|entry| !entry.is_empty()).collect();
+
     for entry in operand.unwrap_or_default().split(',') {
         let position = entries.iter().position(|known| *known == entry);
         match (operation, position) {
@@ -215,5 +220,6 @@ fn operate(
             _ => {}
         }
     }
+
     Ok(Some(entries.join(",")))
 }

@@ -65,6 +65,7 @@ impl Controller {
                 "The manual partition assignment includes an empty replica list.".to_owned(),
             );
         }
+
         let mut brokers = replicas.to_vec();
         brokers.sort_unstable();
         let mut previous = None;
@@ -82,6 +83,7 @@ impl Controller {
             }
             previous = Some(id);
         }
+
         match factor {
             Some(factor) if factor != brokers.len() => invalid(format!(
                 "The manual partition assignment includes a partition with {} replica(s), but this \

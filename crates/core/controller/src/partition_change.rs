@@ -253,9 +253,11 @@ impl<'a> PartitionChange<'a> {
             partition_id: self.index.0,
             ..PartitionChangeRecord::default()
         };
+
         self.complete_reassignment();
         self.target_eligible = self.eligible();
         self.set_leader(&mut record);
+
         // Removing replicas bumps the leader epoch, which fences requests that are based on the old
         // replica set.
         let loses =
@@ -266,6 +268,7 @@ impl<'a> PartitionChange<'a> {
         if *self.target_eligible != *self.partition.eligible_leader_replicas {
             record.eligible_leader_replicas = Some(ids(&self.target_eligible));
         }
+
         // Without eligible leader replicas (ELR), never empty the ISR: keep its last member, the
         // only replica known to have all committed records.
         let keeps_last =
@@ -273,6 +276,7 @@ impl<'a> PartitionChange<'a> {
         if record.isr.is_none() && !keeps_last && *self.target_isr != *self.partition.isr {
             record.isr = Some(ids(&self.target_isr));
         }
+
         if self.rules.min_isr.is_some() {
             self.set_last_known_leader(&mut record);
         }
@@ -280,6 +284,7 @@ impl<'a> PartitionChange<'a> {
         if self.target_recovery != self.partition.leader_recovery_state {
             record.leader_recovery_state = self.target_recovery.code();
         }
+
         let nothing = PartitionChangeRecord {
             topic_id: self.rules.topic_id,
             partition_id: self.index.0,

@@ -120,6 +120,7 @@ impl RackList {
         if self.offset >= racks {
             self.offset = 0;
         }
+
         let mut brokers = Vec::with_capacity(replicas);
         // Choose the leader from the first rack that has an unfenced broker, starting at the rack
         // with index `offset`.
@@ -131,6 +132,7 @@ impl RackList {
             leader_rack = (leader_rack + 1) % racks;
         };
         brokers.push(leader);
+
         // The leader's rack is skipped in the first round, so that the followers are in other
         // racks.
         let mut passed_over = Some(leader_rack);
@@ -143,6 +145,7 @@ impl RackList {
             }
             rack = (rack + 1) % racks;
         }
+
         self.epoch += 1;
         self.offset += 1;
         brokers

@@ -100,6 +100,7 @@ pub fn rejoin_losses(
                 losses.unassigned.push(name);
                 continue;
             };
+
             let may_be_newer = !is_recovery_point
                 || partition.partition_epoch > other.partition_epoch - EPOCH_MARGIN;
             let complete = complete_replicas(partition);
@@ -111,6 +112,7 @@ pub fn rejoin_losses(
             }
         }
     }
+
     losses.truncated.values_mut().chain([&mut losses.unassigned]).for_each(|names| names.sort());
     losses
 }

@@ -125,6 +125,7 @@ impl Controller {
             );
             return Err(ApiError::new(ErrorCode::InconsistentClusterId, message));
         }
+
         let existing = self.state.image.cluster.broker(broker);
         let same_incarnation =
             existing.filter(|existing| existing.incarnation_id == request.incarnation_id);
@@ -142,12 +143,14 @@ impl Controller {
                            expires the broker's session.";
             return Err(ApiError::new(ErrorCode::DuplicateBrokerRegistration, message));
         }
+
         if request.is_migrating_zk_broker {
             let message = "Controller does not support registering ZK brokers.";
             return Err(ApiError::new(ErrorCode::BrokerIdNotRegistered, message));
         }
         self.check_directories(request)?;
         let features = self.check_features(request)?;
+
         let mut record = RegisterBrokerRecord {
             broker_id: request.broker_id,
             incarnation_id: request.incarnation_id,
@@ -168,6 +171,7 @@ impl Controller {
                 existing.is_some_and(|existing| existing.epoch == request.previous_broker_epoch);
             self.end_incarnation(broker, is_intact, &mut records);
         }
+
         let epoch = record.broker_epoch;
         records.push(record.into());
         Ok((records, epoch))

@@ -27,6 +27,7 @@ impl Controller {
                 ),
             });
         }
+
         let end_point = |listener: &Listener| ControllerEndpoint {
             name: listener.name.clone(),
             host: listener.host.clone(),
@@ -38,6 +39,7 @@ impl Controller {
             min_supported_version: feature.min_supported_version,
             max_supported_version: feature.max_supported_version,
         };
+
         let record = RegisterControllerRecord {
             controller_id: request.controller_id,
             incarnation_id: request.incarnation_id,

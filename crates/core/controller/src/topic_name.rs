@@ -85,6 +85,7 @@ mod tests {
         for good in ["a", "a.b_c-D9", &"x".repeat(249), "..."] {
             assert_eq!(validate(good), Ok(()), "{good}");
         }
+
         for (bad, reason) in [
             ("", "the empty string is not allowed"),
             (".", "'.' is not allowed"),
@@ -105,6 +106,7 @@ mod tests {
                 Err(format!("Topic name is invalid: {reason}"))
             );
         }
+
         let long = "x".repeat(250);
         let message = format!(
             "Topic name is invalid: the length of '{long}' is longer than the max allowed length \

@@ -97,6 +97,7 @@ impl Controller {
                 names.push(&update.feature);
             }
         }
+
         let mut updated = Updated::default();
         let metadata_version = updates
             .get(MetadataVersion::FEATURE)
@@ -105,6 +106,7 @@ impl Controller {
         {
             updated.records = self.min_isr_unified();
         }
+
         for name in java_hash_map::order(names) {
             if let Err(error) = self.update_feature(updates[name], metadata_version, &mut updated) {
                 let message = error.message.unwrap_or_else(|| "null".to_owned());
@@ -119,6 +121,7 @@ impl Controller {
                 });
             }
         }
+
         let result = |update: &FeatureUpdateKey| UpdatableFeatureResult {
             feature: update.feature.clone(),
             error_code: ErrorCode::None.code(),
@@ -134,6 +137,7 @@ impl Controller {
         if request.validate_only {
             return Decision::answer(response);
         }
+
         let mut decision = Decision::atomic(updated.records, response);
         decision.kraft_version = updated.kraft_version;
         decision
@@ -157,6 +161,7 @@ impl Controller {
                 "The controller does not support the given upgrade type.",
             ));
         }
+
         let current = match name {
             KRAFT_VERSION => self.config.kraft_version,
             _ => self.state.image.features.level(name),
@@ -167,6 +172,7 @@ impl Controller {
         if let Some(reason) = self.reason_not_supported(name, level) {
             return Err(invalid(name, level, &reason));
         }
+
         if level < current && upgrade_type == UpgradeType::Upgrade {
             let why = "Can't downgrade the version of this feature without setting the upgrade \
                        type to either safe or unsafe downgrade.";
@@ -175,6 +181,7 @@ impl Controller {
         if level > current && upgrade_type != UpgradeType::Upgrade {
             return Err(invalid(name, level, "Can't downgrade to a newer version."));
         }
+
         match name {
             MetadataVersion::FEATURE => self.check_metadata_version(level, upgrade_type)?,
             KRAFT_VERSION if upgrade_type == UpgradeType::Upgrade => {
@@ -192,6 +199,7 @@ impl Controller {
             }
             _ => return Err(invalid(name, level, &format!("Feature {name} not found."))),
         }
+
         updated
             .records
             .push(FeatureLevelRecord { name: name.to_owned(), feature_level: level }.into());

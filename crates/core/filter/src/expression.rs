@@ -184,6 +184,7 @@ impl<'a> Check<'a> {
                 format!("The expression is nested more than {MAX_DEPTH} levels deep."),
             ));
         }
+
         let outer_locals = self.locals.len();
         let mut children = Vec::new();
         match &node.expr {
@@ -224,6 +225,7 @@ impl<'a> Check<'a> {
                 return Err(self.error(node, "There are no message types.".to_owned()));
             }
         }
+
         children.into_iter().try_for_each(|child| self.visit(child, depth + 1))?;
         self.locals.truncate(outer_locals);
         Ok(())
@@ -273,11 +275,13 @@ fn syntax_error(text: &str, errors: &ParseErrors) -> FilterError {
     let Some(error) = errors.errors.first() else {
         return FilterError { message: "Syntax error.".to_owned(), span: 0..length };
     };
+
     let index = |position: isize| usize::try_from(position - 1).unwrap_or(0);
     let line_start: usize =
         text.split('\n').take(index(error.pos.0)).map(|line| line.chars().count() + 1).sum();
     let start = (line_start + index(error.pos.1)).min(length.saturating_sub(1));
     let span: Range<usize> = start..start + 1;
+
     let doubled = ["=", "&", "|"]
         .into_iter()
         .find(|it| error.msg.contains(&format!("token recognition error at: '{it}")));
@@ -287,6 +291,7 @@ fn syntax_error(text: &str, errors: &ParseErrors) -> FilterError {
             span,
         };
     }
+
     // The CEL parser has no error codes, so its messages are matched.
     if error.msg.contains("ecursion") {
         return FilterError {
@@ -294,6 +299,7 @@ fn syntax_error(text: &str, errors: &ParseErrors) -> FilterError {
             span: 0..length,
         };
     }
+
     // Drop the end of the parser's message, which lists every token of the grammar.
     let message = error.msg.split(" expecting ").next().unwrap_or_default();
     let message = if message.contains("<EOF>") { "The expression is incomplete." } else { message };

@@ -174,10 +174,12 @@ fn any_text_is_a_filter_or_has_an_error_inside_it() {
         "%",
         "0",
     ];
+
     for seed in seeds(400) {
         let mut random = Random::new(seed);
         let text: String = (0..random.below(10)).map(|_| *random.pick(&pieces)).collect();
         let text = if random.one_in(2) { format!("value.a == {text}") } else { text };
+
         match Filter::parse(&text) {
             Ok(filter) => {
                 assert!(

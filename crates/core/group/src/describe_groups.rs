@@ -33,6 +33,7 @@ impl Shard {
                 missing
             };
         };
+
         let stable = group.state == ClassicState::Stable;
         let protocol = group.protocol.as_deref().filter(|_| stable).unwrap_or_default();
         let member = |member: &Member| DescribedGroupMember {
@@ -44,6 +45,7 @@ impl Shard {
             // Report the member's latest assignment, even during a rebalance.
             member_assignment: member.assignment.clone(),
         };
+
         DescribedGroup {
             group_state: group.state.name().to_owned(),
             protocol_type: group.protocol_type.as_deref().unwrap_or_default().to_owned(),

@@ -16,6 +16,7 @@ impl Shard {
         if *deadline > context.now_ms {
             return Decision::default();
         }
+
         let Some(group) = key.group() else { return self.clean_up(context, key) };
         let Some(group) = self.groups.get(group) else {
             return Decision { soft: vec![Soft::Timer(key.clone(), None)], ..Decision::default() };
@@ -26,6 +27,7 @@ impl Shard {
             Group::Streams(group) => return crate::streams::expire(context, self, group, key),
             Group::Consumer(group) => return time_is_up(context, self, group, key),
         };
+
         let mut work = DecisionBuilder::new(context, &self.timers, ClassicGroup::clone(group));
         // Cancel the timer first, because the handler may set it again.
         work.timer(key.clone(), None);
@@ -39,6 +41,7 @@ impl Shard {
             TimerKey::Rebalance(..) | TimerKey::MemberJoin(..) | TimerKey::MemberSync(..) => {}
             TimerKey::DeletedTopics | TimerKey::ExpiredOffsets => {}
         }
+
         work.done()
     }
 

@@ -63,6 +63,7 @@ impl Machine for Shard {
             let deadline = Deadline::after(context.now_ms, i64::from(after_ms));
             timers.set(key, Some(Deadline { since_load: true, ..deadline }));
         };
+
         for group in self.groups.values() {
             match group {
                 Group::Share(group) => {
@@ -107,7 +108,9 @@ impl Machine for Shard {
                 }
             }
         }
+
         self.new_topics_version = context.image.provenance.offset.0;
+
         // Clean up offsets of deleted topics immediately, because the node may have crashed after a
         // topic was deleted but before its offsets were.
         timers.set(TimerKey::DeletedTopics, Some(Deadline::after(context.now_ms, 0)));

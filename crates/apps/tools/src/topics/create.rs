@@ -34,9 +34,11 @@ fn assignments(text: &str) -> Result<Vec<(i32, Vec<i32>)>, Thrown> {
     if text.is_empty() {
         return Ok(all);
     }
+
     for (index, list) in (0_i32..).zip(text.trim_end_matches(',').split(',')) {
         let mut brokers = Vec::new();
         let mut doubled = Vec::new();
+
         // Like Java's `split`, drop trailing empty parts unless the whole list is empty.
         let list = if list.is_empty() { list } else { list.trim_end_matches(':') };
         for broker in list.split(':') {
@@ -50,6 +52,7 @@ fn assignments(text: &str) -> Result<Vec<(i32, Vec<i32>)>, Thrown> {
             }
             brokers.push(id);
         }
+
         if !doubled.is_empty() {
             let doubled = crate::java::hash_order(doubled, |id| *id);
             let doubled: Vec<String> = doubled.iter().map(i32::to_string).collect();
@@ -61,6 +64,7 @@ fn assignments(text: &str) -> Result<Vec<(i32, Vec<i32>)>, Thrown> {
                 ),
             ));
         }
+
         let first = all.first().map_or(brokers.len(), |(_, first)| first.len());
         if brokers.len() != first {
             return Err(Thrown::new(
@@ -68,8 +72,10 @@ fn assignments(text: &str) -> Result<Vec<(i32, Vec<i32>)>, Thrown> {
                 format!("Partition {index} has different replication factor: {brokers:?}"),
             ));
         }
+
         all.push((index, brokers));
     }
+
     Ok(all)
 }
 
@@ -97,6 +103,7 @@ pub(super) async fn create(
     console: &mut Console,
 ) -> Result<(), Stop> {
     let wanted = TopicSpec::of(options)?;
+
     if wanted.name.contains(['.', '_']) {
         console.line(
             "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore \
@@ -111,6 +118,7 @@ pub(super) async fn create(
     if wanted.partitions.is_some_and(|partitions| partitions < 1) {
         return Err(Thrown::illegal_argument("The partitions must be greater than 0").into());
     }
+
     let mut topic = NewTopic::new(&wanted.name);
     topic.configs = wanted.configs;
     if wanted.assignments.is_empty() {
@@ -120,12 +128,14 @@ pub(super) async fn create(
     } else {
         topic.assignments = wanted.assignments;
     }
+
     if wanted.name.is_empty() {
         let message = "The given topic name '' cannot be represented in a request.";
         return Err(
             Thrown::new("org.apache.kafka.common.errors.InvalidTopicException", message).into()
         );
     }
+
     for (_, result) in admin.create_topics(vec![topic], false).await? {
         match result {
             Ok(_) => console.line(format!("Created topic {}.", wanted.name)),

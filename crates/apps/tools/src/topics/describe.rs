@@ -46,22 +46,26 @@ pub(super) async fn describe(
     for (_, topic) in admin.describe_topics(&names).await? {
         found.push(topic.map_err(Thrown::from)?);
     }
+
     // Print topics in the same order as Kafka's tool, which passes them through three `HashMap`s
     // with these initial capacities.
     let count = found.len();
     for capacity in [count, count * 4 / 3 + 1, count] {
         found = hash_order_sized(found, capacity, |topic| string_hash(&topic.name));
     }
+
     let described = with_configs(admin, found).await?;
     let brokers = admin.describe_cluster(false).await?.brokers;
     let live: Vec<i32> = brokers.iter().map(|broker| broker.broker_id).collect();
     let moves = moves(admin).await?;
     let choice = DescribeFilter { options, live: &live, moves: &moves };
+
     if format == Format::Json {
         let all = described.iter().filter_map(|it| choice.json(it)).collect();
         console.line(Json::Array(all).to_string());
         return Ok(());
     }
+
     let mut table =
         Table::new(&["Topic", "Partition", "Leader", "Replicas", "Isr", "Elr", "LastKnownElr"]);
     for one in &described {
@@ -74,6 +78,7 @@ pub(super) async fn describe(
         table.leave_out_unused(&["Elr", "LastKnownElr"]);
         table.show(console);
     }
+
     Ok(())
 }
 
@@ -103,6 +108,7 @@ async fn with_configs(
         .map(|topic| (ConfigResource::new(ResourceType::Topic, &topic.name), None))
         .collect();
     let mut answers = admin.describe_configs(resources, false, false).await;
+
     let mut described = Vec::new();
     for topic in topics {
         let at = answers.iter().position(|(resource, _)| resource.name == topic.name);
@@ -111,6 +117,7 @@ async fn with_configs(
             None => Vec::new(),
         };
         let entries = hash_order(entries, |entry| string_hash(&entry.name));
+
         let value = |value: Option<String>| value.unwrap_or_else(|| "null".to_owned());
         let min_isr = entries
             .iter()
@@ -122,6 +129,7 @@ async fn with_configs(
             .filter(|entry| entry.config_source != DEFAULT_CONFIG)
             .map(|entry| (entry.name, value(entry.value)))
             .collect();
+
         described.push(Described { topic, configs, min_isr });
     }
     Ok(described)
@@ -218,14 +226,17 @@ impl DescribeFilter<'_> {
                 topic.partitions.len(),
                 configs.join(",")
             );
+
             match format {
                 Format::Table => table.title(&line.replace('\t', "  ")),
                 _ => console.line(line),
             }
         }
+
         if self.options.has("topics-with-overrides") {
             return;
         }
+
         for partition in topic.partitions.iter().filter(|partition| self.shows(one, partition)) {
             let leader =
                 partition.leader.map_or_else(|| "none".to_owned(), |leader| leader.to_string());
@@ -233,6 +244,7 @@ impl DescribeFilter<'_> {
                 |ids: &Option<Vec<i32>>| ids.as_deref().map_or_else(|| "N/A".to_owned(), joined);
             let elr = unknown(&partition.eligible_leader_replicas);
             let last_known = unknown(&partition.last_known_elr);
+
             if format == Format::Table {
                 let short = self.replication_factor(&topic.name, partition) > partition.isr.len();
                 let in_sync = joined(&partition.isr);
@@ -247,6 +259,7 @@ impl DescribeFilter<'_> {
                 ]);
                 continue;
             }
+
             let moving = self.moving(&topic.name, partition).map_or_else(String::new, |it| {
                 format!(
                     "\tAdding Replicas: {}\tRemoving Replicas: {}",

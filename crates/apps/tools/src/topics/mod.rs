@@ -103,6 +103,7 @@ async fn alter(admin: &Admin, options: &OptionSet<'_>) -> Result<(), Stop> {
     if names.is_empty() {
         return Ok(());
     }
+
     let total = wanted.partitions.unwrap_or_default();
     let mut changes = Vec::new();
     for name in &names {
@@ -122,8 +123,10 @@ async fn alter(admin: &Admin, options: &OptionSet<'_>) -> Result<(), Stop> {
                     .collect(),
             );
         }
+
         changes.push(NewPartitions { topic: name.clone(), total, assignments });
     }
+
     for (_, result) in admin.create_partitions(changes, false).await? {
         result?;
     }

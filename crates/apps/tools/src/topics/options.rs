@@ -218,6 +218,7 @@ fn check_invalid(console: &mut Console, options: &OptionSet<'_>) -> Result<(), S
         ("if-not-exists", &["create"], &[]),
         ("exclude-internal", &["list", "describe"], &[]),
     ];
+
     for (option, actions, others) in rules {
         if others.contains(&"partitions") && !options.has("create") {
             continue;
@@ -227,5 +228,6 @@ fn check_invalid(console: &mut Console, options: &OptionSet<'_>) -> Result<(), S
         invalid.extend(others);
         exclude(console, options, option, &invalid)?;
     }
+
     Ok(())
 }

@@ -74,12 +74,14 @@ impl Tool<'_> {
                 hash_order(listed.into_iter().map(|it| it.name).collect(), |name| string_hash(name))
             }
         };
+
         let mut partitions = Vec::new();
         for batch in topics.chunks(MAX_BATCH) {
             let what = format!("Failed to describe {} topics", batch.len());
             let described = self.admin.describe_topics(batch).await;
             let described =
                 described.map_err(|error| failed(console, &what, "listNodes", &error))?;
+
             for (topic, described) in
                 hash_order_sized(described, batch.len(), |(topic, _)| string_hash(topic))
             {
@@ -95,6 +97,7 @@ impl Tool<'_> {
                 }));
             }
         }
+
         Ok(partitions)
     }
 
@@ -107,10 +110,12 @@ impl Tool<'_> {
         console: &mut Console,
     ) -> Result<Vec<Open>, Stop> {
         let longest = i64::from(self.values.integer("max_transaction_timeout").unwrap_or_default());
+
         let mut open = Vec::new();
         for batch in partitions.chunks(MAX_BATCH) {
             let found = self.producers(broker, batch).await;
             let now_ms = self.runtime.wall_clock_ms();
+
             for (partition, producers) in
                 hash_order_sized(found, batch.len(), |(partition, _)| partition_hash(partition))
             {
@@ -123,6 +128,7 @@ impl Tool<'_> {
                     );
                     failed(console, &what, producers_call(broker), &error)
                 })?;
+
                 let old = producers.into_iter().filter(|it| {
                     it.current_txn_start_offset >= 0
                         && now_ms - it.last_timestamp > longest * MS_PER_MINUTE
@@ -130,6 +136,7 @@ impl Tool<'_> {
                 open.extend(old.map(|producer| (partition.clone(), producer)));
             }
         }
+
         Ok(open)
     }
 
@@ -146,10 +153,12 @@ impl Tool<'_> {
             }
             by_producer[place].1.push(it);
         }
+
         let ids = self.transactional_ids(places.into_keys().collect(), console).await?;
         let mut asked: Vec<String> = ids.values().cloned().collect();
         asked.sort_unstable();
         asked.dedup();
+
         let mut expected: BTreeMap<String, Vec<TopicPartition>> = BTreeMap::new();
         for (id, described) in self.admin.describe_transactions(&asked).await {
             match described {
@@ -168,10 +177,12 @@ impl Tool<'_> {
                 }
             }
         }
+
         // Reverse the producers to match the output order of Kafka's tool, whose `computeIfAbsent`
         // puts the newest entry first in a `HashMap` bucket.
         by_producer.reverse();
         let by_producer = hash_order(by_producer, |(id, _)| long_hash(*id));
+
         let hangs = |(partition, producer): &Open| {
             let expected = ids.get(&producer.producer_id).and_then(|id| expected.get(id));
             !expected.is_some_and(|partitions| partitions.contains(partition))

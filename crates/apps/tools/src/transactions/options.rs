@@ -13,6 +13,7 @@ pub fn options() -> Parser {
                    (multiple comma-separated entries can be given)";
     let version =
         option(&["-v", "--version"], "show the version of this Kafka distribution and exit");
+
     Parser::new("kafka-transactions.sh", about)
         .commands_titled("commands", "COMMAND")
         .argument(version.shows(format!("{VERSION} (Commit:{COMMIT})")))

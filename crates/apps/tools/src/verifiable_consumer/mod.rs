@@ -38,11 +38,13 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
     if arguments.is_empty() {
         return Ok(Halt::help(&parser).show(console));
     }
+
     let values = parse(&parser, arguments).map_err(|halt| {
         halt.show(console);
         // This tool exits with 1 even for `--help`.
         Stop::Exit(1)
     })?;
+
     let properties = properties(&parser, &values, console).map_err(|fault| match fault {
         Fault::Refused(halt) => {
             halt.show(console);
@@ -52,10 +54,12 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
     })?;
     let config = consumer_config(&properties)?;
     console.flush();
+
     block_on(async |runtime| {
         let events = Events::open(&runtime)?;
         let consumer = Consumer::new(&runtime, config);
         consumer.set_listener(Listener(events.clone()));
+
         let work = PollLoop {
             consumer: &consumer,
             events: &events,
@@ -64,18 +68,21 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
             verbose: values.flag("verbose"),
         };
         let signal = work.run(&runtime, &values, console).await;
+
         let close_ms =
             values.integer("closeTimeout").and_then(|ms| u64::try_from(ms).ok()).unwrap_or(0);
         let closed = runtime.timeout(Duration::from_millis(close_ms), consumer.close()).await;
         if let Ok(Err(error)) = closed {
             failed(console, &error.into());
         }
+
         events.tell("shutdown_complete", []);
         if signal.is_none() {
             // Emit `shutdown_requested` on a normal exit too, as Kafka's tool does.
             events.tell("shutdown_requested", []);
         }
         events.written().await;
+
         Ok(match signal {
             None => 0,
             Some(Signal::Interrupt) => 130,

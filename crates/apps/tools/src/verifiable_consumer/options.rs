@@ -76,10 +76,12 @@ fn reading(parser: Parser) -> Parser {
                future version. Use --command-config instead";
     let file = "Config properties file (config options shared with command line parameters will be \
                 overridden).";
+
     let most = named("--max-messages", "maxMessages", "MAX-MESSAGES", most);
     let reset = named("--reset-policy", "resetPolicy", "RESET-POLICY", reset);
     let strategy =
         named("--assignment-strategy", "assignmentStrategy", "ASSIGNMENT-STRATEGY", strategy);
+
     parser
         .argument(most.kind(Kind::Integer).default(Value::Integer(-1)))
         .argument(
@@ -117,6 +119,7 @@ pub(super) fn properties<'a>(
     console: &mut Console,
 ) -> Result<Properties, Fault<'a>> {
     let refused = |message: &str| Fault::Refused(Halt::refused(parser, message));
+
     let (old, new) = (values.text("consumer.config"), values.text("commandConfigFile"));
     if old.is_some() && new.is_some() {
         return Err(refused(
@@ -129,10 +132,12 @@ pub(super) fn properties<'a>(
              Use --command-config instead.",
         );
     }
+
     let mut properties = match old.or(new) {
         Some(file) => load_client_properties(&file).map_err(|thrown| refused(thrown.text()))?,
         None => Properties::new(),
     };
+
     let mut set = |key: &str, value: Option<String>| {
         if let Some(value) = value {
             properties.insert(key.to_owned(), value);
@@ -149,6 +154,7 @@ pub(super) fn properties<'a>(
             return Err(Fault::Thrown(Thrown::illegal_argument(message)));
         }
     }
+
     set("group.protocol", Some(protocol));
     set("session.timeout.ms", values.text("sessionTimeout"));
     set("group.id", values.text("groupId"));
@@ -156,5 +162,6 @@ pub(super) fn properties<'a>(
     set("bootstrap.servers", values.text("bootstrapServer"));
     set("enable.auto.commit", Some(values.flag("useAutoCommit").to_string()));
     set("auto.offset.reset", values.text("resetPolicy"));
+
     Ok(properties)
 }

@@ -49,6 +49,7 @@ impl Source {
         if let Some(key) = from_settings(config)? {
             return Ok(Self::Static(key));
         }
+
         let variable = |name: &str| environment.get(name);
         if let Some(key) = access_key(
             ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"],
@@ -56,6 +57,7 @@ impl Source {
         )? {
             return Ok(Self::Static(key));
         }
+
         let web_identity = |[token_file, role_arn, session_name]: [Option<&str>; 3]| {
             let Some((token_file, role_arn)) = token_file.zip(role_arn) else { return Ok(None) };
             Ok::<_, ConnectError>(Some(Self::WebIdentity {
@@ -65,10 +67,12 @@ impl Source {
                 sts_endpoint: endpoint(environment.endpoint("sts"), "sts", region)?,
             }))
         };
+
         let names = ["AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_ROLE_ARN", "AWS_ROLE_SESSION_NAME"];
         if let Some(source) = web_identity(names.map(variable))? {
             return Ok(source);
         }
+
         let profile = environment.profile()?;
         let names = ["web_identity_token_file", "role_arn", "role_session_name"];
         if let Some(source) = web_identity(names.map(|name| profile.get(name).map(String::as_str)))?
@@ -78,9 +82,11 @@ impl Source {
         if let Some(key) = from_profile(&profile, process_name)? {
             return Ok(Self::Static(key));
         }
+
         if let Some(container) = Container::find(environment)? {
             return Ok(Self::Container(container));
         }
+
         if variable("AWS_EC2_METADATA_DISABLED")
             .is_some_and(|value| value.eq_ignore_ascii_case("true"))
         {
@@ -90,6 +96,7 @@ impl Source {
                  container; AWS_EC2_METADATA_DISABLED excludes the instance's"
             )));
         }
+
         let url = variable("AWS_EC2_METADATA_SERVICE_ENDPOINT");
         Ok(Self::Instance {
             endpoint: url
@@ -103,6 +110,7 @@ impl Source {
     pub fn provider(self, proxy: Option<Proxy>) -> Result<AwsCredentialProvider> {
         let remote = || Options { request_timeout: REQUEST_TIMEOUT, ..Options::new(Tls::system()) };
         let local = || Client::new(&Options { connect_timeout: LOCAL_CONNECT_TIMEOUT, ..remote() });
+
         let builder = AmazonS3Builder::new();
         let (name, inner): (_, AwsCredentialProvider) = match self {
             Self::Static(key) => return Ok(Arc::new(StaticCredentialProvider::new(key))),
@@ -129,6 +137,7 @@ impl Source {
                 )
             }
         };
+
         Ok(Arc::new(Named { name, inner }))
     }
 }

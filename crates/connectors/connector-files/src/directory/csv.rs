@@ -29,6 +29,7 @@ impl Rows {
     ) -> io::Result<Option<Result<Vec<&str>, RowError>>> {
         let first_line = file.line_number + 1;
         self.0.clear();
+
         for index in 0.. {
             let state = match file.next()? {
                 Some("") if index == 0 => break,
@@ -43,6 +44,7 @@ impl Rows {
                     );
                 }
             };
+
             match state {
                 RowState::Complete => break,
                 RowState::Incomplete => {}
@@ -54,6 +56,7 @@ impl Rows {
                 }
             }
         }
+
         Ok((!file.line_may_grow()).then(|| Ok(self.0.cells().collect())))
     }
 }

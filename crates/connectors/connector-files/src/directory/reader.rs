@@ -47,16 +47,20 @@ impl Reader<'_> {
     pub fn read(&self, mut stored: Cursor, shared_schema: &mut Option<Schema>) -> Result<Batch> {
         let mut batch = Batch { records: Vec::new(), cursor: stored, skipped: 0 };
         let failed = |error| self.read_error(error);
+
         let mut text =
             TextFile::open(self.file, self.metadata.len(), self.upload).map_err(failed)?;
         let Some(mut format) = self.format(&mut text, shared_schema)? else { return Ok(batch) };
+
         if !stored.matches(self.file, self.metadata).map_err(failed)? {
             self.context.warn(format!("{} was replaced, and is read from its start.", self.name));
             stored = Cursor::default();
         }
+
         let mut open_row = self.resume(&mut text, &stored).map_err(failed)?;
         let start = place(&text);
         let mut end = start;
+
         while open_row.is_none()
             && batch.records.len() < self.settings.batch_size
             && end.position < start.position + BATCH_BYTES
@@ -75,12 +79,15 @@ impl Reader<'_> {
                 Err(problem) if end == start => return Err(self.bad_line(line, problem)),
                 Err(_) => break,
             }
+
             open_row = text.is_unterminated().then_some(end);
             end = place(&text);
         }
+
         if text.is_windows_1252 {
             self.context.warn(format!("{} is not UTF-8, and is read as Windows-1252.", self.name));
         }
+
         batch.cursor = stored.moved(end, open_row, self.file, self.metadata).map_err(failed)?;
         Ok(batch)
     }
@@ -132,6 +139,7 @@ impl Reader<'_> {
     ) -> Result<Option<Format>> {
         let failed = |error| self.read_error(error);
         let mut separator = self.settings.separator.map(|separator| char::from(separator.0));
+
         loop {
             let before = (text.position(), text.line_number);
             let Some(line) = text.next().map_err(failed)? else { return Ok(None) };
@@ -142,10 +150,12 @@ impl Reader<'_> {
             {
                 continue;
             }
+
             if let Some(named) = declared_delimiter(line) {
                 separator = Some(named);
                 continue;
             }
+
             let is_json = match self.settings.format {
                 FileFormat::Auto => is_json(self.name, line),
                 format => format == FileFormat::JsonLines,
@@ -155,9 +165,11 @@ impl Reader<'_> {
             if is_json {
                 return Ok(Some(Format::JsonLines));
             }
+
             let separator =
                 separator.map_or_else(|| header_delimiter(text, guess), Ok).map_err(failed)?;
             let mut rows = Box::new(Rows::new(separator));
+
             let Some(names) = rows.next(text).map_err(failed)? else { return Ok(None) };
             let header = names.and_then(|names| Header::new(&names, before.1 + 1, shared_schema));
             return Ok(Some(Format::Csv(

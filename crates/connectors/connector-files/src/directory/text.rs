@@ -61,6 +61,7 @@ impl<'a> TextFile<'a> {
             }
             _ => (Units::Bytes, 0),
         };
+
         let lines = lines_from(file, mark..length, units, upload)?;
         Ok(Self {
             file,

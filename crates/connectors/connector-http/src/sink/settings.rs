@@ -112,11 +112,13 @@ impl Settings {
         let headers =
             HeaderTemplates::new(&headers, separator).map_err(invalid(&config.headers.name))?;
         let url = UrlTemplate::new(&config.url).map_err(invalid(URL))?;
+
         let is_json = config.body_format == BodyFormat::Json;
         let is_array = is_json && (config.is_always_array || config.max_records > 1);
         let or_bracket = |text: &Named<Verbatim>, bracket: &str| {
             if is_array && !text.is_set { bracket.to_owned() } else { text.0.clone() }
         };
+
         if config.on_null == OnNull::Delete
             && url.names().chain(headers.names()).all(|name| name != "key")
         {
@@ -126,6 +128,7 @@ impl Settings {
             );
             return Err(Problem::error(ON_NULL, message));
         }
+
         let has_variables = url.names().chain(headers.names()).next().is_some();
         Ok(Self {
             method: config.method.parse().expect("the setting lists valid methods"),

@@ -119,6 +119,7 @@ async fn records_with_the_same_url_form_a_request_and_a_tombstone_deletes() {
         ("behavior.on.null.values", "delete"),
         ("headers", "X-Topic: ${topic}"),
     ];
+
     let object = Value::Map(vec![("n".into(), 1.into())]);
     let records = vec![
         record("a/b", object),
@@ -134,10 +135,12 @@ async fn records_with_the_same_url_form_a_request_and_a_tombstone_deletes() {
             .expect("the call succeeds"),
         [3]
     );
+
     let describe =
         |it: &Request| format!("{} {} {} {}", it.method, it.target, it.header("x-topic"), it.body);
     let requests = Vec::from_iter(fixture.0.state().accepted.iter().map(describe));
     assert_eq!(requests, [r#"POST /a%2Fb items [{"n":1},[2],"1,2"]"#, "DELETE /a%2Fb items "]);
+
     let error = fixture
         .put(&fixture.settings("/", &more), &[], Vec::new())
         .await

@@ -143,22 +143,27 @@ impl SourceTask for Task {
             sleep_until(entity.due.min(Instant::now() + MAX_POLL_WAIT)).await;
             return Ok(batch);
         }
+
         let request = self.settings.request(&entity.name, &entity.position.offset);
         let (head, body) = request.map_err(|error| error.with_kind(ErrorKind::Fatal))?;
         let response = self.endpoint.send(&head, body.as_bytes()).await?.success()?;
+
         let Page { records, next, warnings } = read(&self.settings, &entity.position, &response)?;
         warnings.into_iter().for_each(|warning| self.context.warn(warning));
         tracing::debug!(entity = entity.name, records = records.len(), "read a page");
+
         let has_moved = self.settings.has_offset && next.offset != entity.position.offset;
         // Wait after an empty page even if the offset has changed, because an API can return a new
         // cursor with every empty page.
         let wait =
             if has_moved && !records.is_empty() { Duration::ZERO } else { self.settings.interval };
         entity.due = Instant::now() + wait;
+
         if next != entity.position {
             batch.offsets.set(partition(&entity.name), next.to_fields());
             entity.position = next;
         }
+
         batch.records.extend(records.into_iter().map(|(key, value)| {
             let key = key.map_or(SchemaAndValue::NULL, SchemaAndValue::string);
             Record::new(Arc::clone(&entity.topic), key, SchemaAndValue::schemaless(value))

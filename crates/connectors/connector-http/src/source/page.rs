@@ -68,6 +68,7 @@ impl Page {
         let body = Some(body.trim()).filter(|body| !body.is_empty());
         let data = body.map_or(Ok(Some("null")), |body| find(body, &settings.data_pointer))?;
         let items = data.map_or(Ok(Vec::new()), items)?;
+
         let mut warnings = Vec::new();
         // Only warn if the response has nothing at the data JSON pointer: many APIs omit an empty
         // array, but the pointer may also be wrong.
@@ -78,6 +79,7 @@ impl Page {
                  http.response.data.json.pointer."
             ));
         }
+
         let key_pointer = settings.key_pointer.as_deref();
         let (new, next) = match &settings.mode {
             Mode::Count => {
@@ -105,6 +107,7 @@ impl Page {
                 (new, next)
             }
         };
+
         let is_same_page = next.offset == position.offset && items.len() == position.seen.count;
         if key_pointer.is_none() && is_same_page && !new.is_empty() && new.len() == items.len() {
             warnings.push(
@@ -124,6 +127,7 @@ impl Page {
                 "A number in a response does not fit into 64 bits, and was rounded.".to_owned(),
             );
         }
+
         let record = |item: &str| {
             let key = settings
                 .key_pointer
@@ -133,6 +137,7 @@ impl Page {
                 .flatten();
             Ok((key, json::read(item, None, json::Options::default())?))
         };
+
         Ok(Self { records: new.into_iter().map(record).collect::<Result<_>>()?, next, warnings })
     }
 }
@@ -151,11 +156,13 @@ fn chain<'a>(
             .ok_or_else(|| ConnectError::fatal(format!("a record has no offset at {pointer}")))
     };
     let offsets = items.iter().map(offset_of).collect::<Result<Vec<_>>>()?;
+
     // Drop the records at the start of the page that were already delivered. An API whose lower
     // bound is inclusive returns the records at the requested offset again.
     let repeated = offsets.iter().take_while(|it| **it == position.offset).count();
     let mut new = position.seen.unseen(&items[..repeated], key_pointer);
     new.extend(&items[repeated..]);
+
     let Some(last) = offsets.last().filter(|_| !new.is_empty()) else {
         if repeated > 1 && repeated >= position.page_size {
             warnings.push(format!(
@@ -166,6 +173,7 @@ fn chain<'a>(
         }
         return Ok((new, position.clone()));
     };
+
     let ties = offsets.iter().rev().take_while(|it| *it == last).count();
     let seen = SeenRecords::of(&items[items.len() - ties..], key_pointer);
     Ok((

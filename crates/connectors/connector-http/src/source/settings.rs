@@ -118,6 +118,7 @@ impl Settings {
             HeaderTemplates::new(&headers, separator).map_err(invalid(&config.headers.name))?;
         let url = UrlTemplate::new(&url_with_parameters(config)).map_err(invalid(URL))?;
         let body = Template::new(&config.body);
+
         let names = Vec::from_iter(url.names().chain(headers.names()).chain(body.names()));
         if let Some(name) = names.iter().find(|name| !matches!(**name, "offset" | "entityName")) {
             return Err(Problem::error(
@@ -127,13 +128,16 @@ impl Settings {
                 ),
             ));
         }
+
         let has_offset = names.contains(&"offset");
         let mode = mode(config, has_offset)?;
         let default_offset = if matches!(mode, Mode::Count) { "0" } else { "" };
+
         let mut entities = config.entities.clone();
         entities.sort();
         entities.dedup();
         entities.resize(entities.len().max(1), String::new());
+
         Ok(Self {
             method: config.method.parse().expect("the setting lists valid methods"),
             url,

@@ -36,6 +36,7 @@ impl<'a> Event<'a> {
                 )));
             }
         };
+
         let name = value.schema().name().unwrap_or_default();
         if name.ends_with(".SchemaChangeValue") {
             return Ok(None);
@@ -43,6 +44,7 @@ impl<'a> Event<'a> {
         if name.ends_with("CloudEvents.Envelope") {
             return Err(ConnectError::data("CloudEvents are not supported."));
         }
+
         let operation =
             if name.ends_with("Envelope") { value.get("op").and_then(Value::as_str) } else { None };
         match (operation, operation.and_then(|_| value.get("after"))) {

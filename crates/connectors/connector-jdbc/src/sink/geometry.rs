@@ -37,6 +37,7 @@ pub(super) fn cell(value: &Value, type_name: &str, dialect: Dialect) -> Option<C
             [&u32::try_from(srid).ok()?.to_le_bytes()[..], &Wkb::of(value)?.standard()].concat(),
         ));
     }
+
     let number =
         |name| if let Value::Float64(number) = value.get(name)? { Some(*number) } else { None };
     Some(Cell::Text(match type_name {

@@ -44,6 +44,7 @@ pub(super) fn fields(
 ) -> Result<Vec<Field>> {
     let mut fields = key_fields(record, row, settings)?;
     let key_count = fields.len();
+
     for (index, field) in row.iter().flat_map(|row| row.schema().fields()).enumerate() {
         let name = settings.identifier(&field.name);
         if settings.includes(&record.topic, &field.name)
@@ -57,9 +58,11 @@ pub(super) fn fields(
             });
         }
     }
+
     if fields.is_empty() {
         return Err(ConnectError::data("The record has no field to write."));
     }
+
     for (index, field) in fields.iter().enumerate() {
         settings
             .dialect()
@@ -75,6 +78,7 @@ pub(super) fn fields(
             )));
         }
     }
+
     Ok(fields)
 }
 
@@ -88,6 +92,7 @@ fn key_fields(record: &Record, row: Option<&Struct>, settings: &Settings) -> Res
     let names = &settings.key_fields;
     let key_mode = settings.flavor.key_mode();
     let setting = settings.flavor.key_fields();
+
     let of_struct = |value: &Struct, origin: fn(usize) -> Origin| {
         let schema = value.schema();
         let field = |index: usize| {
@@ -96,6 +101,7 @@ fn key_fields(record: &Record, row: Option<&Struct>, settings: &Settings) -> Res
         if names.is_empty() && !schema.fields().is_empty() {
             return Ok((0..schema.fields().len()).map(field).collect());
         }
+
         let named: Option<Vec<Field>> =
             names.iter().map(|name| schema.field_index(name).map(field)).collect();
         let missing = || {
@@ -106,6 +112,7 @@ fn key_fields(record: &Record, row: Option<&Struct>, settings: &Settings) -> Res
         };
         named.filter(|fields| !fields.is_empty()).ok_or_else(missing)
     };
+
     match (settings.key_mode, &record.key.value, &record.key.schema, row) {
         (KeyMode::Kafka, ..) => {
             let parts = [
@@ -282,15 +289,18 @@ impl Mapping {
                     column.name
                 )));
             }
+
             if field.is_key || !column.is_generated {
                 let meaning = LogicalType::of(&field.schema);
                 let definition = definition.columns.get(&column.name).cloned().unwrap_or_default();
                 columns.push(Binding { field, meaning, column, definition });
             }
         }
+
         if columns.is_empty() {
             return Err(ConnectError::data("The record has only fields for generated columns."));
         }
+
         columns.sort_by_key(Binding::is_insert_only);
         let names = columns.iter().map(|it| it.column.name.clone()).collect();
         let mut layout = Layout::new(
@@ -302,6 +312,7 @@ impl Mapping {
         layout.triggers = definition.triggers;
         layout.avoids_upsert = settings.dialect() == Dialect::MySql
             && !layout.conflicts_only_by_key(&definition.unique_indexes);
+
         let key = &layout.columns[..layout.key_count];
         Ok(Self {
             key_schema: key_schema(record, settings).cloned(),
@@ -357,6 +368,7 @@ impl Mapping {
     ) -> Result<Change> {
         let mut cells = Vec::with_capacity(self.columns.len());
         let mut omitted = Vec::new();
+
         for Binding { field, meaning, column, definition } in &self.columns {
             let encoder = Encoder {
                 dialect: settings.dialect(),
@@ -375,6 +387,7 @@ impl Mapping {
             };
             let value =
                 if settings.replaces_null { value.or_default(&field.schema) } else { value };
+
             let refused = |why: &str| {
                 ConnectError::data(format!(
                     "Cannot write the column {:?} of {}: {why}.",
@@ -392,12 +405,14 @@ impl Mapping {
                 omitted.push(column);
                 continue;
             }
+
             cells.push(
                 encoder
                     .cell(value, &field.schema, *meaning, column.column_type)
                     .map_err(refused)?,
             );
         }
+
         let operation = if row.is_some() { Operation::Write } else { Operation::Delete };
         let mut key = self.columns.iter().zip(&cells).take(self.layout.key_count);
         let has_exact_key =

@@ -218,6 +218,7 @@ impl Settings {
         let config = SinkConfig::declaration(flavor).parse(properties)?;
         let settings =
             Self::new(flavor, &config, connection::database(&config.connection, context)?);
+
         let key_mode = flavor.key_mode();
         let key_fields = flavor.key_fields();
         if settings.insert_mode != InsertMode::Insert && settings.key_mode == KeyMode::None {
@@ -227,12 +228,14 @@ impl Settings {
                 format!("insert.mode={mode} needs a primary key: set {key_mode}."),
             ));
         }
+
         if settings.deletes && settings.key_mode != KeyMode::RecordKey {
             return Err(Problem::error(
                 key_mode,
                 format!("delete.enabled=true needs {key_mode}=record_key."),
             ));
         }
+
         if settings.key_mode == KeyMode::Kafka && ![0, 3].contains(&settings.key_fields.len()) {
             let message = format!(
                 "With {key_mode}=kafka, {key_fields} names three columns: topic, partition and \
@@ -240,12 +243,14 @@ impl Settings {
             );
             return Err(Problem::error(key_fields, message));
         }
+
         if settings.table_format.is_empty() {
             return Err(Problem::error(
                 flavor.table_format(),
                 format!("{} must not be empty.", flavor.table_format()),
             ));
         }
+
         Ok(settings)
     }
 
@@ -255,15 +260,18 @@ impl Settings {
         let evolves = debezium.is_some_and(|it| it.evolution == Evolution::Basic);
         let quotes = debezium.is_some_and(|it| it.quotes)
             || confluent.is_some_and(|it| it.quoting == Quoting::Always);
+
         let time_zone = debezium
             .map_or(&config.time_zone, |it| config.time_zone.or_alias(&it.former_time_zone));
         let table_format = debezium.map_or(&config.table_format, |it| {
             config.table_format.or_alias(&it.former_table_format)
         });
         let marker = config.placeholder.as_deref().unwrap_or(UNAVAILABLE);
+
         let replaces_null = confluent.is_some_and(|it| it.replaces_null);
         let warning = "Unless replace.null.with.default=false, the sink writes the default in \
                        place of NULL for";
+
         Self {
             flavor,
             time_zone: time_zone.0.clone(),

@@ -60,10 +60,12 @@ impl Tables {
                 self.alter_with_defaults(connection, name, sql, |_| true).await?
             }
         };
+
         for field in fields {
             if table.column(&field.name).is_some() {
                 continue;
             }
+
             let missing = format!("The table {name} has no column {:?}", field.name);
             if field.is_key {
                 return Err(ConnectError::data(format!("{missing} for the primary key.")));
@@ -74,6 +76,7 @@ impl Tables {
                     settings.flavor.evolve_setting()
                 )));
             }
+
             // An added column is always nullable, because existing rows may have no value for it.
             let sql = |has_default| {
                 format!(
@@ -87,6 +90,7 @@ impl Tables {
                     table.column(&field.name).is_some()
                 })
                 .await?;
+
             let is_filled_at_source =
                 !field.schema.is_optional() || field.schema.default_value().is_some();
             if is_filled_at_source && default_literal(&field.schema, settings).is_none() {
@@ -109,6 +113,7 @@ impl Tables {
                 ));
             }
         }
+
         Ok(table)
     }
 
@@ -207,6 +212,7 @@ fn may_be_computed(default: &Value) -> bool {
 /// `now()`.
 fn default_literal(schema: &Schema, settings: &Settings) -> Option<String> {
     let value = schema.default_value()?;
+
     let meaning = LogicalType::of(schema);
     let text = value.as_str().unwrap_or_default();
     let is_computed = match meaning {
@@ -220,6 +226,7 @@ fn default_literal(schema: &Schema, settings: &Settings) -> Option<String> {
     if is_computed {
         return None;
     }
+
     let dialect = settings.dialect();
     let column_type = match (dialect, meaning, schema.schema_type()) {
         (Dialect::Postgres, LogicalType::ZonedTimestamp, _) => ColumnType::Instant,
@@ -227,6 +234,7 @@ fn default_literal(schema: &Schema, settings: &Settings) -> Option<String> {
         _ => ColumnType::Other,
     };
     let encoder = Encoder { dialect, time_zone: &settings.time_zone, type_name: "" };
+
     Some(match (encoder.cell(value, schema, meaning, column_type).ok()?, dialect) {
         // Quote an integer default, because for a boolean column PostgreSQL implicitly converts
         // text but not an integer.

@@ -91,6 +91,7 @@ impl Task {
         let record = &source.record;
         let Some(event) = Event::of(record, settings)? else { return Ok(None) };
         let row = event.row();
+
         let by_source =
             settings.table_format.contains(SOURCE_FIELD).then(|| table_name(record, settings));
         let target = match targets.entry((Arc::clone(&record.topic), by_source.transpose()?)) {
@@ -106,9 +107,11 @@ impl Task {
                 entry.insert(Target { table, definition, batch: *batch, mappings: Vec::new() })
             }
         };
+
         if std::mem::replace(&mut target.batch, *batch) != *batch {
             target.refresh(connection, settings).await?;
         }
+
         let topic = &*source.partition.topic;
         if matches!(event, Event::Truncate)
             && partition_counts.get(topic).is_some_and(|count| *count > 1)
@@ -121,11 +124,13 @@ impl Task {
                 context.connector_name()
             ));
         }
+
         if !matches!(event, Event::Truncate)
             && let Some(mapping) = target.mappings.iter().find(|it| it.fits(record, row, settings))
         {
             return mapping.change(index, source, row, settings).map(Some);
         }
+
         // Skip a delete or truncate if the table has not been created yet.
         if row.is_none() && tables.find(connection, &target.table, settings).await?.is_none() {
             return Ok(None);
@@ -133,15 +138,18 @@ impl Task {
         if matches!(event, Event::Truncate) {
             return Ok(Some(Change::truncate(index, target.table.clone())));
         }
+
         let fields = fields(record, row, settings)?;
         let table = tables.provide(connection, &target.table, &fields, settings).await?;
         if table.columns.iter().any(|column| !target.definition.columns.contains_key(&column.name))
         {
             target.refresh(connection, settings).await?;
         }
+
         let mapping = Mapping::new(record, row, fields, &table, &target.definition, settings)?;
         mapping.warn(settings, context);
         let change = mapping.change(index, source, row, settings);
+
         target.mappings.truncate(MAX_SCHEMAS - 1);
         target.mappings.insert(0, mapping);
         change.map(Some)
@@ -212,8 +220,10 @@ impl SinkTask for Task {
             // because later DDL on those tables would no longer be detected.
             self.connection = Connection::open(&self.settings.database).await?;
         }
+
         self.batch += 1;
         let has_old_mappings = !self.targets.is_empty();
+
         let mut tables = Tables::new(self.context.clone());
         let mut changes = Vec::with_capacity(records.len());
         for (index, record) in records.iter().enumerate() {
@@ -228,6 +238,7 @@ impl SinkTask for Task {
         if changes.is_empty() {
             return Ok(Durable::All);
         }
+
         let independent = self.independent_tables(&changes).await?;
         let started = Instant::now();
         let outcome = writer::write(
@@ -238,6 +249,7 @@ impl SinkTask for Task {
             bad,
         )
         .await;
+
         match outcome {
             Ok(groups) => {
                 // Count BEGIN and COMMIT in the average statement time.

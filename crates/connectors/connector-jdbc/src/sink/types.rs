@@ -77,6 +77,7 @@ pub(super) fn sql_type(schema: &Schema, is_key: bool, dialect: Dialect) -> Strin
     let text =
         ["TEXT", if is_key { "VARCHAR(255) COLLATE utf8mb4_bin" } else { "LONGTEXT" }, "TEXT"];
     let binary = if is_key { "VARBINARY(255)" } else { "LONGBLOB" };
+
     let types = match (LogicalType::of(schema), schema.schema_type()) {
         (LogicalType::Decimal { scale }, _) if dialect == Dialect::MySql => {
             return format!("DECIMAL(65,{})", scale.clamp(0, 30));
@@ -115,6 +116,7 @@ pub(super) fn sql_type(schema: &Schema, is_key: bool, dialect: Dialect) -> Strin
         (_, SchemaType::String) => text,
         (_, SchemaType::Bytes) => ["BYTEA", binary, "BLOB"],
     };
+
     dialect.choose(types).to_owned()
 }
 

@@ -62,6 +62,7 @@ impl Encoder<'_> {
             ) => self.plain(value, schema, column)?,
             _ => self.logical(value, meaning, column)?,
         };
+
         // Match the value's type to the column's: MySQL compares text with a number numerically, so
         // a key of the wrong type could match another row.
         match (cell, column) {
@@ -140,6 +141,7 @@ impl Encoder<'_> {
             Value::Timestamp(count) => Some(count),
             _ => value.as_i64(),
         };
+
         let is_postgres = self.dialect == Dialect::Postgres;
         let in_zone = |instant: Nanos| {
             if column == ColumnType::Instant {
@@ -148,6 +150,7 @@ impl Encoder<'_> {
                 time::to_local(instant, self.time_zone)
             }
         };
+
         let text = match (meaning, value, count) {
             (_, _, Some(count)) if matches!(column, ColumnType::Integer(_)) => {
                 return Ok(Cell::Integer(count));
@@ -207,6 +210,7 @@ impl Encoder<'_> {
             }
             _ => return Err(MISMATCH),
         };
+
         text.map(Cell::Text).ok_or("the date is beyond the year 9999")
     }
 
@@ -240,6 +244,7 @@ impl Encoder<'_> {
     fn json(self, value: &Value, schema: Option<&Schema>) -> Result<Json, Refusal> {
         let inner = schema.and_then(Schema::value_schema);
         let meaning = schema.map_or(LogicalType::Plain, LogicalType::of);
+
         Ok(match value {
             Value::Null => Json::Null,
             Value::String(text) => Json::from(&**text),

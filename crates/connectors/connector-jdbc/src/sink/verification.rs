@@ -73,6 +73,7 @@ impl SinkTables for Targets {
                 Err(error) => return Err(error),
             }
         }
+
         for group in groups {
             let effect = if group[0].operation == Operation::Delete {
                 Effect::Delete
@@ -85,6 +86,7 @@ impl SinkTables for Targets {
                 effects[index] = effect(row);
             }
         }
+
         Ok(effects)
     }
 
@@ -94,6 +96,7 @@ impl SinkTables for Targets {
             if key.is_empty() {
                 continue;
             }
+
             let layout = Layout::new(
                 table.name.clone(),
                 key.iter().chain(columns).cloned().collect(),
@@ -102,6 +105,7 @@ impl SinkTables for Targets {
             let names: Vec<_> = layout.columns.iter().map(|name| dialect.quote(name)).collect();
             let sql =
                 format!("SELECT {} FROM {}", names.join(", "), dialect.quote_table(&table.name));
+
             let mut cursor = self.connection.cursor(&sql).await?;
             let convert = row_converter(&layout);
             loop {
@@ -113,6 +117,7 @@ impl SinkTables for Targets {
                     bytes += row.iter().map(Cell::size).sum::<usize>();
                     rows.push(convert(row));
                 }
+
                 if sender.send(rows).await.is_err() {
                     return Ok(());
                 }
@@ -121,6 +126,7 @@ impl SinkTables for Targets {
                 }
             }
         }
+
         Ok(())
     }
 }
@@ -159,6 +165,7 @@ impl Targets {
         if matches!(event, Event::Truncate) {
             return Ok(Some(Change::truncate(index, name)));
         }
+
         if !targets.contains_key(&name) {
             let table = connection
                 .table(&name)
@@ -176,6 +183,7 @@ impl Targets {
                 },
             );
         }
+
         let target = targets.get_mut(&name).expect("it was just added");
         let row = event.row();
         let known = target.mappings.iter().position(|mapping| mapping.fits(record, row, settings));
@@ -189,14 +197,17 @@ impl Targets {
             for field in absent {
                 context.warn(format!("{name} has no column for the field {}.", field.name));
             }
+
             target.mappings.truncate(MAX_MAPPINGS - 1);
             target.mappings.insert(
                 0,
                 Mapping::new(record, row, present, &target.table, &target.definition, settings)?,
             );
         }
+
         let change = target.mappings[known.unwrap_or(0)].change(index, source, row, settings)?;
         let (key, columns) = change.layout.columns.split_at(change.layout.key_count);
+
         if target.key.is_empty() {
             target.key = key.to_vec();
         }
@@ -208,6 +219,7 @@ impl Targets {
         if !columns.iter().all(|name| target.columns.contains(name)) {
             target.columns.extend(columns.iter().cloned());
         }
+
         Ok(Some(change))
     }
 
@@ -221,12 +233,14 @@ impl Targets {
             self.connection = Connection::open(&self.settings.database).await?;
             self.staged.clear();
         }
+
         let schema = dialect
             .choose([Some("pg_temp"), layout.table.schema.as_deref(), Some("temp")])
             .map(str::to_owned);
         let table =
             TableName { schema, name: format!("{STAGING}_{}", known.unwrap_or(self.staged.len())) };
         let name = dialect.quote_table(&table);
+
         let sql = if known.is_some() {
             format!("{} {name}", dialect.choose(["TRUNCATE", "DELETE FROM", "DELETE FROM"]))
         } else {
@@ -238,10 +252,12 @@ impl Targets {
                 dialect.quote_table(&layout.table)
             )
         };
+
         self.connection
             .run(&sql)
             .await
             .map_err(|error| error.context("A verification needs a temporary table"))?;
+
         Ok(Layout::new(table, [&layout.columns[..], &[STAGING.to_owned()]].concat(), 0))
     }
 

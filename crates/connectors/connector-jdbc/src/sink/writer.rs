@@ -40,6 +40,7 @@ pub(super) async fn write(
     // Retry after the first failure even for a single row, because the cause may be a statement
     // that was prepared before a column's type changed.
     let mut has_failed = false;
+
     while let Some(part) = pending.pop() {
         match transaction(connection, part, independent, mode).await {
             Ok(written) => {
@@ -62,9 +63,11 @@ pub(super) async fn write(
                 }
             },
         }
+
         has_failed = true;
         connection.rollback().await?;
     }
+
     Ok(groups)
 }
 

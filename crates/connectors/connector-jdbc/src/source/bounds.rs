@@ -60,6 +60,7 @@ impl Order {
         let name = table.name.to_string();
         let mut order =
             Self { dialect, timestamp: None, incrementing: None, zone: settings.time_zone.clone() };
+
         let check_not_null = |columns: &[&Column]| match columns
             .iter()
             .all(|column| column.is_nullable)
@@ -71,11 +72,13 @@ impl Order {
             ))),
             _ => Ok(()),
         };
+
         if settings.mode.has_incrementing() {
             let names = Some(settings.incrementing.of(&name)).filter(|names| !names.is_empty());
             let [name] = names.unwrap_or(&table.primary_key) else {
                 return Err(ConnectError::config("incrementing.column.name must name one column"));
             };
+
             let is_integer = |kind| {
                 matches!(
                     kind,
@@ -88,6 +91,7 @@ impl Order {
             check_not_null(&[column])?;
             order.incrementing = Some(dialect.quote(&column.name));
         }
+
         if settings.mode.has_timestamp() {
             let is_time = |kind| {
                 dialect == Dialect::Sqlite
@@ -105,12 +109,14 @@ impl Order {
             if columns.is_empty() {
                 return Err(ConnectError::config("timestamp.columns.mapping has no entry for it"));
             }
+
             check_not_null(&columns)?;
             if columns[0].column_type == ColumnType::Instant {
                 order.zone = TimeZone::UTC;
             }
             order.timestamp = Some(timestamp_expression(&columns, dialect));
         }
+
         Ok(order)
     }
 

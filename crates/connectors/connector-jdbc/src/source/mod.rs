@@ -114,6 +114,7 @@ async fn check(properties: &Properties, context: &Context) -> Result<(), Problem
     let unreachable =
         |error: headwater_database::Error| Problem::error(URL, format!("Check {URL}: {error}"));
     let mut connection = Connection::open(&settings.database).await.map_err(unreachable)?;
+
     let (setting, subjects) = match &settings.query {
         Some(query) => ("query", vec![Subject::Query(query.clone())]),
         None => (
@@ -132,6 +133,7 @@ async fn check(properties: &Properties, context: &Context) -> Result<(), Problem
             "No table matches table.whitelist and the other filters yet.",
         ));
     }
+
     for subject in subjects {
         let mut poller = Poller::new(subject, &SourceOffsets::new(), &settings);
         poller

@@ -83,10 +83,12 @@ impl Poller {
                 )
             }
         };
+
         let Some(table) = table else { return Ok(None) };
         if table.columns.is_empty() {
             return Err(ConnectError::config("it has no columns"));
         }
+
         let order = Order::new(&table, name.is_some(), settings)?;
         if self.shape.as_ref().is_none_or(|(columns, _)| *columns != table.columns) {
             let schema = rows::schema(name, &table.columns, settings)?;
@@ -135,6 +137,7 @@ impl Poller {
         let columns = self.shape.iter().flat_map(|(columns, _)| columns);
         let columns =
             columns.map(|column| dialect.quote(&column.name)).collect::<Vec<_>>().join(", ");
+
         match (&self.subject, settings.mode) {
             (Subject::Query(query), Mode::Bulk) => return Ok(Some(format!("{query}\n{suffix}"))),
             (Subject::Table(_), Mode::Bulk) => {
@@ -142,6 +145,7 @@ impl Poller {
             }
             _ => {}
         }
+
         let mut range = match self.waiting.take() {
             Some(range) => range,
             None => {
@@ -151,6 +155,7 @@ impl Poller {
         };
         let condition = order.condition(self.last, range.end);
         let keys = order.expressions().join(", ");
+
         if settings.waits_for_writers
             && !range
                 .writers
@@ -167,6 +172,7 @@ impl Poller {
             self.waiting = Some(range);
             return Ok(None);
         }
+
         Ok(Some(format!(
             "SELECT {columns}, {keys} FROM {relation} WHERE {condition} ORDER BY {keys} {suffix}"
         )))
@@ -192,6 +198,7 @@ impl Poller {
                 order.position(&[largest])
             };
         }
+
         let now = database_time(connection).await?;
         if let (None, Some(initial_ms)) = (self.last.instant, settings.initial_timestamp_ms) {
             self.last.instant =
@@ -200,6 +207,7 @@ impl Poller {
             // be later and rows would be skipped.
             self.send(Vec::new(), batches).await?;
         }
+
         // Round the upper bound down to a whole second, because a column without fractional seconds
         // can still get more rows with the current second.
         Ok(Position { instant: Some((now - settings.delay).div_euclid(SECOND) * SECOND), id: None })
@@ -217,6 +225,7 @@ impl Poller {
         let (columns, schema) = self.shape.clone().expect("the poll has described the columns");
         let key_count = order.expressions().len();
         let mut cursor = connection.cursor(sql).await?;
+
         let mut records = Vec::new();
         let mut bytes = 0;
         let mut newest = None;
@@ -224,20 +233,24 @@ impl Poller {
             let width = row.len() - key_count;
             let position = order.position(&row[width..])?;
             row.truncate(width);
+
             // Several rows can share a timestamp, so advance the source offset past a row only once
             // a row that sorts later has been read.
             let is_new_position = newest != Some(position);
             self.last = newest.filter(|_| is_new_position).unwrap_or(self.last);
+
             let is_full = records.len() >= BATCH_RECORDS || bytes >= BATCH_BYTES;
             if is_full {
                 self.send(std::mem::take(&mut records), batches).await?;
                 bytes = 0;
             }
+
             newest = Some(position);
             bytes += row.iter().map(Cell::size).sum::<usize>();
             let value = rows::to_struct(row, &columns, &schema, settings)?;
             records.push(Record::new(Arc::clone(&self.topic), SchemaAndValue::NULL, value.into()));
         }
+
         let Some(newest) = newest else { return Ok(false) };
         self.last = newest;
         self.send(records, batches).await.map(|()| true)

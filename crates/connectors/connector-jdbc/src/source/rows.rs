@@ -93,6 +93,7 @@ fn value(cell: Cell, column: &Column, schema: &Schema, settings: &Settings) -> O
     if cell == Cell::Null {
         return Some(Value::Null);
     }
+
     let dialect = settings.database.dialect();
     Some(match (column.column_type, schema.schema_type()) {
         (ColumnType::Date | ColumnType::Timestamp | ColumnType::Instant, _) => {

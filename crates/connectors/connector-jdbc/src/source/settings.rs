@@ -239,12 +239,14 @@ impl Settings {
             },
             tables: config.tables,
         };
+
         if settings.query.is_some() && settings.topic_prefix.is_empty() {
             return Err(Problem::error(
                 "topic.prefix",
                 "With a query, topic.prefix must name the topic.",
             ));
         }
+
         let TablesConfig { whitelist, blacklist, included_tables, excluded_tables, .. } =
             &settings.tables;
         let lists = [whitelist, blacklist].map(|it| (&it.name, it.len()));
@@ -254,6 +256,7 @@ impl Settings {
         {
             return Err(Problem::error("query", format!("query cannot be combined with {name}.")));
         }
+
         if settings.mode.has_timestamp()
             && settings.timestamp.otherwise.is_empty()
             && settings.timestamp.by_table.is_empty()
@@ -263,6 +266,7 @@ impl Settings {
                 "This mode needs timestamp.column.name.",
             ));
         }
+
         Ok(settings)
     }
 }

@@ -72,6 +72,7 @@ pub(super) async fn discover(
             Some(TableName { name: row.pop()?.into_text()?, schema: row.pop()?.into_text() })
         }));
     }
+
     let compile = |pattern: &str| full_match_regex(pattern).map_err(database::Error::fatal_from);
     let like =
         if dialect == Dialect::MySql { &config.catalog_pattern } else { &config.schema_pattern };
@@ -79,6 +80,7 @@ pub(super) async fn discover(
         .as_ref()
         .map(|like| compile(&regex::escape(like).replace('%', ".*").replace('_', ".")))
         .transpose()?;
+
     let TablesConfig {
         whitelist,
         blacklist,
@@ -104,6 +106,7 @@ pub(super) async fn discover(
                 .zip(table.schema.as_ref())
                 .is_none_or(|(pattern, schema)| pattern.is_match(schema))
     });
+
     names.sort_by(|left, right| left.name.cmp(&right.name));
     match names.windows(2).find(|pair| pair[0].name == pair[1].name) {
         Some(pair) => Err(database::Error::fatal(format!(

@@ -59,6 +59,7 @@ async fn are_committed(
     rows: &str,
 ) -> Result<bool> {
     const UNCOMMITTED: &str = "SET SESSION TRANSACTION ISOLATION LEVEL READ UNCOMMITTED";
+
     let checksum = format!("SELECT COUNT(*), SUM(CRC32(CONCAT_WS(',', {keys}))) {rows}");
     let committed = connection.query(&checksum).await?;
     connection.run(UNCOMMITTED).await?;
@@ -67,16 +68,19 @@ async fn are_committed(
     if all == committed {
         return Ok(true);
     }
+
     // Compare the keys seen under READ COMMITTED and READ UNCOMMITTED one by one, so that the poll
     // does not wait for transactions that only remove rows from the polled range.
     let mut second = Connection::open(database).await?;
     second.run(UNCOMMITTED).await?;
+
     let sql = format!("SELECT {keys} {rows} ORDER BY {keys}");
     let mut committed = connection.cursor(&sql).await?;
     // Fetch a row from the query for committed rows first, so that its snapshot is taken before the
     // READ UNCOMMITTED query starts.
     let mut candidate = committed.next().await?;
     let mut all = second.cursor(&sql).await?;
+
     while let Some(key) = all.next().await? {
         loop {
             match std::mem::replace(&mut candidate, committed.next().await?) {

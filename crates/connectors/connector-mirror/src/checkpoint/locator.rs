@@ -57,14 +57,17 @@ impl Locator {
             Location::Between(gap) if gap.downstream_end > target_end => return Ok(None),
             Location::Between(gap) => gap,
         };
+
         let key = (partition.clone(), gap);
         if let Some(known) = self.translations.get(&key) {
             return Ok(Some(*known));
         }
+
         let mut consumed = self.source.scan(partition, gap.upstream_start..gap.upstream).await?;
         let remote = flow.remote_partition(partition);
         let mut copies =
             self.target.scan(&remote, gap.downstream_start..gap.downstream_end).await?;
+
         let mut translation = Translation { offset: gap.downstream_start, is_exact: true };
         while translation.is_exact
             && let Some(record) = consumed.next().await?
@@ -81,6 +84,7 @@ impl Locator {
                 None => translation.is_exact = false,
             }
         }
+
         self.source.stop().await?;
         self.target.stop().await?;
         Ok(Some(remember(&mut self.translations, key, translation)))
@@ -102,14 +106,17 @@ impl Locator {
                 Gap { downstream_start: gap.downstream_start.max(target_start), ..gap }
             }
         };
+
         let key = (partition.clone(), gap);
         if let Some(known) = self.presence.get(&key) {
             return Ok(*known);
         }
+
         let Some(record) = self.source.first(partition, gap.upstream..gap.upstream_end).await?
         else {
             return Ok(remember(&mut self.presence, key, gap.downstream_end >= target_start));
         };
+
         let remote = flow.remote_partition(partition);
         let mut copies =
             self.target.scan(&remote, gap.downstream_start..gap.downstream_end).await?;
@@ -117,6 +124,7 @@ impl Locator {
         while !is_present && let Some(copy) = copies.next().await? {
             is_present = copy.content == record.content;
         }
+
         self.target.stop().await?;
         Ok(remember(&mut self.presence, key, is_present))
     }

@@ -104,11 +104,13 @@ impl CheckpointTask {
             group_offsets(flow, self.admins.of(Cluster::Source), &group.id, PendingOffsets::Ignore)
                 .await?;
         offsets.retain(|source, _| flow.mirrors(&source.topic));
+
         let mut checkpoints = Vec::new();
         for (source, committed) in offsets {
             let key = (group.id.clone(), flow.remote_partition(&source));
             let Some(&Extent { start, end }) = self.round.extents.get(&key.1) else { continue };
             let upstream = committed.offset;
+
             // Translate the committed offset, taking into account the target end offset read for
             // this round of checkpoints. An offset sync can exceed that end offset if it was
             // written later or belongs to a deleted topic.
@@ -131,10 +133,12 @@ impl CheckpointTask {
                     )
                 }
             };
+
             // Drop offset metadata that has the source's topic id, or a consumer would mistake the
             // target topic for a recreated one.
             let has_topic_id = !LogPosition::from(&committed).topic_id.is_zero();
             let metadata = if has_topic_id { String::new() } else { committed.metadata };
+
             checkpoints.push(Checkpoint {
                 group: key.0,
                 target: key.1,
@@ -143,6 +147,7 @@ impl CheckpointTask {
                 metadata,
             });
         }
+
         Ok(checkpoints)
     }
 
@@ -152,6 +157,7 @@ impl CheckpointTask {
         let current =
             group_offsets(&self.flow, self.admins.of(Cluster::Target), group, PendingOffsets::Fail)
                 .await?;
+
         let key = |checkpoint: &Checkpoint| (group.to_owned(), checkpoint.target.clone());
         let is_due = |it: &&Checkpoint| match current
             .get(&it.target)
@@ -164,6 +170,7 @@ impl CheckpointTask {
         if due.is_empty() {
             return Ok(());
         }
+
         let offset = |it: &Checkpoint| CommittedOffset {
             offset: it.downstream,
             leader_epoch: -1,
@@ -203,6 +210,7 @@ impl CheckpointTask {
                 }
             }
         }
+
         Ok(())
     }
 

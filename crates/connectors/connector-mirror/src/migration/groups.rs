@@ -21,6 +21,7 @@ impl Monitor {
         let in_target = list_groups(&self.group_filter, self.admins.of(Cluster::Target)).await?;
         let active_in_target =
             BTreeSet::from_iter(in_target.into_iter().filter(has_members).map(|it| it.id));
+
         for group in
             self.admins.source.list_groups().await.map_err(|error| Cluster::Source.error(error))?
         {
@@ -28,6 +29,7 @@ impl Monitor {
                 status.omitted_groups.insert(group.id);
                 continue;
             }
+
             // For a group without members, fail on pending transactional offsets: it is not ready
             // to switch until its last transaction has ended.
             let pending =
@@ -36,6 +38,7 @@ impl Monitor {
                 group_offsets(&self.flow, self.admins.of(Cluster::Source), &group.id, pending)
                     .await?;
             offsets.retain(|partition, _| partitions.contains_key(partition));
+
             let state = if offsets.is_empty() {
                 continue;
             } else if has_members(&group) {
@@ -49,6 +52,7 @@ impl Monitor {
             };
             status.progress.groups.insert(group.id, state);
         }
+
         Ok(())
     }
 
@@ -68,6 +72,7 @@ impl Monitor {
         let commits =
             group_offsets(&self.flow, self.admins.of(Cluster::Target), group, PendingOffsets::Fail)
                 .await?;
+
         let mut differences = Vec::new();
         for ((partition, upstream), checkpoint) in offsets.iter().zip(checkpoints) {
             let upstream = upstream.offset;
@@ -82,10 +87,12 @@ impl Monitor {
             if next_offset < upstream.min(source.end) {
                 return Ok(GroupState::Waiting);
             }
+
             let location = self.syncs.locate(partition, upstream);
             let translation =
                 self.locator.translate(&self.flow, partition, location, target.end).await?;
             let expected = translation.map_or(target.start, |it| it.offset.max(target.start));
+
             // Treat the committed and the expected offset as equivalent if only transaction markers
             // lie between them.
             let between = committed.min(expected)..committed.max(expected);
@@ -106,6 +113,7 @@ impl Monitor {
                      switched, delete the group in the target."
                 ));
             }
+
             if target.start > 0
                 && expected == target.start
                 && !self.is_present(partition, upstream.max(source.start), target).await?
@@ -119,6 +127,7 @@ impl Monitor {
                     .insert(format!("Group {group} may read some records of {remote} again."));
             }
         }
+
         if differences.is_empty() {
             return Ok(GroupState::Ready);
         }

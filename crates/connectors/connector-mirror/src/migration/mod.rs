@@ -71,6 +71,7 @@ impl Request {
             ("emit.checkpoints.interval.seconds", "1"),
             ("sync.group.offsets.interval.seconds", "1"),
         ]);
+
         for (cluster, client) in [("source", &self.source), ("target", &self.target)] {
             shared.extend(
                 client
@@ -79,15 +80,18 @@ impl Request {
             );
         }
         shared.extend(self.settings.clone());
+
         let flow = checkpoint::flow(&shared, &context())?;
         let source_id = flow.cluster_id(Cluster::Source, Some(CONNECT_TIMEOUT)).await?;
         flow.cluster_id(Cluster::Target, Some(CONNECT_TIMEOUT)).await?;
+
         if !self.settings.contains_key("source.cluster.alias") {
             // Derive the source alias from the cluster id: source offsets are stored under the
             // alias, so it must be unique per source and independent of broker addresses.
             let id = source_id.replace(|it: char| !it.is_ascii_alphanumeric() && it != '_', "-");
             shared.insert("source.cluster.alias".to_owned(), format!("cluster-{id}"));
         }
+
         let name = shared
             .remove("name")
             .unwrap_or_else(|| format!("mirror-{}", shared["source.cluster.alias"]));

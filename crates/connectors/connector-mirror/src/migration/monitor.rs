@@ -175,18 +175,22 @@ impl Monitor {
                 .iter()
                 .map(|(partition, map)| (partition.clone(), map.downstream_end())),
         );
+
         let copies = topics::list_copies(&self.flow, &self.admins, topics.keys()).await?;
         let targets = topics::extents(&self.flow, self.admins.of(Cluster::Target), &copies).await?;
         let sources = topics::extents(&self.flow, self.admins.of(Cluster::Source), topics).await?;
+
         status.progress.topics = topics.len();
         status.progress.partitions =
             topics.values().map(|topic| topic.partition_count as usize).sum();
         status.is_settled = sources.len() == status.progress.partitions;
+
         let mut partitions = BTreeMap::new();
         for (partition, &source) in &sources {
             let remote = self.flow.remote_partition(partition);
             let target = targets.get(&remote).copied();
             let position = Position::read(stored.get(&source_partition(&self.flow, partition)));
+
             // Ignore the mirror task's stored position if it is outdated: the topic was recreated
             // or truncated, or unread records were deleted, and the task has not noticed yet.
             let is_outdated = position.next_offset > 0
@@ -198,9 +202,11 @@ impl Monitor {
                             .is_none_or(|copy| copy.id != position.target_topic_id)));
             let next_offset =
                 if is_outdated { source.start } else { position.next_offset.max(source.start) };
+
             status.progress.total += source.end - source.start;
             status.progress.lag += source.end - next_offset;
             let mirrored = MirroredPartition { source, target, next_offset };
+
             if let Some((_, cause)) =
                 position.stopped.as_ref().filter(|(time_ms, _)| *time_ms >= self.started_ms)
             {
@@ -209,14 +215,17 @@ impl Monitor {
                     .insert(partition.clone(), MirroredPartition { target: None, ..mirrored });
                 continue;
             }
+
             let goal = self
                 .previous
                 .get(partition)
                 .map_or(source.end, |previous| previous.end.min(source.end));
             status.is_settled &= target.is_some() && !is_outdated && next_offset >= goal;
+
             if !is_outdated {
                 describe_history(partition, &position, status);
                 let synced_end = synced_ends.get(partition).copied().unwrap_or(0);
+
                 // Detect other producers' records in the target, allowing for one transaction
                 // marker after the last mirrored record.
                 if next_offset == source.end
@@ -229,8 +238,10 @@ impl Monitor {
                 }
                 status.differences.extend(self.find_loss(partition, mirrored, synced_end).await?);
             }
+
             partitions.insert(partition.clone(), mirrored);
         }
+
         status.progress.is_caught_up = status.is_settled && status.failures.is_empty();
         if status.is_settled {
             status.notes.extend(
@@ -238,6 +249,7 @@ impl Monitor {
             );
             status.notes.extend(replication_notes(&self.flow, topics, &copies));
         }
+
         self.previous = sources;
         Ok(partitions)
     }
@@ -256,6 +268,7 @@ impl Monitor {
         if next_offset == source.start || !self.flow.is_migration() {
             return Ok(None);
         }
+
         if target.end < synced_end
             || self.syncs.state().get(partition).is_some_and(|map| map.was_truncated)
         {
@@ -270,12 +283,14 @@ impl Monitor {
                 )
             }));
         }
+
         let retention = self.settings.retention.get(&partition.topic).copied().unwrap_or_default();
         if (retention.is_compacted && target.start == 0)
             || self.is_present(partition, source.start, target).await?
         {
             return Ok(None);
         }
+
         // Do not count records older than the retention time as lost, because the two clusters
         // delete them at different times.
         if let Some(retention_ms) = retention.time_ms {
@@ -291,6 +306,7 @@ impl Monitor {
                 return Ok(None);
             }
         }
+
         Ok(Some(format!(
             "The target has deleted records of {partition} that the source still has. Check its \
              retention. {COPY_AGAIN}"

@@ -17,10 +17,12 @@ pub(super) async fn list(flow: &Flow, admins: &Admins) -> Result<Vec<String>> {
     if !omitted.is_empty() {
         notes.push(format!("These topics are not mirrored: {}.", omitted.join(", ")));
     }
+
     let given = &flow.config.properties;
     let copies_acls = given.get("sync.topic.acls.enabled").is_none_or(|it| it.trim() == "true");
     let acls = if copies_acls { "ACLs other than those to read topics" } else { "ACLs" };
     notes.push(format!("Users, quotas, group settings and {acls} are not mirrored."));
+
     if !flow.is_migration() {
         notes.push(
             "The target's records are not checked, because of transforms or \
@@ -28,6 +30,7 @@ pub(super) async fn list(flow: &Flow, admins: &Admins) -> Result<Vec<String>> {
                 .to_owned(),
         );
     }
+
     if let Some(name) = given.get("name")
         && process_count(admins, name).await? > 1
     {
@@ -37,6 +40,7 @@ pub(super) async fn list(flow: &Flow, admins: &Admins) -> Result<Vec<String>> {
              name=NAME."
         ));
     }
+
     Ok(notes)
 }
 

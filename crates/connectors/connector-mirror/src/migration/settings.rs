@@ -131,6 +131,7 @@ pub async fn apply_settings(connector: &Properties) -> Result<Outcome> {
     let admins = Admins::new(&flow)?;
     let topics = topics::list(&flow, admins.of(Cluster::Source), |name| flow.mirrors(name)).await?;
     let copies = topics::list_copies(&flow, &admins, topics.keys()).await?;
+
     let mut outcome = Outcome::for_topics(&flow, &topics, &copies);
     for (Difference { name, source, target }, remotes) in
         Comparison::read(&flow, &admins, &topics).await?.differences
@@ -156,5 +157,6 @@ pub async fn apply_settings(connector: &Properties) -> Result<Outcome> {
             }
         }
     }
+
     fail_on_warning(&flow).map(|()| outcome)
 }

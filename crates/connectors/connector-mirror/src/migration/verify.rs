@@ -31,17 +31,21 @@ pub async fn verify(connector: &Properties) -> Result<Outcome> {
     if flow.naming.is_identity {
         admins.refuse_same_cluster().await?;
     }
+
     let topics = topics::list(&flow, admins.of(Cluster::Source), |name| flow.mirrors(name)).await?;
     let copies = topics::list_copies(&flow, &admins, topics.keys()).await?;
     let retention = Comparison::read(&flow, &admins, &topics).await?.retention;
     let sources = topics::extents(&flow, admins.of(Cluster::Source), &topics).await?;
     let targets = topics::extents(&flow, admins.of(Cluster::Target), &copies).await?;
+
     let mut source_scanner = Scanner::new(&flow, Cluster::Source)?;
     let mut target_scanner = Scanner::new(&flow, Cluster::Target)?;
     let mut outcome = Outcome::for_topics(&flow, &topics, &copies);
+
     for (partition, source) in sources {
         let remote = flow.remote_partition(&partition);
         let Some(target) = targets.get(&remote) else { continue };
+
         let is_compacted = retention.get(&partition.topic).is_some_and(|it| it.is_compacted);
         let summarize = async |scan: Scan<'_>| {
             if is_compacted { latest_values(scan).await } else { in_order(scan, 0).await }
@@ -49,6 +53,7 @@ pub async fn verify(connector: &Properties) -> Result<Outcome> {
         let original =
             summarize(source_scanner.scan(&partition, source.start..source.end).await?).await?;
         let copy = summarize(target_scanner.scan(&remote, target.start..target.end).await?).await?;
+
         let unit = if is_compacted { "keys" } else { "records" };
         let count = original.records;
         let older = copy.records.saturating_sub(count);
@@ -72,6 +77,7 @@ pub async fn verify(connector: &Properties) -> Result<Outcome> {
             ));
         }
     }
+
     fail_on_warning(&flow).map(|()| outcome)
 }
 

@@ -34,17 +34,20 @@ pub(super) async fn sync(flow: &Flow, admins: &Admins, copied: &mut Vec<AclBindi
             flow.tolerate(Cluster::Source, "Cannot read ACLs (sync.topic.acls.enabled)", outcome)?
         }
     };
+
     let mut acls =
         Vec::from_iter(described.into_iter().flatten().filter_map(|acl| of_target(flow, acl)));
     if acls.is_empty() {
         return Ok(());
     }
+
     acls.sort_unstable();
     let requested = acls.clone();
     let created = admins.target.run(async move |admin| {
         admin.create_acls(requested).await?.into_iter().try_for_each(|(_, outcome)| outcome)
     });
     let created = created.await.flatten();
+
     if created.is_ok() {
         for acl in acls.iter().filter(|acl| copied.binary_search(acl).is_err()) {
             tracing::info!(

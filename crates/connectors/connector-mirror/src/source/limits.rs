@@ -102,8 +102,10 @@ impl Limits {
             .sum();
         let bytes =
             (BATCH_OVERHEAD + length(record.key()) + length(record.value()) + headers) as i64;
+
         let age_ms = if record.timestamp() < 0 { 0 } else { now_ms - record.timestamp() };
         let codec = record.batch_info().codec;
+
         Some(if bytes > self.max_request_bytes {
             WriteBlocker::Permanent(format!(
                 "the record has {bytes} bytes. Raise {MAX_REQUEST_SIZE} and \
@@ -143,6 +145,7 @@ pub(super) async fn change(
     value: &str,
 ) -> Result<(), Error> {
     topic_settings::set(admin, topic, &[(name, Some(value))]).await?;
+
     let resource = DescribeConfigsResource {
         resource_type: ResourceType::Topic as i8,
         resource_name: topic.to_owned(),
@@ -155,6 +158,7 @@ pub(super) async fn change(
             let target = Target::Node(broker.id);
             let response =
                 admin.run(async move |admin| admin.call(&target, &request).await).await??;
+
             if response
                 .results
                 .iter()
@@ -166,6 +170,7 @@ pub(super) async fn change(
             sleep(PROPAGATION_INTERVAL).await;
         }
     }
+
     // Wait once more, because a broker reports a new topic setting shortly before its logs apply
     // it.
     sleep(PROPAGATION_INTERVAL).await;

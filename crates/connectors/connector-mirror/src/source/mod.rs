@@ -91,6 +91,7 @@ impl Connector for MirrorSource {
         if !flow.config.is_enabled {
             return Ok(Vec::new());
         }
+
         let admins = Admins::new(&flow)?;
         if flow.naming.is_identity {
             admins.refuse_same_cluster().await?;
@@ -99,9 +100,11 @@ impl Connector for MirrorSource {
             let (cluster, topic) = flow.offset_syncs();
             flow.ensure_internal_topic(cluster, &topic, &config.sync_replicas).await?;
         }
+
         let topics = topics::prepare_target(&flow, &config, &admins).await?;
         let names = Vec::from_iter(topics.iter().map(|topic| topic.name.clone()));
         let copies = topics::list_copies(&flow, &admins, &names).await?;
+
         let ids = |topic: &topics::Topic| match copies.get(&flow.naming.remote(&topic.name)) {
             Some(copy) if flow.is_migration() => format!("{}:{}", topic.id, copy.id),
             _ => topic.id.to_string(),
@@ -109,12 +112,14 @@ impl Connector for MirrorSource {
         let partitions = Vec::from_iter(
             topics.iter().flat_map(|topic| topic.partitions().map(|it| (it, ids(topic)))),
         );
+
         let task_count = max_tasks.min(partitions.len());
         let task = |index: usize| {
             let own = partitions.iter().skip(index).step_by(task_count);
             let (names, mut ids): (Vec<_>, Vec<_>) =
                 own.map(|(partition, id)| (partition.to_string(), id.as_str())).unzip();
             ids.dedup();
+
             let settings = [
                 (ASSIGNED_PARTITIONS, names.join(",")),
                 (TOPIC_IDS, ids.join(",")),
@@ -122,6 +127,7 @@ impl Connector for MirrorSource {
             ];
             settings.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
         };
+
         Ok((0..task_count).map(task).collect())
     }
 

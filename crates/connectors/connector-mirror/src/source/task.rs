@@ -71,11 +71,13 @@ impl MirrorTask {
             config.assigned_partitions.iter().map(String::as_str).map(parse).collect();
         let mut partitions = partitions
             .ok_or_else(|| ConnectError::config(format!("{ASSIGNED_PARTITIONS} is malformed.")))?;
+
         let flow = Arc::new(Flow::new(&config.flow, context));
         let admins = &Arc::new(Admins::new(&flow)?);
         let existing =
             topics::list(&flow, admins.of(Cluster::Source), |name| flow.mirrors(name)).await?;
         partitions.retain(|it| existing.contains_key(&it.topic));
+
         let state =
             |topic: &str| TopicState { remote: flow.naming.remote(topic).into(), limits: None };
         let topics =
@@ -87,6 +89,7 @@ impl MirrorTask {
             .topics
             .emits_syncs
             .then(|| SyncWriter::new(&flow, config.max_sync_lag, source_topics));
+
         let position = |it: &TopicPartition| Position {
             stopped: None,
             ..Position::read(offsets.get(&source_partition(&flow, it)))
@@ -108,14 +111,17 @@ impl MirrorTask {
             _background: copy_settings_and_acls(&flow, config, admins, &partitions),
             flow,
         };
+
         task.consumer.report_discontinuities().await.map_err(source_error)?;
         task.consumer.assign(partitions).await.map_err(source_error)?;
         if task.flow.is_migration() {
             task.read_limits().await?;
             task.check_copies().await?;
         }
+
         task.apply_reset_policy(offsets).await?;
         task.seek(&existing).await?;
+
         tracing::info!(
             topics = task.topics.len(),
             partitions = task.positions.len(),
@@ -239,6 +245,7 @@ impl MirrorTask {
         else {
             return Ok(None);
         };
+
         let now_ms = now_ms();
         for (index, record) in records.iter().enumerate() {
             while let Some(obstacle) = limits.obstacle(record, now_ms) {
@@ -246,6 +253,7 @@ impl MirrorTask {
                     WriteBlocker::Setting(name, value) => (name, value),
                     WriteBlocker::Permanent(cause) => return Ok(Some((index, cause))),
                 };
+
                 match limits::change(&self.admins.target, remote, name, &value).await {
                     Ok(()) => {}
                     Err(error) if error.retriable() => return Err(Cluster::Target.error(error)),
@@ -263,6 +271,7 @@ impl MirrorTask {
                 limits.set(name, &value);
             }
         }
+
         Ok(None)
     }
 
@@ -319,6 +328,7 @@ impl SourceTask for MirrorTask {
             sleep(POLL_TIMEOUT).await;
             return Ok(batch);
         }
+
         match self.consumer.poll_batch(POLL_TIMEOUT).await {
             Ok(polled) => {
                 let consumed = Vec::from_iter(polled.records());
@@ -332,6 +342,7 @@ impl SourceTask for MirrorTask {
                 None => return Err(source_error(error)),
             },
         }
+
         // Periodically store the consumer's positions, which also advance past transaction markers
         // and aborted records. Otherwise a transactional topic would always appear to lag.
         if self.position_check.take() {
@@ -342,12 +353,14 @@ impl SourceTask for MirrorTask {
                 }
             }
         }
+
         for partition in std::mem::take(&mut self.changed) {
             batch.offsets.set(
                 source_partition(&self.flow, &partition),
                 self.positions[&partition].to_fields(),
             );
         }
+
         Ok(batch)
     }
 
@@ -374,9 +387,11 @@ fn copy_settings_and_acls(
     let rules = SettingRules::new(flow, config);
     let mut settings_timer = Timer::new(config.settings_interval);
     let mut acls_timer = Timer::new(config.acls_interval.filter(|_| flow.context.task_id() == 0));
+
     let flow = Arc::clone(flow);
     let admins = Arc::clone(admins);
     let mut tasks = JoinSet::new();
+
     let copy = async move {
         // Only warn if syncing topic settings or ACLs fails, so that records keep being mirrored.
         // The next interval retries.
@@ -392,6 +407,7 @@ fn copy_settings_and_acls(
             settings_timer.wait().await;
         }
     };
+
     tasks.spawn(copy.in_current_span());
     tasks
 }

@@ -76,6 +76,7 @@ pub(crate) async fn list(
     if names.is_empty() {
         return Ok(topics);
     }
+
     let described = admin.run(async move |admin| admin.describe_topics(&names).await).await;
     for (name, outcome) in described.flatten().map_err(|error| cluster.error(error))? {
         if let Some(it) =
@@ -97,6 +98,7 @@ pub(crate) async fn list(
             );
         }
     }
+
     Ok(topics)
 }
 
@@ -137,6 +139,7 @@ pub(super) async fn prepare_target(
         topics.into_values().map(|topic| (flow.naming.remote(&topic.name), topic)),
     );
     let existing = list(flow, admins.of(Cluster::Target), |name| topics.contains_key(name)).await?;
+
     let missing = topics
         .iter()
         .filter(|(remote, _)| !existing.contains_key(*remote))
@@ -144,6 +147,7 @@ pub(super) async fn prepare_target(
     let settings =
         topic_settings::describe(flow, admins.of(Cluster::Source), missing.collect()).await?;
     let rules = SettingRules::new(flow, config);
+
     let mut prepared = Vec::new();
     for (remote, topic) in topics {
         let outcome = match (existing.get(&remote), settings.get(&topic.name)) {
@@ -166,9 +170,11 @@ pub(super) async fn prepare_target(
             }
             (None, None) => continue,
         };
+
         let what = format!("Topic {} is not mirrored", topic.name);
         prepared.extend(flow.tolerate(Cluster::Target, &what, outcome)?.map(|()| topic));
     }
+
     Ok(prepared)
 }
 
@@ -182,6 +188,7 @@ async fn create(
 ) -> Result<(), Error> {
     topic.replication_factor = flow.replicas(&config.replicas, admin).await?;
     let mut outcome = admin.create_topic(topic.clone()).await;
+
     if outcome.as_ref().is_err_and(topic_settings::is_refusal) {
         for setting in std::mem::take(&mut topic.configs) {
             let mut attempt = topic.clone();
@@ -197,8 +204,10 @@ async fn create(
                 Some(error) => return Err(error),
             }
         }
+
         outcome = admin.create_topic(topic.clone()).await;
     }
+
     if outcome.is_ok() {
         info!(topic = topic.name, partitions = topic.partitions, "created a topic in the target");
     }

@@ -253,9 +253,11 @@ fn typed(document: Document) -> Result<Bson, SyntaxError> {
     if document.len() > 2 || !document.keys().next().is_some_and(|name| name.starts_with('$')) {
         return Ok(Bson::Document(document));
     }
+
     let mut members: Vec<(&str, &Bson)> =
         document.iter().map(|(name, value)| (name.as_str(), value)).collect();
     members.sort_by_key(|(name, _)| *name);
+
     let call = |name, argument| constructor(name, std::slice::from_ref(argument));
     let value = match members[..] {
         [("$oid", id)] => call("ObjectId", id),
@@ -293,6 +295,7 @@ fn typed(document: Document) -> Result<Bson, SyntaxError> {
         [("$undefined", _)] => Some(Bson::Undefined),
         _ => return Ok(Bson::Document(document)),
     };
+
     value.ok_or_else(|| SyntaxError::InvalidTypedValue { name: members[0].0.to_owned() })
 }
 

@@ -115,6 +115,7 @@ impl Writer {
             RawBsonRef::MaxKey => self.out.push_str(r#"{"$maxKey": 1}"#),
             RawBsonRef::DbPointer(_) => self.pointer(value)?,
         }
+
         Ok(())
     }
 

@@ -51,6 +51,7 @@ impl Processor {
         ids: &IdStrategy,
     ) -> Result<Self, Problem> {
         let paths = |part| &config.projections.of(part).paths;
+
         Ok(match class {
             ProcessorClass::AddId => {
                 Self::AddId { strategy: ids.clone(), overwrites: config.overwrites_ids }
@@ -112,6 +113,7 @@ impl Processor {
                 value.get_mut(field).into_iter().for_each(convert_time)
             }
         }
+
         Ok(())
     }
 }

@@ -36,6 +36,7 @@ impl Settings {
         let declaration = SinkConfig::declaration();
         let definition = SinkConfig::declaration().config_def();
         let config = declaration.parse(properties)?;
+
         let mut by_topic: BTreeMap<String, Properties> = BTreeMap::new();
         for (name, value) in config.overrides.clone() {
             // An override is named `TOPIC.SETTING`. Both parts can contain dots, so try each dot as
@@ -50,17 +51,20 @@ impl Settings {
                     "It does not end with a setting that a topic can override",
                 ));
             };
+
             by_topic
                 .entry(topic.to_owned())
                 .or_insert_with(|| properties.clone())
                 .insert(setting.to_owned(), value);
         }
+
         let topics = &config.topics;
         let has_default =
             topics.is_empty() || topics.iter().any(|topic| !by_topic.contains_key(topic));
         let parse = |(topic, properties)| {
             Ok((topic, TopicSettings::parse(&declaration.parse(&properties)?)?))
         };
+
         Ok(Self {
             deployment: config.connection.deployment(context)?,
             skips_bad_records: skips_bad_records(&config)?,
@@ -183,6 +187,7 @@ impl TopicSettings {
                 "Missing required configuration \"database\" which has no default value.",
             ));
         }
+
         let ids = IdStrategy::parse(config)?;
         let time_series = time_series(config);
         if *config.deletes && !ids.uses_key() {
@@ -191,6 +196,7 @@ impl TopicSettings {
                 .invalid("It needs a document.id.strategy that uses the record's key")
                 .into());
         }
+
         let (action, has_business_key) = match config.write_model {
             WriteModel::Default if time_series.is_some() => (Action::Insert, false),
             WriteModel::Insert => (Action::Insert, false),
@@ -202,6 +208,7 @@ impl TopicSettings {
             WriteModel::Delete => (Action::DeleteByRecordKey, false),
             WriteModel::DeleteByBusinessKey => (Action::Delete, true),
         };
+
         Ok(Self {
             database: Name::parse(config, config.database.as_ref(), &config.database_fields)?,
             collection: Name::parse(config, config.collection.as_ref(), &config.collection_fields)?,
@@ -253,6 +260,7 @@ impl TopicSettings {
                 .ok_or_else(|| ConnectError::data("The value has no _id after its processors."))?;
             self.key(id, self.has_business_key)
         };
+
         match self.action {
             Action::Insert => Write::insert(&value),
             Action::Replace => Write::replace(key(&mut value)?, value),

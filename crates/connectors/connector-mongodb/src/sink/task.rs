@@ -112,11 +112,13 @@ impl SinkTask for Task {
                 Err(error) => self.writer.reject(put, index, record, error.message())?,
             }
         }
+
         // Group the writes by collection. The sort is stable, because the order within a collection
         // matters.
         planned.sort_by(|left, right| left.namespace.cmp(&right.namespace));
         let prefixes = prefixes(&Vec::from_iter(planned.iter().map(|it| it.index)));
         planned.iter_mut().zip(prefixes).for_each(|(planned, prefix)| planned.prefix = prefix);
+
         let is_same_command = |left: &PlannedWrite<'_>, right: &PlannedWrite<'_>| {
             left.namespace == right.namespace && left.write.command == right.write.command
         };
@@ -125,6 +127,7 @@ impl SinkTask for Task {
                 return Ok(put.defer());
             }
         }
+
         Ok(Durable::All)
     }
 }
@@ -173,6 +176,7 @@ impl Writer {
         if let Some(options) = &settings.time_series {
             self.create_series(&run[0].namespace, options).await?;
         }
+
         let mut limit = settings.batch_size;
         while !run.is_empty() {
             let mut bytes = 0;
@@ -181,6 +185,7 @@ impl Writer {
                 bytes <= MAX_COMMAND_BYTES
             });
             let count = fitting.count().max(1);
+
             let (done, refusal) = match self.send(&run[..count]).await? {
                 Outcome::Written => (count, None),
                 Outcome::Refused { statement, message } => {
@@ -194,6 +199,7 @@ impl Writer {
                 let PlannedWrite { index, record, .. } = run[done - 1];
                 self.reject(put, index, record, &format!("MongoDB refuses the record: {message}"))?;
             }
+
             // Halve the bulk write size after a rejection and double it after a success, so that
             // many bad records do not cause the same statements to be resent repeatedly.
             limit = if done == count {
@@ -201,9 +207,11 @@ impl Writer {
             } else {
                 (count / 2).max(1)
             };
+
             put.acknowledge(run[..done].iter().rev().find_map(|it| it.prefix).unwrap_or(0));
             let may_yield = run[..done].last().is_some_and(|it| it.prefix.is_some());
             run = &run[done..];
+
             self.command_count += 1;
             if let Some((_, pause)) =
                 settings.rate_limit.filter(|(every, _)| self.command_count.is_multiple_of(*every))
@@ -214,6 +222,7 @@ impl Writer {
                 return Ok(ControlFlow::Break(()));
             }
         }
+
         Ok(ControlFlow::Continue(()))
     }
 
@@ -274,13 +283,16 @@ fn outcome(response: &Document) -> Result<Outcome> {
             ConnectError::fatal(message)
         }
     };
+
     if let Ok(error) = response.get_document("writeConcernError") {
         return Err(failure(describe(error)));
     }
+
     let errors = response.get_array("writeErrors").ok();
     let Some(error) = errors.and_then(|errors| errors.first()?.as_document()) else {
         return Ok(Outcome::Written);
     };
+
     match describe(error) {
         (code, message) if is_transient(code) || TARGET_CODES.contains(&code) => {
             Err(failure((code, message)))

@@ -49,9 +49,11 @@ impl Snapshot {
             position.collection.as_ref().is_none_or(|first| order(it) >= order(first))
         });
         namespaces.sort_by(|left, right| order(left).cmp(&order(right)));
+
         let mut remaining = VecDeque::new();
         for namespace in namespaces {
             let Some(stages) = format.snapshot_stages(&namespace) else { continue };
+
             let mut pipeline = Vec::new();
             if let Some(last) =
                 position.last.as_ref().filter(|_| position.collection.as_ref() == Some(&namespace))
@@ -64,8 +66,10 @@ impl Snapshot {
             }
             pipeline.push(doc! { "$sort": { "_id": 1 } });
             pipeline.extend(stages);
+
             remaining.push_back((namespace, pipeline));
         }
+
         let read_concern = read_concern(client).await.map_err(|error| classify(&error))?;
         Ok(Self {
             remaining,
@@ -86,6 +90,7 @@ impl Snapshot {
         if self.current.as_ref().is_none_or(|(_, cursor)| cursor.is_exhausted) {
             self.open_next(client).await.map_err(|error| classify(&error))?;
         }
+
         let Some((namespace, cursor)) = &mut self.current else {
             if let Some((namespace, document)) = self.held.take() {
                 format.read(&namespace, &document, true, out)?;
@@ -94,6 +99,7 @@ impl Snapshot {
             return Ok(());
         };
         cursor.fill().await.map_err(|error| classify(&error))?;
+
         let mut bytes = 0;
         let mut count = 0;
         let mut last = None;
@@ -106,6 +112,7 @@ impl Snapshot {
                 format.read(namespace, document, false, out)?;
             }
         }
+
         if let Some(progress) = &mut self.progress {
             progress.done += count;
         }

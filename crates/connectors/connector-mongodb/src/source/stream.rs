@@ -53,6 +53,7 @@ impl StreamSpec {
             Some(Resume::At(time)) => options.insert("startAtOperationTime", *time),
             None => None,
         };
+
         let (database, target) = match &self.scope {
             Scope::Deployment => {
                 options.insert("allChangesForCluster", true);
@@ -63,6 +64,7 @@ impl StreamSpec {
                 (namespace.database.as_str(), namespace.collection.as_str().into())
             }
         };
+
         let mut pipeline = vec![doc! { "$changeStream": options }];
         pipeline.extend(self.stages.iter().cloned());
         let is_supported = wire_version >= FIRST_WIRE_VERSION_THAT_SPLITS;
@@ -71,6 +73,7 @@ impl StreamSpec {
         if splits && !pipeline.iter().any(|stage| stage.contains_key(SPLIT_STAGE)) {
             pipeline.push(doc! { SPLIT_STAGE: {} });
         }
+
         // Request an empty first batch, whose resume token is the change stream's start position.
         let mut command =
             doc! { "aggregate": target, "pipeline": pipeline, "cursor": { "batchSize": 0 } };

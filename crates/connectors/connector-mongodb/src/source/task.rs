@@ -35,6 +35,7 @@ pub struct Task {
 impl Task {
     pub async fn start(source: Source, offsets: &SourceOffsets, context: Context) -> Result<Self> {
         let connection = source.deployment.connect().await?;
+
         let stored = match offsets.get(&source.format.partition()) {
             Some(offset) => source.format.position(offset)?,
             None => None,
@@ -51,6 +52,7 @@ impl Task {
             }
             _ => current_position(&connection, &source).await?,
         };
+
         if source.stream.looks_up_documents() && source.snapshot_mode != SnapshotMode::InitialOnly {
             context.warn(LOOKUP_WARNING);
         }
@@ -59,6 +61,7 @@ impl Task {
             needs_snapshot = position.snapshot.is_some(),
             "connected to MongoDB"
         );
+
         let last_heartbeat = Instant::now();
         Ok(Self {
             source,

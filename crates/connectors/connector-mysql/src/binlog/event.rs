@@ -93,6 +93,7 @@ impl<'a> Message<'a> {
             Rows::parse(data, first_type == 30, operation == Operation::Update)
                 .map(|rows| Self::Rows(operation, rows))
         };
+
         Some(match event_type {
             2 => Self::Query(Query::new(&event.read_event().ok()?)),
             4 => {

@@ -55,7 +55,9 @@ impl Metadata {
             .position(|column| column.family() == Family::Unknown)
             .unwrap_or(columns.len());
         let columns = &mut columns[..known];
+
         self.correct_signedness(columns);
+
         let is_string = |column: &&mut Column| match column.family() {
             Family::Text
             | Family::Binary
@@ -66,9 +68,11 @@ impl Metadata {
             _ => false,
         };
         self.correct_charsets(TEXT_COLLATIONS, columns.iter_mut().filter(is_string), charsets);
+
         let has_labels =
             |column: &&mut Column| matches!(column.family(), Family::Enum | Family::Set);
         self.correct_charsets(LABEL_COLLATIONS, columns.iter_mut().filter(has_labels), charsets);
+
         for (field, family) in [(SET_LABELS, Family::Set), (ENUM_LABELS, Family::Enum)] {
             let mut reader = self.field(field);
             let lists = from_fn(|| {
@@ -89,6 +93,7 @@ impl Metadata {
 
     fn correct_signedness(&self, columns: &mut [Column]) {
         use Family::{Boolean, Decimal, Double, Float, Integer, Real, Year};
+
         let bits = self
             .field(SIGNEDNESS)
             .rest()
@@ -98,6 +103,7 @@ impl Metadata {
             matches!(it.family(), Boolean | Integer { .. } | Float | Real | Double | Decimal | Year)
         });
         let numbers: Vec<_> = numbers.collect();
+
         // Not every server version logs a signedness bit for YEAR columns. Leave the columns
         // unchanged if their declared signedness matches the binlog's bits with YEAR columns
         // excluded.
@@ -112,6 +118,7 @@ impl Metadata {
         {
             return;
         }
+
         for (column, is_unsigned) in numbers.into_iter().zip(bits) {
             if matches!(column.family(), Integer { .. }) && column.is_unsigned() != is_unsigned {
                 column.type_name.truncate(column.type_name.find(' ').unwrap_or(usize::MAX));

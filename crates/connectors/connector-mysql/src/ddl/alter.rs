@@ -11,6 +11,7 @@ impl Definition {
         let mut table = Self { columns: Vec::new(), ..self.clone() };
         table.keep_columns(self, alterations)?;
         table.place_columns(self, alterations)?;
+
         for alteration in alterations {
             match alteration {
                 Alteration::UniqueKey { .. } => table.has_unique_key = true,
@@ -37,10 +38,12 @@ impl Definition {
                 _ => {}
             }
         }
+
         for column in table.columns.iter_mut().filter(|column| column.has_charset()) {
             column.charset.get_or_insert_with(|| table.charset.clone());
         }
         table.add_keys(alterations);
+
         let has_charsets = table.columns.iter().all(|column| column.charset.as_deref() != Some(""));
         has_charsets.then_some(table)
     }
@@ -51,6 +54,7 @@ impl Definition {
         let mut columns: Vec<Option<Column>> = old.columns.iter().cloned().map(Some).collect();
         let mut names: Vec<Option<&str>> =
             old.columns.iter().map(|column| Some(column.name.as_str())).collect();
+
         for alteration in alterations {
             match alteration {
                 Alteration::Drop { name, if_exists } => match old.position(name) {
@@ -77,6 +81,7 @@ impl Definition {
                 _ => {}
             }
         }
+
         for key in
             self.unique_indexes.iter_mut().map(|index| &mut index.columns).chain([&mut self.key])
         {
@@ -86,6 +91,7 @@ impl Definition {
                 .collect();
         }
         self.unique_indexes.retain(|index| !index.columns.is_empty());
+
         self.columns = columns.into_iter().flatten().collect();
         Some(())
     }

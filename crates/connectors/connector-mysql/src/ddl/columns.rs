@@ -54,11 +54,13 @@ impl Parser<'_> {
             Some(name) => (*name).to_owned(),
             None => self.name()?.to_ascii_uppercase(),
         };
+
         let mut arguments = Vec::new();
         if self.eat_symbol('(') {
             arguments = self.list(Self::name)?;
             self.eat_symbol(')').then_some(())?;
         }
+
         let number =
             |index: usize| arguments.get(index).map(|text| text.parse().unwrap_or(i32::MAX));
         (column.length, column.scale) = match column.family() {
@@ -74,12 +76,14 @@ impl Parser<'_> {
             column.labels =
                 arguments.iter().map(|label| label.trim_end_matches(' ').to_owned()).collect();
         }
+
         if ["NATIONAL", "NCHAR", "NVARCHAR"]
             .iter()
             .any(|prefix| column.type_name.starts_with(prefix))
         {
             column.charset = Some("utf8".to_owned());
         }
+
         let mut suffix = "";
         while self.is_at_any("SIGNED UNSIGNED ZEROFILL") {
             let word = self.take()?;
@@ -131,6 +135,7 @@ impl Parser<'_> {
         } else if self.eat_any("COLUMN_FORMAT STORAGE") || self.position() == start {
             self.skip();
         }
+
         Some(())
     }
 

@@ -167,6 +167,7 @@ impl Schemas {
         let database = |charset: &str| {
             Some(Arc::new(Definition { charset: charset.to_owned(), ..Definition::default() }))
         };
+
         match statement {
             Statement::CreateDatabase { name, charset, if_missing } => {
                 vec![self.create(&TableId::of_database(name), *if_missing, database(charset))]

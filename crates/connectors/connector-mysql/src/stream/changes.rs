@@ -75,12 +75,14 @@ impl Changes {
         (self.source.offset, self.end) = extent(event).unwrap_or((self.source.offset, self.end));
         self.source.time_us = self.commit_time_us.unwrap_or_else(|| time_us(event));
         (self.source.server_id, self.source.row) = (event.header().server_id(), 0);
+
         let unreadable = |setting| {
             ConnectError::fatal(format!(
                 "The binary log has an event that was written with {setting}, which is not \
                  supported."
             ))
         };
+
         match message {
             Message::Rotate { file, position } => {
                 self.transactions.rotate(&file, position);
@@ -137,6 +139,7 @@ impl Changes {
             | Message::Heartbeat
             | Message::Other => {}
         }
+
         self.transactions.count_event();
         Ok(())
     }
@@ -189,6 +192,7 @@ impl Changes {
     fn statement(&mut self, query: &Query, schemas: &mut Schemas, batch: &mut Batch) -> Result<()> {
         let session = self.session.clone();
         let (sql, statement) = query.statement(&session.server);
+
         match &statement {
             Statement::Truncate(id) if session.settings.captures(id) => {
                 self.incremental.table_changed(id);
@@ -214,11 +218,13 @@ impl Changes {
             }
             _ => {}
         }
+
         warn_of_replaced_tables(&schemas.replaced_by(&statement), &session);
         for id in statement.targets() {
             self.tables.forget(&id);
             self.incremental.table_changed(&id);
         }
+
         for (index, change) in schemas.apply(&statement).iter().enumerate() {
             if let Some(topic) =
                 session.schema_changes.as_ref().filter(|_| session.settings.tracks(&change.id))
@@ -266,12 +272,14 @@ impl Changes {
         let Some(captured) = self.tables.captured(rows.table_number)?.filter(|_| is_wanted) else {
             return Ok(());
         };
+
         if !rows.has_all_columns {
             return Err(ConnectError::fatal(format!(
                 "A change of {} lacks columns. Every session needs binlog_row_image=FULL.",
                 captured.table.id
             )));
         }
+
         batch.bytes += event.data().len();
         let mut cells = Vec::new();
         while !rows.images.rest().is_empty() {
@@ -284,8 +292,10 @@ impl Changes {
                 places.extend(self.incremental.place(&captured.table, &cells)?);
                 captured.table.convert(&cells)
             };
+
             let old = (operation != Operation::Create).then(&mut image).transpose()?;
             let new = (operation != Operation::Delete).then(image).transpose()?;
+
             if i64::from(self.source.row) >= sent {
                 if captured.is_signal_table && operation == Operation::Create {
                     self.signals.extend(new.iter().map(|(_, row)| row.clone()));
@@ -295,6 +305,7 @@ impl Changes {
                     self.send(&captured.table, change, batch);
                 }
             }
+
             self.source.row += 1;
         }
         Ok(())

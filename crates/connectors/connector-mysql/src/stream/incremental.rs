@@ -172,6 +172,7 @@ impl Incremental {
             }
             Some((chunk, _)) => chunk?,
         };
+
         let source = Source {
             time_us: now_us(),
             snapshot: Some(SnapshotMarker::Incremental),
@@ -190,11 +191,13 @@ impl Incremental {
                 &mut batch.records,
             );
         }
+
         session.context.set_progress(Some(Progress {
             description: format!("incremental snapshot of {}", current.table.id),
             done: current.sent_rows,
             total: Some(current.estimated_rows.max(current.sent_rows)),
         }));
+
         if chunk.last_key.is_none() {
             self.current = None;
         }
@@ -268,6 +271,7 @@ impl TableScan {
         let definition = &table.definition;
         let range = KeyRange::new(definition, request.surrogate_key.as_deref())?;
         let size = session.settings.common.incremental.chunk_rows;
+
         // Select only the needed columns, because the user may lack the privilege to read the
         // others.
         let columns = definition.columns.iter().enumerate().map(|(index, column)| {
@@ -289,10 +293,12 @@ impl TableScan {
                 .unwrap_or("true"),
             range.order(),
         );
+
         // Use a prepared statement, because the text protocol rounds FLOAT and would allow a second
         // SQL statement in the snapshot's condition.
         let rows: Vec<mysql_async::Row> =
             self.connection.0.exec(sql, ()).await.map_err(driver_error)?;
+
         let mut chunk = Chunk::default();
         for (place, row) in rows.iter().enumerate() {
             let cells: Vec<_> = row
@@ -304,6 +310,7 @@ impl TableScan {
             chunk.by_identity.insert(table.identity(&cells)?, place);
             chunk.rows.push(Some(table.convert(&cells)?));
         }
+
         if let Some(last) = rows.get(size - 1) {
             let key: Option<_> = (definition.columns.len()..last.len())
                 .map(|index| last.get_opt::<String, _>(index)?.ok())

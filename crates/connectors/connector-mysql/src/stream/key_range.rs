@@ -48,6 +48,7 @@ impl KeyRange {
             };
             column.is_required.then(|| (quoted(&column.name), form))
         };
+
         let names = surrogate_key
             .filter(|name| !name.is_empty())
             .into_iter()

@@ -93,6 +93,7 @@ impl Stream {
         if self.inspections.fires() {
             self.inspect().await?;
         }
+
         let mut lag_ms = None;
         let mut may_read_chunk = true;
         while !batch.is_full() && !batch.is_late() {
@@ -107,6 +108,7 @@ impl Stream {
                     batch,
                 )?;
             }
+
             let next = match (self.binlog.next().now_or_never(), batch.deadline()) {
                 (Some(next), _) => next,
                 (None, None) => break,
@@ -123,11 +125,13 @@ impl Stream {
                 ConnectError::retriable("The server has ended the binary log stream.")
             })?;
             self.silence = Duration::ZERO;
+
             let message = Message::parse(&event).ok_or_else(|| malformed(&event))?;
             self.read_offset = match message {
                 Message::Rotate { position, .. } => Some(position),
                 _ => self.read_offset.max(Some(event.header().log_pos().into())),
             };
+
             match message {
                 Message::Heartbeat => lag_ms = Some(0),
                 message @ Message::Rows(..) => {
@@ -137,12 +141,14 @@ impl Stream {
                 message => self.changes.apply(&event, message, schemas, batch).await?,
             }
         }
+
         lag_ms
             .into_iter()
             .for_each(|lag_ms| self.session.context.set_gauge("lag_ms", lag_ms.max(0)));
         if self.silence > MIN_SILENCE.max(self.session.settings.config.max_silence) {
             return Err(ConnectError::retriable("The server has stopped sending heartbeats."));
         }
+
         if self.heartbeats.as_mut().is_some_and(Timer::fires) {
             self.heartbeat(batch).await?;
         }

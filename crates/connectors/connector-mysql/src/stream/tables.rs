@@ -89,6 +89,7 @@ impl Tables {
         if self.mappings.get(&map.number).is_some_and(|known| known.event == event) {
             return Ok(());
         }
+
         let id = session.server.table_id(map.database, map.name);
         let mut captured = None;
         if session.settings.captures(&id) {
@@ -99,6 +100,7 @@ impl Tables {
                 ))
             };
             let layout = map.layout().ok_or_else(unsupported)?;
+
             if let Some(definition) = definition(&id, &layout, position, schemas, session).await? {
                 let mut logged = Definition::clone(&definition);
                 layout.metadata.correct(
@@ -111,6 +113,7 @@ impl Tables {
                         table = %id, "corrected a definition from the binary log's metadata"
                     );
                 }
+
                 let definition = Arc::new(logged);
                 schemas.set(&id, Some(definition.clone()));
                 let is_signal_table = session.settings.common.is_signal_table(&id);
@@ -121,6 +124,7 @@ impl Tables {
                 }));
             }
         }
+
         self.mappings.insert(map.number, Mapping { event: event.to_vec(), captured });
         Ok(())
     }
@@ -138,6 +142,7 @@ async fn definition(
     if let Some(known) = schemas.get(id).filter(|it| layout.fits(it, server.is_mariadb)) {
         return Ok(Some(known.clone()));
     }
+
     // Read the table's current definition first and scan the binlog for DDL afterwards, so that no
     // schema change is missed between the two steps.
     let present = Connection::open(settings).await?.definition(id).await;
@@ -149,6 +154,7 @@ async fn definition(
         schemas.set(id, Some(definition.clone()));
         return Ok(Some(definition));
     }
+
     let cause = format!(
         "The definition of {id} at {}:{} is not known, and its present one does not apply there.",
         position.file, position.offset

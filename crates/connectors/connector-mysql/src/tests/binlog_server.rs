@@ -65,6 +65,7 @@ async fn old_rows_are_decoded_with_the_definition_of_their_time() {
         )
         .await;
     assert_eq!(database.read(&[], 1).await, rows(&["id=1,a=é,b=b"]));
+
     database
         .run(
             "INSERT INTO t VALUES (2, 'é', 'b'); ALTER TABLE t CHANGE a b char(1), CHANGE b a \
@@ -83,6 +84,7 @@ async fn old_rows_are_decoded_with_the_definition_of_their_time() {
              DROP TABLE t",
         )
         .await;
+
     let expected = rows(&["id=2,a=é,b=b", "id=3,b=é,a=a", "id=4,a=a", "x=z"]);
     assert_eq!(database.read(&[("table.include.list", "history.t")], 4).await, expected);
 }
@@ -179,12 +181,14 @@ async fn settings_that_lose_data_are_named() {
         .run("ALTER TABLE t ADD a int; SET binlog_row_image = MINIMAL; UPDATE t SET a = 1")
         .await;
     assert!(failure(&mut database, &[]).await.contains("binlog_row_image=FULL"));
+
     database
         .run(
             "CREATE TABLE child (big bigint unsigned, id int, FOREIGN KEY (id) REFERENCES t (id) \
              ON DELETE CASCADE)",
         )
         .await;
+
     let context = database.context.clone();
     let check = async |settings| {
         let problems =
@@ -195,15 +199,18 @@ async fn settings_that_lose_data_are_named() {
             .collect::<Vec<_>>()
             .join("\n")
     };
+
     let warnings = check(&[]).await;
     assert!(
         warnings.contains("true A foreign key of minimal.child")
             && warnings.contains("true minimal.child has a BIGINT"),
         "{warnings}"
     );
+
     assert!(check(&[("database.server.id", "1")]).await.starts_with("false database.server.id"));
     let denied = check(&[("database.password", "a-secret")]).await;
     assert!(denied.contains("Access denied") && !denied.contains("a-secret"), "{denied}");
+
     database.run("SET GLOBAL binlog_format = MIXED").await;
     let refusal = check(&[]).await;
     database.run("SET GLOBAL binlog_format = ROW").await;
@@ -233,17 +240,21 @@ async fn snapshot_and_stream_give_the_same_values() {
     };
     let common = "f float, z decimal(6, 2) zerofill, e enum('ü') CHARSET latin1, c char(3) CHARSET \
                   utf32, b char(3) CHARSET binary, h int INVISIBLE DEFAULT 5";
+
     database.run(&format!("CREATE TABLE wide (id int, {common}, {columns})")).await;
     let insert = format!("INSERT INTO wide VALUES (1, 1.2345678, 1.5, 'ü', '😀', 'a', {values})");
     database.run(&insert).await;
+
     let snapshot = database.read(&[], 1).await.expect("a row");
     assert!(
         snapshot[0].starts_with("Struct{id=1,f=1.2345678,z=1.50,e=ü,c=😀,b=YQAA,h=5,"),
         "{snapshot:?}"
     );
+
     database.run(&format!("DELETE FROM wide; {setting}; {insert}")).await;
     let streamed = database.read(&[("skipped.operations", "d")], 1).await;
     database.run("SET GLOBAL binlog_row_metadata = DEFAULT").await;
+
     let short = |rows: Vec<String>| rows.concat().replace("\\\\ \\\\ ", "");
     assert_eq!(streamed.map(short), Ok(short(snapshot)));
 }
@@ -437,6 +448,7 @@ async fn an_incremental_snapshot_gives_each_row_despite_changes_ddl_and_restarts
             CREATE TABLE items (e enum('z', 'a'), c char(1) CHARSET latin1, d datetime(3), b binary(2), big bigint, id int, n int, PRIMARY KEY (e, c, d, b, big));
             INSERT INTO items SELECT 1 + id % 2, ELT(1 + id % 3, 'a', 'Z', 'é'), '2024-01-01 00:00:00.5' + INTERVAL id DIV 60 DAY,
               CHAR(200 + id DIV 30), (1 << 60) + id, id, 0 FROM t").await;
+
         let signals = format!("{name}.signals");
         let settings = [
             ("snapshot.mode", "no_data"),
@@ -444,8 +456,10 @@ async fn an_incremental_snapshot_gives_each_row_despite_changes_ddl_and_restarts
             ("incremental.snapshot.chunk.size", "7"),
             ("gtid.ignore.on.recovery", ignores_gtids),
         ];
+
         let mut task = database.start(&settings).await.expect("a task");
         database.run(r#"INSERT INTO signals VALUES ('a', 'execute-snapshot', '{"data-collections": [".*items"]}')"#).await;
+
         let mut copy = BTreeMap::new();
         for round in 1.. {
             match round {
@@ -460,6 +474,7 @@ async fn an_incremental_snapshot_gives_each_row_despite_changes_ddl_and_restarts
                     .await,
                 _ => {}
             }
+
             for record in next_records(&mut *task, &mut database).await {
                 let number = |row, name| record.value.value.get(row)?.get(name)?.as_i64();
                 match (number("before", "id"), number("after", "id").zip(number("after", "n"))) {
@@ -470,6 +485,7 @@ async fn an_incremental_snapshot_gives_each_row_despite_changes_ddl_and_restarts
                     (None, None) => {}
                 }
             }
+
             let expected = database
                 .connection
                 .rows("SELECT id, n FROM items ORDER BY id")

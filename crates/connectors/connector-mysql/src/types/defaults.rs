@@ -17,6 +17,7 @@ impl Kind {
             "false" => "0".to_owned(),
             other => other.to_owned(),
         };
+
         let bits;
         let cell = match self {
             Self::Text(_) | Self::Enum { .. } => return Some(literal.into()),
@@ -47,6 +48,7 @@ impl Kind {
             }
             _ => return None,
         };
+
         self.value(&cell, schema)
     }
 

@@ -92,6 +92,7 @@ impl Writer {
         keys.take(width)?;
         let mut values = keys;
         values.take(if is_object { count.checked_mul(width + 2)? } else { 0 })?;
+
         self.text.push(if is_object { '{' } else { '[' });
         for index in 0..count {
             self.text.extend((index > 0).then_some(','));
@@ -101,6 +102,7 @@ impl Writer {
                 self.string(data.get(offset..)?.get(..length)?)?;
                 self.text.push(':');
             }
+
             let value_type = values.byte()?;
             let entry = values.take(width)?;
             let is_inline =
@@ -112,6 +114,7 @@ impl Writer {
             };
             self.value(value_type, value, depth + 1)?;
         }
+
         self.text.push(if is_object { '}' } else { ']' });
         Some(())
     }
@@ -154,6 +157,7 @@ fn opaque(column_type: u8, data: &[u8]) -> Option<String> {
             us.abs() % 1_000_000
         )
     };
+
     Some(match column_type {
         packed::DECIMAL => packed::decimal(reader.byte()?, reader.byte()?, &mut reader)?,
         packed::TIME => {

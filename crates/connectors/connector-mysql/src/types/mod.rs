@@ -147,6 +147,7 @@ impl Kind {
         let adjusts_year = modes.adjusts_years;
         let digits = length.clamp(0, 6) as usize;
         let charset = Charset::named(column.charset.as_deref().unwrap_or("utf8"));
+
         Some(match column.family() {
             Family::Boolean => Self::Boolean,
             Family::Integer { bytes } => {
@@ -310,6 +311,7 @@ impl Kind {
 
     fn bytes(&self, bytes: &[u8], schema: &Schema) -> Option<Value> {
         let text = |text: Cow<'_, str>| Value::from(&*text);
+
         Some(match self {
             Self::Text(charset) | Self::Enum { charset, .. } => text(charset.decode(bytes)?),
             Self::Json | Self::Uuid | Self::Address { .. } => text(String::from_utf8_lossy(bytes)),

@@ -93,12 +93,14 @@ impl History {
     pub fn observe<'a>(&mut self, setup: &'a Setup<'_>) -> Vec<(&'a TableEntry, Gap)> {
         let Some(publication) = &setup.publication else { return Vec::new() };
         let is_managed = publication.is_managed(setup.settings);
+
         let mut previous = std::mem::take(&mut self.identities);
         let mut gaps = Vec::new();
         for (table, status) in assess(setup, publication) {
             let name = name_hash(table);
             let known = previous.remove(&name);
             let is_new = table.id.oid > self.newest_table;
+
             // Publishing a table's whole schema disables its row filter, so include that in the
             // hash that detects publication changes. Unlike editing a row filter or column list, it
             // does not change `since`, the OID of the table's publication catalog row.
@@ -117,6 +119,7 @@ impl History {
                 (Err(_), _) => INTERRUPTED,
             };
             self.identities.insert(name, identity);
+
             let Ok(since) = status else { continue };
             let is_published_from_creation = since < table.id.oid;
             let gap = match known {
@@ -130,12 +133,14 @@ impl History {
             };
             gaps.push((table, gap));
         }
+
         // Mark tables that are no longer captured as absent: a renamed or excluded table can return
         // with the same OIDs, although its changes were skipped meanwhile.
         for (name, identity) in previous.into_iter().take(MAX_ABSENT_TABLES) {
             self.identities
                 .insert(name, if identity > NEVER_DELIVERED { ABSENT } else { identity });
         }
+
         self.newest_table = setup.tables.iter().map(|table| table.id.oid).max().unwrap_or(1);
         gaps
     }

@@ -54,6 +54,7 @@ impl Fault {
     ) -> String {
         let names = list(&tables.iter().map(|table| table.id.to_string()).collect::<Vec<_>>());
         let alter = format!("ALTER PUBLICATION {}", identifier(&settings.publication));
+
         match self {
             Self::Unlogged => format!(
                 "No changes will arrive from unlogged tables: {names}. Exclude them, or for each \
@@ -135,12 +136,14 @@ fn assess<'a>(
 /// when it starts.
 pub fn problems(setup: &Setup<'_>, publication: &Publication) -> Vec<Problem> {
     const SETTING: &str = "publication.name";
+
     let mut faults: BTreeMap<Fault, Vec<&TableEntry>> = BTreeMap::new();
     for (table, status) in assess(setup, publication) {
         if let Err(fault) = status {
             faults.entry(fault).or_default().push(table);
         }
     }
+
     let problem = |(fault, tables): (Fault, Vec<&TableEntry>)| {
         let message = fault.message(&tables, publication, setup.settings);
         let are_new = tables.iter().all(|table| setup.new_tables.contains(&table.id.oid));
@@ -151,6 +154,7 @@ pub fn problems(setup: &Setup<'_>, publication: &Publication) -> Vec<Problem> {
         }
     };
     let mut problems: Vec<_> = faults.into_iter().map(problem).collect();
+
     let blocked: Vec<_> = setup
         .tables
         .iter()
@@ -165,5 +169,6 @@ pub fn problems(setup: &Setup<'_>, publication: &Publication) -> Vec<Problem> {
         );
         problems.push(Problem::warning(SETTING, message));
     }
+
     problems
 }

@@ -86,6 +86,7 @@ impl Monitor {
         let settings = session.settings.clone();
         let before = self.history.clone();
         let mut setup = Setup::read(&mut session.catalog, &settings).await?;
+
         let mut observe = |setup: &mut Setup<'_>| -> Vec<_> {
             let gaps = self
                 .history
@@ -96,18 +97,22 @@ impl Monitor {
             setup.new_tables = self.history.new_tables(setup, phase);
             gaps
         };
+
         let mut gaps = observe(&mut setup);
         let applied = setup.apply(&mut session.catalog, phase).await;
         gaps.extend(observe(&mut setup));
         let result = applied.and_then(|()| Self::report(&setup, &session.context));
+
         let partitions_before = self.partitions.clone();
         let changes = self.partitions.observe(&setup, &mut session.catalog).await?;
         if self.history == before && self.partitions == partitions_before && gaps.is_empty() {
             return result;
         }
+
         let mut outcome = fill(gaps, session).await?;
         fill_partitions(changes, &mut outcome.snapshots, session).await?;
         self.store(&session.context);
+
         // If row changes were missed and the publication check also failed, report the missed
         // changes. They are detected only once, whereas a publication problem is found again after
         // a restart.
@@ -164,11 +169,13 @@ async fn fill_partitions(
             session.context.connector_name()
         ));
     }
+
     for (id, partition) in changes.attached {
         let table = id.to_string();
         if snapshots.iter().any(|request| request.table == table && request.condition.is_none()) {
             continue;
         }
+
         if session.settings.config.snapshot_mode == SnapshotMode::NoData
             || !may_read(&id, session).await?
         {
@@ -178,6 +185,7 @@ async fn fill_partitions(
             ));
             continue;
         }
+
         // Use the table partition's bounds as the snapshot condition, so that the server prunes the
         // other range or list partitions.
         let bounds = session
@@ -191,6 +199,7 @@ async fn fill_partitions(
             surrogate_key: None,
         });
     }
+
     Ok(())
 }
 
@@ -198,6 +207,7 @@ async fn fill(gaps: Vec<(TableId, Gap)>, session: &mut Session) -> Result<Outcom
     let mut outcome = Outcome::default();
     let mut unread = Vec::new();
     let mut lost = Vec::new();
+
     for (id, gap) in gaps {
         let request =
             SnapshotRequest { table: id.to_string(), condition: None, surrogate_key: None };
@@ -211,6 +221,7 @@ async fn fill(gaps: Vec<(TableId, Gap)>, session: &mut Session) -> Result<Outcom
             Gap::Interrupted => lost.push(request.table),
         }
     }
+
     let missing = |names: &[String]| {
         format!(
             "Changes of {} may be missing, because the table was replaced, was not published for a \
@@ -218,6 +229,7 @@ async fn fill(gaps: Vec<(TableId, Gap)>, session: &mut Session) -> Result<Outcom
             list(names)
         )
     };
+
     if !outcome.snapshots.is_empty() {
         let names: Vec<_> = outcome.snapshots.iter().map(|request| request.table.clone()).collect();
         session.context.warn_of_gap(
@@ -226,6 +238,7 @@ async fn fill(gaps: Vec<(TableId, Gap)>, session: &mut Session) -> Result<Outcom
                    events.",
         );
     }
+
     if !unread.is_empty() {
         session.context.warn_of_gap(format!(
             "Earlier rows of added or replaced tables have no events until an execute-snapshot \
@@ -233,10 +246,12 @@ async fn fill(gaps: Vec<(TableId, Gap)>, session: &mut Session) -> Result<Outcom
             list(&unread)
         ));
     }
+
     if !lost.is_empty() {
         let advice = " It has no key, or the snapshot settings do not allow reading it. Reset the \
                       offsets for a new snapshot, or restart the task to accept the gap.";
         outcome.failure = Some(ConnectError::fatal(missing(&lost) + advice));
     }
+
     Ok(outcome)
 }

@@ -73,6 +73,7 @@ impl Partitions {
     ) -> Result<PartitionChanges> {
         let mut changes = PartitionChanges::default();
         let Some(publication) = &setup.publication else { return Ok(changes) };
+
         let topics = setup
             .tables
             .iter()
@@ -83,6 +84,7 @@ impl Partitions {
             let parents = table.lineage().skip(usize::from(!table.is_partitioned));
             present.extend(parents.map(|parent| (parent.oid, BTreeSet::new())));
         }
+
         let rows = if present.is_empty() {
             Vec::new()
         } else {
@@ -90,6 +92,7 @@ impl Partitions {
         };
         let rows: BTreeMap<u32, &Row> =
             rows.iter().map(|row| Ok((row.parse(0)?, row))).collect::<Result<_>>()?;
+
         let mut attached = BTreeSet::new();
         for table in &setup.tables {
             let Some((parent, row)) = table.ancestors.first().zip(rows.get(&table.id.oid)) else {
@@ -99,12 +102,14 @@ impl Partitions {
             if let Some(attachments) = present.get_mut(&parent.oid) {
                 attachments.insert(attachment);
             }
+
             let is_new = match self.0.get(&parent.oid) {
                 Some(known) => !known.contains(&attachment),
                 None => table.ancestors.iter().any(|ancestor| self.0.contains_key(&ancestor.oid)),
             };
             attached.extend((is_new && !row.flag(2)).then_some(table.id.oid));
         }
+
         for (table, topic) in topics {
             let has_own_topic = *topic == table.id;
             // Do not report missing rows for a newly attached table partition that has its own
@@ -117,6 +122,7 @@ impl Partitions {
             {
                 changes.attached.insert((topic.clone(), table.id.oid));
             }
+
             let attachments = self.0.get(&table.id.oid).zip(present.get(&table.id.oid));
             if publication.is_via_root
                 && attachments.is_some_and(|(known, present)| !known.is_subset(present))
@@ -124,6 +130,7 @@ impl Partitions {
                 changes.detached.insert(topic.clone());
             }
         }
+
         self.0 = present;
         Ok(changes)
     }

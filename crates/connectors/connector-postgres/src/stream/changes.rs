@@ -110,6 +110,7 @@ impl Changes {
         batch: &mut Batch,
     ) -> Result<()> {
         self.source.lsn = Some(lsn);
+
         match message {
             Message::Begin { xid, commit_time_us } => {
                 self.begin(xid, commit_time_us, lsn, session, batch)
@@ -150,6 +151,7 @@ impl Changes {
                 }
             }
         }
+
         Ok(())
     }
 
@@ -209,6 +211,7 @@ impl Changes {
             schema: relation.schema.into(),
             name: relation.name.into(),
         };
+
         let mut captured = None;
         if session.settings.captures(&id) {
             // Wait until the current transaction is visible before reading the catalog, because it
@@ -217,6 +220,7 @@ impl Changes {
             let definition = session.catalog.define_relation(id, relation).await?;
             let table =
                 Table::new(definition.clone(), Columns::All, &session.settings, &session.context)?;
+
             let has_identity = relation.columns.iter().any(|column| column.is_in_identity);
             if has_identity
                 && table.key_columns().any(|index| !relation.columns[index].is_in_identity)
@@ -227,6 +231,7 @@ impl Changes {
                     table.id
                 ));
             }
+
             captured = Some(Arc::new(CapturedRelation {
                 is_signal_table: session.settings.common.is_signal_table(&table.id),
                 has_full_identity: relation.identity == b'f',
@@ -234,6 +239,7 @@ impl Changes {
                 table,
             }));
         }
+
         self.incremental.table_changed(relation.oid);
         self.relations.insert(relation.oid, captured);
         Ok(())
@@ -284,10 +290,12 @@ impl Changes {
         self.step = self.step.next_row(lsn);
         let is_new = self.advance(["INSERT", "UPDATE", "DELETE"][operation as usize])?;
         let Some(mut captured) = self.captured(relation)?.filter(|_| is_new) else { return Ok(()) };
+
         if let Some(relaxed) = captured.relaxed((old.as_deref(), new.as_deref()), session)? {
             captured = Arc::new(relaxed);
             self.relations.insert(relation, Some(captured.clone()));
         }
+
         let table = &captured.table;
         if old.iter().chain(&new).any(|row| row.len() != table.columns.len()) {
             return Err(ConnectError::fatal(format!(
@@ -295,6 +303,7 @@ impl Changes {
                 table.id
             )));
         }
+
         let superseded = self.incremental.supersede(table, old.as_deref(), new.as_deref());
         let mut missing = Vec::new();
         // Rebind the new row with a shorter lifetime, so that its cells can borrow from `missing`.
@@ -310,11 +319,13 @@ impl Changes {
             for (index, value) in &missing {
                 new[*index] = value.as_deref().map_or(Cell::Null, Cell::Text);
             }
+
             if !self.has_warned_of_toast && table.unchanged_columns(new).next().is_some() {
                 self.has_warned_of_toast = true;
                 session.context.warn(format!("{TOAST_WARNING}: {}.", table.id));
             }
         }
+
         if let Some(signal) =
             new.as_ref().filter(|_| captured.is_signal_table && operation == RowOperation::Insert)
         {

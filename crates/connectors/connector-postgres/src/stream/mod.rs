@@ -44,6 +44,7 @@ impl Stream {
         let sql = "SELECT setting FROM pg_settings WHERE name = 'wal_sender_timeout'";
         let server_timeout = Duration::from_millis(connection.query_one(sql).await?.parse(0)?);
         let interval = settings.config.status_interval;
+
         let mut options = vec![
             ("proto_version", "1".to_owned()),
             ("publication_names", crate::wire::identifier(&settings.publication)),
@@ -52,9 +53,11 @@ impl Stream {
         let extra =
             settings.config.stream_options.split(';').filter_map(|pair| pair.split_once('='));
         options.extend(extra.map(|(name, value)| (name.trim(), value.trim().to_owned())));
+
         let replication =
             Replication::start(connection, &settings.config.slot, position.end(), &options).await?;
         tracing::info!(slot = settings.config.slot, lsn = %position.end(), "streaming changes");
+
         Ok(Self {
             replication,
             changes: Changes::new(settings, position, incremental),
@@ -86,6 +89,7 @@ impl Stream {
         batch: &mut Batch,
     ) -> Result<Option<Fields>> {
         self.changes.read_chunk(session).await?;
+
         let was_in_transaction = self.is_in_transaction();
         while !batch.is_full() {
             if !self.is_in_transaction() {
@@ -96,6 +100,7 @@ impl Stream {
                     break;
                 }
             }
+
             match self.replication.buffered()? {
                 Some(ReplicationMessage::Data { lsn, payload }) => {
                     batch.bytes += payload.len();
@@ -112,8 +117,10 @@ impl Stream {
                 None => break,
             }
         }
+
         self.heartbeat(session, batch).await?;
         let Position { complete, .. } = self.changes.position;
+
         // Report the source offset periodically even if no captured table changes, so that the
         // replication slot advances past changes to other tables and databases.
         let is_due = !batch.is_empty()
@@ -121,6 +128,7 @@ impl Stream {
             || (self.reported != Some(complete)
                 && (was_in_transaction || self.wants_reply || self.idle_offsets.fires()));
         self.keep_alive().await?;
+
         if !is_due {
             return Ok(None);
         }

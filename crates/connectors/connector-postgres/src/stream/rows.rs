@@ -37,9 +37,11 @@ pub async fn reread_unchanged(
     if wanted.is_empty() || table.unique_columns.is_empty() {
         return Ok(Vec::new());
     }
+
     let key: Option<Vec<_>> =
         table.unique_columns.iter().map(|index| new[*index].text().map(literal)).collect();
     let Some(key) = key else { return Ok(Vec::new()) };
+
     session.catalog.await_visible(xid.map(|xid| xid as u32).as_slice()).await?;
     let sql = format!(
         "SELECT {} FROM {} WHERE ({}) = ({}) LIMIT 1",
@@ -57,6 +59,7 @@ pub async fn reread_unchanged(
         }
         outcome => outcome?,
     };
+
     let Some(row) = rows.first() else { return Ok(Vec::new()) };
     Ok(wanted
         .into_iter()

@@ -53,6 +53,7 @@ impl Shape {
             |name: &str, doc: &str| named(SchemaType::Struct, &format!("data.{name}")).doc(doc);
         let double = || Schema::required(SchemaType::Float64);
         let srid = Schema::optional(SchemaType::Int32);
+
         match self {
             Self::Point => point_schema(),
             Self::Line => ["a", "b", "c"]
@@ -101,21 +102,25 @@ impl Shape {
             values.resize(schema.fields().len(), Value::Null);
             Some(Struct::from_values(schema.clone(), values).into())
         };
+
         if let Self::Geometry | Self::Geography = self {
             let wkb = from_hex(text)?;
             let srid = srid(&wkb);
             return structure(vec![wkb.into(), srid.into()]);
         }
+
         let parts = text
             .split(['(', ')', '[', ']', '{', '}', '<', '>', ',', ':', '/'])
             .filter(|part| !part.is_empty());
         let numbers: Vec<f64> = parts.map(|part| part.parse().ok()).collect::<Option<_>>()?;
+
         let outline = |wkb_type, points: &[f64], extensions: &[(&str, &str)]| {
             let extensions =
                 extensions.iter().map(|(key, value)| ((*key).into(), (*value).into())).collect();
             structure(vec![wkb(wkb_type, points).into(), Value::Null, Value::Map(extensions)])
         };
         let short = |number: f64| i16::try_from(number as i64).ok().map(Value::Int16);
+
         match (self, numbers.as_slice()) {
             (Self::Point, &[x, y]) => Some(point(schema, x, y)),
             (Self::Line, &[a, b, c]) => structure(vec![a.into(), b.into(), c.into()]),

@@ -99,6 +99,7 @@ impl Kind {
         if let Some(labels) = &pg_type.enum_labels {
             return Some(Self::Enum { allowed: labels.join(",") });
         }
+
         let name = pg_type.name.as_str();
         let modifier = pg_type.modifier;
         Some(match name {

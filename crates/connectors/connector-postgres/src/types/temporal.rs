@@ -165,9 +165,11 @@ fn interval_value(text: &str, as_string: bool) -> Option<Value> {
             _ => return None,
         } = word.parse().ok()?;
     }
+
     let hours = us / (3600 * SECOND_US);
     let minutes = us / (60 * SECOND_US) % 60;
     let us = us % (60 * SECOND_US);
+
     if as_string {
         let seconds = format!(
             "{}{}.{:06}",
@@ -178,6 +180,7 @@ fn interval_value(text: &str, as_string: bool) -> Option<Value> {
         let seconds = seconds.trim_end_matches('0').trim_end_matches('.');
         return Some(format!("P{years}Y{months}M{days}DT{hours}H{minutes}M{seconds}S").into());
     }
+
     // Convert the interval to microseconds with Debezium's floating-point formula, so that the
     // rounding matches.
     let days = (f64::from(years) * 12.0 + f64::from(months)) * (365.25 / 12.0) + f64::from(days);

@@ -72,6 +72,7 @@ fn quote(text: &str) -> String {
 #[test]
 fn any_text_gives_no_value_or_one_that_fits_the_schema() {
     use TimeMode::{Adaptive, Connect, IsoString, Microseconds};
+
     for seed in seeds(4000) {
         let random = &mut Random::new(seed);
         let modes = Modes {
@@ -86,6 +87,7 @@ fn any_text_gives_no_value_or_one_that_fits_the_schema() {
             hstore_as_map: random.one_in(2),
             ..MODES
         };
+
         let ((name, sample), is_array) = (*random.pick(&SAMPLES), random.one_in(3));
         let pg_type = PgType {
             array_delimiter: is_array.then_some(','),
@@ -93,12 +95,14 @@ fn any_text_gives_no_value_or_one_that_fits_the_schema() {
         };
         let Some(kind) = Kind::of(&pg_type, &modes) else { continue };
         let schema = kind.schema().build();
+
         let mut text = sample.to_owned();
         if is_array {
             text = format!("{{{},NULL}}", quote(sample));
         }
         let mut values = vec![kind.parse(&text, &schema).expect(sample), kind.zero(&schema)];
         values.extend(kind.placeholder(&UnavailableValue::new(b"unavailable".to_vec())));
+
         for _ in 0..3 {
             let start = text.floor_char_boundary(random.below(text.len() + 1));
             let end = text.floor_char_boundary(start + random.below(4));
@@ -108,6 +112,7 @@ fn any_text_gives_no_value_or_one_that_fits_the_schema() {
             );
             values.extend(kind.parse(&text, &schema));
         }
+
         for value in values {
             assert_eq!(value.validate(&schema), Ok(()), "seed {seed}: {name} {text}");
         }
@@ -157,6 +162,7 @@ fn decimals_keep_every_digit() {
         let text = format!("{sign}{}.{}", digits(whole), digits(scale));
         let text = text.trim_end_matches('.');
         let expected: BigDecimal = text.parse().expect("a decimal");
+
         let Some(Value::Decimal(fixed)) =
             parse_as(&pg_type("numeric", (70 << 16 | scale as i32) + 4), &MODES, text)
         else {
@@ -167,6 +173,7 @@ fn decimals_keep_every_digit() {
             (&expected, scale as i64),
             "seed {seed}"
         );
+
         let free = parse("numeric", text).expect("a decimal");
         let (Some(Value::Int32(scale)), Some(Value::Bytes(bytes))) =
             (free.get("scale"), free.get("value"))

@@ -162,6 +162,7 @@ impl Connection {
         const CLEARTEXT: u32 = 3;
         const MD5: u32 = 5;
         const SASL: u32 = 10;
+
         let (method, data) = self.authentication_message().await?;
         match (method, server.password.as_ref().map(Password::expose).map(str::as_bytes)) {
             (OK, _) => return Ok(()),
@@ -186,6 +187,7 @@ impl Connection {
                 ));
             }
         }
+
         if self.authentication_message().await?.0 == OK { Ok(()) } else { Err(malformed()) }
     }
 

@@ -77,6 +77,7 @@ pub struct RelationColumn<'a> {
 
 pub fn parse(payload: &[u8]) -> Result<Message<'_>> {
     let reader = &mut Reader::new(payload);
+
     Ok(match reader.u8()? {
         b'B' => {
             let (_commit, commit_time_us) = (reader.lsn()?, reader.time_us()?);
@@ -265,6 +266,7 @@ mod tests {
                 Message::Logical { is_transactional, prefix, content: &[0xff, 0] }
             }
         };
+
         (message, written)
     }
 

@@ -14,6 +14,7 @@ async fn passwords_and_tls() {
     database
         .sql("CREATE PUBLICATION dbz_publication FOR TABLE items; GRANT SELECT ON items TO PUBLIC")
         .await;
+
     for (id, (user, encryption)) in
         [("by_scram", "scram-sha-256"), ("by_md5", "md5"), ("by_password", "md5")]
             .into_iter()
@@ -25,6 +26,7 @@ async fn passwords_and_tls() {
                  ' sécret '"
             ))
             .await;
+
         database.set("database.user", user);
         database.set("database.password", "wrong-secret");
         let failure = database.failure().await;
@@ -32,13 +34,16 @@ async fn passwords_and_tls() {
             failure.contains("authentication failed") && !failure.contains("secret"),
             "{failure}"
         );
+
         database.set("database.password", " sécret ");
         let mut task = database.start().await;
         database.sql(&format!("INSERT INTO items VALUES ({id})")).await;
         assert_eq!(task.catch_up(&mut database).await.len(), 1, "{user}");
     }
+
     database.set("database.sslrootcert", "");
     assert!(database.failure().await.contains("TLS"));
+
     database.set("database.sslmode", "disable");
     assert!(database.failure().await.contains("pg_hba.conf"));
 }

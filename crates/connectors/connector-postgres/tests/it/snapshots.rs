@@ -100,11 +100,14 @@ async fn an_incremental_snapshot_never_goes_back_in_time_and_continues_after_a_r
     ];
     let mut database = Database::create("incremental", &schema, &settings).await;
     let mut task = database.start().await;
+
     database.sql(r#"INSERT INTO signals VALUES ('a', 'execute-snapshot', '{'), ('b', 'execute-snapshot', '{"data-collections": ["public.it.*"]}')"#).await;
     let mut records = task.read(&mut database, 1000).await;
     assert!(task.warnings().contains("The signal a was ignored"));
+
     drop(task);
     let mut task = database.start().await;
+
     for round in 1.. {
         // Each round's changes commit before an incremental snapshot chunk is read, but are
         // streamed after it.
@@ -121,6 +124,7 @@ async fn an_incremental_snapshot_never_goes_back_in_time_and_continues_after_a_r
             break;
         }
     }
+
     records.extend(task.catch_up(&mut database).await);
     assert_eq!(replica(&records, "items"), database.rows("items").await);
     assert!(reads(&records) < 4000);

@@ -79,6 +79,7 @@ impl Batch {
             }
         };
         let directory = key::join(&[&settings.topics_dir, &key::escape(&record.topic), &directory]);
+
         let headers = settings.encodings[2].map(|_| headers::to_value(&record.headers));
         let key_schema = record.key.schema.as_ref();
         let key = &record.key.value;
@@ -89,6 +90,7 @@ impl Batch {
             has_key.then_some((key_schema, key)),
             headers.as_ref().map(|headers| (Some(&*headers::SCHEMA), headers)),
         ];
+
         let mut candidates = self.by_directory.get(&directory).into_iter().flatten().copied();
         let index = match candidates.rfind(|index| self.file_sets[*index].has_schemas_of(&parts)) {
             Some(index) => {
@@ -107,6 +109,7 @@ impl Batch {
                 self.file_sets.len() - 1
             }
         };
+
         match self.order.last_mut() {
             Some((last, count)) if *last == index => *count += 1,
             _ => self.order.push((index, 1)),

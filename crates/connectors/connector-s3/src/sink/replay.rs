@@ -37,9 +37,11 @@ impl ReplayCheck {
             *self = Self::default();
         }
         self.next_offset = offset + 1;
+
         if offset >= self.end_offset {
             self.load(bucket, log, offset).await?;
         }
+
         // A record that was stored without a timestamp matches a replayed record with any
         // timestamp.
         let is_stored =
@@ -53,6 +55,7 @@ impl ReplayCheck {
                 log.directory()
             )));
         };
+
         *count -= 1;
         Ok(())
     }

@@ -177,6 +177,7 @@ impl Settings {
                 ));
             }
         };
+
         Ok(Self {
             topics_dir: config.bucket.topics_dir().to_owned(),
             partitioner: Partitioner::new(&config.partitioner)?,

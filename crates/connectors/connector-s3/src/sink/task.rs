@@ -58,6 +58,7 @@ impl Task {
         if Some(record.offset) < next_offset {
             self.commit(&record.partition).await?;
         }
+
         let state =
             self.partitions.entry(record.partition.clone()).or_insert_with_key(|partition| {
                 let log = CommitLog::new(
@@ -73,6 +74,7 @@ impl Task {
                     deadline_ms: None,
                 }
             });
+
         // If offsets were skipped, reload the partition's commits from S3, because another task may
         // have owned it in between. A task without buffered records is not notified of rebalances.
         let has_gap =
@@ -83,6 +85,7 @@ impl Task {
         if state.batch.records() == 0 {
             state.consumed.topic_id = self.topic_ids.get(&*record.partition.topic).cloned();
         }
+
         let is_replayed = state.writer.has_written(record, state.consumed.topic_id.as_deref())?;
         if is_replayed {
             state.consumed.next_offset = Some(record.offset + 1);
@@ -104,20 +107,24 @@ impl Task {
         {
             self.commit(&record.partition).await?;
         }
+
         let state = self.partitions.get_mut(&record.partition).expect("is_replayed has added it");
         let records_before = state.batch.records();
         let bytes_before = state.batch.bytes();
         let added = state.batch.add(&self.settings, record, now_ms);
         self.buffered_bytes += state.batch.bytes() - bytes_before;
+
         state.consumed.next_offset = Some(record.offset + 1);
         state.consumed.max_timestamp = state.consumed.max_timestamp.max(record.record.timestamp_ms);
         if state.batch.records() > records_before {
             state.first_time_ms = state.first_time_ms.or(time_ms);
             state.deadline_ms = state.deadline_ms.or_else(|| deadline_ms(&self.settings, now_ms));
         }
+
         if state.batch.records() >= self.settings.flush_size {
             self.commit(&record.partition).await?;
         }
+
         while self.buffered_bytes > self.settings.buffer_memory {
             let largest = self.partitions.iter().max_by_key(|(_, state)| state.batch.bytes());
             let largest = largest.expect("the bytes are in a batch").0.clone();

@@ -70,6 +70,7 @@ impl Writer {
         if self.repair.take_if(|repair| !repair.has_begun()).is_some() {
             self.last = None;
         }
+
         let newest = self.log.newest(bucket, 0, 1).await?.pop();
         let Some(start_offset) = newest else {
             self.last = None;
@@ -78,6 +79,7 @@ impl Writer {
         if self.last.as_ref().is_some_and(|last| last.start_offset == start_offset) {
             return Ok(());
         }
+
         let commit = self.log.read(bucket, start_offset).await?.ok_or_else(|| {
             ConnectError::retriable(format!(
                 "The commit {} was listed but not found",
@@ -86,6 +88,7 @@ impl Writer {
         })?;
         let IncompleteFiles { missing, to_rewrite } = complete(bucket, settings, &commit).await?;
         self.last = Some((&commit).into());
+
         // Check for missing files only if the consumer is still before the end of this S3 commit.
         // Otherwise the files were already published, and the user may have moved them.
         if next_offset < commit.end_offset {
@@ -117,6 +120,7 @@ impl Writer {
         else {
             return self.replays.check(bucket, &self.log, record).await;
         };
+
         if !repair.add(settings, record) {
             return Err(self.cannot_repair(&repair));
         }
@@ -124,6 +128,7 @@ impl Writer {
             self.repair = Some(repair);
             return Ok(());
         }
+
         for set in repair.take_files().ok_or_else(|| self.cannot_repair(&repair))? {
             for File { upload, .. } in
                 upload_set(bucket, settings, set, [None; 3]).await?.into_iter().flatten()
@@ -138,6 +143,7 @@ impl Writer {
                 }
             }
         }
+
         Ok(())
     }
 
@@ -183,6 +189,7 @@ impl Writer {
         else {
             return Ok(());
         };
+
         let Batch { file_sets, order, timestamps, .. } = batch;
         let keys = file_sets
             .iter()
@@ -190,6 +197,7 @@ impl Writer {
             .map(|file| file.key.clone())
             .collect();
         self.check_unused_keys(bucket, keys).await?;
+
         let mut schemas = Vec::new();
         let mut uploads = Vec::new();
         for set in file_sets {
@@ -199,12 +207,14 @@ impl Writer {
                 .map(|file| Some(intern(&mut schemas, file.as_ref()?.schema.as_ref()?)));
             uploads.push(upload_set(bucket, settings, set, indexes));
         }
+
         let previous = std::iter::once(&0).chain(&timestamps);
         let timestamp_deltas =
             timestamps.iter().zip(previous).map(|(this, last)| this.wrapping_sub(*last)).collect();
         let schemas = schemas.iter().map(schema_json).collect::<Result<_>>()?;
         let file_sets =
             stream::iter(uploads).buffered(MAX_CONCURRENT_UPLOADS).try_collect().await?;
+
         let commit = Commit {
             version: commit::VERSION,
             topic_id: consumed.topic_id.clone(),
@@ -220,6 +230,7 @@ impl Writer {
             timestamp_deltas,
         };
         self.append(bucket, &commit, settings.has_conditional_writes).await?;
+
         let IncompleteFiles { missing, to_rewrite } = complete(bucket, settings, &commit).await?;
         if let Some(file) = missing.first() {
             return Err(self.missing_file(&commit, file));
@@ -227,6 +238,7 @@ impl Writer {
         if let Some(file) = to_rewrite.first() {
             return Err(lost_upload(file));
         }
+
         self.last = Some((&commit).into());
         Ok(())
     }

@@ -63,6 +63,7 @@ impl Records {
             .iter()
             .map(|text| json::read_schema(text.get(), json::Options::default()));
         let schemas = schemas.collect::<Result<Vec<_>>>()?;
+
         let mut files = files.into_iter();
         let mut file_sets = Vec::new();
         for set in commit.file_sets {
@@ -81,6 +82,7 @@ impl Records {
             }
             file_sets.push(open);
         }
+
         Ok(Self {
             partition,
             file_sets,

@@ -157,6 +157,7 @@ impl Task {
             .read(&self.bucket, start_offset)
             .await?
             .ok_or_else(|| missing(MissingObject { key: log.key(start_offset) }))?;
+
         let files = match records::download(&self.bucket, &commit).await? {
             Ok(files) => files,
             // Retry later if a file of the newest commit is missing: the sink is still completing
@@ -164,6 +165,7 @@ impl Task {
             Err(_) if later.is_empty() => return Ok(None),
             Err(object) => return Err(missing(object)),
         };
+
         let partition = log.partition.clone();
         let end_offset = commit.end_offset;
         let mut records = Records::new(partition.clone(), commit, files)?;
@@ -173,6 +175,7 @@ impl Task {
                 break;
             }
         }
+
         Ok(Some(OpenCommit { partition, start_offset, end_offset, records, restored }))
     }
 

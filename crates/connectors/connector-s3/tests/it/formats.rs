@@ -59,6 +59,7 @@ fn any_schema(random: &mut Random, depth: usize) -> Schema {
 
 fn any_value(random: &mut Random, schema: &Schema) -> Value {
     let number = random.next_u64().cast_signed();
+
     match (schema.logical(), schema.schema_type()) {
         _ if schema.is_optional() && random.one_in(4) => Value::Null,
         (Some(Logical::Decimal { scale }), _) => {

@@ -19,6 +19,7 @@ async fn keys_have_confluents_layout() {
     // zone.
     let mut record = grouped(0, "2024-12-30T22:40:00Z");
     record.timestamp_ms = Some(1_735_598_400_000);
+
     let quarters =
         [TIME_BASED, ("path.format", "'Y'=YYYY/MM-dd/HHmm/"), ("partition.duration.ms", "900000")];
     let by_field =
@@ -41,6 +42,7 @@ async fn keys_have_confluents_layout() {
         ),
         (&by_field, "topics/orders/Y=2024/12-30/2230/orders+0+0000000007.json"),
     ];
+
     for (settings, expected) in cases {
         mock.state().objects.clear();
         assert_eq!(mock.write(settings, &consumed(7, [record.clone()])).await.unwrap(), []);

@@ -106,6 +106,7 @@ impl State {
             return error(404, "NoSuchBucket");
         };
         let key = String::from(object_store::path::Path::from_url_path(key).unwrap());
+
         let document = match (method.as_str(), query.get("uploadId")) {
             (_, Some(id)) if !self.uploads.contains_key(id) => return error(404, "NoSuchUpload"),
             ("PUT", _)
@@ -156,6 +157,7 @@ impl State {
                     .map_or_else(|| error(404, "NoSuchKey"), |bytes| (200, bytes.clone()));
             }
         };
+
         (200, document.into())
     }
 

@@ -48,6 +48,7 @@ fn definitions() -> BTreeMap<String, ConfigDef> {
     let mut all = BTreeMap::new();
     let topic_creation =
         Properties::from([("topic.creation.groups".to_owned(), "GROUP".to_owned())]);
+
     for plugin in CONNECTORS {
         let kind = if matches!(plugin, Plugin::Source(_)) { "source" } else { "sink" };
         all.insert(
@@ -56,6 +57,7 @@ fn definitions() -> BTreeMap<String, ConfigDef> {
         );
         all.insert(format!("every {kind}"), common::definition(*plugin, &topic_creation));
     }
+
     all.extend(
         transforms::ALL
             .iter()
@@ -77,6 +79,7 @@ fn definitions() -> BTreeMap<String, ConfigDef> {
             .iter()
             .map(|it| (format!("converter {}", it.class), it.config_def())),
     );
+
     all
 }
 

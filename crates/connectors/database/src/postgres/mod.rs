@@ -56,6 +56,7 @@ async fn client_of(address: &Address, settings: &ServerSettings) -> Result<Clien
     if settings.user.is_empty() {
         return Err(Error::fatal("no database user is configured"));
     }
+
     let mut config = Config::new();
     // Disable the driver's own TLS, because `stream_to` negotiates it.
     config
@@ -71,15 +72,18 @@ async fn client_of(address: &Address, settings: &ServerSettings) -> Result<Clien
     if let Some(options) = &settings.options {
         config.options(options);
     }
+
     let (client, connection) =
         config.connect_raw(stream_to(address, settings).await?, NoTls).await?;
     // Drive the connection in a detached task. If it fails, the client's next call reports the
     // error.
     tokio::spawn(connection);
+
     if let Some(path) = &settings.search_path {
         let path = Dialect::Postgres.literal(&path.as_str().into());
         client.batch_execute(&format!("SELECT set_config('search_path', {path}, false)")).await?;
     }
+
     if settings.primary_only {
         let result = client.simple_query("SHOW transaction_read_only").await?;
         if result
@@ -89,5 +93,6 @@ async fn client_of(address: &Address, settings: &ServerSettings) -> Result<Clien
             return Err(Error::outage("the server is read-only"));
         }
     }
+
     Ok(client)
 }

@@ -93,12 +93,15 @@ async fn tls_and_passwords() {
             Database::parse(url, &|path: &Path| Ok(Path::new(&certificates).join(path)))?;
         Connection::open(&database).await
     };
+
     let servers = TestDatabase::all(DIRECTORY, "tls").await.split_off(1);
     assert_eq!(servers.len(), 2);
+
     for database in servers {
         let by_address = database.url.split_once('?').expect("a URL with parameters").0;
         let by_name = by_address.replace("127.0.0.1", "localhost");
         let client_key = database.dialect.choose(["client.pk8", "client.key", ""]);
+
         for (base, parameters, is_accepted) in [
             (by_address, "sslmode=prefer", true),
             (by_address, "sslmode=require", true),

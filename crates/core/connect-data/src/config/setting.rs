@@ -104,6 +104,7 @@ impl Validator {
     fn check(self, setting_type: SettingType, value: &str) -> Result<()> {
         let items = if setting_type == SettingType::List { split_list(value) } else { vec![value] };
         let number = value.parse::<f64>().unwrap_or_default();
+
         match self {
             Self::AtLeast(min) | Self::Between(min, _) if number < min as f64 => {
                 Err(ConnectError::config(format!("Value must be at least {min}")))
@@ -301,6 +302,7 @@ impl Setting {
                 format!("Missing required configuration \"{name}\" which has no default value.");
             return if self.required { Err(ConnectError::config(missing)) } else { Ok(()) };
         };
+
         match &self.support {
             Support::Ignored => return Ok(()),
             Support::Refused(reason) => {
@@ -317,6 +319,7 @@ impl Setting {
             }
             Support::Obeyed => {}
         }
+
         let shown = if self.setting_type == SettingType::Password { "[hidden]" } else { value };
         (self.setting_type.check(value))
             .and_then(|()| {

@@ -96,6 +96,7 @@ impl Converter for CloudEventsConverter {
                 ));
             }
         };
+
         let source = envelope.get("source").and_then(Value::as_struct);
         let connector = source.and_then(|source| source.get("connector")?.as_str());
         let (source, origin) = source
@@ -105,11 +106,13 @@ impl Converter for CloudEventsConverter {
                     "The change event is not from PostgreSQL, MySQL, MariaDB or MongoDB.",
                 )
             })?;
+
         out.push(b'{');
         write_context(out, source, origin)?;
         if self.has_extensions {
             write_extensions(out, envelope, source)?;
         }
+
         let schema = self.data_schemas.get_or_try_insert(envelope.schema(), || {
             let fields = envelope
                 .schema()
@@ -123,6 +126,7 @@ impl Converter for CloudEventsConverter {
         })?;
         let values =
             schema.fields().iter().map(|field| envelope.get(&field.name).cloned().into()).collect();
+
         out.extend_from_slice(b"\"data\":");
         let written =
             self.data.serialize(&Struct::from_values(schema.clone(), values).into(), out)?;

@@ -101,6 +101,7 @@ impl Replacement {
 fn template(regex: &Regex, replacement: &str) -> Result<String> {
     let mut template = String::new();
     let mut characters = replacement.chars().peekable();
+
     while let Some(character) = characters.next() {
         match character {
             '\\' => match characters
@@ -118,6 +119,7 @@ fn template(regex: &Regex, replacement: &str) -> Result<String> {
                         "The replacement uses the group {name}, which the regex does not have"
                     )));
                 }
+
                 template.push_str(&format!("${{{name}}}"));
             }
             '$' => {
@@ -131,6 +133,7 @@ fn template(regex: &Regex, replacement: &str) -> Result<String> {
                     group = Some(longer);
                     characters.next();
                 }
+
                 let group = group.ok_or_else(|| {
                     ConnectError::config(
                         "A $ in the replacement is not followed by a group of the regex",
@@ -141,6 +144,7 @@ fn template(regex: &Regex, replacement: &str) -> Result<String> {
             other => template.push(other),
         }
     }
+
     Ok(template)
 }
 

@@ -51,6 +51,7 @@ fn write_named(
         }
         _ => {}
     }
+
     write(member(out, "optional"), None, &schema.is_optional().into(), options)?;
     if let Some(name) = schema.name() {
         write_string(member(out, "name"), name);
@@ -61,6 +62,7 @@ fn write_named(
     if let Some(doc) = schema.doc() {
         write_string(member(out, "doc"), doc);
     }
+
     if !schema.parameters().is_empty() {
         write_list(member(out, "parameters"), b"{}", schema.parameters(), |out, (key, value)| {
             write_string(out, key);
@@ -75,6 +77,7 @@ fn write_named(
     if let Some(name) = field_name {
         write_string(member(out, "field"), name);
     }
+
     out.push(b'}');
     Ok(())
 }
@@ -116,11 +119,13 @@ fn schema_of(json: &Members<'_>, options: Options, depth: usize) -> Result<Schem
 fn builder_of(json: &Members<'_>, options: Options, depth: usize) -> Result<SchemaBuilder> {
     let name: String =
         json.typed("type").ok_or_else(|| ConnectError::data("Schema must contain 'type' field"))?;
+
     let nested = |member: &str| {
         let missing =
             || ConnectError::data(format!("The schema of type {name} has no \"{member}\""));
         schema_of(&members(json.get(member).ok_or_else(missing)?)?, options, depth + 1)
     };
+
     match name.as_str() {
         "array" => Ok(SchemaBuilder::array(nested("items")?)),
         "map" => Ok(SchemaBuilder::map(nested("keys")?, nested("values")?)),

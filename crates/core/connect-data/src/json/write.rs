@@ -33,6 +33,7 @@ pub fn write(
         }
         _ => {}
     }
+
     match value {
         Value::Null => out.extend_from_slice(b"null"),
         Value::Boolean(value) => out.extend_from_slice(if *value { b"true" } else { b"false" }),
@@ -54,6 +55,7 @@ pub fn write(
         Value::Map(entries) => write_map(out, schema, entries, options)?,
         Value::Struct(value) => write_struct(out, schema, value, options)?,
     }
+
     Ok(())
 }
 

@@ -109,11 +109,13 @@ impl PartTransform for Cast {
         if data.value.is_null() {
             return Ok(data);
         }
+
         let mut schema_of = |original: &Schema| {
             self.schemas.get_or_try_insert(original, || self.spec.schema(original)).cloned()
         };
         let in_field =
             |name: &str, error: ConnectError| error.context(format_args!("Field \"{name}\""));
+
         match (&self.spec, data.schema) {
             (Spec::Whole(target), schema) => Ok(SchemaAndValue {
                 schema: schema.as_ref().map(schema_of).transpose()?,
@@ -153,6 +155,7 @@ fn cast(value: Value, target: SchemaType) -> Result<Value> {
             value.type_name()
         ))
     };
+
     // Compute the value's Java `int`, `long` and floating-point conversions separately, because
     // Java narrows a float through `int`, not through `long`.
     let (int, long, wide) = match &value {
@@ -175,6 +178,7 @@ fn cast(value: Value, target: SchemaType) -> Result<Value> {
             (long as i32, long, None)
         }
     };
+
     Ok(match target {
         SchemaType::Int8 => Value::Int8(int as i8),
         SchemaType::Int16 => Value::Int16(int as i16),

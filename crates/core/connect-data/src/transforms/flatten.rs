@@ -94,6 +94,7 @@ impl Delimiter {
             let default = schema.default_value().or_else(|| default?.get(name));
             let name = self.join(prefix, name);
             let optional = optional || schema.is_optional();
+
             match schema.schema_type() {
                 SchemaType::Struct => self.fields(schema, &name, optional, default, flat)?,
                 SchemaType::Map => {
@@ -113,6 +114,7 @@ impl Delimiter {
                 }
             }
         }
+
         Ok(())
     }
 }

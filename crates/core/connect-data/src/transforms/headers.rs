@@ -111,6 +111,7 @@ impl PartTransform for HeaderFrom {
     fn apply(&mut self, data: SchemaAndValue, record: &mut Record) -> Result<SchemaAndValue> {
         let purpose = if self.moves { "header move" } else { "header copy" };
         let pairs = self.fields.iter().zip(&self.headers);
+
         match (&data.schema, &data.value) {
             (_, Value::Null) => Ok(data),
             (None, Value::Map(_)) => {
@@ -121,6 +122,7 @@ impl PartTransform for HeaderFrom {
                     )
                 };
                 record.headers.extend(pairs.map(header));
+
                 let mut entries = require_map(data.value, purpose)?;
                 for field in self.fields.iter().filter(|_| self.moves) {
                     entries.remove(field);
@@ -136,6 +138,7 @@ impl PartTransform for HeaderFrom {
                         .headers
                         .push(Header::new(name.clone(), SchemaAndValue::new(schema, value)));
                 }
+
                 if !self.moves {
                     return Ok(value.into());
                 }

@@ -55,6 +55,7 @@ impl Configurable for InsertField {
 
     fn new(properties: &Properties) -> Result<Self> {
         let config = InsertFieldConfig::declaration().parse(properties)?;
+
         // The order of this list is the order in which the fields are inserted into the record.
         let sources = [
             (Source::Topic, &config.topic_field),
@@ -63,6 +64,7 @@ impl Configurable for InsertField {
             (Source::Timestamp, &config.timestamp_field),
             (Source::Static, &config.static_field),
         ];
+
         let field = |(source, spec): (Source, &Option<String>)| {
             let spec = spec.as_deref()?;
             let builder = match source {
@@ -78,12 +80,14 @@ impl Configurable for InsertField {
             ))
         };
         let fields: Vec<_> = sources.into_iter().filter_map(field).collect();
+
         if fields.is_empty() {
             return Err(ConnectError::config("No field insertion configured"));
         }
         if config.static_field.is_some() && !config.static_value.is_set {
             return Err(ConnectError::config("static.field is set, but static.value is not"));
         }
+
         let static_value = config.static_value.value.into();
         Ok(Self {
             fields,
@@ -115,6 +119,7 @@ impl PartTransform for InsertField {
         if data.value.is_null() {
             return Ok(data);
         }
+
         if data.schema.is_none() {
             let mut entries = require_map(data.value, PURPOSE)?;
             for (source, field) in &self.fields {
@@ -125,6 +130,7 @@ impl PartTransform for InsertField {
             }
             return Ok(SchemaAndValue::schemaless(entries));
         }
+
         let value = require_struct(data.value, PURPOSE)?;
         let fields = value
             .schema()
@@ -138,6 +144,7 @@ impl PartTransform for InsertField {
                 struct_like(value.schema()).fields(fields).try_build()
             })?
             .clone();
+
         let mut values = self.defaults.values(value);
         for (source, _) in &self.fields {
             values.push(self.value(*source, record, true)?);

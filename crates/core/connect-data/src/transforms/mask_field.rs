@@ -54,6 +54,7 @@ impl MaskField {
         let rescale = |number: BigDecimal, scale| {
             Some(number.with_scale(scale)).filter(|scaled| *scaled == number).unwrap_or(number)
         };
+
         Ok(match (&value, &self.replacement) {
             (Value::Null, _) => Value::Null,
             (Value::String(_), replacement) => replacement.clone().unwrap_or_default().into(),

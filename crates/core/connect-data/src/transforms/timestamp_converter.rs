@@ -113,6 +113,7 @@ impl Conversion {
 
     fn apply(&self, value: Value) -> Result<Value> {
         let format = || self.format.as_ref().ok_or_else(|| ConnectError::data(NO_FORMAT));
+
         let epoch_ms = match &value {
             Value::Null => return Ok(Value::Null),
             Value::Int64(time) => change_unit(*time, self.unix_unit_ns, 1_000_000),
@@ -133,6 +134,7 @@ impl Conversion {
                 ))
             })?,
         };
+
         Ok(match self.target {
             Target::String => format()?.format(epoch_ms).into(),
             Target::Unix => change_unit(epoch_ms, 1_000_000, self.unix_unit_ns).into(),
@@ -163,12 +165,14 @@ impl PartTransform for TimestampConverter {
             });
             struct_like(original).fields(fields).optional_if(original.is_optional()).build()
         };
+
         let original = data.value.as_struct().map(Struct::schema).or(data.schema.as_ref());
         let schema = original
             .map(|original| {
                 self.schemas.get_or_try_insert(original, || Ok(derive(original))).cloned()
             })
             .transpose()?;
+
         let value = match (self.field.as_ref().filter(|_| !data.value.is_null()), &schema) {
             (None, _) => conversion.apply(data.value)?,
             (Some(name), None) => {

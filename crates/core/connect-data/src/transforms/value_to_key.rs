@@ -69,6 +69,7 @@ impl Transform for ValueToKey {
             }
             (Some(_), other) => return Err(not_a_struct(other, PURPOSE)),
         };
+
         Ok(Some(Record { key, ..record }))
     }
 }

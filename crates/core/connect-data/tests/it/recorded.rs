@@ -67,6 +67,7 @@ impl Interpreter {
             self.macros.iter().fold(line.to_owned(), |line, (name, text)| line.replace(name, text));
         let (command, argument) = split(&line, " ");
         let (name, rest) = split(argument, " ");
+
         match command {
             "let" => self.macros.push((format!("@{name}@"), rest.to_owned())),
             "converter" => {
@@ -110,6 +111,7 @@ impl Interpreter {
             }
             _ => panic!("unknown command {line}"),
         }
+
         Ok(Vec::new())
     }
 }
@@ -148,6 +150,7 @@ fn join(items: impl Iterator<Item = String>) -> String {
 
 fn describe_schema(schema: Option<&Schema>) -> String {
     let Some(schema) = schema else { return "none".to_owned() };
+
     let mut text =
         schema.schema_type().name().to_lowercase() + if schema.is_optional() { "?" } else { "" };
     text.extend(
@@ -158,6 +161,7 @@ fn describe_schema(schema: Option<&Schema>) -> String {
     text.extend(schema.version().map(|version| format!("v{version}")));
     text.extend(schema.doc().map(|doc| format!("'{doc}'")));
     text.extend(schema.parameters().iter().map(|(key, value)| format!("+{key}={value}")));
+
     let fields = schema
         .fields()
         .iter()

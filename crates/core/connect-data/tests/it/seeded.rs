@@ -119,6 +119,7 @@ fn any_text_is_a_literal_that_fits_its_schema() {
         "2024-02-29",
         "1e99999999",
     ];
+
     for seed in seeds(3000) {
         let text = text(&mut Random::new(seed), &pieces);
         let parsed = parse_literal(&text);
@@ -128,6 +129,7 @@ fn any_text_is_a_literal_that_fits_its_schema() {
             "{text}"
         );
     }
+
     let deep = "[".repeat(100_000);
     assert_eq!(parse_literal(&deep), SchemaAndValue::string(deep));
 }

@@ -142,6 +142,7 @@ fn the_problems_of_a_chain_name_their_settings() {
         ),
     ] {
         let properties = settings(&format!("transforms=a; {text}"));
+
         let problems = TransformChain::validate(&properties);
         assert!(
             matches!(

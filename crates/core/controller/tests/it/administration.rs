@@ -39,6 +39,7 @@ fn shown(ids: &[i32]) -> String {
 /// irrelevant.
 pub fn run(world: &mut World, command: &[Vec<String>]) -> Option<Decision<Vec<String>>> {
     let (words, lines) = command.split_first()?;
+
     let mut decision = match words[0].as_str() {
         "partitions" => {
             let request = CreatePartitionsRequest {
@@ -90,6 +91,7 @@ pub fn run(world: &mut World, command: &[Vec<String>]) -> Option<Decision<Vec<St
         }
         _ => return None,
     };
+
     decision.answer.sort();
     Some(decision)
 }

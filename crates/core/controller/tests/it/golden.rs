@@ -20,15 +20,18 @@ fn check(name: &str) {
     // Use `kraft.version` 0, because the expected responses were recorded from a Kafka node with a
     // static voter set.
     config.kraft_version = 0;
+
     let mut world = World::new(config);
     let features = BTreeMap::from([("eligible.leader.replicas.version".to_owned(), 1)]);
     world.activate(Bootstrap::new(MetadataVersion::DEFAULT, &features, &BTreeMap::new()));
     world.start_broker(1);
+
     check_recording(&folder.join(name), Format::Dashes, |command| {
         let command = &script::lines(command)[..];
         if let Some(decision) = administration::run(&mut world, command) {
             return decision.answer;
         }
+
         if command[0][0] == "create" {
             let response = world.run(requests::create_request(command)).answer;
             let lines = requests::create_answer(command, &response, &mut world.ids);
@@ -40,6 +43,7 @@ fn check(name: &str) {
             requests::delete_answer(command, &response, &world.ids)
         }
     });
+
     laws::replay(&world);
 }
 

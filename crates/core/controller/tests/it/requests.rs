@@ -75,6 +75,7 @@ pub fn create_answer(
 ) -> Vec<String> {
     let version: i16 = value(&command[0], "version").map_or(7, number);
     let (validate, show) = (flag(&command[0], "validate"), flag(&command[0], "show"));
+
     let mut lines = Vec::new();
     for result in &response.topics {
         let mut line = format!(
@@ -97,11 +98,13 @@ pub fn create_answer(
                 }
             }
         }
+
         if result.error_code == 0 && !validate {
             ids.insert(result.name.clone(), result.topic_id);
         }
         lines.push(line);
     }
+
     lines.sort();
     lines
 }

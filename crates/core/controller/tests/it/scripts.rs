@@ -42,6 +42,7 @@ fn check(name: &str) {
 
 fn run(world: &mut World, command: &[Vec<String>]) -> Vec<String> {
     let words = &command[0];
+
     match words[0].as_str() {
         "controller" => {
             laws::replay(world);
@@ -143,11 +144,13 @@ fn registration_of(
         .filter(|n| !n.is_empty())
         .map(number)
         .collect();
+
     let mut request = registration(number(&words[1]), incarnation, &numbers);
     request.previous_broker_epoch = value(words, "previous").map_or(-1, number);
     request.listeners[0].port = value(words, "port").map_or(9092, number);
     request.rack = value(words, "rack").map(str::to_owned);
     request.is_migrating_zk_broker = flag(words, "zk");
+
     if let Some(cluster) = value(words, "cluster") {
         request.cluster_id = cluster.to_owned();
     }
@@ -157,6 +160,7 @@ fn registration_of(
     if flag(words, "reserved-dir") {
         request.log_dirs.push(headwater_base::Uuid(7));
     }
+
     for word in words.iter().filter_map(|word| word.strip_prefix("feature=")) {
         let (name, range) = word.split_once(':').expect("name:min-max");
         let (min, max) = range.split_once('-').expect("min-max");
@@ -167,6 +171,7 @@ fn registration_of(
             max_supported_version: number(max),
         });
     }
+
     request
 }
 
@@ -174,6 +179,7 @@ fn registration_of(
 fn decided(world: &mut World, command: &[Vec<String>]) -> Decision<Vec<String>> {
     let words = &command[0];
     let code = |code: i16| requests::error(code, &None);
+
     match words[0].as_str() {
         "activate" => world.activate(bootstrap(words)).map(|text| vec![format!("log: {text}")]),
         "lower" => {

@@ -41,6 +41,7 @@ impl Names {
 
     pub fn show(&self, record: &MetadataRecord) -> String {
         use MetadataRecord as R;
+
         match record {
             R::Topic(r) => format!("Topic {}", r.name),
             R::RemoveTopic(r) => format!("RemoveTopic {}", self.of(r.topic_id)),
@@ -179,6 +180,7 @@ pub fn state(controller: &Controller) -> Vec<String> {
         line += &format!(" directories={}", directories(&broker.directories));
         lines.push(line);
     }
+
     for topic in image.topics.iter() {
         for (index, partition) in topic.partitions() {
             lines.push(format!(
@@ -193,11 +195,13 @@ pub fn state(controller: &Controller) -> Vec<String> {
             ));
         }
     }
+
     for (resource, configs) in image.configs.iter() {
         for (name, value) in configs.iter() {
             lines.push(format!("config {}:{} {name}={value}", resource.kind.0, resource.name));
         }
     }
+
     if let Some(next) = image.next_producer_id {
         lines.push(format!("next producer id {next}"));
     }

@@ -20,10 +20,12 @@ fn partitions_cost_the_same_in_a_large_cluster() {
     let mut world = World::new(config(1, true, &[]));
     world.activate(Bootstrap::default());
     world.start_broker(1);
+
     let mut controller = world.controller;
     let mut offset = world.log.len() as i64;
     let each = |began: Instant| began.elapsed().as_nanos() as f64 / 1_000.0 / f64::from(PARTITIONS);
     let mut worst = 0.0f64;
+
     for topic in 0..10 {
         let topics = vec![CreatableTopic {
             name: format!("topic{topic}"),
@@ -33,11 +35,13 @@ fn partitions_cost_the_same_in_a_large_cluster() {
         }];
         let request = CreateTopicsRequest { topics, ..CreateTopicsRequest::default() };
         let context = Context { now_ms: 0, next_offset: Offset(offset), random: [topic, topic] };
+
         let began = Instant::now();
         let decision = controller.decide(&context, &request);
         let decided = each(began);
         assert_eq!(decision.answer.topics[0].error_code, 0);
         assert_eq!(decision.records.len(), 10_000);
+
         // Hold a second reference to the metadata image while the records are applied, as a broker
         // does.
         let image = controller.image().clone();
@@ -48,11 +52,13 @@ fn partitions_cost_the_same_in_a_large_cluster() {
         }
         let applied = each(began);
         drop(image);
+
         println!(
             "{}: microseconds for each partition: decide {decided:.2}, apply {applied:.2}",
             topic + 1
         );
         worst = worst.max(decided + applied);
     }
+
     assert!(worst < 500.0, "{worst} microseconds for a partition");
 }

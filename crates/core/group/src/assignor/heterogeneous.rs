@@ -124,6 +124,7 @@ impl Builder {
         if self.balancer.begin(&self.subscribers[&topic], &self.sizes) <= 1 {
             return false;
         }
+
         let owners =
             self.owners.by_topic.get_mut(&topic).expect("every subscribed topic has owners");
         // List each member's partitions once, in ascending order. The lists need no updates,
@@ -132,6 +133,7 @@ impl Builder {
         for (partition, owner) in owners.iter().enumerate() {
             given.entry(*owner).or_default().push(partition);
         }
+
         let mut moved = false;
         while !self.balancer.is_balanced() {
             let partition = loop {
@@ -141,15 +143,18 @@ impl Builder {
                     None => self.balancer.exclude_most_loaded(),
                 }
             };
+
             let to = self.balancer.least_loaded(&self.sizes);
             if self.balancer.is_balanced() {
                 break;
             }
+
             self.sizes[owners[partition] as usize] -= 1;
             self.sizes[to as usize] += 1;
             owners[partition] = to;
             moved = true;
         }
+
         moved
     }
 }

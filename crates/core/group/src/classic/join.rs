@@ -57,6 +57,7 @@ impl Shard {
         version: i16,
     ) -> Decision {
         let refuse = |error| Decision::answer(ticket, join_refused(&request.member_id, error));
+
         if request.group_id.is_empty() {
             return refuse(ErrorCode::InvalidGroupId);
         }
@@ -72,6 +73,7 @@ impl Shard {
                 join_refused(UNKNOWN_MEMBER, ErrorCode::InconsistentGroupProtocol),
             );
         }
+
         let mut tombstones = Vec::new();
         if let Some(Group::Consumer(group)) = self.groups.get(request.group_id.as_str()) {
             if !group.members.is_empty() {
@@ -89,6 +91,7 @@ impl Shard {
             }
             tombstones = group.tombstones();
         }
+
         let known = self.classic(&request.group_id);
         let group = match known {
             Some(group) => ClassicGroup::clone(group),
@@ -97,6 +100,7 @@ impl Shard {
             }
             None => return refuse(ErrorCode::UnknownMemberId),
         };
+
         let mut work = DecisionBuilder::new(context, &self.timers, group);
         let joining = Joining { request: &request, caller, ticket, version };
         work.join(&joining);
@@ -105,6 +109,7 @@ impl Shard {
             let empty = ClassicGroup::new(Arc::clone(&work.group.id), context.wall_ms);
             work.out.records.push(empty.record(|_| Vec::new()));
         }
+
         if !tombstones.is_empty() {
             let before = self.protocol_of(&request.group_id).unwrap_or_default();
             work.event(
@@ -114,6 +119,7 @@ impl Shard {
             tombstones.append(&mut work.out.records);
             work.out.records = tombstones;
         }
+
         work.done()
     }
 }
@@ -122,6 +128,7 @@ impl DecisionBuilder<'_> {
     fn join(&mut self, joining: &Joining<'_>) {
         let request = joining.request;
         let member = request.member_id.as_str();
+
         if !self.accepts(member) {
             self.no_room_for(member);
             self.group.remove(member);
@@ -130,6 +137,7 @@ impl DecisionBuilder<'_> {
         if !self.group.supports(&request.protocol_type, &request.protocols) {
             return self.refuse(joining, member, ErrorCode::InconsistentGroupProtocol);
         }
+
         if member == UNKNOWN_MEMBER {
             self.join_unknown(joining);
         } else if self.group.pending_joins.contains(member) {

@@ -27,9 +27,11 @@ impl DecisionBuilder<'_> {
     ) {
         let was_leader = self.group.is_leader(before);
         let old_leader = self.group.leader.clone();
+
         self.put_in_place(before, &id);
         self.update(joining, &id);
         self.heard(&id);
+
         match self.group.state {
             ClassicState::Stable => {
                 if self.group.protocol == self.group.elect_protocol() {

@@ -26,12 +26,14 @@ impl Shard {
                 LeaveGroupResponse { error_code: error.code(), ..LeaveGroupResponse::default() };
             Decision::answer(ticket, answer)
         };
+
         if request.group_id.is_empty() {
             return refuse(ErrorCode::InvalidGroupId);
         }
         if let Some(Group::Consumer(group)) = self.groups.get(request.group_id.as_str()) {
             return self.classic_leaves_consumer_group(context, ticket, group, request);
         }
+
         let Some(group) = self.classic(&request.group_id) else {
             // There is no such classic group, so each listed member gets UNKNOWN_MEMBER_ID.
             let members =
@@ -40,9 +42,11 @@ impl Shard {
                 LeaveGroupResponse { members: members.collect(), ..LeaveGroupResponse::default() };
             return Decision::answer(ticket, answer);
         };
+
         let mut work = DecisionBuilder::new(context, &self.timers, ClassicGroup::clone(group));
         let members: Vec<MemberResponse> =
             request.members.iter().map(|member| work.leaves(member)).collect();
+
         let left: Vec<&str> = members
             .iter()
             .filter(|member| member.error_code == 0)
@@ -55,6 +59,7 @@ impl Shard {
                 _ => work.without(&reason),
             }
         }
+
         let answer = LeaveGroupResponse { members, ..LeaveGroupResponse::default() };
         work.answer(ticket, answer);
         work.done()

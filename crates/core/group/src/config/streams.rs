@@ -49,6 +49,7 @@ impl StreamsConfig {
         let resource = ConfigResource { kind: ResourceType::GROUP, name: Arc::from(group) };
         let lag = image.configs.value(&resource, "streams.acceptable.recovery.lag");
         let tags = image.configs.value(&resource, "streams.rack.aware.assignment.tags");
+
         GroupSettings {
             session_timeout_ms: value("streams.session.timeout.ms", &self.session_timeout_ms),
             heartbeat_interval_ms: value(

@@ -142,6 +142,7 @@ impl<'a> DecisionBuilder<'a> {
         if group.assignment_epoch >= subscribed.epoch || !self.may_compute_target() {
             return Ok(Target { epoch: group.assignment_epoch, partitions: group.target_of(new) });
         }
+
         let assignor = target::assignor(self.context, &group, old, new);
         let kind = subscribed.kind.unwrap_or_else(|| group.subscriptions.kind(group.members.len()));
         let computed = target::compute(self.context.image, &group, new, assignor, kind);
@@ -154,6 +155,7 @@ impl<'a> DecisionBuilder<'a> {
                 return refuse(ErrorCode::UnknownServerError, message);
             }
         };
+
         let members = computed.members;
         let name = assignor.name;
         self.out.records.extend(computed.records);
@@ -192,6 +194,7 @@ impl<'a> DecisionBuilder<'a> {
         if !subscription_changed && member.is_reconciled_to(target.epoch) {
             return Ok(member);
         }
+
         let group = Arc::clone(&self.group);
         let goal = Reconciliation {
             group: &group,
@@ -212,6 +215,7 @@ impl<'a> DecisionBuilder<'a> {
                 );
             }
         };
+
         self.out.records.push(records::current(&group.id, &next));
         if next.classic.is_none() {
             let must_revoke = next.state == MemberState::UnrevokedPartitions;

@@ -26,6 +26,7 @@ pub fn check_heartbeat(
 ) -> Result<(), (ErrorCode, String)> {
     let invalid = |message: &str| Err((ErrorCode::InvalidRequest, message.to_owned()));
     let epoch = request.member_epoch;
+
     if (version >= CLIENTS_OWN_ID_FROM || epoch > 0 || epoch == LEAVE_EPOCH)
         && is_blank(&request.member_id)
     {
@@ -40,6 +41,7 @@ pub fn check_heartbeat(
     if request.rack_id.as_deref().is_some_and(is_blank) {
         return invalid("RackId can't be empty.");
     }
+
     if epoch == 0 {
         if request.rebalance_timeout_ms == -1 {
             return invalid("RebalanceTimeoutMs must be provided in first request.");
@@ -60,6 +62,7 @@ pub fn check_heartbeat(
     } else if epoch < AWAY_EPOCH {
         return invalid("MemberEpoch is invalid.");
     }
+
     let assignors = &config.consumer.assignors;
     if let Some(wanted) =
         request.server_assignor.as_ref().filter(|wanted| !assignors.contains(wanted))
@@ -69,6 +72,7 @@ pub fn check_heartbeat(
             format!("ServerAssignor {wanted} is not supported. Supported assignors: {supported}.");
         return Err((ErrorCode::UnsupportedAssignor, message));
     }
+
     Ok(())
 }
 

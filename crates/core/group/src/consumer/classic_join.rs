@@ -67,6 +67,7 @@ impl DecisionBuilder<'_> {
         if self.context.config.consumer.migration == MigrationPolicy::Disabled {
             return refuse(ErrorCode::InconsistentGroupProtocol, "the group migration is disabled");
         }
+
         let is_unknown = request.member_id == UNKNOWN_MEMBER;
         let id: Arc<str> = if is_unknown {
             let random =
@@ -75,15 +76,18 @@ impl DecisionBuilder<'_> {
         } else {
             Arc::from(request.member_id.as_str())
         };
+
         self.check_room(&id, request.group_instance_id.as_deref())?;
         let mut protocols = request.protocols.iter().map(|protocol| protocol.name.as_str());
         if !group.supports_classic(&request.protocol_type, &mut protocols) {
             return refuse(ErrorCode::InconsistentGroupProtocol, "the protocols are not supported");
         }
+
         let instance = request.group_instance_id.as_deref();
         if is_unknown && instance.is_none() && version >= MEMBER_ID_REQUIRED_FROM {
             return Ok(join_refused(&id, ErrorCode::MemberIdRequired));
         }
+
         let metadata = request.protocols.first().map(|protocol| protocol.metadata.as_slice());
         let Some(subscription) = metadata.and_then(embedded::subscription) else {
             return refuse(
@@ -91,6 +95,7 @@ impl DecisionBuilder<'_> {
                 "the embedded consumer protocol is malformed",
             );
         };
+
         let member = match instance {
             None => match group.members.get(&id) {
                 Some(known) => ConsumerMember::clone(known),
@@ -100,6 +105,7 @@ impl DecisionBuilder<'_> {
             Some(instance) => ConsumerMember::clone(group.known_static(&id, instance)?),
         };
         let reached = self.classic_goes_on(request, caller, &member, subscription)?;
+
         Ok(JoinGroupResponse {
             member_id: reached.id.to_string(),
             generation_id: reached.epoch,
@@ -121,10 +127,12 @@ impl DecisionBuilder<'_> {
             request.group_instance_id.as_deref().and_then(|instance| group.static_member(instance));
         let downgrades = holder.is_some_and(|holder| self.downgrades_with(holder));
         let owned = owned_partitions(self.context, &subscription);
+
         let updated = joined(member, request, caller, subscription);
         if updated != *member {
             self.out.records.push(records::subscription(&group.id, &updated));
         }
+
         let names_changed = updated.subscribed != member.subscribed;
         let changed =
             self.update_regexes(member, &updated, caller)? != RegexChange::None || names_changed;
@@ -137,12 +145,15 @@ impl DecisionBuilder<'_> {
         } else {
             Subscribed { epoch: group.epoch, kind: None }
         };
+
         if downgrades {
             self.downgrade_with(&updated);
             return Ok(updated);
         }
+
         let target = self.update_target(&subscribed, member, &updated)?;
         let reached = self.reconcile(updated, &target, changed, Some(&owned))?;
+
         let of_group = &group.id;
         let of_member = &reached.id;
         self.timer(TimerKey::MemberJoin(Arc::clone(of_group), Arc::clone(of_member)), None);
@@ -196,6 +207,7 @@ fn joined(
         supported_protocols: supported_protocols.collect(),
     };
     let instance_id = request.group_instance_id.as_deref().map(Arc::from);
+
     ConsumerMember {
         instance_id: instance_id.or_else(|| member.instance_id.clone()),
         rack_id: subscription

@@ -83,6 +83,7 @@ impl Shard {
         let mut work = DecisionBuilder::new(context, self, Arc::clone(group));
         let mut leaving: Vec<Arc<ConsumerMember>> = Vec::new();
         let mut members = Vec::new();
+
         for identity in &request.members {
             let found = find_leaving(group, identity);
             let error = found.as_ref().map_or_else(|refusal| refusal.error, |_| ErrorCode::None);
@@ -91,6 +92,7 @@ impl Shard {
                 group_instance_id: identity.group_instance_id.clone(),
                 error_code: error.code(),
             });
+
             let Ok(member) = found else { continue };
             if leaving.iter().all(|known| known.id != member.id) {
                 let reason = identity.reason.as_deref().unwrap_or("not provided");
@@ -99,6 +101,7 @@ impl Shard {
                 leaving.push(Arc::clone(member));
             }
         }
+
         work.fence_members(&leaving);
         let answer = LeaveGroupResponse { members, ..LeaveGroupResponse::default() };
         work.out.replies.push(ticket.reply(answer));
@@ -131,6 +134,7 @@ impl DecisionBuilder<'_> {
         let instance = request.group_instance_id.as_deref();
         let (member, session_ms) =
             group.classic_member(&request.member_id, instance, request.generation_id)?;
+
         let protocol = member.classic_protocol().unwrap_or_default();
         let differs =
             |said: &Option<String>, known: &str| said.as_deref().is_some_and(|said| said != known);
@@ -142,9 +146,11 @@ impl DecisionBuilder<'_> {
             self.expect_join(member);
             return Err(ErrorCode::RebalanceInProgress);
         }
+
         let sync = TimerKey::MemberSync(Arc::clone(&group.id), Arc::clone(&member.id));
         self.timer(sync, None);
         self.session_timer(&member.id, Some(session_ms));
+
         let metadata =
             member.classic.as_ref().and_then(|classic| classic.supported_protocols.first());
         let version =

@@ -34,6 +34,7 @@ impl Shard {
                 };
             }
         };
+
         let configured = context.config.consumer.assignors.first().cloned().unwrap_or_default();
         DescribedGroup {
             group_state: group.state().name().to_owned(),

@@ -127,6 +127,7 @@ impl DecisionBuilder<'_> {
         if updated != *member {
             self.out.records.push(records::subscription(&group.id, &updated));
         }
+
         let names_changed = updated.subscribed != member.subscribed;
         let regex = self.update_regexes(member, &updated, caller)?;
         let assignor_with = |it| super::target::assignor(self.context, &group, member, it).name;
@@ -134,6 +135,7 @@ impl DecisionBuilder<'_> {
             updated.assignor != member.assignor && assignor_with(&updated) != assignor_with(member);
         let bumps = names_changed || regex == RegexChange::Resolved || assignor_changed;
         let why = bumps.then(|| why(&group, member, &updated));
+
         let subscribed = if why.is_some() || self.metadata_is_out_of_date() {
             self.update_metadata(why, member, &updated)
         } else {
@@ -143,10 +145,12 @@ impl DecisionBuilder<'_> {
         let changed = names_changed || regex != RegexChange::None;
         let owned = request.topic_partitions.as_deref();
         let reached = self.reconcile(updated, &target, changed, owned)?;
+
         self.session_timer(
             &reached.id,
             Some(self.context.config.session_timeout_ms(self.context.image, &group.id)),
         );
+
         let is_full = request.rebalance_timeout_ms != NOT_SAID
             && (request.subscribed_topic_names.is_some()
                 || request.subscribed_topic_regex.is_some())

@@ -107,6 +107,7 @@ impl DecisionBuilder<'_> {
             let known = group.members.get(id).map(|known| ConsumerMember::clone(known));
             return Ok(known.unwrap_or_else(|| ConsumerMember::new(Arc::clone(id))));
         };
+
         if !speaks_classic && holder.classic.is_none() && holder.epoch != AWAY_EPOCH {
             let message = format!(
                 "Static member {id} with instance id {instance} cannot join the group because the \
@@ -115,6 +116,7 @@ impl DecisionBuilder<'_> {
             );
             return refuse(ErrorCode::UnreleasedInstanceId, message);
         }
+
         let member = ConsumerMember {
             id: Arc::clone(id),
             epoch: 0,
@@ -127,6 +129,7 @@ impl DecisionBuilder<'_> {
             group.epoch,
             replaced(id, &holder.id, Some(instance), last),
         );
+
         self.forget_timers(&holder.id);
         self.out.records.extend(records::member_tombstones(&group.id, &holder.id));
         self.out.records.push(records::subscription(&group.id, &member));

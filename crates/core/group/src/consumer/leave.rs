@@ -82,10 +82,12 @@ impl DecisionBuilder<'_> {
         if members.is_empty() || self.downgrade_without(members) {
             return;
         }
+
         for member in members {
             self.out.records.extend(records::member_tombstones(&group.id, &member.id));
             self.forget_timers(&member.id);
         }
+
         let mut subscriptions = group.subscriptions.clone();
         for member in members {
             subscriptions.replace(Some(member), None);
@@ -98,10 +100,12 @@ impl DecisionBuilder<'_> {
                 subscriptions.matches_no_more(topics);
             }
         }
+
         let hash =
             metadata_hash(self.context.image, subscriptions.topics.keys().map(|topic| &**topic));
         let epoch = group.epoch + 1;
         self.out.records.push(records::epoch(&group.id, epoch, hash));
+
         if group.members.len() == members.len() {
             // Reset the assignment timestamp, so that the next member does not wait for the
             // assignment interval.

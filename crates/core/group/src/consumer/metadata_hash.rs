@@ -88,6 +88,7 @@ mod tests {
         };
         let topic =
             |name: &str, id: u8| TopicRecord { name: name.to_owned(), topic_id: Uuid(id.into()) };
+
         let records: [MetadataRecord; 7] = [
             broker(1, "b").into(),
             broker(2, "a").into(),
@@ -97,6 +98,7 @@ mod tests {
             topic("u", b'u').into(),
             partition(b'u', 0, vec![1, 2]).into(),
         ];
+
         let mut delta = Delta::new(&Image::default());
         records.iter().for_each(|record| delta.replay(record).expect("a record that fits"));
         delta.apply(Provenance::default()).0

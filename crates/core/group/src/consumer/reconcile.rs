@@ -104,6 +104,7 @@ impl Reconciliation<'_> {
         let mut revoking = PartitionEpochs::new();
         let mut coming: Vec<(Uuid, i32)> = Vec::new();
         let mut some_unreleased = false;
+
         let shall_have = |topic: Uuid, partition: i32| {
             let target = self.target.get(&topic).filter(|_| self.subscribed.contains(&topic));
             target.is_some_and(|partitions| partitions.binary_search(&partition).is_ok())
@@ -114,6 +115,7 @@ impl Reconciliation<'_> {
                 to.entry(*topic).or_default().insert(*partition, *since);
             }
         }
+
         for (topic, partitions) in
             self.target.iter().filter(|(topic, _)| self.subscribed.contains(topic))
         {
@@ -129,10 +131,12 @@ impl Reconciliation<'_> {
                 }
             }
         }
+
         if !revoking.is_empty() && self.still_has(&revoking) {
             let state = MemberState::UnrevokedPartitions;
             return ConsumerMember { state, assigned, revoking, ..member.in_epoch(epoch) };
         }
+
         for (topic, partition) in coming {
             assigned.entry(topic).or_default().insert(partition, self.epoch);
         }

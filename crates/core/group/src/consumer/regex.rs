@@ -105,6 +105,7 @@ impl DecisionBuilder<'_> {
         let group = Arc::clone(&self.group);
         let mut change = RegexChange::None;
         let mut is_new = false;
+
         if old.regex != new.regex {
             change = RegexChange::Changed;
             if let Some(regex) =
@@ -124,6 +125,7 @@ impl DecisionBuilder<'_> {
                 Some(_) | None => {}
             }
         }
+
         if is_new || !group.subscriptions.regexes.is_empty() {
             self.resolve_if_due(old, new, asker, is_new);
         }
@@ -146,6 +148,7 @@ impl DecisionBuilder<'_> {
         if is_running || since_last_ms <= MIN_INTERVAL_MS {
             return;
         }
+
         let mut wanted: BTreeMap<&str, usize> =
             group.subscriptions.regexes.iter().map(|(regex, count)| (&**regex, *count)).collect();
         if let Some(count) = old.regex().and_then(|regex| wanted.get_mut(regex)) {
@@ -155,12 +158,14 @@ impl DecisionBuilder<'_> {
             *wanted.entry(regex).or_default() += 1;
         }
         wanted.retain(|_, count| *count > 0);
+
         let version = last.map_or(0, |last| last.version);
         let interval_ms = i64::from(self.context.config.consumer.regex_refresh_interval_ms);
         let is_due = is_new
             || wanted.len() != group.regexes.len()
             || version < self.shard.new_topics_version
             || since_last_ms > interval_ms;
+
         if is_due && !wanted.is_empty() {
             let regexes = wanted.into_keys().map(Arc::from).collect();
             self.out.effects.push(RegexJob {
@@ -190,14 +195,17 @@ impl Shard {
         let Some(Group::Consumer(group)) = self.groups.get(&result.group) else {
             return Decision { soft: vec![done], ..Decision::default() };
         };
+
         let mut work = DecisionBuilder::new(context, self, Arc::clone(group));
         work.out.soft.push(done);
+
         let mut subscriptions = group.subscriptions.clone();
         let mut other: Vec<&str> = Vec::new();
         for (regex, resolved) in &result.resolved {
             if subscriptions.members_of(regex) == 0 {
                 continue;
             }
+
             let before = group.regexes.get(regex).map(|before| &before.topics);
             if before.map_or(!resolved.topics.is_empty(), |before| *before != resolved.topics)
                 || before.is_none() && frees_something(group, regex)
@@ -208,6 +216,7 @@ impl Shard {
             }
             work.out.records.push(records::regex(&group.id, regex, resolved));
         }
+
         let hash = metadata_hash(context.image, subscriptions.topics.keys().map(|topic| &**topic));
         if !other.is_empty() || hash != group.metadata_hash {
             let epoch = group.epoch + 1;
@@ -219,6 +228,7 @@ impl Shard {
             work.event(EventKind::Rebalance, epoch, reason);
             work.refreshed(epoch);
         }
+
         work.out
     }
 }

@@ -31,6 +31,7 @@ impl Shard {
             }
             GroupRecord::ConsumerMember(key, value) => {
                 let Some(group) = self.consumer_for(&key.group_id, value.is_some()) else { return };
+
                 match value {
                     Some(value) => {
                         group.put(member(group, &key.member_id).with_subscription(value))
@@ -47,6 +48,7 @@ impl Shard {
             }
             GroupRecord::ConsumerTarget(key, value) => {
                 let Some(group) = self.consumer_for(&key.group_id, value.is_some()) else { return };
+
                 match value {
                     Some(value) => {
                         let target = Arc::new(of_target(&value.topic_partitions));
@@ -59,6 +61,7 @@ impl Shard {
             }
             GroupRecord::ConsumerCurrent(key, value) => {
                 let Some(group) = self.consumer_for(&key.group_id, value.is_some()) else { return };
+
                 match value {
                     Some(value) => group.put(member(group, &key.member_id).with_assignment(value)),
                     None => {

@@ -97,6 +97,7 @@ pub(super) fn compute(
         .filter(|other| other.id != changed.id && Some(&other.id) != replaced);
     let mut members: Vec<&ConsumerMember> = others.map(|other| &**other).chain([changed]).collect();
     members.sort_unstable_by(|a, b| a.id.cmp(&b.id));
+
     let mut lookups = Lookups::default();
     let subscribed: Vec<Vec<Uuid>> =
         members.iter().map(|member| lookups.topics(image, group, member)).collect();
@@ -112,6 +113,7 @@ pub(super) fn compute(
     });
     let spec = GroupSpec { members: specs.collect(), subscription_type };
     let targets = assignor.assign(&spec, &Counts(image))?;
+
     let mut computed =
         Computed { records: Vec::new(), of_member: Arc::default(), members: members.len() };
     for (member, target) in members.iter().zip(targets) {
@@ -126,6 +128,7 @@ pub(super) fn compute(
             computed.of_member = target;
         }
     }
+
     Ok(computed)
 }
 

@@ -57,6 +57,7 @@ fn limit_exceeded(
     key: &TimerKey,
 ) -> Option<(Limit, i32, String)> {
     let (epoch, rebalance_ms) = (member.epoch, member.rebalance_timeout_ms);
+
     match key {
         TimerKey::Member(..) => {
             let session_ms = member.classic.as_ref().map_or_else(

@@ -39,6 +39,7 @@ impl Shard {
     ) -> Result<DecisionBuilder<'a>, Refusal> {
         let id = Arc::clone(&classic.id);
         let tombstone = GroupRecord::group_tombstone(&id);
+
         if classic.state == ClassicState::Empty {
             let mut work = DecisionBuilder::new(context, self, Arc::new(ConsumerGroup::new(id)));
             work.out.records.push(tombstone);
@@ -49,9 +50,11 @@ impl Shard {
             );
             return Ok(work);
         }
+
         check(context, classic)?;
         let group = converted(context, classic)?;
         let mut work = DecisionBuilder::new(context, self, Arc::new(group));
+
         for member in classic.members.values() {
             if let Some(ticket) = member.joining {
                 let answer = join_refused(&member.id, ErrorCode::RebalanceInProgress);
@@ -63,9 +66,11 @@ impl Shard {
             }
             work.session_timer(&member.id, Some(member.session_timeout_ms));
         }
+
         work.out.records.push(tombstone);
         let records = records::whole_group(&work.group);
         work.out.records.extend(records);
+
         let reason = format!(
             "the classic group with {} members becomes a consumer group",
             classic.members.len()
@@ -99,18 +104,22 @@ fn cannot<T>(classic: &ClassicGroup, why: &str) -> Result<T, Refusal> {
 /// Converts a classic group to a consumer group (`ConsumerGroup.fromClassicGroup`).
 fn converted(context: &Context<'_>, classic: &ClassicGroup) -> Result<ConsumerGroup, Refusal> {
     const MALFORMED: &str = "the embedded consumer protocol is malformed";
+
     let generation = classic.generation;
     let mut group = ConsumerGroup::new(Arc::clone(&classic.id));
     (group.epoch, group.assignment_epoch) = (generation, generation);
+
     // Before its first generation the group has no protocol, so select one that all members
     // support.
     let Some(protocol) = classic.protocol.clone().or_else(|| classic.elect_protocol()) else {
         return cannot(classic, MALFORMED);
     };
+
     for member in classic.members.values() {
         let Some(subscription) = embedded::subscription(member.metadata(&protocol)) else {
             return cannot(classic, MALFORMED);
         };
+
         let mut target = TopicPartitions::new();
         if !member.assignment.is_empty() {
             let Some(assignment) = embedded::assignment(&member.assignment) else {
@@ -126,6 +135,7 @@ fn converted(context: &Context<'_>, classic: &ClassicGroup) -> Result<ConsumerGr
             target = embedded::by_id(context.image, &assignment);
         }
         group.targets.insert(Arc::clone(&member.id), Arc::new(target.clone()));
+
         let protocols = member.protocols.iter();
         let supported_protocols = protocols.map(|known| ClassicProtocol {
             name: known.name.clone(),
@@ -149,6 +159,7 @@ fn converted(context: &Context<'_>, classic: &ClassicGroup) -> Result<ConsumerGr
             ..ConsumerMember::new(Arc::clone(&member.id))
         });
     }
+
     if classic.state == ClassicState::Stable && assigns_all(context.image, &group) {
         let topics = group.subscriptions.topics.keys().map(|topic| &**topic);
         group.metadata_hash = metadata_hash(context.image, topics);

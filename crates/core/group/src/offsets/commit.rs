@@ -45,6 +45,7 @@ impl Shard {
             Ok(heard) => heard,
             Err(error) => return Decision::answer(ticket, refused(request, error)),
         };
+
         let mut records = Vec::new();
         let topics = request
             .topics
@@ -72,6 +73,7 @@ impl Shard {
                     .collect(),
             })
             .collect();
+
         let answer = OffsetCommitResponse { topics, ..OffsetCommitResponse::default() };
         let soft = heard.into_iter().collect();
         let events = vec![Event::OffsetsCommitted(records.len())];
@@ -95,6 +97,7 @@ impl Shard {
                 _ => Err(ErrorCode::IllegalGeneration),
             };
         };
+
         let group = match group {
             Group::Share(_) => return Err(ErrorCode::GroupIdNotFound),
             Group::Classic(group) => group,
@@ -104,6 +107,7 @@ impl Shard {
             }
         };
         check_member(group, request)?;
+
         let sessions_run =
             matches!(group.state, ClassicState::Stable | ClassicState::PreparingRebalance);
         let member = group.members.get(request.member_id.as_str()).filter(|_| sessions_run);
@@ -129,6 +133,7 @@ fn check_consumer(
     if epoch < 0 && group.members.is_empty() {
         return Ok(());
     }
+
     let member = group.members.get(request.member_id.as_str()).ok_or(ErrorCode::UnknownMemberId)?;
     let stale = match member.classic {
         Some(_) => ErrorCode::IllegalGeneration,
@@ -141,6 +146,7 @@ fn check_consumer(
     if epoch > member.epoch {
         return Err(stale);
     }
+
     let had_since = |topic: Uuid, partition: i32| {
         member.has_since(topic, partition).is_some_and(|since| epoch >= since)
     };

@@ -52,6 +52,7 @@ impl Shard {
             }
             return Decision::answer(ticket, refused(request, error));
         }
+
         let mut records = Vec::new();
         let mut topics = Vec::new();
         for topic in &request.topics {
@@ -59,6 +60,7 @@ impl Shard {
                 Some(known) if topic.topic_id == Uuid::ZERO => known.id,
                 _ => topic.topic_id,
             };
+
             let mut partitions = Vec::new();
             for partition in &topic.partitions {
                 let error = check_length(context, partition.committed_metadata.as_deref());
@@ -73,12 +75,14 @@ impl Shard {
                 }
                 partitions.push(answer_for(partition, error));
             }
+
             topics.push(TxnOffsetCommitResponseTopic {
                 name: topic.name.clone(),
                 topic_id: topic.topic_id,
                 partitions,
             });
         }
+
         let events = vec![Event::OffsetsCommitted(records.len())];
         let transaction = Some(TransactionalWrite {
             producer_id: ProducerId(request.producer_id),

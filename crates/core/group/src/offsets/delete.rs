@@ -29,6 +29,7 @@ impl Shard {
             };
             Decision::answer(ticket, answer)
         };
+
         if request.group_id.is_empty() {
             return refuse(ErrorCode::InvalidGroupId);
         }
@@ -46,6 +47,7 @@ impl Shard {
             // unknown.
             return refuse(ErrorCode::NonEmptyGroup);
         }
+
         let mut records = Vec::new();
         let topics = request.topics.iter().map(|topic| {
             let in_use = group.is_subscribed_to(&topic.name);
@@ -62,6 +64,7 @@ impl Shard {
             OffsetDeleteResponseTopic { name: topic.name.clone(), partitions: partitions.collect() }
         });
         let topics = topics.collect();
+
         let answer = OffsetDeleteResponse { topics, ..OffsetDeleteResponse::default() };
         let events = vec![Event::OffsetsDeleted(records.len())];
         Decision { independent: records.len(), records, events, ..Decision::answer(ticket, answer) }

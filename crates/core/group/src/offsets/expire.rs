@@ -60,6 +60,7 @@ impl Shard {
         if let Group::Share(_) = group {
             return None;
         }
+
         let mut left = false;
         for (topic, partitions) in self.offsets.of(id) {
             let in_use = group.is_subscribed_to(topic);
@@ -72,10 +73,12 @@ impl Shard {
                 left |= !gone;
             }
         }
+
         if left || !group.is_empty() || group.is_expected() || self.offsets.has_open_transaction(id)
         {
             return None;
         }
+
         tombstones.push_group(id, self.group_tombstones(id));
         let reason = "it has no members and no offsets, and is forgotten";
         Some(GroupEvent::new(EventKind::Empty, id, group.generation(), reason))

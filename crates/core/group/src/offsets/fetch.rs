@@ -29,6 +29,7 @@ impl Shard {
                 error_code: error.code(),
             };
         }
+
         let exists = self.groups.contains_key(group);
         let topics = match &request.topics {
             Some(topics) => topics
@@ -67,6 +68,7 @@ impl Shard {
                 })
                 .collect(),
         };
+
         OffsetFetchResponseGroup { group_id: request.group_id.clone(), topics, error_code: 0 }
     }
 }

@@ -144,6 +144,7 @@ impl GroupRecord {
             GroupRecord::ConsumerCurrent(key, value) => (key.clone().into(), of_consumer(value)),
             GroupRecord::ConsumerRegex(key, value) => (key.clone().into(), of_consumer(value)),
         };
+
         let value = value.map(|(value, version)| value.encode(version)).transpose()?;
         Ok((key.encode()?, value))
     }
@@ -161,6 +162,7 @@ impl GroupRecord {
         if let Some(record) = ShareRecord::decode(&key, value)? {
             return Ok(Some(GroupRecord::Share(record)));
         }
+
         let kind = key.key();
         let decoded = |bytes: &[u8]| RecordValue::decode(kind, bytes);
         macro_rules! of_kind {
@@ -174,6 +176,7 @@ impl GroupRecord {
                 }
             };
         }
+
         Ok(match key {
             RecordKey::GroupMetadata(key) => of_kind!(Group, GroupMetadata, key),
             RecordKey::OffsetCommit(key) => of_kind!(Offset, OffsetCommit, key),

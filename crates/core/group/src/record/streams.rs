@@ -72,6 +72,7 @@ impl StreamsRecord {
         value: Option<&[u8]>,
     ) -> Result<Option<GroupRecord>, FrameError> {
         let kind = key.key();
+
         macro_rules! value {
             ($variant:ident) => {
                 match value.map(|bytes| RecordValue::decode(kind, bytes)).transpose()? {
@@ -81,6 +82,7 @@ impl StreamsRecord {
                 }
             };
         }
+
         let (group, record) = match key {
             RecordKey::StreamsGroupMetadata(key) => {
                 (key.group_id, Self::Metadata(value!(StreamsGroupMetadata)))

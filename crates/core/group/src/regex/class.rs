@@ -37,6 +37,7 @@ pub(super) fn class(cursor: &mut Cursor, out: &mut String) -> Result<(), SyntaxE
     if cursor.take("^") {
         out.push('^');
     }
+
     let mut first = true;
     loop {
         if cursor.peek().is_none() {
@@ -47,6 +48,7 @@ pub(super) fn class(cursor: &mut Cursor, out: &mut String) -> Result<(), SyntaxE
             return Ok(());
         }
         first = false;
+
         if posix_class(cursor, out)? {
             continue;
         }
@@ -121,6 +123,7 @@ pub(super) fn unicode_class(cursor: &mut Cursor, out: &mut String) -> Result<(),
         Some('{') => cursor.take_until("}").ok_or(SyntaxError::Range)?,
         Some(char) => char.to_string(),
     };
+
     let name = match name.strip_prefix('^') {
         Some(name) => {
             negative = !negative;
@@ -128,6 +131,7 @@ pub(super) fn unicode_class(cursor: &mut Cursor, out: &mut String) -> Result<(),
         }
         None => &name,
     };
+
     let not = if negative { "^" } else { "" };
     if name == "Cs" {
         // Surrogates never occur in a string, so the class matches nothing, or everything if
@@ -144,6 +148,7 @@ pub(super) fn unicode_class(cursor: &mut Cursor, out: &mut String) -> Result<(),
     } else {
         return Err(SyntaxError::Range);
     }
+
     Ok(())
 }
 

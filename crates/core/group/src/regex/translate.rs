@@ -70,6 +70,7 @@ pub(super) fn translate(text: &str) -> Result<String, SyntaxError> {
     let mut open = 0_u32;
     let mut names = BTreeSet::new();
     let mut before = PreviousToken::Nothing;
+
     while let Some(char) = cursor.next() {
         before = match char {
             '(' => {
@@ -120,6 +121,7 @@ pub(super) fn translate(text: &str) -> Result<String, SyntaxError> {
             }
         };
     }
+
     if open > 0 { Err(SyntaxError::MissingParen) } else { Ok(out) }
 }
 
@@ -223,6 +225,7 @@ fn flags(cursor: &mut Cursor, out: &mut String) -> Result<bool, SyntaxError> {
     let mut set = [None; 4];
     let mut negative = false;
     let mut any = false;
+
     loop {
         match cursor.next() {
             Some('-') if !negative => {
@@ -242,6 +245,7 @@ fn flags(cursor: &mut Cursor, out: &mut String) -> Result<bool, SyntaxError> {
                     text.push('-');
                     text.extend(on(false));
                 }
+
                 // Omit an empty flags group, which is a no-op in RE2/J but an error in the `regex`
                 // crate.
                 if end == ':' || !text.is_empty() {

@@ -61,13 +61,16 @@ fn distribute(partitions: &[Partition], previous: Vec<Vec<Partition>>) -> Vec<BT
     if members == 0 || partitions.is_empty() {
         return assigned;
     }
+
     let sharing = members.div_ceil(partitions.len());
     let slots = sharing * partitions.len();
     let mut free: BTreeMap<Partition, usize> = partitions.iter().map(|it| (*it, sharing)).collect();
+
     // If the partitions do not divide evenly, give the extra ones to the members that had the most,
     // so that few move.
     let mut order: Vec<usize> = (0..members).collect();
     order.sort_by_key(|member| Reverse(previous[*member].len()));
+
     let mut unfilled = VecDeque::new();
     for (rank, member) in order.into_iter().enumerate() {
         let quota = slots / members + usize::from(rank < slots % members);
@@ -83,6 +86,7 @@ fn distribute(partitions: &[Partition], previous: Vec<Vec<Partition>>) -> Vec<BT
             unfilled.push_back((member, quota));
         }
     }
+
     for (partition, left) in free {
         for _ in 0..left {
             // Pick a member that is below its quota and lacks this partition. If there is none, the
@@ -96,6 +100,7 @@ fn distribute(partitions: &[Partition], previous: Vec<Vec<Partition>>) -> Vec<BT
             }
         }
     }
+
     assigned
 }
 

@@ -111,8 +111,10 @@ impl Shard {
         if request.member_epoch != 0 && !self.groups.contains_key(id) {
             return Err((ErrorCode::GroupIdNotFound, format!("Share group {id} not found.")));
         }
+
         let group = self.share_group_or_new(id)?;
         let member = admit(context, &group, request)?;
+
         let topics =
             request.subscribed_topic_names.as_ref().map(|names| names.iter().cloned().collect());
         let subscription = Subscription {
@@ -124,6 +126,7 @@ impl Shard {
         let mut subscriptions: BTreeMap<_, _> =
             group.subscriptions_without(&request.member_id).collect();
         subscriptions.insert(&request.member_id, &subscription.topics);
+
         let heartbeat = Heartbeat {
             context,
             group: &group,
@@ -160,12 +163,14 @@ fn admit(
             Err(unknown(group, &request.member_id))
         };
     };
+
     let Assignment { epoch, previous_epoch, .. } = member.assignment;
     // Also accept the previous member epoch, which a member sends if it missed the last heartbeat
     // response.
     if received == 0 || received == epoch || received == previous_epoch {
         return Ok(member.clone());
     }
+
     let (relation, previous) = match received > epoch {
         true => ("greater", String::new()),
         false => (
@@ -213,20 +218,24 @@ impl Heartbeat<'_> {
                 .records
                 .push(group.member_record(&request.member_id, Some(self.subscription)));
         }
+
         let (assignable, missing) = self.partitions(is_initializing);
         let epoch = self.update_epoch(&assignable, !missing.is_empty());
         let (target_epoch, target) = self.update_target(epoch, &assignable);
         let assignment = self.reconcile(target_epoch, target);
+
         let timeout_ms = context.config.share_session_timeout_ms(context.image, &group.id);
         let session =
             TimerKey::Member(Arc::clone(&group.id), Arc::from(request.member_id.as_str()));
         self.decision
             .soft
             .push(Soft::Timer(session, Some(Deadline::after(context.now_ms, timeout_ms.into()))));
+
         let initialization = (!missing.is_empty()).then(|| {
             group.begin_initialization(context, &missing, &mut self.decision);
             Initialization { state_epoch: epoch, partitions: missing }
         });
+
         let configured = &context.config.share.heartbeat_interval_ms;
         let mut interval_ms =
             of_group(context.image, &group.id, "share.heartbeat.interval.ms", configured);
@@ -236,6 +245,7 @@ impl Heartbeat<'_> {
         {
             interval_ms = interval_ms.min(PENDING_INTERVAL_MS);
         }
+
         let sends_assignment = request.subscribed_topic_names.is_some()
             || assignment.partitions != self.member.assignment.partitions;
         let topics = assignment.partitions.into_iter();
@@ -328,6 +338,7 @@ impl Heartbeat<'_> {
         {
             return (group.assignment_epoch, own);
         }
+
         let candidates = self.subscriptions.iter().map(|(id, names)| {
             let topics =
                 self.topic_ids(names).filter(|topic| assignable.contains_key(topic)).collect();
@@ -342,6 +353,7 @@ impl Heartbeat<'_> {
                 own = target;
             }
         }
+
         self.decision.records.push(group.target_epoch_record(epoch, context.wall_ms));
         let reason = format!(
             "{} computed the targets of {} members",

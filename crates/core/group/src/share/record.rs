@@ -155,6 +155,7 @@ impl ShareGroup {
                     .assigned_partitions
                     .iter()
                     .map(|topic| (topic.topic_id, &topic.partitions));
+
                 self.members.entry(Arc::from(key.member_id.as_str())).or_default().assignment =
                     Assignment {
                         epoch: value.member_epoch,

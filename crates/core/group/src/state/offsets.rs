@@ -81,6 +81,7 @@ impl Offsets {
             }
             return;
         };
+
         let committed = CommittedOffset {
             record_offset: at,
             offset: value.offset,
@@ -90,6 +91,7 @@ impl Offsets {
             expire_timestamp_ms: value.expire_timestamp,
             topic_id: value.topic_id,
         };
+
         match transaction {
             None => self.count += usize::from(put(&mut self.by_group, key, committed).is_none()),
             Some(producer) => {

@@ -53,6 +53,7 @@ fn invalid(request: &StreamsGroupHeartbeatRequest) -> Option<String> {
         .flatten()
         .map(Vec::len)
         .max();
+
     let rules = [
         (is_blank(&request.member_id), "MemberId can't be empty."),
         (is_blank(&request.group_id), "GroupId can't be empty."),
@@ -73,6 +74,7 @@ fn invalid(request: &StreamsGroupHeartbeatRequest) -> Option<String> {
         ),
         (!joins && request.topology.is_some(), "Topology can only be provided when (re-)joining."),
     ];
+
     if epoch < STATIC_LEAVE_EPOCH {
         Some(format!("MemberEpoch is {epoch}, but must be greater than or equal to -2."))
     } else if offsets > Some(MAX_TASK_OFFSETS) {

@@ -66,6 +66,7 @@ fn topology(topology: &Topology, image: Option<&Image>) -> response::Topology {
         replication_factor: topic.replication_factor,
         topic_configs: topic.topic_configs.iter().map(|it| key_value(&it.key, &it.value)).collect(),
     };
+
     let topics = |topics: &[stored::TopicInfo]| {
         let mut topics: Vec<response::TopicInfo> = topics.iter().map(topic).collect();
         topics.sort_by(|a, b| a.name.cmp(&b.name));
@@ -76,6 +77,7 @@ fn topology(topology: &Topology, image: Option<&Image>) -> response::Topology {
         names.sort();
         names
     };
+
     let subtopologies = topology.subtopologies.values().map(|it| response::Subtopology {
         subtopology_id: it.subtopology_id.clone(),
         source_topics: sorted(&it.source_topics),

@@ -102,6 +102,7 @@ impl Shard {
     ) -> Result<(Decision, HeartbeatResult), Refusal> {
         let id = request.group_id.as_str();
         let epoch = request.member_epoch;
+
         let existing = self.groups.get(id);
         let is_empty_classic =
             existing.is_some_and(|group| matches!(group, Group::Classic(_)) && group.is_empty());
@@ -117,14 +118,17 @@ impl Shard {
             }
             None => self.streams_group(id)?,
         };
+
         let mut update = Update::new(context, self, group);
         if is_empty_classic {
             update.decision.records = self.group_tombstones(id);
             update.event(EventKind::Migrated, "the empty classic group becomes a streams group");
         }
+
         let previous = group.check_instance(request)?;
         let replaced = previous.map(|it| update.replace(it, &request.member_id)).transpose()?;
         update.group = replaced.as_ref().unwrap_or(group);
+
         let result = if epoch < JOIN_EPOCH {
             update.leave(request)?
         } else {
@@ -218,6 +222,7 @@ impl Update<'_> {
                 ),
             };
         }
+
         let member = self.group.member(&request.member_id)?;
         let current = &member.assignment;
         // Accept the previous member epoch if the member owns only assigned tasks, because the last
@@ -228,6 +233,7 @@ impl Update<'_> {
         if received == current.epoch || missed_a_response {
             return Ok(Arc::clone(member));
         }
+
         let relation = if received > current.epoch { "greater" } else { "smaller" };
         let message = format!(
             "The streams group member has a {relation} member epoch ({received}) than the one \
@@ -246,6 +252,7 @@ impl Update<'_> {
     ) -> Result<(Arc<Topology>, Arc<ConfiguredTopology>), Refusal> {
         let mut topology = self.group.topology.clone();
         let mut configured = self.soft.and_then(|soft| soft.configured.clone());
+
         if let Some(record) = request.topology.as_ref().map(topology::to_record) {
             let sent = Topology::from_record(&record);
             if topology.as_ref().is_none_or(|known| sent.epoch >= known.epoch && sent != **known) {
@@ -259,6 +266,7 @@ impl Update<'_> {
                 (topology, configured) = (Some(Arc::new(sent)), None);
             }
         }
+
         let Some(topology) = topology else {
             return refuse(
                 ErrorCode::FencedMemberEpoch,
@@ -268,6 +276,7 @@ impl Update<'_> {
         if let Some(configured) = configured {
             return Ok((topology, configured));
         }
+
         let configured = Arc::new(configure(&topology, self.context.image)?);
         self.change(SoftChange::Configured(Arc::clone(&configured)));
         Ok((topology, configured))
@@ -290,6 +299,7 @@ impl Update<'_> {
             standby_replicas: Some(self.settings.standby_replicas),
             ..before
         };
+
         let mut reason = match changed {
             Some(Member { id, metadata, .. }) => {
                 let change = if self.group.members.contains_key(id) {
@@ -308,6 +318,7 @@ impl Update<'_> {
         if let Some((_, problem)) = &configured.problem {
             reason = format!("{reason}; the group is not ready: {problem}");
         }
+
         self.bump_epoch(metadata, EventKind::Rebalance, reason);
     }
 
@@ -358,6 +369,7 @@ impl Update<'_> {
             self.timer(initial_delay, Some(self.settings.initial_rebalance_delay_ms));
             waits_for_members = true;
         }
+
         let last = Target { epoch: group.assignment_epoch, tasks: group.target(&sender.member.id) };
         if waits_for_members {
             (last, Some("initial rebalance delay"))
@@ -416,6 +428,7 @@ impl Update<'_> {
             || is_out_of_step;
         let entry = |subtopology_id, partitions| TaskIds { subtopology_id, partitions };
         let tasks = |role| sends_tasks.then(|| by_subtopology(assigned.keys(), role, entry));
+
         let endpoint = &member.metadata.user_endpoint;
         let endpoints_changed = *endpoint != before.metadata.user_endpoint
             || endpoint.is_some() && *assigned != before.assignment.assigned;
@@ -425,6 +438,7 @@ impl Update<'_> {
             self.endpoint_epoch(endpoints_changed && self.group.topology.is_some());
         let sends_endpoints =
             endpoints_changed || endpoint_epoch != request.endpoint_information_epoch;
+
         StreamsGroupHeartbeatResponse {
             member_id: member.id.to_string(),
             member_epoch: member.assignment.epoch,
@@ -471,6 +485,7 @@ fn updated_member(
     let metadata = &mut member.metadata;
     metadata.client_id.clone_from(&caller.client_id);
     metadata.client_host.clone_from(&caller.client_host);
+
     if request.instance_id.is_some() {
         metadata.instance_id.clone_from(&request.instance_id);
     }
@@ -486,6 +501,7 @@ fn updated_member(
     if let Some(process) = &request.process_id {
         metadata.process_id.clone_from(process);
     }
+
     if let Some(endpoint) = &request.user_endpoint {
         metadata.user_endpoint =
             Some(Endpoint { host: endpoint.host.clone(), port: endpoint.port });
@@ -499,6 +515,7 @@ fn updated_member(
             .collect();
         metadata.client_tags.sort_by(|a, b| a.key.cmp(&b.key));
     }
+
     member
 }
 

@@ -78,6 +78,7 @@ impl<'a> Counts<'a> {
             let detail = format!("Source topics {} are missing.", summarize(missing.into_iter()));
             return Err(Failure::NotReady(StatusCode::MissingSourceTopics, detail));
         }
+
         let fixed = self.repartition_topics().filter(|topic| topic.partitions != UNDEFINED);
         let fixed: BTreeMap<&str, i32> =
             fixed.map(|topic| (topic.name.as_str(), topic.partitions)).collect();
@@ -88,11 +89,13 @@ impl<'a> Counts<'a> {
                 self.enforce_copartitioning(subtopology, group, &fixed)?;
             }
         }
+
         let task_counts = self.decide_tasks_and_changelogs()?;
         let missing_internal_topics = self.missing_internal_topics()?;
         if missing_internal_topics.is_empty() {
             return Ok(ConfiguredTopology { task_counts, ..ConfiguredTopology::default() });
         }
+
         let names = summarize(missing_internal_topics.iter().map(|topic| topic.name.as_str()));
         let problem = Some((
             StatusCode::MissingInternalTopics,
@@ -168,6 +171,7 @@ impl<'a> Counts<'a> {
             select(&subtopology.repartition_source_topics, &group.repartition_source_topics);
         let internal: BTreeMap<&str, i32> =
             internal.filter_map(|topic| with_count(&topic.name)).collect();
+
         let Some(largest) = internal.values().chain(sources.values()).max().copied() else {
             return Ok(());
         };
@@ -180,6 +184,7 @@ impl<'a> Counts<'a> {
             // an explicit partition count, not only for those in this copartition group.
             same_count(fixed.keys().filter_map(|topic| self.count(topic)), &internal)?
         };
+
         for (topic, own) in internal {
             if fixed.contains_key(topic) && own != count {
                 return incorrectly_partitioned(format!(

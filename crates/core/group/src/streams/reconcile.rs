@@ -24,6 +24,7 @@ pub(super) fn next_assignment(
     let may_own_any = |tasks: &TaskEpochs| {
         !tasks.is_empty() && owned.is_none_or(|owned| tasks.keys().any(|it| owned.contains(it)))
     };
+
     let revocation_epoch = match current.state {
         MemberState::Stable if current.epoch == target.epoch => return Ok(None),
         MemberState::Stable | MemberState::UnreleasedTasks => current.epoch,
@@ -38,6 +39,7 @@ pub(super) fn next_assignment(
             );
         }
     };
+
     let (mut assigned, revoking): (TaskEpochs, TaskEpochs) =
         current.assigned.clone().into_iter().partition(|(task, _)| target.tasks.contains(task));
     let previous_epoch = current.epoch;
@@ -51,6 +53,7 @@ pub(super) fn next_assignment(
             revoking,
         }));
     }
+
     let mut state = MemberState::Stable;
     for task in target.tasks.iter().filter(|task| !current.assigned.contains_key(task)) {
         if group.is_unreleased(task, &member.metadata.process_id) {
@@ -59,6 +62,7 @@ pub(super) fn next_assignment(
             assigned.insert(task.clone(), if task.0 == Role::Active { target.epoch } else { 0 });
         }
     }
+
     let next = Assignment {
         epoch: target.epoch,
         previous_epoch,

@@ -29,6 +29,7 @@ impl StreamsGroup {
         let owner =
             self.members.get(id).into_iter().chain(self.members.values()).find(has_instance);
         let sender = || format!("Static member {id} with instance id {instance}");
+
         match (owner, request.member_epoch) {
             (None, JOIN_EPOCH) => Ok(None),
             (None, _) => {

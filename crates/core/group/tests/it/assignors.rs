@@ -78,11 +78,13 @@ impl Group {
             };
             self.counts.insert(id, 1 + rng.below(12) as i32);
         }
+
         if rng.below(4) == 0 {
             for count in self.counts.values_mut() {
                 *count += rng.below(3) as i32;
             }
         }
+
         for _ in 0..rng.below(4) {
             self.joined += 1;
             let instance = (rng.below(3) == 0)
@@ -91,11 +93,13 @@ impl Group {
             let subscribed = self.subscription(rng);
             self.members.insert(id, Member { instance, subscribed, ..Member::default() });
         }
+
         if !self.members.is_empty() && rng.below(2) == 0 {
             let gone =
                 self.members.keys().nth(rng.below(self.members.len() as u64) as usize).cloned();
             self.members.remove(&gone.expect("it was counted"));
         }
+
         let fresh: Vec<Vec<Uuid>> = self.members.iter().map(|_| self.subscription(rng)).collect();
         for (member, fresh) in self.members.values_mut().zip(fresh) {
             if self.same || rng.below(4) == 0 {
@@ -265,19 +269,23 @@ fn a_large_group_is_assigned_quickly() {
             }
             let mut group =
                 Group { assignor, counts: counts.clone(), members, same, ordered: true, joined: 0 };
+
             let begin = Instant::now();
             let targets = group.targets();
             let first = begin.elapsed();
             group.check(&targets);
+
             for (member, target) in group.members.values_mut().zip(targets) {
                 member.assigned = target;
             }
             let subscribed = counts.keys().copied().collect();
             group.members.insert("n".into(), Member { subscribed, ..Member::default() });
+
             let begin = Instant::now();
             let targets = group.targets();
             let second = begin.elapsed();
             group.check(&targets);
+
             eprintln!("{assignor:?} {same}: {first:?}, then {second:?}");
             // Allow each assignment far more time than it needs, because the test machine may be
             // busy.
@@ -289,6 +297,7 @@ fn a_large_group_is_assigned_quickly() {
 #[test]
 fn reference_assigns_the_same() {
     let Some(jars) = jars() else { return };
+
     let cases = rounds(2, 500);
     let mut text = String::new();
     for (group, _) in &cases {
@@ -297,6 +306,7 @@ fn reference_assigns_the_same() {
     let directory = headwater_testkit::TempDir::new("assignors");
     let file = directory.join("input");
     std::fs::write(&file, text).unwrap();
+
     let program =
         concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/scenarios/groups/Assign.java");
     let output = Command::new("java")
@@ -313,6 +323,7 @@ fn reference_assigns_the_same() {
         .output()
         .expect("java runs");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+
     let theirs = String::from_utf8_lossy(&output.stdout);
     let mut theirs = theirs.lines();
     let (mut equal, mut similar) = (0, 0);
@@ -321,6 +332,7 @@ fn reference_assigns_the_same() {
         let theirs: Vec<&str> = theirs.by_ref().take(ours.len()).collect();
         let mut case = String::new();
         group.text(&mut case);
+
         // Require identical assignments only where they do not depend on Kafka's arbitrary hash set
         // order, which matters when several topics are distributed together. Otherwise compare
         // assignment sizes and retained partitions.
@@ -336,6 +348,7 @@ fn reference_assigns_the_same() {
             similar += 1;
         }
     }
+
     assert!(
         theirs.next().is_none() && equal > 1_000 && similar > 300,
         "{equal} equal, {similar} similar"

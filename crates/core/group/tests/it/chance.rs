@@ -57,6 +57,7 @@ impl RandomScenario {
         for (name, answer) in outcome.answers {
             let Some(client) = self.clients.get_mut(&name) else { continue };
             client.waits = false;
+
             match answer {
                 Answer::Join(joined) => {
                     if !joined.member_id.is_empty() {
@@ -66,6 +67,7 @@ impl RandomScenario {
                         client.generation = joined.generation_id;
                         client.leads =
                             joined.members.iter().map(|member| member.member_id.clone()).collect();
+
                         let known = self.generations.entry(joined.generation_id).or_default();
                         known.insert(joined.member_id.clone());
                         if !client.leads.is_empty() && !joined.skip_assignment {
@@ -95,6 +97,7 @@ impl RandomScenario {
         if client.waits {
             return;
         }
+
         let input = match choice {
             0..35 => Input::Join(
                 JoinGroupRequest {
@@ -145,6 +148,7 @@ impl RandomScenario {
                 ..LeaveGroupRequest::default()
             }),
         };
+
         if let Some(client) = self.clients.get_mut(name) {
             client.waits = true;
         }
@@ -218,10 +222,12 @@ fn play(seed: u64) {
     };
     game.world.config.initial_rebalance_delay_ms = game.next(2) as i32 * 3_000;
     game.world.config.max_size = 2 + game.next(6) as usize;
+
     for number in 0..6 {
         let instance = (number % 3 == 0).then(|| format!("i{}", number / 4));
         game.clients.insert(format!("c{number}"), Client { instance, ..Client::default() });
     }
+
     for _ in 0..400 {
         let name = format!("c{}", game.next(6));
         game.world.broken = game.next(20) == 0;
@@ -232,9 +238,11 @@ fn play(seed: u64) {
                 game.take(outcome);
             }
         }
+
         game.world.check_law();
         game.check_offsets();
     }
+
     // Stop the faults: every pending request must complete, if only with UNKNOWN_MEMBER_ID.
     game.world.broken = false;
     for (_, outcome) in game.world.pass(700_000) {
@@ -243,6 +251,7 @@ fn play(seed: u64) {
     let waiting: Vec<&String> =
         game.clients.iter().filter(|(_, client)| client.waits).map(|(name, _)| name).collect();
     assert!(waiting.is_empty(), "seed {seed}: {waiting:?} wait for ever");
+
     let counts = game.world.shard.group_counts();
     assert!(
         counts.is_empty() || counts.contains_key("Empty"),

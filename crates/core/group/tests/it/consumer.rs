@@ -186,6 +186,7 @@ impl Player {
             [client, verb, words @ ..] => (*client, self.heartbeat(client, verb, words)),
             other => panic!("cannot read {other:?}"),
         };
+
         let outcome = world.ask(client, input);
         if outcome.refused {
             return format!("{client} nothing was written, nothing has changed\n");
@@ -196,6 +197,7 @@ impl Player {
     fn heartbeat(&mut self, client: &str, verb: &str, words: &[&str]) -> Input {
         let given = Words::of(words);
         let text = |name: &str| given.named.get(name).map(|text| (*text).to_owned());
+
         if verb == "joins" {
             self.groups.insert(client.to_owned(), given.plain[0].to_owned());
             let id = given.named.get("as").map(|other| self.id(other)).unwrap_or_default();
@@ -209,6 +211,7 @@ impl Player {
                 self.instances.insert(client.to_owned(), instance);
             }
         }
+
         let reached = self.reached.entry(client.to_owned()).or_default();
         let topics = |text: &str| match text {
             "-" => Vec::new(),
@@ -224,6 +227,7 @@ impl Player {
                 .collect(),
         };
         let owns = text("owns").map(|owns| topics(&owns));
+
         let mut request = ConsumerGroupHeartbeatRequest {
             group_id: self.groups.get(client).cloned().unwrap_or_default(),
             member_id: self.members.get(client).cloned().unwrap_or_default(),
@@ -253,6 +257,7 @@ impl Player {
             "goes" => request.member_epoch = -2,
             _ => {}
         }
+
         let caller = Caller {
             client_id: client.to_owned(),
             client_host: "/127.0.0.1".to_owned(),
@@ -353,6 +358,7 @@ pub fn show_consumer_record(record: &GroupRecord) -> String {
             let regex = value.subscribed_topic_regex.as_deref();
             let regex =
                 regex.filter(|regex| !regex.is_empty()).map(|regex| format!(" regex {regex}"));
+
             format!(
                 "{} {kind} {} wants {topics}{}",
                 key.group_id,
@@ -384,6 +390,7 @@ pub fn show_consumer_record(record: &GroupRecord) -> String {
             };
             let has = show(&value.assigned_partitions);
             let revokes = show(&value.partitions_pending_revocation);
+
             let state = ["stable", "unrevoked", "unreleased"]
                 .get(value.state as usize)
                 .unwrap_or(&"unknown");

@@ -74,12 +74,14 @@ async fn a_trigger_that_is_added_while_the_task_runs_sees_each_record_in_order()
             )
             .await;
         database.run("CREATE TABLE audit (seen TEXT); INSERT INTO audit VALUES ('')").await;
+
         let mut task = start(&JdbcSink, &database, UPSERT).await;
         put(
             &mut *task,
             [churn("audited"), vec![named("audited", 1, ""), named("audited", 2, "")]].concat(),
         )
         .await;
+
         let update = "UPDATE audit SET seen = concat(seen, NEW.name)";
         let trigger = "CREATE TRIGGER audits AFTER UPDATE ON audited FOR EACH ROW";
         database.run(&database.dialect.choose([
@@ -90,6 +92,7 @@ async fn a_trigger_that_is_added_while_the_task_runs_sees_each_record_in_order()
             format!("{trigger} {update}"),
             format!("{trigger} BEGIN {update}; END"),
         ])).await;
+
         let changes =
             vec![named("audited", 2, "a"), named("audited", 1, "b"), named("audited", 2, "c")];
         put(&mut *task, [changes, churn("audited")].concat()).await;
@@ -134,6 +137,7 @@ async fn a_narrow_column_is_reported_and_gets_whole_values_once_it_is_widened() 
         let context = context();
         let mut task =
             JdbcSink.start(&properties(&database, UPSERT), context.clone()).await.expect("a task");
+
         let at = |ms| {
             keyed(
                 "dates",
@@ -145,6 +149,7 @@ async fn a_narrow_column_is_reported_and_gets_whole_values_once_it_is_widened() 
             )
         };
         put(&mut *task, vec![at(0)]).await;
+
         let widen = [
             "ALTER TABLE dates ALTER at TYPE timestamp",
             "ALTER TABLE dates MODIFY at DATETIME",
@@ -152,6 +157,7 @@ async fn a_narrow_column_is_reported_and_gets_whole_values_once_it_is_widened() 
         ];
         database.run(database.dialect.choose(widen)).await;
         put(&mut *task, vec![at(1000)]).await;
+
         assert_eq!(database.rows("SELECT at FROM dates").await, ["1970-01-01 00:00:01"]);
         assert!(context.report().warnings.concat().contains("less precise"));
     }
@@ -166,6 +172,7 @@ async fn existing_rows_get_the_default_of_a_new_column_unless_it_is_computed() {
             .await
             .expect("a task");
         put(&mut *task, vec![named("defaulted", 1, "a")]).await;
+
         let fields = vec![
             (
                 "status",
@@ -199,6 +206,7 @@ async fn existing_rows_get_the_default_of_a_new_column_unless_it_is_computed() {
             vec![named("defaulted", 2, "b"), keyed("defaulted", 3, Some(typed("row", fields)))],
         )
         .await;
+
         let found =
             database.rows("SELECT status, note, due, created FROM defaulted WHERE is_open").await;
         assert_eq!(found, ["it's é\\|it's é|1970-01-02|Null"; 2]);
@@ -266,6 +274,7 @@ async fn postgresql_gets_hstore_points_infinite_dates_and_identity_values() {
                  pairs hstore, place point, due date)",
             )
             .await;
+
         for (mode, due, text) in
             [("upsert", 2_146_033_979, "infinity"), ("update", -2_147_472_691, "-infinity")]
         {
@@ -279,6 +288,7 @@ async fn postgresql_gets_hstore_points_infinite_dates_and_identity_values() {
                 point(),
                 ("due", logical(SchemaType::Int32, "time.Date").build(), due.into()),
             ];
+
             let mut task =
                 start(&JdbcSink, &database, &format!("pk.mode=record_key; insert.mode={mode}"))
                     .await;

@@ -124,6 +124,7 @@ async fn one_batch_with_repeated_keys_deletes_and_bad_rows() {
         let mut task = start(&JdbcSink, &database, UPSERT).await;
         let name = |id, name: &str| named("mixed", id, name);
         let delete = |id| keyed("mixed", id, None);
+
         put(
             &mut *task,
             vec![
@@ -138,6 +139,7 @@ async fn one_batch_with_repeated_keys_deletes_and_bad_rows() {
         )
         .await;
         assert_eq!(database.rows("SELECT * FROM mixed ORDER BY id").await, ["1|b", "3|d", "9|x"]);
+
         // The last record of key 1 is invalid, so the row gets the previous record's value.
         let records = vec![
             name(1, "e"),
@@ -147,6 +149,7 @@ async fn one_batch_with_repeated_keys_deletes_and_bad_rows() {
         ];
         let bad = try_put(&mut *task, records).await.expect("bad records are tolerated");
         assert_eq!(bad.iter().map(|(index, _)| *index).collect::<Vec<_>>(), [1, 3], "{bad:?}");
+
         // These writes must not be reordered by key: they would then collide in the unique index,
         // and MySQL would update row 9 instead.
         put(&mut *task, vec![name(9, "y"), name(5, "x"), name(9, "z")]).await;
@@ -154,9 +157,11 @@ async fn one_batch_with_repeated_keys_deletes_and_bad_rows() {
             database.rows("SELECT * FROM mixed ORDER BY id").await,
             ["1|e", "3|d", "4|f", "5|x", "9|z"]
         );
+
         let duplicate =
             try_put(&mut *task, vec![name(7, "z")]).await.expect("bad records are tolerated");
         assert_eq!(duplicate.len(), 1, "{:?}", database.dialect);
+
         let with_nul =
             try_put(&mut *task, vec![name(6, "a\0b")]).await.expect("bad records are tolerated");
         assert_eq!(with_nul.len(), usize::from(database.dialect == Dialect::Postgres));
@@ -339,6 +344,7 @@ async fn change_events_with_unavailable_values() {
                 &format!("{DEBEZIUM}; collection.name.format={format}"),
             )
             .await;
+
             put(
                 &mut *task,
                 vec![
@@ -359,6 +365,7 @@ async fn change_events_with_unavailable_values() {
                 ],
             )
             .await;
+
             assert_eq!(database.rows("SELECT id, name, text FROM cdc_events").await, ["1|b|long"]);
         }
     }
@@ -391,6 +398,7 @@ async fn every_kind_of_value_arrives() {
         |kind, name: &str| SchemaBuilder::new(kind).name(format!("io.debezium.{name}")).build();
     let plain = |value: Value| (Schema::required(value.schema_type().expect("not null")), value);
     let decimal: BigDecimal = "-12345678901234567890.10".parse().expect("a decimal");
+
     let variable = typed(
         "io.debezium.data.VariableScaleDecimal",
         vec![
@@ -401,6 +409,7 @@ async fn every_kind_of_value_arrives() {
     let nested = row(&[("a", 1.into())]);
     let uuid = "6ba7b810-9dad-11d1-80b4-00c04fd430c8";
     let strings = SchemaBuilder::array(Schema::optional(SchemaType::String)).build();
+
     let cases = [
         (plain(true.into()), ["t", "1", "1"]),
         (plain(i64::MIN.into()), ["-9223372036854775808"; 3]),
@@ -456,6 +465,7 @@ async fn every_kind_of_value_arrives() {
         ),
     ];
     let names: Vec<String> = (0..cases.len()).map(|index| format!("c{index}")).collect();
+
     for mut database in databases("kinds").await {
         let fields = names
             .iter()
@@ -464,6 +474,7 @@ async fn every_kind_of_value_arrives() {
         let mut task =
             start(&JdbcSink, &database, "auto.create=true; db.timezone=Europe/Berlin").await;
         put(&mut *task, vec![keyed("kinds", 1, Some(typed("row", fields.collect())))]).await;
+
         let expected: Vec<&str> =
             cases.iter().map(|(_, expected)| database.dialect.choose(*expected)).collect();
         assert_eq!(database.rows("SELECT * FROM kinds").await, [expected.join("|")]);

@@ -163,6 +163,7 @@ async fn bulk_mode_repeats_the_table_with_typed_values_and_new_columns() {
                  '1970-01-01 01:00:00.5', NULL)"
             ))
             .await;
+
         let decimal: BigDecimal = "0.10".parse().expect("a decimal");
         for (mapping, number) in [("best_fit", Value::Float64(0.1)), ("none", decimal.into())] {
             let settings = format!(
@@ -171,6 +172,7 @@ async fn bulk_mode_repeats_the_table_with_typed_values_and_new_columns() {
             );
             let (records, offsets) =
                 read(&mut *start(&database, &settings, &SourceOffsets::new()).await, 2).await;
+
             let expected = [
                 number,
                 0.1.into(),
@@ -190,9 +192,11 @@ async fn bulk_mode_repeats_the_table_with_typed_values_and_new_columns() {
             );
             assert_eq!(records[1].value.value.validate(row.schema()), Ok(()));
         }
+
         let mut task =
             start(&database, "table.whitelist=bulk; mode=bulk", &SourceOffsets::new()).await;
         read(&mut *task, 1).await;
+
         database.run("ALTER TABLE bulk ADD COLUMN i BIGINT DEFAULT 7").await;
         assert_eq!(read(&mut *task, 5).await.0[4].value.value.get("i"), Some(&Value::Int64(7)));
     }

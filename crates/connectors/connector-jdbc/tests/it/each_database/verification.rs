@@ -19,9 +19,12 @@ async fn a_record_and_the_row_that_it_wrote_have_the_same_form() {
             ];
             keyed("verified", 1, Some(row(&fields)))
         };
+
         put(&mut *start(&DebeziumJdbcSink, &database, DEBEZIUM).await, vec![record(0.1)]).await;
+
         let tables = DebeziumJdbcSink.tables(&properties(&database, DEBEZIUM), &context()).await;
         let mut tables = tables.expect("a connection").expect("the sink has tables");
+
         let records =
             [record(0.1), record(0.2), keyed("verified", 1, None)].map(|record| SinkRecord {
                 partition: Partition { topic: record.topic.clone(), index: 0 },
@@ -33,9 +36,11 @@ async fn a_record_and_the_row_that_it_wrote_have_the_same_form() {
         else {
             panic!("{effects:?}")
         };
+
         let (sender, mut batches) = mpsc::channel(1);
         tables.scan(sender).await.expect("a scan");
         let stored = batches.recv().await.expect("a batch").remove(0);
+
         assert_eq!([&same.key, &deleted.key, &stored.key], [r#"{"id":"1"}"#; 3]);
         let equal = [same, other]
             .map(|row| row.columns.iter().filter(|it| stored.columns.contains(it)).count());

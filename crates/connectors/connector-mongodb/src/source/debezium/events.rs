@@ -145,6 +145,7 @@ impl Collection {
                 array.into_iter().flatten().filter_map(|value| item(value.ok()?)).collect();
             if items.is_empty() { Value::Null } else { items.into() }
         };
+
         let removed = list(update.get_array("removedFields").ok(), &|name| {
             path(name.as_str()?).map(Value::from)
         });
@@ -156,10 +157,12 @@ impl Collection {
             ];
             Some(Struct::from_values(TRUNCATED_ARRAY.clone(), values).into())
         });
+
         let updated = update.get_document("updatedFields").ok();
         let updated = updated
             .map(|fields| self.text(fields, UPDATED_FIELDS, FieldRule::apply_to_update))
             .transpose()?;
+
         Ok(Struct::from_values(
             UPDATE_DESCRIPTION.clone(),
             vec![removed, updated.into(), truncated],
@@ -251,6 +254,7 @@ impl Events {
             ConnectError::fatal("An event has no _id. cursor.pipeline must keep documentKey.")
         })?;
         let key = Struct::from_values(collection.key.clone(), vec![KEY.text(id)?.into()]);
+
         let now_us = now_us();
         let time_ms =
             event.wall_time_ms.or(event.cluster_time.map(|time| i64::from(time.time) * 1000));
@@ -269,6 +273,7 @@ impl Events {
             event.transaction_number.into(),
             event.wall_time_ms.into(),
         ]);
+
         let values = vec![
             collection.document(event.before)?,
             collection.document(event.after)?,
@@ -280,6 +285,7 @@ impl Events {
         ];
         let value = Struct::from_values(collection.envelope.clone(), values);
         let record = Record::new(collection.topic.clone(), key.into(), value.into());
+
         self.envelopes.push(
             Record { headers: self.envelopes.headers().to_vec(), ..record },
             operation,

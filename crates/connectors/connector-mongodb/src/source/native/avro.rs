@@ -55,10 +55,12 @@ impl Records {
                 _ => Err(ConnectError::config("A union must consist of null and one other type")),
             };
         }
+
         let kind = definition
             .as_str()
             .or(definition["type"].as_str())
             .ok_or_else(|| ConnectError::config("A type is missing"))?;
+
         Ok(Schema::required(match kind {
             "string" => SchemaType::String,
             "bytes" => SchemaType::Bytes,
@@ -97,6 +99,7 @@ impl Records {
             .ok_or_else(|| ConnectError::config("A record has no name"))?;
         let name = full_name(name, definition["namespace"].as_str().unwrap_or(namespace));
         let namespace = name.rsplit_once('.').map_or("", |(namespace, _)| namespace);
+
         let mut builder = SchemaBuilder::structure().name(&name);
         for field in definition["fields"]
             .as_array()
@@ -105,10 +108,12 @@ impl Records {
             let field_name = field["name"]
                 .as_str()
                 .ok_or_else(|| ConnectError::config("A field has no name"))?;
+
             let in_field = |error: ConnectError| {
                 error.with_kind(ErrorKind::Config).context(format_args!("Field {field_name}"))
             };
             let mut schema = self.schema(&field["type"], namespace).map_err(in_field)?;
+
             // Ignore the default of a nullable union field, as the Java connector does.
             if !schema.is_optional() && !field["default"].is_null() {
                 let default =
@@ -117,6 +122,7 @@ impl Records {
             }
             builder = builder.field(field_name, schema);
         }
+
         let schema = builder.try_build().map_err(|error| error.with_kind(ErrorKind::Config))?;
         self.0.insert(name, schema.clone());
         Ok(schema)

@@ -66,6 +66,7 @@ fn stream(config: &SourceConfig) -> Result<StreamSpec, Problem> {
             Scope::Collection(Namespace::new(database, collection))
         }
     };
+
     let mut options = Document::new();
     let full_document = match config.full_document {
         // If only full documents are published, look them up for updates; otherwise an update event
@@ -82,8 +83,10 @@ fn stream(config: &SourceConfig) -> Result<StreamSpec, Problem> {
     if config.has_expanded_events {
         options.insert("showExpandedEvents", true);
     }
+
     let collation = config.collation.as_deref().map(parse_document).transpose();
     let collation = collation.map_err(|reason| config.collation.invalid(reason))?;
+
     Ok(StreamSpec {
         scope,
         options,

@@ -104,6 +104,7 @@ impl Output {
         let item = |value| {
             schema.value_schema().map_or(Ok(Value::Null), |schema| self.value(schema, value))
         };
+
         Ok(match (schema.schema_type(), value) {
             (_, RawBsonRef::Null) if schema.is_optional() => Value::Null,
             (SchemaType::Boolean, RawBsonRef::Boolean(value)) => value.into(),

@@ -59,6 +59,7 @@ impl Records {
     pub fn new(config: &SourceConfig, context: &Context) -> Result<Self, Problem> {
         let is_tolerant = config.mongo_tolerance.unwrap_or(config.tolerance) == ErrorTolerance::All;
         let namespaces = config.copied_namespaces.or_alias(&config.former_copied_namespaces);
+
         Ok(Self {
             partition_name: config.partition_name.clone().unwrap_or_else(|| partition_name(config)),
             topics: Topics::parse(config)?,

@@ -28,6 +28,7 @@ impl Topics {
             separator: config.topic_separator.clone(),
             ..Self::default()
         };
+
         let map = parse_document(config.topic_map.as_deref().unwrap_or("{}"))
             .map_err(|reason| config.topic_map.invalid(reason))?;
         for (namespace, topic) in map {
@@ -49,6 +50,7 @@ impl Topics {
                 None => drop(topics.names.insert(namespace, topic)),
             }
         }
+
         Ok(topics)
     }
 

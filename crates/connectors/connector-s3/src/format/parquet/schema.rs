@@ -53,6 +53,7 @@ fn node(name: &str, schema: &Schema, is_optional: bool) -> Result<TypePtr> {
     };
     let item =
         |name| require(schema.value_schema()).and_then(|item| node(name, item, item.is_optional()));
+
     let (physical, logical) = match (schema.schema_type(), schema.logical()) {
         (_, Some(Logical::Decimal { scale })) => {
             let precision = precision(schema, scale);
@@ -86,6 +87,7 @@ fn node(name: &str, schema: &Schema, is_optional: bool) -> Result<TypePtr> {
         }
         (SchemaType::Struct, _) => return group(None, fields(schema)?),
     };
+
     let builder = Type::primitive_type_builder(name, physical).with_repetition(repetition);
     built(builder.with_logical_type(logical).build())
 }

@@ -70,9 +70,11 @@ impl Writer {
             Codec::Snappy => Compression::SNAPPY,
             Codec::Zstd => Compression::ZSTD(Default::default()),
         };
+
         let properties = Arc::new(WriterProperties::builder().set_compression(compression).build());
         let mut file = SerializedFileWriter::new(Vec::new(), self.message, properties)?;
         let mut group = file.next_row_group()?;
+
         for column in self.columns {
             let mut writer =
                 group.next_column()?.expect("the message has as many columns as the schema");
@@ -92,6 +94,7 @@ impl Writer {
             }?;
             writer.close()?;
         }
+
         group.close()?;
         file.into_inner()
     }
@@ -158,11 +161,13 @@ fn split(
         _ if !value.has_type_of(schema) => return Err(value.mismatch(schema)),
         _ => levels.definition += i16::from(is_optional),
     }
+
     let item_levels = |index: usize| Levels {
         definition: levels.definition + 1,
         repetition: if index == 0 { levels.repetition } else { levels.depth + 1 },
         depth: levels.depth + 1,
     };
+
     let mut count = 0;
     match value {
         Value::Struct(fields) => {
@@ -209,6 +214,7 @@ fn split(
             count = 1;
         }
     }
+
     Ok(if count == 0 { split_absent(columns, schema, levels) } else { count })
 }
 
@@ -255,6 +261,7 @@ impl Column {
             }
             _ => return Err(value.mismatch(schema)),
         }
+
         Ok(())
     }
 

@@ -130,6 +130,7 @@ impl Configurable for ExtractNewRecordState {
             Some(OldDeleteMode::Rewrite) => DeleteMode::Rewrite,
             Some(OldDeleteMode::Drop) | None => DeleteMode::Drop,
         };
+
         let deletes = match mode {
             DeleteMode::Drop => Deletes::Drop,
             DeleteMode::Tombstone => Deletes::Null,
@@ -138,6 +139,7 @@ impl Configurable for ExtractNewRecordState {
         };
         let keeps_tombstones = mode == DeleteMode::RewriteWithTombstone
             || (is_old && config.drops_tombstones == Some(false));
+
         if is_old && deletes == Deletes::Drop && !keeps_tombstones {
             return Err(ConnectError::config(format!(
                 "These values of drop.tombstones and delete.handling.mode remove all deletes \
@@ -145,6 +147,7 @@ impl Configurable for ExtractNewRecordState {
                  deletes, or {MODE}=drop to remove them."
             )));
         }
+
         let references = |prefix: &str, list: &[String]| {
             list.iter().map(|text| Reference::parse(prefix, text)).collect::<Result<Vec<_>>>()
         };
@@ -243,6 +246,7 @@ impl DroppedFields {
         let Some(Value::Array(names)) = header.map(|header| &header.value.value) else {
             return Ok(());
         };
+
         for data in [Some(&mut record.value), self.from_key.then_some(&mut record.key)]
             .into_iter()
             .flatten()
@@ -250,6 +254,7 @@ impl DroppedFields {
             let Some(schema) = data.value.as_struct().map(|value| value.schema().clone()) else {
                 continue;
             };
+
             let is_dropped = |name: &str| {
                 names.iter().any(|listed| listed.as_str() == Some(name))
                     && schema
@@ -267,6 +272,7 @@ impl DroppedFields {
                     .into();
             }
         }
+
         Ok(())
     }
 }
@@ -290,15 +296,18 @@ impl Transform for ExtractNewRecordState {
             );
             return Ok(self.keeps_tombstones.then_some(record));
         }
+
         if envelope(&record).is_none() {
             return Ok(Some(record));
         }
+
         let mut event = require_struct(std::mem::take(&mut record.value.value), PURPOSE)?;
         let schema = event.schema().clone();
         let rewrites = self.deletes == Deletes::Rewrite;
         let plan = self.plans.get_or_try_insert(&schema, || {
             Plan::new(&schema, rewrites, &self.added_fields, &self.added_headers)
         })?;
+
         record.headers.extend(plan.headers.iter().map(|located| {
             Header::new(
                 located.target.name.clone(),
@@ -306,6 +315,7 @@ impl Transform for ExtractNewRecordState {
             )
         }));
         let added: Vec<Value> = plan.fields.iter().map(|located| located.value(&event)).collect();
+
         let is_delete = event.get("after").is_none_or(Value::is_null);
         let index = schema
             .field_index(if is_delete { "before" } else { "after" })
@@ -317,9 +327,11 @@ impl Transform for ExtractNewRecordState {
             Value::Struct(row) if row.has_fields_of(&schema.fields()[index].schema) => row,
             other => return Err(other.mismatch(&schema.fields()[index].schema)),
         };
+
         if let Some(field) = &self.route_by_field {
             record.topic = routed_topic(&row, field)?.unwrap_or(record.topic);
         }
+
         record.value = match self.deletes {
             Deletes::Drop if is_delete => return Ok(None),
             Deletes::Tombstone if is_delete => SchemaAndValue::NULL,
@@ -340,6 +352,7 @@ impl Transform for ExtractNewRecordState {
                 .into()
             }
         };
+
         self.dropped_fields.iter().try_for_each(|dropped| dropped.apply(&mut record))?;
         Ok(Some(record))
     }

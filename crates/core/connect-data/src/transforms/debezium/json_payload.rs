@@ -34,12 +34,14 @@ impl JsonPayload {
             Value::Int64(number) if i32::try_from(*number).is_ok() => SchemaType::Int32,
             other => other.schema_type().unwrap_or(SchemaType::Bytes),
         };
+
         let Some(widest) = present.iter().map(|value| type_of(value)).max() else {
             return Ok(self.keeps_nulls.then(|| Schema::optional(SchemaType::Bytes)));
         };
         if widest > SchemaType::Float64 && present.iter().any(|value| type_of(value) != widest) {
             return Err(MixedTypes);
         }
+
         match widest {
             SchemaType::Array => {
                 let items: Vec<&Value> = present

@@ -96,6 +96,7 @@ impl<const BY_TABLE: bool> Transform for LogicalRouter<BY_TABLE> {
         if self.routes.len() >= MAX_ROUTES {
             self.routes.clear();
         }
+
         let route = match self.routes.entry(record.topic.clone()) {
             Entry::Occupied(entry) => entry.into_mut(),
             Entry::Vacant(entry) => {
@@ -114,6 +115,7 @@ impl<const BY_TABLE: bool> Transform for LogicalRouter<BY_TABLE> {
                 ))
             }
         };
+
         let Some(Route { topic, identifier, keys, envelopes }) = route else {
             return Ok(Some(record));
         };
@@ -122,16 +124,19 @@ impl<const BY_TABLE: bool> Transform for LogicalRouter<BY_TABLE> {
                 .optional_if(schema.is_optional())
                 .name(self.names.schema_name(&format!("{topic}.{suffix}")))
         };
+
         if !record.key.value.is_null() {
             let key = require_struct(mem::take(&mut record.key.value), PURPOSE)?;
             let fields = key.schema().fields().iter().chain(&self.key_field).cloned();
             let schema = keys.get_or_try_insert(key.schema(), || {
                 renamed(key.schema(), "Key").fields(fields).try_build()
             })?;
+
             let mut values = key.into_values();
             values.extend(self.key_field.is_some().then(|| identifier.clone()));
             record.key = Struct::from_values(schema.clone(), values).into();
         }
+
         if envelope(&record).is_some() {
             let event = require_struct(mem::take(&mut record.value.value), PURPOSE)?;
             let fields = event.schema().fields().iter().cloned().map(|mut field| {
@@ -145,6 +150,7 @@ impl<const BY_TABLE: bool> Transform for LogicalRouter<BY_TABLE> {
             let schema = envelopes.get_or_try_insert(event.schema(), || {
                 renamed(event.schema(), "Envelope").fields(fields).try_build()
             })?;
+
             let values =
                 event.into_values().into_iter().zip(schema.fields()).map(|(value, field)| {
                     match value {
@@ -156,6 +162,7 @@ impl<const BY_TABLE: bool> Transform for LogicalRouter<BY_TABLE> {
                 });
             record.value = Struct::from_values(schema.clone(), values.collect()).into();
         }
+
         Ok(Some(Record { topic: topic.clone(), ..record }))
     }
 }

@@ -63,9 +63,11 @@ impl Configurable for TimezoneConverter {
                  +02:00.",
             )
         })?;
+
         if !included.is_empty() && !excluded.is_empty() {
             return Err(ConnectError::config("include.list cannot be combined with exclude.list."));
         }
+
         let mut rules: [BTreeMap<String, Vec<String>>; 3] = Default::default();
         // An include or exclude rule without a prefix such as `topic:` inherits the previous rule's
         // prefix.
@@ -77,6 +79,7 @@ impl Configurable for TimezoneConverter {
                 _ => (subject, rule.as_str()),
             };
             subject = prefix;
+
             let mut parts = rest.split(':').map(str::to_owned);
             rules[subject as usize]
                 .entry(parts.next().unwrap_or_default())
@@ -86,6 +89,7 @@ impl Configurable for TimezoneConverter {
                 return Err(ConnectError::config(format!("The rule {rule} has too many parts.")));
             }
         }
+
         Ok(Self { zone, rules, is_include_list: !included.is_empty() })
     }
 }
@@ -93,6 +97,7 @@ impl Configurable for TimezoneConverter {
 impl Transform for TimezoneConverter {
     fn apply(&mut self, mut record: Record) -> Result<Option<Record>> {
         let Some(event) = envelope(&record) else { return Ok(Some(record)) };
+
         let table = event
             .get("source")
             .and_then(|source| source.get("table")?.as_str())
@@ -106,12 +111,14 @@ impl Transform for TimezoneConverter {
         ];
         let rule =
             names.into_iter().find_map(|(subject, name)| self.rules[subject as usize].get(name));
+
         let event_time = event
             .get("ts_ms")
             .and_then(|ms| Timestamp::from_millisecond(ms.as_i64()?).ok())
             .unwrap_or_default();
         let schema = event.schema().clone();
         let Value::Struct(event) = &mut record.value.value else { return Ok(Some(record)) };
+
         for (block, value) in schema.fields().iter().zip(event.values_mut()) {
             let Value::Struct(row) = value else { continue };
             for (field, value) in block.schema.fields().iter().zip(row.values_mut()) {
@@ -122,6 +129,7 @@ impl Transform for TimezoneConverter {
                 }
             }
         }
+
         Ok(Some(record))
     }
 }
@@ -158,6 +166,7 @@ impl TimezoneConverter {
                 i64::from(self.zone.to_offset(instant(count, per_second)?).seconds()) * per_second,
             )
         };
+
         let kind = field.schema.name().and_then(|name| name.strip_prefix("io.debezium.time."));
         Some(match (kind.or((block == "source").then_some(&*field.name)), value) {
             (_, Value::Timestamp(count)) => Value::Timestamp(from_local(*count, MILLIS)?),

@@ -51,6 +51,7 @@ impl Subscriptions {
                 self.change(topic, |count| count.by_name += 1);
             }
         }
+
         let regex = |member: Option<&ConsumerMember>| {
             member.and_then(ConsumerMember::regex).map(str::to_owned)
         };
@@ -58,6 +59,7 @@ impl Subscriptions {
         if old_regex == new_regex {
             return;
         }
+
         if let Some(regex) = old_regex
             && let Entry::Occupied(mut entry) = self.regexes.entry(Arc::from(regex.as_str()))
         {
