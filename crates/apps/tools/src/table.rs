@@ -198,7 +198,7 @@ impl Table {
         if self.rows.is_empty() && self.titles.is_empty() {
             return text;
         }
-        let (header, body) = self.laid_out(screen);
+        let (header, body) = self.lay_out(screen);
         let mut row = 0;
         for line in &body {
             if line.contains(ROW) {
@@ -219,7 +219,7 @@ impl Table {
     }
 
     /// Renders the table for the terminal. Returns the header lines and the row lines separately.
-    fn laid_out(&self, screen: Screen) -> (Vec<String>, Vec<String>) {
+    fn lay_out(&self, screen: Screen) -> (Vec<String>, Vec<String>) {
         let line = ContentLineStyle::none().junction(GAP);
         let style = TableStyle::new()
             .header_lines(line)

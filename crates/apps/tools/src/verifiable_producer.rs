@@ -185,7 +185,7 @@ async fn produce(
     };
 
     producer.close().await;
-    tell(&told, console);
+    print_results(&told, console);
     let stopped_ms = runtime.wall_clock_ms();
     console.line(event("shutdown_complete", stopped_ms, Vec::new()));
 
@@ -237,7 +237,7 @@ async fn send_all(
 
         *sent += 1;
         send(runtime, producer, record, (shown_key, value), told).await;
-        tell(told, console);
+        print_results(told, console);
         throttle.after(number, runtime).await;
     }
 
@@ -298,7 +298,7 @@ fn failure(
     event("producer_send_error", now_ms, members)
 }
 
-fn tell(told: &Rc<RefCell<SendResults>>, console: &mut Console) {
+fn print_results(told: &Rc<RefCell<SendResults>>, console: &mut Console) {
     let lines = std::mem::take(&mut told.borrow_mut().lines);
     if lines.is_empty() {
         return;

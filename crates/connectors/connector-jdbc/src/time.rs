@@ -114,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn known_values() {
+    fn dates_and_times_are_parsed_formatted_and_converted() {
         let noon = 1_709_208_000 * SECOND;
         for text in [
             "2024-02-29 12:00:00",

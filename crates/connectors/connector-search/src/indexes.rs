@@ -169,7 +169,7 @@ impl Indexes {
                 .topics
                 .get(&**consumed)
                 .filter(|_| is_versioned_by_offset(settings, &record.topic));
-            match (open(cluster, &target.index, schema.map(mapping)).await?, topic) {
+            match (ensure_index(cluster, &target.index, schema.map(mapping)).await?, topic) {
                 (Some(mappings), Some(topic)) => {
                     target.epoch = epoch(cluster, &mappings, topic, context).await?
                 }
@@ -193,7 +193,11 @@ impl Indexes {
 /// Creates the search index if it is missing, and applies `mapping` if it has no fields yet.
 /// Returns the mappings by index name, because `index` may be an alias for several. Returns `None`
 /// if the user lacks a required privilege.
-async fn open(cluster: &mut Cluster, index: &str, mapping: Option<Value>) -> Result<Option<Value>> {
+async fn ensure_index(
+    cluster: &mut Cluster,
+    index: &str,
+    mapping: Option<Value>,
+) -> Result<Option<Value>> {
     let mut response = cluster.send(Method::GET, &[index, "_mapping"], None).await?;
     if response.status == StatusCode::NOT_FOUND {
         response = cluster.send(Method::PUT, &[index], None).await?;

@@ -119,7 +119,10 @@ impl Controller {
         let results = order_by_hash(results, 16, |(entity, _)| quota_entity::hash(entity));
         let response = AlterClientQuotasResponse {
             throttle_time_ms: 0,
-            entries: results.into_iter().map(|(entity, result)| told(&entity, result)).collect(),
+            entries: results
+                .into_iter()
+                .map(|(entity, result)| entry_result(&entity, result))
+                .collect(),
         };
         if request.validate_only {
             Decision::answer(response)
@@ -166,7 +169,7 @@ impl Controller {
     }
 }
 
-fn told(entity: &QuotaEntity, result: Result<(), ApiError>) -> EntryData {
+fn entry_result(entity: &QuotaEntity, result: Result<(), ApiError>) -> EntryData {
     let error = result.err().unwrap_or(ApiError::of(ErrorCode::None));
     let part = |(kind, name): (&str, Option<&str>)| EntityData {
         entity_type: kind.to_owned(),

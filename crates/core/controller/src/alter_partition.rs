@@ -110,12 +110,12 @@ impl Controller {
             .target_isr(isr)
             .target_recovery(recovery)
             .build(&|replica| self.state.image.cluster.default_directory(replica));
-        let Some(record) = change else { return Ok(registered(index, partition)) };
+        let Some(record) = change else { return Ok(partition_response(index, partition)) };
 
         let after = partition.merge(&record).map_err(|_| ErrorCode::UnknownServerError)?;
         records.push(record.into());
         if after.leader == partition.leader {
-            Ok(registered(index, &after))
+            Ok(partition_response(index, &after))
         } else {
             Err(ErrorCode::NewLeaderElected)
         }
@@ -217,7 +217,7 @@ impl Controller {
     }
 }
 
-fn registered(index: PartitionIndex, partition: &Partition) -> PartitionData {
+fn partition_response(index: PartitionIndex, partition: &Partition) -> PartitionData {
     PartitionData {
         partition_index: index.0,
         error_code: ErrorCode::None.code(),

@@ -120,8 +120,12 @@ impl Controller {
             );
         }
 
-        self.directories_offline(broker, &request.offline_log_dirs, &mut records);
-        self.directories_cordoned(broker, request.cordoned_log_dirs.as_deref(), &mut records);
+        self.mark_directories_offline(broker, &request.offline_log_dirs, &mut records);
+        self.update_cordoned_directories(
+            broker,
+            request.cordoned_log_dirs.as_deref(),
+            &mut records,
+        );
 
         let mut decision = Decision::records(
             records,
@@ -227,7 +231,7 @@ impl Controller {
         }
     }
 
-    fn directories_offline(
+    fn mark_directories_offline(
         &self,
         broker: &BrokerRegistration,
         offline: &[Uuid],
@@ -265,7 +269,7 @@ impl Controller {
         }
     }
 
-    fn directories_cordoned(
+    fn update_cordoned_directories(
         &self,
         broker: &BrokerRegistration,
         cordoned: Option<&[Uuid]>,

@@ -78,7 +78,7 @@ impl Controller {
         let Some(topic) = self.state.image.topics.by_name(&request.name) else {
             return Err(ApiError::of(ErrorCode::UnknownTopicOrPartition));
         };
-        let additional = additional(request, topic)?;
+        let additional = additional_partition_count(request, topic)?;
         tiered::check_new_partitions(&request.name)?;
 
         if topic_name::is_internal(&request.name) {
@@ -103,7 +103,7 @@ impl Controller {
             None => return Err(ApiError::of(ErrorCode::UnknownServerError)),
         };
         let partitions = match &request.assignments {
-            Some(assignments) => self.partitions_by_hand(assignments, first, factor)?,
+            Some(assignments) => self.partitions_by_assignment(assignments, first, factor)?,
             None => self.partitions_by_placement(additional, factor, random)?,
         };
 
@@ -115,7 +115,7 @@ impl Controller {
         Ok(())
     }
 
-    fn partitions_by_hand(
+    fn partitions_by_assignment(
         &self,
         assignments: &[CreatePartitionsAssignment],
         first: usize,
@@ -159,7 +159,10 @@ impl Controller {
 }
 
 /// The number of partitions to add to reach the requested count.
-fn additional(request: &CreatePartitionsTopic, topic: &TopicImage) -> Result<usize, ApiError> {
+fn additional_partition_count(
+    request: &CreatePartitionsTopic,
+    topic: &TopicImage,
+) -> Result<usize, ApiError> {
     let current = topic.partition_count() as i64;
     let additional = i64::from(request.count) - current;
     let invalid = |message: String| Err(ApiError::new(ErrorCode::InvalidPartitions, message));

@@ -126,8 +126,12 @@ impl Controller {
 
         for (key, (operation, operand)) in &change.operations {
             let before = all.get(key).cloned();
-            let after =
-                operate(resource, key, (*operation, operand.as_deref()), before.as_deref())?;
+            let after = apply_operation(
+                resource,
+                key,
+                (*operation, operand.as_deref()),
+                before.as_deref(),
+            )?;
             // Write records for unchanged broker settings too, as Kafka does, so that the brokers
             // reload secrets.
             if before == after && resource.kind != ResourceType::BROKER {
@@ -186,7 +190,7 @@ pub(crate) fn altered(
 }
 
 /// Applies an IncrementalAlterConfigs operation to a setting, and returns its new value.
-fn operate(
+fn apply_operation(
     resource: &ConfigResource,
     key: &str,
     (operation, operand): (AlterConfigOp, Option<&str>),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::classic::{ClassicGroup, DecisionBuilder};
-use crate::consumer::time_is_up;
+use crate::consumer::handle_timeout;
 use crate::decision::{Context, Decision, Soft};
 use crate::share;
 use crate::state::{Group, Shard};
@@ -25,7 +25,7 @@ impl Shard {
             Group::Share(group) => return share::deadline_passed(context, self, group, key),
             Group::Classic(group) => group,
             Group::Streams(group) => return crate::streams::expire(context, self, group, key),
-            Group::Consumer(group) => return time_is_up(context, self, group, key),
+            Group::Consumer(group) => return handle_timeout(context, self, group, key),
         };
 
         let mut work = DecisionBuilder::new(context, &self.timers, ClassicGroup::clone(group));

@@ -22,14 +22,16 @@ impl TopicSpec {
             name: options.value("topic")?.unwrap_or_default(),
             partitions: options.integer("partitions")?,
             replication_factor: options.integer("replication-factor")?,
-            assignments: assignments(&options.value("replica-assignment")?.unwrap_or_default())?,
+            assignments: parse_assignments(
+                &options.value("replica-assignment")?.unwrap_or_default(),
+            )?,
             configs: configs(&options.values("config")?)?,
         })
     }
 }
 
 /// Parses a replica assignment such as `0:1,1:0` into the broker ids of each partition.
-fn assignments(text: &str) -> Result<Vec<(i32, Vec<i32>)>, Thrown> {
+fn parse_assignments(text: &str) -> Result<Vec<(i32, Vec<i32>)>, Thrown> {
     let mut all: Vec<(i32, Vec<i32>)> = Vec::new();
     if text.is_empty() {
         return Ok(all);

@@ -57,7 +57,7 @@ pub(super) async fn describe(
     let described = with_configs(admin, found).await?;
     let brokers = admin.describe_cluster(false).await?.brokers;
     let live: Vec<i32> = brokers.iter().map(|broker| broker.broker_id).collect();
-    let moves = moves(admin).await?;
+    let moves = list_reassignments(admin).await?;
     let choice = DescribeFilter { options, live: &live, moves: &moves };
 
     if format == Format::Json {
@@ -135,7 +135,7 @@ async fn with_configs(
     Ok(described)
 }
 
-async fn moves(admin: &Admin) -> Result<Vec<Move>, Stop> {
+async fn list_reassignments(admin: &Admin) -> Result<Vec<Move>, Stop> {
     let ongoing = match admin.list_partition_reassignments(None).await {
         Ok(ongoing) => ongoing,
         Err(error) if error.kind() == headwater_client::ErrorKind::UnsupportedVersion => Vec::new(),
@@ -163,12 +163,12 @@ struct DescribeFilter<'a> {
 }
 
 impl DescribeFilter<'_> {
-    fn moving(&self, topic: &str, partition: &PartitionDescription) -> Option<&Move> {
+    fn reassignment_of(&self, topic: &str, partition: &PartitionDescription) -> Option<&Move> {
         self.moves.iter().find(|it| it.topic == topic && it.partition == partition.index)
     }
 
     fn replication_factor(&self, topic: &str, partition: &PartitionDescription) -> usize {
-        match self.moving(topic, partition) {
+        match self.reassignment_of(topic, partition) {
             Some(it)
                 if partition
                     .replicas
@@ -204,14 +204,14 @@ impl DescribeFilter<'_> {
             || has("at-min-isr-partitions") && in_sync == one.min_isr
     }
 
-    fn headline(&self, one: &Described) -> bool {
+    fn shows_summary(&self, one: &Described) -> bool {
         self.shows_topics()
             && (!self.options.has("topics-with-overrides") || !one.configs.is_empty())
     }
 
     fn show(&self, one: &Described, format: Format, console: &mut Console, table: &mut Table) {
         let topic = &one.topic;
-        if self.headline(one) {
+        if self.shows_summary(one) {
             let configs: Vec<String> =
                 one.configs.iter().map(|(name, value)| format!("{name}={value}")).collect();
             let id =
@@ -260,13 +260,14 @@ impl DescribeFilter<'_> {
                 continue;
             }
 
-            let moving = self.moving(&topic.name, partition).map_or_else(String::new, |it| {
-                format!(
-                    "\tAdding Replicas: {}\tRemoving Replicas: {}",
-                    joined(&it.adding),
-                    joined(&it.removing)
-                )
-            });
+            let moving =
+                self.reassignment_of(&topic.name, partition).map_or_else(String::new, |it| {
+                    format!(
+                        "\tAdding Replicas: {}\tRemoving Replicas: {}",
+                        joined(&it.adding),
+                        joined(&it.removing)
+                    )
+                });
             console.line(format!(
                 "\tTopic: {}\tPartition: {}\tLeader: {leader}\tReplicas: {}\tIsr: {}{moving}\tElr: \
                  {elr}\tLastKnownElr: {last_known}",

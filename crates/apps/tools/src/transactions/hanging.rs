@@ -46,8 +46,9 @@ impl Tool<'_> {
             ));
         }
         let partitions = self.partitions(topic, broker, console).await?;
-        let open = self.open(&partitions, broker, console).await?;
-        let hanging = if open.is_empty() { open } else { self.unexpected(open, console).await? };
+        let open = self.find_old_open_transactions(&partitions, broker, console).await?;
+        let hanging =
+            if open.is_empty() { open } else { self.filter_hanging(open, console).await? };
         let now_ms = self.runtime.wall_clock_ms();
         let rows: Vec<_> = hanging.iter().map(|it| row(it, now_ms)).collect();
         show(self.format, &COLUMNS, &rows, console);
@@ -103,7 +104,7 @@ impl Tool<'_> {
 
     /// Finds the open transactions in `partitions` whose producer last wrote to the partition more
     /// than `--max-transaction-timeout` ago.
-    async fn open(
+    async fn find_old_open_transactions(
         &self,
         partitions: &[TopicPartition],
         broker: Option<i32>,
@@ -142,7 +143,11 @@ impl Tool<'_> {
 
     /// The open transactions that are unknown to the coordinators, or whose partition the
     /// coordinator does not list.
-    async fn unexpected(&self, open: Vec<Open>, console: &mut Console) -> Result<Vec<Open>, Stop> {
+    async fn filter_hanging(
+        &self,
+        open: Vec<Open>,
+        console: &mut Console,
+    ) -> Result<Vec<Open>, Stop> {
         let mut by_producer: Vec<(i64, Vec<Open>)> = Vec::new();
         let mut places: BTreeMap<i64, usize> = BTreeMap::new();
         for it in open {

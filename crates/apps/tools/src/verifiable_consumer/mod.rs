@@ -169,7 +169,7 @@ impl PollLoop<'_> {
                 [("count", records.len() as i64), ("minOffset", least), ("maxOffset", greatest)];
             summaries.push(partition_json(&key.topic, key.partition.0, more));
             if self.verbose {
-                records.iter().for_each(|record| self.tell_record(record));
+                records.iter().for_each(|record| self.emit_record(record));
             }
             *count += records.len() as i32;
             let offset =
@@ -185,7 +185,7 @@ impl PollLoop<'_> {
         offsets
     }
 
-    fn tell_record(&self, record: &headwater_client::ConsumedRecord<'_>) {
+    fn emit_record(&self, record: &headwater_client::ConsumedRecord<'_>) {
         let text =
             |bytes: Option<&[u8]>| bytes.map_or(Json::Null, |bytes| Json::text(utf8_text(bytes)));
         let more = [

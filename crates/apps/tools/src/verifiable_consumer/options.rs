@@ -25,7 +25,7 @@ pub(super) fn parser() -> Parser {
         Parser::new("verifiable-consumer", about).group(connection, [servers.required()]).argument(
             option(&["--topic"], "Consumes messages from this topic.").required().metavar("TOPIC"),
         );
-    reading(membership(parser))
+    add_consumption_options(add_membership_options(parser))
 }
 
 /// Declares a command-line option whose value is shown as `metavar` in the help.
@@ -39,7 +39,7 @@ fn text(text: &str) -> Value {
 }
 
 /// Adds the group membership options.
-fn membership(parser: Parser) -> Parser {
+fn add_membership_options(parser: Parser) -> Parser {
     let protocol = "Group protocol (must be one of CLASSIC, CONSUMER)";
     let assignor = "Group remote assignor; only used if the group protocol is CONSUMER";
     let group = "The group id of the consumer group";
@@ -61,7 +61,7 @@ fn membership(parser: Parser) -> Parser {
 
 /// Adds the command-line options that control consumption: message limit, timeouts, auto-commit,
 /// offset reset and assignment strategy.
-fn reading(parser: Parser) -> Parser {
+fn add_consumption_options(parser: Parser) -> Parser {
     let most = "Consume this many messages. If -1 (the default), the consumer will consume until \
                 the process is killed externally";
     let session = "Set the consumer's session timeout, note that this configuration is not \

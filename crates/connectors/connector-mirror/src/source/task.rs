@@ -239,7 +239,10 @@ impl MirrorTask {
 
     /// Prepares the target topic to accept one partition's records. Returns the index of the first
     /// record that it cannot accept, with the cause.
-    async fn admit(&mut self, records: &[ConsumedRecord<'_>]) -> Result<Option<(usize, String)>> {
+    async fn adjust_target_limits(
+        &mut self,
+        records: &[ConsumedRecord<'_>],
+    ) -> Result<Option<(usize, String)>> {
         let Some(TopicState { remote, limits: Some(limits) }) =
             self.topics.get_mut(records[0].topic)
         else {
@@ -286,7 +289,7 @@ impl MirrorTask {
         if self.positions[&partition].stopped.is_some() {
             return Ok(());
         }
-        let refusal = self.admit(records).await?;
+        let refusal = self.adjust_target_limits(records).await?;
         let admitted = &records[..refusal.as_ref().map_or(records.len(), |(index, _)| *index)];
         let remote = &self.topics[&partition.topic].remote;
         batch.records.extend(admitted.iter().map(|record| self.convert(remote, record)));

@@ -106,7 +106,7 @@ impl<'a> Parser<'a> {
                 document.insert(name, parser.value()?);
                 Ok(())
             })?;
-            return typed(document);
+            return parse_typed_value(document);
         }
         if self.eat('[') {
             return self.values(']').map(Bson::Array);
@@ -249,7 +249,7 @@ impl<'a> Parser<'a> {
 
 /// The value that an object such as `{"$oid": …}` represents. Any other object, a query operator
 /// too, stays a document.
-fn typed(document: Document) -> Result<Bson, SyntaxError> {
+fn parse_typed_value(document: Document) -> Result<Bson, SyntaxError> {
     if document.len() > 2 || !document.keys().next().is_some_and(|name| name.starts_with('$')) {
         return Ok(Bson::Document(document));
     }

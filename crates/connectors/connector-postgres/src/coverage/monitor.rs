@@ -109,8 +109,8 @@ impl Monitor {
             return result;
         }
 
-        let mut outcome = fill(gaps, session).await?;
-        fill_partitions(changes, &mut outcome.snapshots, session).await?;
+        let mut outcome = plan_gap_snapshots(gaps, session).await?;
+        plan_partition_snapshots(changes, &mut outcome.snapshots, session).await?;
         self.store(&session.context);
 
         // If row changes were missed and the publication check also failed, report the missed
@@ -157,7 +157,7 @@ async fn may_read(id: &TableId, session: &mut Session) -> Result<bool> {
     Ok(is_allowed && incremental::can_read(id, session).await?)
 }
 
-async fn fill_partitions(
+async fn plan_partition_snapshots(
     changes: PartitionChanges,
     snapshots: &mut Vec<SnapshotRequest>,
     session: &mut Session,
@@ -203,7 +203,7 @@ async fn fill_partitions(
     Ok(())
 }
 
-async fn fill(gaps: Vec<(TableId, Gap)>, session: &mut Session) -> Result<Outcome> {
+async fn plan_gap_snapshots(gaps: Vec<(TableId, Gap)>, session: &mut Session) -> Result<Outcome> {
     let mut outcome = Outcome::default();
     let mut unread = Vec::new();
     let mut lost = Vec::new();

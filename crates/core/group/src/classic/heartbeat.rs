@@ -18,7 +18,7 @@ impl Shard {
         request: &HeartbeatRequest,
     ) -> Decision {
         if let Some(Group::Consumer(group)) = self.groups.get(request.group_id.as_str()) {
-            return self.classic_beats_in_consumer_group(context, ticket, group, request);
+            return self.classic_heartbeat_in_consumer_group(context, ticket, group, request);
         }
         match self.heard(context, request) {
             // A heartbeat only resets the member's session timer, so the group state is not copied.

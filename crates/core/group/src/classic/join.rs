@@ -130,7 +130,7 @@ impl DecisionBuilder<'_> {
         let member = request.member_id.as_str();
 
         if !self.accepts(member) {
-            self.no_room_for(member);
+            self.report_size_limit_eviction(member);
             self.group.remove(member);
             return self.refuse(joining, UNKNOWN_MEMBER, ErrorCode::GroupMaxSizeReached);
         }
@@ -177,7 +177,7 @@ impl DecisionBuilder<'_> {
 
     /// Reports the eviction of a member that rejoins a full group after `group.max.size` was
     /// lowered.
-    fn no_room_for(&mut self, member: &str) {
+    fn report_size_limit_eviction(&mut self, member: &str) {
         let Some(known) = self.group.members.get(member) else { return };
         let eviction = Eviction {
             member: Arc::clone(&known.id),

@@ -28,14 +28,14 @@ impl DecisionBuilder<'_> {
         let was_leader = self.group.is_leader(before);
         let old_leader = self.group.leader.clone();
 
-        self.put_in_place(before, &id);
+        self.replace_member_id(before, &id);
         self.update(joining, &id);
         self.heard(&id);
 
         match self.group.state {
             ClassicState::Stable => {
                 if self.group.protocol == self.group.elect_protocol() {
-                    return self.same_generation(joining, &id, was_leader, old_leader);
+                    return self.rejoin_current_generation(joining, &id, was_leader, old_leader);
                 }
                 self.prepare_rebalance(&format!(
                     "static member {id} comes back, and the group's protocol changes; client \
@@ -58,7 +58,7 @@ impl DecisionBuilder<'_> {
     }
 
     /// Moves a member to a new id. Pending requests under the old id get FENCED_INSTANCE_ID.
-    fn put_in_place(&mut self, before: &Arc<str>, id: &Arc<str>) {
+    fn replace_member_id(&mut self, before: &Arc<str>, id: &Arc<str>) {
         self.answer_join(before, join_refused(before, ErrorCode::FencedInstanceId));
         self.answer_sync(before, sync_refused(ErrorCode::FencedInstanceId));
         self.member_timer(before, None);
@@ -76,7 +76,7 @@ impl DecisionBuilder<'_> {
         }
     }
 
-    fn same_generation(
+    fn rejoin_current_generation(
         &mut self,
         joining: &Joining<'_>,
         id: &Arc<str>,

@@ -45,7 +45,7 @@ impl Shard {
 
         let mut work = DecisionBuilder::new(context, &self.timers, ClassicGroup::clone(group));
         let members: Vec<MemberResponse> =
-            request.members.iter().map(|member| work.leaves(member)).collect();
+            request.members.iter().map(|member| work.remove_leaving_member(member)).collect();
 
         let left: Vec<&str> = members
             .iter()
@@ -75,7 +75,7 @@ fn respond(identity: &MemberIdentity, error: ErrorCode) -> MemberResponse {
 }
 
 impl DecisionBuilder<'_> {
-    fn leaves(&mut self, identity: &MemberIdentity) -> MemberResponse {
+    fn remove_leaving_member(&mut self, identity: &MemberIdentity) -> MemberResponse {
         let result = self.find_leaving(identity);
         if let Ok(id) = &result {
             let reason = identity.reason.as_deref().unwrap_or("not provided");

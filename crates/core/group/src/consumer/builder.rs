@@ -255,7 +255,7 @@ fn subscriptions_with(
         && subscriptions.members_of(regex) == 1
         && let Some(resolved) = group.regexes.get(regex)
     {
-        subscriptions.matches_no_more(&resolved.topics);
+        subscriptions.remove_regex_matches(&resolved.topics);
     }
     subscriptions.replace(Some(old), Some(new));
     subscriptions

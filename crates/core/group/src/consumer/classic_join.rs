@@ -104,7 +104,7 @@ impl DecisionBuilder<'_> {
             Some(instance) if is_unknown => self.take_instance(&id, instance, true)?,
             Some(instance) => ConsumerMember::clone(group.known_static(&id, instance)?),
         };
-        let reached = self.classic_goes_on(request, caller, &member, subscription)?;
+        let reached = self.update_classic_member(request, caller, &member, subscription)?;
 
         Ok(JoinGroupResponse {
             member_id: reached.id.to_string(),
@@ -115,7 +115,7 @@ impl DecisionBuilder<'_> {
         })
     }
 
-    fn classic_goes_on(
+    fn update_classic_member(
         &mut self,
         request: &JoinGroupRequest,
         caller: &Caller,
@@ -128,7 +128,7 @@ impl DecisionBuilder<'_> {
         let downgrades = holder.is_some_and(|holder| self.downgrades_with(holder));
         let owned = owned_partitions(self.context, &subscription);
 
-        let updated = joined(member, request, caller, subscription);
+        let updated = joined_member(member, request, caller, subscription);
         if updated != *member {
             self.out.records.push(records::subscription(&group.id, &updated));
         }
@@ -191,7 +191,7 @@ fn owned_partitions(
 }
 
 /// The member, updated from its JoinGroup request.
-fn joined(
+fn joined_member(
     member: &ConsumerMember,
     request: &JoinGroupRequest,
     caller: &Caller,

@@ -60,7 +60,7 @@ impl Shard {
         work.out
     }
 
-    pub(crate) fn classic_beats_in_consumer_group(
+    pub(crate) fn classic_heartbeat_in_consumer_group(
         &self,
         context: &Context<'_>,
         ticket: Ticket<ErrorCode>,

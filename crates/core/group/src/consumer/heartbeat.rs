@@ -43,7 +43,7 @@ impl Shard {
     ) -> Decision {
         let decided = match request.member_epoch {
             LEAVE_EPOCH | AWAY_EPOCH => self.consumer_leave(context, request),
-            _ => self.consumer_goes_on(context, request, caller),
+            _ => self.consumer_join_or_heartbeat(context, request, caller),
         };
         let (mut decision, answer) = decided.unwrap_or_else(|refusal| {
             let answer = ConsumerGroupHeartbeatResponse {
@@ -57,7 +57,7 @@ impl Shard {
         decision
     }
 
-    fn consumer_goes_on(
+    fn consumer_join_or_heartbeat(
         &self,
         context: &Context<'_>,
         request: &ConsumerGroupHeartbeatRequest,
@@ -123,7 +123,7 @@ impl DecisionBuilder<'_> {
         member: &ConsumerMember,
     ) -> Result<ConsumerGroupHeartbeatResponse, Refusal> {
         let group = Arc::clone(&self.group);
-        let updated = updated(member, request, caller);
+        let updated = updated_member(member, request, caller);
         if updated != *member {
             self.out.records.push(records::subscription(&group.id, &updated));
         }
@@ -134,7 +134,7 @@ impl DecisionBuilder<'_> {
         let assignor_changed =
             updated.assignor != member.assignor && assignor_with(&updated) != assignor_with(member);
         let bumps = names_changed || regex == RegexChange::Resolved || assignor_changed;
-        let why = bumps.then(|| why(&group, member, &updated));
+        let why = bumps.then(|| rebalance_reason(&group, member, &updated));
 
         let subscribed = if why.is_some() || self.metadata_is_out_of_date() {
             self.update_metadata(why, member, &updated)
@@ -170,7 +170,7 @@ impl DecisionBuilder<'_> {
 }
 
 /// The reason to log when a member's change bumps the group epoch.
-fn why(group: &ConsumerGroup, old: &ConsumerMember, new: &ConsumerMember) -> String {
+fn rebalance_reason(group: &ConsumerGroup, old: &ConsumerMember, new: &ConsumerMember) -> String {
     let (id, client) = (&new.id, &new.client_id);
     if !group.members.contains_key(id) && old.epoch == 0 {
         format!("member {id} (client {client}) joins")
@@ -183,7 +183,7 @@ fn why(group: &ConsumerGroup, old: &ConsumerMember, new: &ConsumerMember) -> Str
 
 /// Returns a copy of the group member with the heartbeat request's fields applied. Fields that the
 /// request omits keep their values.
-fn updated(
+fn updated_member(
     member: &ConsumerMember,
     request: &ConsumerGroupHeartbeatRequest,
     caller: &Caller,

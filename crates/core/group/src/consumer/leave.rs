@@ -47,7 +47,7 @@ impl Shard {
         if is_away {
             let reason = format!("static member {} (client {client}) left for a while", member.id);
             work.event(EventKind::Left, group.epoch, reason);
-            work.out.records.push(records::current(&group.id, &away(member)));
+            work.out.records.push(records::current(&group.id, &after_temporary_leave(member)));
         } else {
             let reason = format!("member {} (client {client}) left", member.id);
             work.event(EventKind::Left, group.epoch, reason);
@@ -64,7 +64,7 @@ impl Shard {
 
 /// Returns the state of a static member that leaves temporarily: it keeps its assigned partitions
 /// and releases those pending revocation.
-fn away(member: &ConsumerMember) -> ConsumerMember {
+fn after_temporary_leave(member: &ConsumerMember) -> ConsumerMember {
     let mut assigned = member.assigned.clone();
     assigned.values_mut().flat_map(BTreeMap::values_mut).for_each(|since| *since = 0);
     ConsumerMember {
@@ -97,7 +97,7 @@ impl DecisionBuilder<'_> {
                 self.out.records.push(records::regex_tombstone(&group.id, regex));
                 let topics =
                     group.regexes.get(regex).into_iter().flat_map(|resolved| &resolved.topics);
-                subscriptions.matches_no_more(topics);
+                subscriptions.remove_regex_matches(topics);
             }
         }
 

@@ -41,4 +41,4 @@ pub use check::check_heartbeat;
 pub(crate) use check::is_blank;
 pub(crate) use metadata_hash::metadata_hash;
 pub use regex::{RegexJob, RegexResult};
-pub(crate) use timeouts::time_is_up;
+pub(crate) use timeouts::handle_timeout;

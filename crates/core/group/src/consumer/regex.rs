@@ -183,7 +183,7 @@ impl DecisionBuilder<'_> {
 /// assignment, which may need reassigning. If the regex matches no topic, Apache Kafka does not
 /// bump the group epoch, and so leaves those partitions without an owner until the group next
 /// changes.
-fn frees_something(group: &ConsumerGroup, regex: &str) -> bool {
+fn subscribers_have_targets(group: &ConsumerGroup, regex: &str) -> bool {
     let mut members = group.members.values().filter(|member| member.regex() == Some(regex));
     members.any(|member| !group.target(&member.id).is_empty())
 }
@@ -208,10 +208,10 @@ impl Shard {
 
             let before = group.regexes.get(regex).map(|before| &before.topics);
             if before.map_or(!resolved.topics.is_empty(), |before| *before != resolved.topics)
-                || before.is_none() && frees_something(group, regex)
+                || before.is_none() && subscribers_have_targets(group, regex)
             {
                 other.push(regex);
-                subscriptions.matches_no_more(before.into_iter().flatten());
+                subscriptions.remove_regex_matches(before.into_iter().flatten());
                 subscriptions.matches(&resolved.topics);
             }
             work.out.records.push(records::regex(&group.id, regex, resolved));

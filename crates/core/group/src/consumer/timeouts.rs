@@ -18,7 +18,7 @@ use crate::state::consumer::member::{AWAY_EPOCH, ConsumerMember, MemberState};
 use crate::timers::TimerKey;
 
 /// Handles an expired timer of a consumer group, evicting the member that timed out.
-pub(crate) fn time_is_up(
+pub(crate) fn handle_timeout(
     context: &Context<'_>,
     shard: &Shard,
     group: &Arc<ConsumerGroup>,

@@ -52,7 +52,7 @@ impl Shard {
         }
 
         check(context, classic)?;
-        let group = converted(context, classic)?;
+        let group = to_consumer_group(context, classic)?;
         let mut work = DecisionBuilder::new(context, self, Arc::new(group));
 
         for member in classic.members.values() {
@@ -92,17 +92,20 @@ fn check(context: &Context<'_>, classic: &ClassicGroup) -> Result<(), Refusal> {
     } else {
         return Ok(());
     };
-    cannot(classic, why)
+    refuse_upgrade(classic, why)
 }
 
-fn cannot<T>(classic: &ClassicGroup, why: &str) -> Result<T, Refusal> {
+fn refuse_upgrade<T>(classic: &ClassicGroup, why: &str) -> Result<T, Refusal> {
     let message =
         format!("Cannot upgrade classic group {} to consumer group because {why}.", classic.id);
     refuse(ErrorCode::GroupIdNotFound, message)
 }
 
 /// Converts a classic group to a consumer group (`ConsumerGroup.fromClassicGroup`).
-fn converted(context: &Context<'_>, classic: &ClassicGroup) -> Result<ConsumerGroup, Refusal> {
+fn to_consumer_group(
+    context: &Context<'_>,
+    classic: &ClassicGroup,
+) -> Result<ConsumerGroup, Refusal> {
     const MALFORMED: &str = "the embedded consumer protocol is malformed";
 
     let generation = classic.generation;
@@ -112,21 +115,21 @@ fn converted(context: &Context<'_>, classic: &ClassicGroup) -> Result<ConsumerGr
     // Before its first generation the group has no protocol, so select one that all members
     // support.
     let Some(protocol) = classic.protocol.clone().or_else(|| classic.elect_protocol()) else {
-        return cannot(classic, MALFORMED);
+        return refuse_upgrade(classic, MALFORMED);
     };
 
     for member in classic.members.values() {
         let Some(subscription) = embedded::subscription(member.metadata(&protocol)) else {
-            return cannot(classic, MALFORMED);
+            return refuse_upgrade(classic, MALFORMED);
         };
 
         let mut target = TopicPartitions::new();
         if !member.assignment.is_empty() {
             let Some(assignment) = embedded::assignment(&member.assignment) else {
-                return cannot(classic, MALFORMED);
+                return refuse_upgrade(classic, MALFORMED);
             };
             if assignment.user_data.as_ref().is_some_and(|data| !data.is_empty()) {
-                return cannot(
+                return refuse_upgrade(
                     classic,
                     "an unsupported custom assignor is in use. Please refer to the documentation \
                      or switch to a default assignor before re-attempting the upgrade",

@@ -33,7 +33,9 @@ impl Shard {
             if tombstones.is_full() {
                 break;
             }
-            events.extend(self.expire_of(context, id, group, &mut tombstones).map(Event::Group));
+            events.extend(
+                self.expire_group_offsets(context, id, group, &mut tombstones).map(Event::Group),
+            );
         }
         let is_offset = |record: &&GroupRecord| matches!(record, GroupRecord::Offset(..));
         events.push(Event::OffsetsExpired(tombstones.records.iter().filter(is_offset).count()));
@@ -50,7 +52,7 @@ impl Shard {
     }
 
     /// Expires the offsets of one group. Returns an event if the group itself is deleted.
-    fn expire_of(
+    fn expire_group_offsets(
         &self,
         context: &Context<'_>,
         id: &Arc<str>,

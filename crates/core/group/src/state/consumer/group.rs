@@ -242,7 +242,7 @@ impl ConsumerGroup {
     /// Removes the resolved topics of a regular expression.
     pub(crate) fn forget_regex(&mut self, regex: &str) {
         if let Some(resolved) = self.regexes.remove(regex) {
-            self.subscriptions.matches_no_more(&resolved.topics);
+            self.subscriptions.remove_regex_matches(&resolved.topics);
         }
     }
 

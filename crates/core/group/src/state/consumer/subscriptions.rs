@@ -81,7 +81,10 @@ impl Subscriptions {
 
     /// Decrements the regex subscription count of each of `topics`, when a regular expression's
     /// matches are removed.
-    pub(crate) fn matches_no_more<'a>(&mut self, topics: impl IntoIterator<Item = &'a String>) {
+    pub(crate) fn remove_regex_matches<'a>(
+        &mut self,
+        topics: impl IntoIterator<Item = &'a String>,
+    ) {
         for topic in topics {
             self.change(topic, |count| count.by_regex = count.by_regex.saturating_sub(1));
         }
@@ -132,7 +135,7 @@ mod tests {
         all.replace(Some(&a), None);
         all.replace(Some(&b), Some(&member("b", &[], "z.*")));
         assert_eq!(all.kind(1), SubscriptionType::Homogeneous);
-        all.matches_no_more(&["z1".to_owned()]);
+        all.remove_regex_matches(&["z1".to_owned()]);
         all.replace(Some(&member("b", &[], "z.*")), None);
         assert_eq!(all, Subscriptions::default());
     }
