@@ -29,7 +29,9 @@ pub(crate) fn start(config: &LambdaConfig, context: Context) -> Result<Box<dyn S
         context: context.clone(),
     };
     tracing::info!(
-        function = config.function, invocation = %config.invocation_type, "invoking a function"
+        function = config.function,
+        invocation = %config.invocation_type,
+        "starting the Lambda sink"
     );
     Ok(Box::new(Delivery::new(
         invoker,

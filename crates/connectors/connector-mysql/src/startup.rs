@@ -234,7 +234,7 @@ async fn begin_transaction(
 async fn lock(session: &Session) -> Result<Connection> {
     let Session { settings, server, .. } = session;
     let mut connection = Connection::open(settings).await?;
-    tracing::info!("blocking writers for the snapshot");
+    tracing::info!("acquiring a read lock for the snapshot, which blocks writers");
 
     // Set a timeout for acquiring the snapshot's read lock, because even a pending lock request
     // blocks writers.

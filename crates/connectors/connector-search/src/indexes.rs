@@ -261,7 +261,7 @@ async fn store(
         META.to_owned(),
         json!({"epoch": epoch.number, "inherited": epoch.is_inherited, "topics": topics}),
     );
-    tracing::info!(index, epoch = epoch.number, "storing the epoch in the metadata of an index");
+    tracing::info!(index, epoch = epoch.number, "storing the version epoch in the index mapping");
     cluster.send(Method::PUT, &[index, "_mapping"], Some(&json!({"_meta": meta}))).await
 }
 

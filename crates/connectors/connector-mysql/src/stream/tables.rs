@@ -110,7 +110,8 @@ impl Tables {
                 );
                 if logged != *definition {
                     tracing::info!(
-                        table = %id, "corrected a definition from the binary log's metadata"
+                        table = %id,
+                        "corrected the table definition from the binary log's metadata"
                     );
                 }
 
