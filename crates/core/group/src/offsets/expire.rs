@@ -33,7 +33,9 @@ impl Shard {
             if tombstones.is_full() {
                 break;
             }
-            events.extend(self.expire_of(context, id, group, &mut tombstones).map(Event::Group));
+            events.extend(
+                self.expire_group_offsets(context, id, group, &mut tombstones).map(Event::Group),
+            );
         }
         let is_offset = |record: &&GroupRecord| matches!(record, GroupRecord::Offset(..));
         events.push(Event::OffsetsExpired(tombstones.records.iter().filter(is_offset).count()));
@@ -50,7 +52,7 @@ impl Shard {
     }
 
     /// Expires the offsets of one group. Returns an event if the group itself is deleted.
-    fn expire_of(
+    fn expire_group_offsets(
         &self,
         context: &Context<'_>,
         id: &Arc<str>,
@@ -60,6 +62,7 @@ impl Shard {
         if let Group::Share(_) = group {
             return None;
         }
+
         let mut left = false;
         for (topic, partitions) in self.offsets.of(id) {
             let in_use = group.is_subscribed_to(topic);
@@ -72,10 +75,12 @@ impl Shard {
                 left |= !gone;
             }
         }
+
         if left || !group.is_empty() || group.is_expected() || self.offsets.has_open_transaction(id)
         {
             return None;
         }
+
         tombstones.push_group(id, self.group_tombstones(id));
         let reason = "it has no members and no offsets, and is forgotten";
         Some(GroupEvent::new(EventKind::Empty, id, group.generation(), reason))
