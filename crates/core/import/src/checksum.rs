@@ -19,6 +19,7 @@ pub fn checksum(json: &str, bytes: &[u8]) -> String {
         hash.update(token);
     };
     add(0, bytes);
+
     let mut rest = json.trim_start();
     while !rest.is_empty() {
         let mut strings = serde_json::Deserializer::from_str(rest).into_iter::<String>();
@@ -50,6 +51,7 @@ pub fn checksum(json: &str, bytes: &[u8]) -> String {
         };
         rest = rest[length..].trim_start();
     }
+
     BASE64_STANDARD.encode(&hash.finalize()[..9])
 }
 

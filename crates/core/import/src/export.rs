@@ -85,6 +85,7 @@ impl Export {
     ) -> Result<Option<Record>, ErrorKind> {
         let line: Line<'_> = serde_json::from_str(text)
             .map_err(|error| ErrorKind::InvalidExport(json_problem(&error)))?;
+
         if line.transaction.as_deref() == Some("aborted") {
             warnings.add(number, Warning::Aborted);
             return Ok(None);
@@ -92,6 +93,7 @@ impl Export {
         if line.transaction.as_deref() == Some("open") {
             warnings.add(number, Warning::OpenTransaction);
         }
+
         let mut reader = Reader { is_of_consume: line.topic.is_some(), number, warnings };
         let key = Content {
             name: "key",
@@ -105,6 +107,7 @@ impl Export {
             base64: line.value_base64,
             checksum: line.value_checksum,
         };
+
         let mut headers = Vec::new();
         for it in line.headers {
             let content = Content {
@@ -115,6 +118,7 @@ impl Export {
             };
             headers.push((it.name, reader.unedited(&content)?));
         }
+
         let record = Record {
             line: number,
             key: reader.restore(&key, options.key_schema.as_ref(), ErrorKind::Key)?,
@@ -127,6 +131,7 @@ impl Export {
         if record.topic.is_some() {
             return Ok(Some(record));
         }
+
         self.held_bytes += text.len() + size_of::<Record>();
         self.held.push((line.offset, record));
         if self.held_bytes > MAX_DOWNLOAD_BYTES {
@@ -179,6 +184,7 @@ impl Reader<'_> {
                 .map(Some)
                 .map_err(kind);
         }
+
         if let Some(schema) = schema
             && let Some(stored) = bytes_of(content.json, content.base64.as_deref())?
         {
@@ -194,6 +200,7 @@ impl Reader<'_> {
                 return with_edits(schema, &stored, json.get()).map(Some).map_err(kind);
             }
         }
+
         self.unedited(content)
     }
 

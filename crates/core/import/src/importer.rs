@@ -146,6 +146,7 @@ impl Importer {
             let is_json = fits_schema || line.trim_start().starts_with(['{', '[']);
             self.options.format = Some(if is_json { Format::Json } else { Format::Csv });
         }
+
         match self.options.format {
             Some(Format::Json | Format::Export) => {
                 for (number, value) in self.values.push(number, line)? {
@@ -172,6 +173,7 @@ impl Importer {
                 .push_back((number, Item::Text(line.trim_end_matches(['\r', '\n']).to_owned()))),
             _ => {}
         }
+
         Ok(())
     }
 

@@ -42,11 +42,13 @@ impl Table {
         let skipped =
             options.skipped_columns.iter().map(|name| find(name)).collect::<Result<Vec<_>, _>>()?;
         skipped.iter().for_each(|column| names[*column].clear());
+
         if names == DOWNLOAD_HEADER {
             warnings.add(line, Warning::CsvDownload);
         } else if names.iter().any(|name| name.parse().is_ok_and(f64::is_finite)) {
             warnings.add(line, Warning::NumberInHeader);
         }
+
         // Infer the decimal separator from the delimiter: spreadsheets use semicolons in locales
         // with a decimal comma, whereas tabs occur in every locale.
         let by_delimiter = if delimiter == ',' {
@@ -59,9 +61,11 @@ impl Table {
         let separator = options.decimal_separator.unwrap_or(by_delimiter);
         let mut table =
             Self { names, skipped, key_column, encoder: None, may_assume_point, separator };
+
         let Some(schema) = &options.value_schema else {
             return table.check_unique().map(|()| table);
         };
+
         let mut rows = schema.codec.rows(&table.names);
         // If the columns do not match the value schema, retry without the key column, which need
         // not be a field of that schema.
@@ -70,6 +74,7 @@ impl Table {
             table.skipped.push(column);
             rows = schema.codec.rows(&table.names);
         }
+
         let mut rows = rows.map_err(ErrorKind::Header)?;
         rows.set_decimal_separator(separator);
         Ok(Self { encoder: Some((schema.codec.prefix(schema.id), rows)), ..table })
@@ -91,12 +96,15 @@ impl Table {
         if self.encoder.is_none() && cells.len() != self.names.len() {
             return Err(ErrorKind::RowWidth { cells: cells.len(), columns: self.names.len() });
         }
+
         if cells.len() < self.names.len() {
             warnings.add(line, Warning::ShortRow);
             cells.resize(self.names.len(), String::new());
         }
+
         let key = self.key_column.map(|column| &cells[column]).filter(|cell| !cell.is_empty());
         let key = key.map(|cell| self.encode_key(cell, options)).transpose()?;
+
         self.skipped.iter().for_each(|column| cells[*column].clear());
         let Some((prefix, rows)) = &mut self.encoder else {
             match self
@@ -117,6 +125,7 @@ impl Table {
                 ..Record::default()
             });
         };
+
         self.may_assume_point =
             self.may_assume_point && !cells.iter().any(|cell| has_decimal_comma(cell));
         let mut value = prefix.clone();
@@ -127,6 +136,7 @@ impl Table {
             }
             warnings.add(line, Warning::AssumedDecimalPoint);
         }
+
         Ok(Record { line, key, value: Some(value), ..Record::default() })
     }
 

@@ -147,6 +147,7 @@ fn the_cell_of_a_key_is_read_like_that_of_a_field() {
                 Schema::parse(kind, text, &[]).and_then(|schema| schema.codec()).expect("valid");
             let key_schema = Some(RegisteredSchema { id: SchemaId::Id(1), codec: codec.clone() });
             let options = Options { key_schema, decimal_separator, ..keyed() };
+
             match Importer::of_file(options, format!("city;n\n{cell};1").as_bytes()).next_record() {
                 Ok(record) => {
                     let key = record.and_then(|record| record.key).expect("a key");
@@ -157,6 +158,7 @@ fn the_cell_of_a_key_is_read_like_that_of_a_field() {
                 Err(error) => error.to_string(),
             }
         };
+
     let long = r#""long""#;
     let date = r#"{"type":"int","logicalType":"date"}"#;
     for (text, cell, cause) in [
@@ -171,6 +173,7 @@ fn the_cell_of_a_key_is_read_like_that_of_a_field() {
             "{cell}: {error}"
         );
     }
+
     assert_eq!(import(SchemaType::Avro, long, Some(DecimalSeparator::Comma), "15.000"), "15000");
     assert_eq!(import(SchemaType::Avro, date, None, "2024-03-04"), r#""2024-03-04""#);
     assert_eq!(import(SchemaType::Avro, r#"["null","string"]"#, None, "null"), r#""null""#);
@@ -220,6 +223,7 @@ fn texts_survive_any_format_encoding_and_split_of_the_bytes() {
         };
         let texts: [String; 3] = std::array::from_fn(&mut text);
         let objects = texts.each_ref().map(|text| json!({"city": text, "n": 1}));
+
         let delimiter = random.pick(&[',', ';', '\t', '|']);
         let end = *random.pick(&["\n", "\r\n", "\r"]);
         let file = match random.below(4) {
@@ -233,6 +237,7 @@ fn texts_survive_any_format_encoding_and_split_of_the_bytes() {
             }
         };
         let bytes = if random.one_in(2) { utf16(&file) } else { file.into_bytes() };
+
         let mut importer = Importer::new(typed());
         let mut found = Vec::new();
         for piece in bytes.chunks(1 + random.below(9)).map(Some).chain([None]) {
@@ -251,6 +256,7 @@ fn texts_survive_any_format_encoding_and_split_of_the_bytes() {
                 );
             }
         }
+
         assert_eq!(found, objects, "seed {seed}");
     }
 }

@@ -35,6 +35,7 @@ fn compaction(disk: &Arc<dyn Disk>) {
     let config = LogConfig { segment_bytes: 64 << 20, ..LogConfig::default() };
     let mut log = Log::create(disk.clone(), "c-0", config, Some(Uuid(7)), 0).unwrap();
     let context = AppendContext::client(LeaderEpoch(0), 0);
+
     for batch in 0..40_000_u64 {
         let mut builder = BatchBuilder::new(BatchOptions::default());
         for record in 0..25 {
@@ -48,11 +49,13 @@ fn compaction(disk: &Arc<dyn Disk>) {
         }
         log.append_as_leader(&mut builder.build(), &context).unwrap();
     }
+
     let plan = log.dirty(SyncKind::Checkpoint).unwrap();
     plan.run(disk.as_ref()).unwrap();
     log.mark_durable(&plan);
     let end = log.log_end_offset();
     log.on_high_watermark(end);
+
     let limits = CompactionLimits {
         slots: 5_000_000,
         load_factor: 0.9,
@@ -60,6 +63,7 @@ fn compaction(disk: &Arc<dyn Disk>) {
         hash_key: [1, 2],
     };
     let range = log.extent(end).cleanable(None, 0).unwrap().unwrap();
+
     let begun = Instant::now();
     let mut compaction = Compaction::new(&log, range, limits, 0).unwrap();
     let outcome = loop {
@@ -71,6 +75,7 @@ fn compaction(disk: &Arc<dyn Disk>) {
             Step::Over(outcome) => break outcome,
         }
     };
+
     let Statistics { bytes_read, bytes_written, map_entries, .. } = outcome.statistics;
     println!(
         "compaction of {} MB with {map_entries} keys: {:?}, {} MB stay, {} KiB resident",
@@ -103,10 +108,12 @@ fn partitions(disk: &Arc<dyn Disk>) {
         begun.elapsed(),
         resident() - before
     );
+
     let begun = Instant::now();
     logs.iter_mut().for_each(|log| log.close().unwrap());
     println!("  closed in {:?}", begun.elapsed());
     drop(logs);
+
     let context = OpenContext::clean(0);
     let open = |what: &str, context: &OpenContext| -> Vec<Log> {
         let begun = Instant::now();
@@ -117,6 +124,7 @@ fn partitions(disk: &Arc<dyn Disk>) {
         println!("  {what} in {:?}", begun.elapsed());
         logs
     };
+
     let mut logs = open("opened", &context);
     let mut batch = batch(0, 100);
     for log in &mut logs {
@@ -124,9 +132,11 @@ fn partitions(disk: &Arc<dyn Disk>) {
         log.close_idle().unwrap();
     }
     drop(logs);
+
     let logs = open("with one batch each, recovered", &OpenContext::unclean(Offset(0), false, 0));
     println!("  {} KiB more than before", resident() - before);
     drop(logs);
+
     open("opened again", &context);
 }
 

@@ -119,12 +119,14 @@ fn copy(
     let mut chunk = vec![0; CHUNK.min(region.end - region.start) as usize];
     let mut position = region.start;
     let mut end = 0;
+
     while position < region.end {
         let wanted = (region.end - position).min(CHUNK) as usize;
         let read = file.read_at(&mut chunk[..wanted], position)?;
         if read == 0 {
             break;
         }
+
         if let Some(last) = chunk[..read].iter().rposition(|byte| *byte != 0) {
             if target.is_none() {
                 target = Some(disk.open(&to.file, OpenMode::CreateNew)?);
@@ -137,6 +139,7 @@ fn copy(
         }
         position += read as u64;
     }
+
     let Some(target) = target else { return Ok(0) };
     if to.kind == AsideKind::Committed {
         end = position - region.start;

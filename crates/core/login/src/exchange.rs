@@ -142,6 +142,7 @@ fn prove(
     let invalid = || ServerAuthError("Invalid SCRAM server first message format".to_owned());
     let text = std::str::from_utf8(message).map_err(|_| invalid())?;
     let (nonce, salt, iterations) = server_first(text).ok_or_else(invalid)?;
+
     if !nonce.starts_with(own_nonce) {
         return Err(ServerAuthError(
             "Invalid server nonce: does not start with client nonce".to_owned(),
@@ -160,12 +161,14 @@ fn prove(
             format!("Requested iterations {iterations} is more than {MAX_ITERATIONS} for {named}");
         return Err(ServerAuthError(message));
     }
+
     let salted = salted_password(mechanism, &credentials.password.0, &salt, iterations);
     let without_proof = format!("c=biws,r={nonce}");
     let said = format!("{bare},{text},{without_proof}");
     let client_key = hmac(mechanism, &salted, b"Client Key");
     let mask = hmac(mechanism, &hash(mechanism, &client_key), said.as_bytes());
     let proof: Vec<u8> = client_key.iter().zip(mask).map(|(key, mask)| key ^ mask).collect();
+
     let signature = hmac(mechanism, &hmac(mechanism, &salted, b"Server Key"), said.as_bytes());
     Ok((signature, format!("{without_proof},p={}", base64::encode(&proof)).into_bytes()))
 }

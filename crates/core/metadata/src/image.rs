@@ -83,6 +83,7 @@ impl Image {
         changes: &mut Changes,
     ) -> Result<(), ReplayError> {
         use MetadataRecord as R;
+
         match record {
             R::RegisterBroker(r) => self.cluster.register(r, changes),
             R::UnregisterBroker(r) => self.cluster.unregister(r, changes)?,
@@ -119,6 +120,7 @@ impl Image {
             R::EndTransaction(_) => return Err(transaction("EndTransactionRecord")),
             R::AbortTransaction(_) => return Err(transaction("AbortTransactionRecord")),
         }
+
         Ok(())
     }
 

@@ -97,6 +97,7 @@ impl Loader {
             self.provenance =
                 Provenance { offset, epoch: batch.epoch, last_timestamp_ms: batch.append_time_ms };
         }
+
         self.provenance = Provenance {
             offset: batch.last_offset,
             epoch: batch.epoch,

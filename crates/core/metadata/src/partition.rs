@@ -103,12 +103,14 @@ impl Partition {
                 partition: record.partition_id,
             });
         }
+
         let leader_recovery_state = LeaderRecoveryState::from_code(record.leader_recovery_state)
             .ok_or(ReplayError::Field {
                 record: "PartitionRecord",
                 field: "LeaderRecoveryState",
                 value: i64::from(record.leader_recovery_state),
             })?;
+
         Ok(Self {
             replicas: nodes(&record.replicas),
             directories,
@@ -157,6 +159,7 @@ impl Partition {
             Some(new) => nodes(new),
             None => old.into(),
         };
+
         let replicas = changed(&record.replicas, &self.replicas);
         let directories = match &record.directories {
             Some(directories) => directories_or_migrating(directories, replicas.len()),
@@ -168,6 +171,7 @@ impl Partition {
                 partition: record.partition_id,
             });
         }
+
         let (leader, leader_epoch) = match record.leader {
             NO_LEADER_CHANGE => (self.leader, self.leader_epoch),
             leader => (NodeId(leader), LeaderEpoch(self.leader_epoch.0 + 1)),
@@ -180,6 +184,7 @@ impl Partition {
                 value: i64::from(code),
             })?,
         };
+
         Ok(Self {
             directories,
             isr: changed(&record.isr, &self.isr),

@@ -198,6 +198,7 @@ impl TopicsImage {
             let id = self.id_of(&record.topic_name);
             vec![id.ok_or_else(|| ReplayError::NoSuchTopicName(record.topic_name.clone()))?]
         };
+
         for id in topics {
             let cleared: Vec<(PartitionIndex, Partition)> = self
                 .by_id
@@ -211,12 +212,14 @@ impl TopicsImage {
             if cleared.is_empty() {
                 continue;
             }
+
             let topic = self.topic_mut(id, "ClearElrRecord")?;
             for (index, partition) in cleared {
                 topic.partitions.insert(index, Arc::new(partition));
                 changes.partition_changed(id, index);
             }
         }
+
         Ok(())
     }
 

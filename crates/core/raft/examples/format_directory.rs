@@ -17,6 +17,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     };
     let node_id = NodeId(node_id.parse()?);
     let directory_id: Uuid = directory_id.parse()?;
+
     let voters = match port.as_str() {
         "static" => None,
         port => Some(VoterSet::new([VoterNode {
@@ -30,6 +31,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             max_kraft_version: 1,
         }])),
     };
+
     let metadata_version =
         FeatureLevelRecord { name: "metadata.version".to_owned(), feature_level: 30 };
     let format = Format {
@@ -39,6 +41,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         initial_voters: voters.as_ref(),
         now_ms: 1_700_000_000_000,
     };
+
     for file in format.files(directory_id, true) {
         let path = Path::new(directory).join(&file.path);
         std::fs::create_dir_all(path.parent().ok_or("no parent")?)?;

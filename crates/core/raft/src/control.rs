@@ -193,6 +193,7 @@ pub fn decode_batch(batch: &BatchView<'_>) -> Result<Vec<ControlRecord>, Control
 
 fn decode(key: &[u8], value: &[u8]) -> Result<ControlRecord, ControlError> {
     let mut r = Reader::new(value);
+
     Ok(match ControlType::from_key(key) {
         Some(ControlType::LeaderChange) => {
             // Decode the LeaderChange message with the version stored in it, because later versions

@@ -67,6 +67,7 @@ impl ElectionState {
     ) -> String {
         let leader = self.leader_id.unwrap_or(NodeId::NONE);
         let voted = self.voted.map_or(NodeId::NONE, |key| key.node_id);
+
         let mut text = String::new();
         text.push('{');
         if version == KRaftVersion::V0 {
@@ -79,6 +80,7 @@ impl ElectionState {
             "\"leaderId\":{leader},\"leaderEpoch\":{},\"votedId\":{voted}",
             self.epoch
         );
+
         match version {
             KRaftVersion::V0 => {
                 text.push_str(",\"appliedOffset\":0,\"currentVoters\":[");
@@ -93,6 +95,7 @@ impl ElectionState {
                 let _ = write!(text, ",\"votedDirectoryId\":\"{directory}\"");
             }
         }
+
         let _ = write!(text, ",\"data_version\":{}}}", version.level());
         text
     }

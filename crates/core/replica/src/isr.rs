@@ -134,6 +134,7 @@ impl Leader {
             .then_some(*node)
         };
         let joining = self.followers.iter().find_map(joins);
+
         let mut isr = self.registration.isr.clone();
         match joining {
             Some(node) => {
@@ -148,6 +149,7 @@ impl Leader {
         if isr == self.registration.isr {
             return None;
         }
+
         debug_assert_eq!(
             isr.contains(&self.local),
             self.registration.isr.contains(&self.local),
@@ -158,9 +160,11 @@ impl Leader {
             ShrinksAlone,
             self.registration.isr.retain(|node| isr.contains(node))
         );
+
         let number = self.next_proposal;
         self.next_proposal += 1;
         self.pending = Some(Pending { number, joining });
+
         let epoch = |node: &NodeId| match self.followers.get(node) {
             Some(follower) if follower.end_offset.is_some() => follower.broker_epoch,
             _ => brokers.get(node).copied().unwrap_or(-1),
@@ -175,6 +179,7 @@ impl Leader {
         if self.pending.as_ref().is_none_or(|pending| pending.number != number) {
             return Verdict::Settled;
         }
+
         let verdict = match answer {
             AlterPartitionResult::Done { leader_epoch, partition_epoch, isr } => {
                 let known = &self.registration;
@@ -205,6 +210,7 @@ impl Leader {
             ) => Verdict::AwaitMetadata,
             AlterPartitionResult::Refused(_) => Verdict::Retry,
         };
+
         planted!(self.planted, UnansweredForgotten, verdict == Verdict::Retry, self.pending = None);
         planted!(
             self.planted,
@@ -212,6 +218,7 @@ impl Leader {
             verdict == Verdict::AwaitMetadata,
             self.pending = None
         );
+
         verdict
     }
 }

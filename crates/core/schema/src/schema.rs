@@ -47,6 +47,7 @@ impl Schema {
         if text.trim().is_empty() {
             return Err(SchemaError::invalid("The schema is empty"));
         }
+
         let (canonical, model) = match kind {
             SchemaType::Avro => {
                 let schema = avro::parse(text, dependencies)?;
@@ -62,6 +63,7 @@ impl Schema {
             }
         };
         check_size("The stored form of the schema", canonical.len(), MAX_SCHEMA_BYTES)?;
+
         let dependencies =
             dependencies.iter().map(|it| (it.name.to_owned(), it.text.to_owned())).collect();
         Ok(Self(Arc::new(Parsed { canonical, dependencies, model })))

@@ -164,10 +164,12 @@ pub(crate) fn edit(
             }
         }
     }
+
     for uses_aliases in [false, true] {
         editor.uses_aliases = uses_aliases;
         walk(&mut Walk::new(&mut editor))?;
     }
+
     let unmatched = editor
         .pending
         .iter()

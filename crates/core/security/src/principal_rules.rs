@@ -84,6 +84,7 @@ impl Notation {
 
     fn parse(&self, text: &str) -> Result<PrincipalRules, InvalidRule> {
         let Self { all, single } = self;
+
         let mut rules = Vec::new();
         for found in found(all, text.trim()) {
             let rule = &found[1];
@@ -97,6 +98,7 @@ impl Notation {
                     rest: rest.to_owned(),
                 });
             }
+
             if read.get(1).is_some() {
                 rules.push(Rule::Default);
             } else if let (Some(pattern), Some(replacement)) = (read.get(2), read.get(3)) {
@@ -112,6 +114,7 @@ impl Notation {
                 rules.push(Rule::Mapped { whole, part, replacement, case });
             }
         }
+
         Ok(PrincipalRules(rules))
     }
 }
@@ -188,9 +191,11 @@ fn found<'a>(pattern: &Regex, text: &'a str) -> Vec<Captures<'a>> {
 fn pieces(replacement: &str, pattern: &Regex) -> Result<Vec<ReplacementPart>, InvalidReplacement> {
     let groups = pattern.captures_len() - 1;
     let text = with_literal_references(replacement, groups)?;
+
     let mut pieces = Vec::new();
     let mut at = 0;
     let digit = |at: usize| text.get(at).and_then(|it| it.to_digit(10)).map(|digit| digit as usize);
+
     while let Some(next) = text.get(at) {
         at += 1;
         match next {
@@ -226,6 +231,7 @@ fn pieces(replacement: &str, pattern: &Regex) -> Result<Vec<ReplacementPart>, In
             other => pieces.push(ReplacementPart::Text(*other)),
         }
     }
+
     Ok(pieces)
 }
 

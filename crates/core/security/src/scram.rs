@@ -66,10 +66,12 @@ impl Challenge {
         if message.len() > MAX_FIRST_BYTES {
             return Err(refuse("the client's first message is too long"));
         }
+
         let first = std::str::from_utf8(message).ok().and_then(ClientFirst::parse);
         let first = first.ok_or_else(|| refuse("the client's first message is malformed"))?;
         let user = first.user.replace("=2C", ",").replace("=3D", "=");
         check_authorization_id(first.authorized, &user)?;
+
         let (found, client) = if first.by_token {
             credentials.delegation_token(mechanism, &user).unzip()
         } else {
@@ -82,6 +84,7 @@ impl Challenge {
             return Err(refuse("the stored credential has too few iterations").of_user(&user, true));
         }
         let credential = found.unwrap_or_else(|| decoy(mechanism, &user, credentials.decoy_key()));
+
         let nonce = format!("{}{:032x}", first.nonce, u128::from_be_bytes(random));
         let answer =
             format!("r={nonce},s={},i={}", base64::encode(&credential.salt), credential.iterations);
@@ -98,6 +101,7 @@ impl Challenge {
         let is_known = self.client.is_some();
         let refuse =
             |why: &str| Err(Refusal::invalid(mechanism, why).of_user(&self.user, is_known));
+
         let text = std::str::from_utf8(message).ok();
         let Some((without_proof, nonce, proof)) = text.and_then(client_final) else {
             return refuse("the client's last message is malformed");
@@ -105,6 +109,7 @@ impl Challenge {
         if nonce != self.nonce {
             return refuse("the client's last message has another nonce");
         }
+
         let said = format!("{},{without_proof}", self.said);
         let signature = hmac(mechanism, &self.credential.stored_key, said.as_bytes());
         if proof.len() != signature.len() {
@@ -120,6 +125,7 @@ impl Challenge {
             }
             None => return refuse("unknown user or wrong password"),
         };
+
         let signature = hmac(mechanism, &self.credential.server_key, said.as_bytes());
         Ok((format!("v={}", base64::encode(&signature)).into_bytes(), client))
     }

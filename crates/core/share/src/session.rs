@@ -69,6 +69,7 @@ impl ShareSessions {
             FINAL_EPOCH => return self.acknowledge(request.key, FINAL_EPOCH).map(|()| Vec::new()),
             epoch => self.acknowledge(request.key, epoch)?,
         }
+
         let session =
             self.sessions.get_mut(request.key).expect("the session was opened or checked");
         for partition in request.partitions {
@@ -84,6 +85,7 @@ impl ShareSessions {
                 session.partitions.remove(partition);
             }
         }
+
         let mut partitions: Vec<_> = session.partitions.keys().copied().collect();
         let rotation =
             (request.epoch.unsigned_abs() as usize).checked_rem(partitions.len()).unwrap_or(0);

@@ -140,6 +140,7 @@ impl Aggregation {
             self.max_state_bytes < usize::MAX && max_size(row) > MAX_UNMEASURED_ROW_BYTES;
         let before = is_measured.then(|| states.to_vec());
         self.add_to_sums(states, row, sequence)?;
+
         let mut grown = 0;
         for (call, state) in
             self.calls.iter().zip(&mut *states).filter(|(call, _)| !call.can_overflow)
@@ -153,6 +154,7 @@ impl Aggregation {
                 Ok(())
             })?;
         }
+
         if let Some(before) = before
             && max_size(states) > self.max_state_bytes
         {

@@ -33,6 +33,7 @@ pub(crate) fn is_castable(from: &Type, to: &Type) -> bool {
 /// their fields by name.
 pub fn cast(value: &Value, from: &Type, to: &Type) -> Outcome {
     let unsupported = || ValueError::mismatch(format!("{from} cannot be cast to {to}."));
+
     Ok(match (value, from, to) {
         (Value::Null, ..) | (Value::String(_), _, Type::String) => value.clone(),
         (_, _, Type::String) => value.display(from).to_string().into(),

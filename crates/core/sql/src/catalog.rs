@@ -165,10 +165,12 @@ impl Catalog {
     /// servers that apply the same sequence therefore agree.
     pub fn apply(&mut self, command: &Command) -> Result<()> {
         self.check(command)?;
+
         if let Some(query) = command.query() {
             self.started_queries +=
                 u64::from(self.queries.insert(query.id.clone(), Arc::new(query.clone())).is_none());
         }
+
         let is_chosen = |id: &Option<String>, query: &PersistentQuery| match id {
             Some(id) => *id == query.id,
             None => query.plan.sink.is_some(),
@@ -194,6 +196,7 @@ impl Catalog {
                     .for_each(|it| Arc::make_mut(it).paused = *paused);
             }
         }
+
         Ok(())
     }
 
@@ -205,7 +208,9 @@ impl Catalog {
                 command.version
             ));
         }
+
         command.query().map_or(Ok(()), |query| self.check_query(query))?;
+
         match &command.change {
             Change::Create { source, replace: false, .. } => {
                 self.source(&source.name).map_or(Ok(()), |Source { kind, name, .. }| {

@@ -28,6 +28,7 @@ pub fn run_example(function: &Function, host: &Arc<dyn Host>) -> Result<String> 
     };
     let scope = Scope { entries: vec![x], ..Scope::default() };
     let call = Analyzer::new(&scope, host).expr(&parse_expression(function.example.0)?)?;
+
     let ty = if matches!(function.body, Body::Table(_)) {
         Type::array(call.ty.clone())
     } else {
@@ -50,5 +51,6 @@ pub fn run_example(function: &Function, host: &Arc<dyn Host>) -> Result<String> 
     } else {
         Program::new(&call, host)?.try_eval(&[Value::Null])?
     };
+
     Ok(value.display(&ty).to_string())
 }

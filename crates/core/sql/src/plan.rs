@@ -252,6 +252,7 @@ impl Pipeline {
             "" => writeln!(f, "{indent}Read the subquery {name}")?,
             _ => writeln!(f, "{indent}Read {kind} {name} from topic {topic}")?,
         }
+
         for step in &self.steps {
             f.write_str(indent)?;
             match step {
@@ -294,6 +295,7 @@ impl Pipeline {
                 Step::Project(columns) => writeln!(f, "Select {}", joined(columns, ", "))?,
             }
         }
+
         Ok(())
     }
 }

@@ -23,6 +23,7 @@ impl TimestampReader {
         let Some(TimestampColumn { column: name, pattern }) = &source.timestamp else {
             return Ok(None);
         };
+
         let found = [Part::Value, Part::Key].into_iter().find_map(|part| {
             source
                 .fields(part)
@@ -35,6 +36,7 @@ impl TimestampReader {
             let hint = suggestion(name, source.columns.iter().map(|column| column.name.as_str()));
             Error::new(format!("TIMESTAMP names the column {name}, which does not exist.{hint}"))
         })?;
+
         let pattern = match (ty, pattern) {
             (Type::BigInt | Type::Timestamp, None) => None,
             (Type::String, Some(pattern)) => {

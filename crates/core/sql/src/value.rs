@@ -120,6 +120,7 @@ impl Value {
 
     fn write(&self, ty: &Type, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let separator = |index: usize, text: &'static str| if index == 0 { "" } else { text };
+
         match (self, ty) {
             (Value::Boolean(value), _) => write!(f, "{value}"),
             (Value::Integer(number), _) => write!(f, "{number}"),

@@ -160,6 +160,7 @@ impl Registry {
             }
             Key::Noop {} | Key::Unknown => {}
         }
+
         Ok(())
     }
 
@@ -201,6 +202,7 @@ impl Registry {
             version,
         });
         definition.schema = undecoded.unwrap_or(definition.schema);
+
         let may_be_known = id <= self.max_id(subject.context());
         let (definition, guid) = match may_be_known
             .then(|| self.entries_with_id(subject.context(), id).next())
@@ -220,6 +222,7 @@ impl Registry {
             }
             _ => (Arc::new(definition), Arc::default()),
         };
+
         self.insert(Entry {
             subject: subject.clone(),
             version,

@@ -37,6 +37,7 @@ impl Registry {
                 entry => entry.into_iter().collect(),
             },
         };
+
         let config = self.effective_config(subject);
         let mut definition = Definition::from(request.clone());
         let schema = self.canonicalize(
@@ -47,6 +48,7 @@ impl Registry {
         if config.validate_new_schemas != Some(false) {
             schema.validate()?;
         }
+
         // Inherit the schema metadata as a registration would, because field validation needs the
         // reserved fields listed there.
         if config.validate_fields == Some(true) {
@@ -68,6 +70,7 @@ impl Registry {
         let validates_fields = config.validate_fields == Some(true);
         let settings =
             format!("{{validateFields: '{validates_fields}', compatibility: '{level}'}}");
+
         let mut previous = previous.peekable();
         if validates_fields {
             let messages = check_reserved_fields(definition, new, previous.peek().copied());
@@ -75,6 +78,7 @@ impl Registry {
                 return [messages, vec![settings]].concat();
             }
         }
+
         let count = match level {
             CompatibilityLevel::None => 0,
             Backward | Forward | Full => 1,
@@ -85,6 +89,7 @@ impl Registry {
         } else {
             Policy::Strict
         };
+
         let group = group_of(config, definition);
         for entry in
             previous.filter(|entry| group_of(config, &entry.definition) == group).take(count)
@@ -102,6 +107,7 @@ impl Registry {
                 return messages;
             }
         }
+
         Vec::new()
     }
 
@@ -113,6 +119,7 @@ impl Registry {
         entry: &Entry,
     ) -> Vec<String> {
         const REMEDY: &str = "Use another subject, or set the compatibility level to NONE.";
+
         let old_type = &entry.definition.schema_type;
         let new_type = new.kind().as_str();
         if old_type != new_type {
@@ -120,12 +127,14 @@ impl Registry {
                 "The old schema is {old_type} and the new one is {new_type}. {REMEDY}"
             )];
         }
+
         let old = match self.parse(&entry.subject, &entry.definition) {
             Ok(old) => old,
             Err(error) => {
                 return vec![format!("The old schema cannot be parsed. {error} {REMEDY}")];
             }
         };
+
         let mut messages = Vec::new();
         if !matches!(level, Backward | BackwardTransitive) {
             messages.extend(

@@ -32,14 +32,17 @@ impl Registry {
             );
             return Err(Error::new(ErrorCode::VersionSoftDeleted, message));
         }
+
         self.require_writable(subject)?;
         self.require_unreferenced(entry, |referrer| permanent || !referrer.deleted)?;
+
         if !permanent {
             return Ok(Decision {
                 records: vec![Record::schema(subject, version, entry.id, &entry.definition, true)],
                 response: version,
             });
         }
+
         if !entry.deleted {
             let message = format!(
                 "Version {version} of subject '{subject}' must be soft-deleted before it is \
@@ -47,6 +50,7 @@ impl Registry {
             );
             return Err(Error::new(ErrorCode::VersionNotSoftDeleted, message));
         }
+
         let mut records = self.removal(&[entry]);
         if self.entries(subject).nth(1).is_none() {
             records.extend(self.settings_removal(subject));
@@ -63,6 +67,7 @@ impl Registry {
         let Some(last) = self.entries(subject).next_back() else {
             return Err(Error::subject_not_found(subject));
         };
+
         let entries: Vec<&Entry> =
             self.entries(subject).filter(|entry| permanent || !entry.deleted).collect();
         if entries.is_empty() {
@@ -71,12 +76,14 @@ impl Registry {
             );
             return Err(Error::new(ErrorCode::SubjectSoftDeleted, message));
         }
+
         self.require_writable(subject)?;
         for entry in &entries {
             self.require_unreferenced(entry, |referrer| {
                 referrer.subject != *subject && (permanent || !referrer.deleted)
             })?;
         }
+
         let response = entries.iter().map(|entry| entry.version).collect();
         if !permanent {
             // Put the subject's highest version, even if already deleted, in the DELETE_SUBJECT
@@ -93,12 +100,14 @@ impl Registry {
                 response,
             });
         }
+
         if entries.iter().any(|entry| !entry.deleted) {
             let message = format!(
                 "Subject '{subject}' must be soft-deleted before it is deleted permanently."
             );
             return Err(Error::new(ErrorCode::SubjectNotSoftDeleted, message));
         }
+
         let mut records = self.removal(&entries);
         records.extend(self.settings_removal(subject));
         Ok(Decision { records, response })

@@ -45,6 +45,7 @@ impl Registry {
                 stack.pop();
                 continue;
             };
+
             let entry =
                 self.referenced(owner.map_or(subject, |(_, entry)| &entry.subject), reference)?;
             if visited.insert(reference.name.as_str()) {
@@ -58,6 +59,7 @@ impl Registry {
                 return Err(Error::new(ErrorCode::InvalidSchema, message));
             }
         }
+
         Ok(found)
     }
 
@@ -82,10 +84,12 @@ impl Registry {
         if definition.schema.trim().is_empty() {
             return Err(Error::new(ErrorCode::InvalidSchema, "The request has no schema."));
         }
+
         for reference in &mut definition.references {
             reference.version = self.referenced(subject, reference)?.version;
         }
         let schema = self.parse(subject, definition)?;
+
         if normalize {
             schema.validate_normalized()?;
             let is_stored = |text: &str| {
@@ -100,6 +104,7 @@ impl Registry {
             // Reparse the schema, so that paths in error messages refer to the stored text.
             return self.parse(subject, definition);
         }
+
         definition.schema = schema.canonical().into();
         Ok(schema)
     }

@@ -142,6 +142,7 @@ impl Registry {
     ) -> Result<Decision<Entry>, Error> {
         let context = subject.context();
         let id = self.choose_id(context, id, &definition)?;
+
         // Reject overwriting a version that has another schema id. That would change the meaning of
         // references to the version, and could leave records whose id no longer resolves.
         if let Some(other) =
@@ -153,6 +154,7 @@ impl Registry {
                 other.id
             )));
         }
+
         let record = Record::schema(subject, version, id, &definition, false);
         let size = record.key.len() + record.value.as_ref().map_or(0, Vec::len);
         if size > MAX_RECORD_BYTES {
@@ -162,6 +164,7 @@ impl Registry {
             );
             return Err(Error::new(ErrorCode::SchemaTooLarge, message));
         }
+
         let mut records = Vec::new();
         if context != Context::DEFAULT && !self.contexts.contains(context) {
             records.push(Record::context(context));
@@ -177,6 +180,7 @@ impl Registry {
             );
         }
         records.push(record);
+
         let definition = Arc::new(definition);
         Ok(Decision {
             records,

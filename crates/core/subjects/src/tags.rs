@@ -72,11 +72,13 @@ impl Registry {
                 Error::subject_not_found(subject)
             });
         };
+
         let old = &entry.definition;
         let schema = self.parse(subject, old)?.with_tags(
             &entity_tags(&request.tags_to_add)?,
             &entity_tags(&request.tags_to_remove)?,
         )?;
+
         let registration = SchemaRequest {
             schema: schema.canonical().to_owned(),
             schema_type: Some(old.schema_type.to_string()),

@@ -135,17 +135,20 @@ pub(crate) fn decode(value: &[u8]) -> Option<(TopicIdPartition, Event)> {
 fn decode_segment(record: added::RemoteLogSegmentMetadataRecord) -> Option<RemoteSegment> {
     let added::RemoteLogSegmentIdEntry { topic_id_partition: topic, id } =
         record.remote_log_segment_id;
+
     // Reject an invalid topic name: it becomes part of object keys and file paths, so it must not
     // contain a path separator.
     let is_valid =
         topic.name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
             && (0..=record.end_offset).contains(&record.start_offset)
             && record.end_offset < i64::MAX - i64::from(u32::MAX);
+
     let epoch = |it: &added::SegmentLeaderEpochEntry| EpochEntry {
         epoch: LeaderEpoch(it.leader_epoch),
         start_offset: Offset(it.offset),
     };
     let bytes = u64::try_from(record.segment_size_in_bytes).ok()?;
+
     is_valid.then(|| RemoteSegment {
         id,
         partition: TopicIdPartition {

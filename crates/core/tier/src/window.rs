@@ -61,6 +61,7 @@ impl WindowIndex {
         let mut last = Boundary { position: 0, offset: start, earlier_timestamp: -1 };
         let mut boundaries = vec![last];
         let mut times = indexes.timestamps(start).peekable();
+
         for (offset, position) in indexes.positions(start) {
             if position >= segment.bytes || !(last.offset..end).contains(&offset) {
                 return Err(Corruption::Index("offset index"));
@@ -78,6 +79,7 @@ impl WindowIndex {
             offset: end,
             earlier_timestamp: i64::MAX,
         });
+
         let producers = snapshot::decode(&indexes.producer_snapshot)
             .map_err(|_| Corruption::Index("producer snapshot"))?;
         let decided_end =

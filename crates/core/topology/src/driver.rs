@@ -76,6 +76,7 @@ impl TestDriver {
             .iter()
             .map(|_| Box::new(MemoryStore::default()) as Box<dyn Store>)
             .collect();
+
         TestDriver {
             task: Task::of(&topology, &whole, 0, stores, config.clone())
                 .expect("stores in memory do not fail"),

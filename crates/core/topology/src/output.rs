@@ -147,6 +147,7 @@ impl Output {
                 (Route::Modulo(number), _) => (Partitioning::Modulo(number), None),
                 (Route::Changelog { store }, _) => (Partitioning::Fixed(partition), Some(store)),
             };
+
             let value = record.value.clone().map(|range| &self.bytes[range]);
             let timestamp = record.timestamp;
             let headers = record.headers.as_slice();

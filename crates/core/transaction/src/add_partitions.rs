@@ -29,10 +29,12 @@ impl Shard {
                 Err(error) => return Decision::answer(ticket, error),
             },
         };
+
         let is_ongoing = known.state == TransactionState::Ongoing;
         if is_ongoing && request.partitions.is_subset(&known.partitions) {
             return Decision::answer(ticket, ErrorCode::None);
         }
+
         let mut next = known.to(TransactionState::Ongoing, context.wall_ms);
         if !is_ongoing {
             next.start_ms = context.wall_ms;

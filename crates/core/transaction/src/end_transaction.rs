@@ -60,6 +60,7 @@ impl Shard {
         let Some(known) = self.get(&request.transactional_id) else {
             return Decision::answer(ticket, Err(ErrorCode::InvalidProducerIdMapping.into()));
         };
+
         let raises_epoch = request.client_version >= EPOCH_PER_TRANSACTION;
         let next = match known.how_to_end(context, request) {
             Ok(End::Now) => known.ending(
@@ -71,6 +72,7 @@ impl Shard {
             Ok(End::Retry(producer)) => return Decision::answer(ticket, Ok(producer)),
             Err(error) => Err(error.into()),
         };
+
         match next {
             Ok(next) => {
                 // Return the id and epoch for the next transaction, without waiting for the
@@ -157,6 +159,7 @@ impl Transaction {
         if self.state.is_prepared() {
             return Err(ErrorCode::ConcurrentTransactions);
         }
+
         let asked = request.producer;
         let epoch = self.producer.epoch.0;
         // Recognize an EndTxn retry after epoch exhaustion: it has the previous producer id,
@@ -166,6 +169,7 @@ impl Transaction {
         if asked.id != self.producer.id && !repeated_across_ids {
             return Err(ErrorCode::InvalidProducerIdMapping);
         }
+
         let has_raised_epoch = matches!(self.state, CompleteCommit | CompleteAbort)
             && self.client_version >= EPOCH_PER_TRANSACTION;
         let repeated = has_raised_epoch
@@ -173,6 +177,7 @@ impl Transaction {
         if !repeated && asked.epoch.0 != epoch {
             return Err(ErrorCode::ProducerFenced);
         }
+
         match (self.state, request.committed, repeated) {
             (Ongoing, _, _) | (CompleteCommit | CompleteAbort | Empty, false, false) => {
                 Ok(End::Now)
@@ -203,6 +208,7 @@ impl Transaction {
         if client_version < EPOCH_PER_TRANSACTION {
             return Ok(Transaction { next_producer_id: ProducerId::NONE, ..next });
         }
+
         let next_producer_id = match self.producer.is_exhausted() {
             true => new_producer_id.ok_or(Refusal::NeedsProducerId)?,
             false => ProducerId::NONE,

@@ -47,6 +47,7 @@ impl Shard {
         if !(1..=context.config.max_timeout_ms).contains(&request.timeout_ms) {
             return Err(ErrorCode::InvalidTransactionTimeout.into());
         }
+
         let new_producer_id = request.new_producer_id.ok_or(Refusal::NeedsProducerId);
         let created;
         let known = match self.get(&request.transactional_id) {
@@ -56,6 +57,7 @@ impl Shard {
                 &created
             }
         };
+
         if known.state.is_prepared() {
             return Err(ErrorCode::ConcurrentTransactions.into());
         }
@@ -65,6 +67,7 @@ impl Shard {
         if known.state == TransactionState::Ongoing {
             return known.fenced(context, request.new_producer_id);
         }
+
         let is_newest = |expected: ProducerIdAndEpoch| expected.epoch == known.producer.epoch;
         let (producer, last_epoch) = if known.producer.is_exhausted()
             && request.expected.is_none_or(is_newest)
@@ -82,6 +85,7 @@ impl Shard {
             start_ms: -1,
             ..known.to(TransactionState::Empty, context.wall_ms)
         };
+
         planted!(
             context.config.planted,
             EpochNotRaised,

@@ -107,6 +107,7 @@ impl RandomScenario {
             if !self.clients.contains_key(&name) {
                 continue;
             }
+
             self.client(&name).waits = false;
             if self.next(12) == 0 && self.lives > 0 {
                 // Simulate a lost response: the client keeps its partitions, drops its possibly
@@ -115,6 +116,7 @@ impl RandomScenario {
                 (client.told, client.wishes) = (None, true);
                 continue;
             }
+
             match answer {
                 Answer::ConsumerHeartbeat(answer) => self.heard(&name, &answer),
                 Answer::Join(answer) => {
@@ -184,6 +186,7 @@ impl RandomScenario {
 
     fn consumer(&mut self, name: &str) -> Input {
         let says_all = self.next(3) > 0;
+
         // Take ownership of newly assigned partitions before building the heartbeat, because a
         // client must not report them as unowned and then start using them.
         if self.clients[name]
@@ -193,6 +196,7 @@ impl RandomScenario {
         {
             self.adopt(name);
         }
+
         let client = self.client(name).clone();
         let mut owned: BTreeMap<Uuid, Vec<i32>> = BTreeMap::new();
         for (topic, index) in client.owned.iter().filter(|_| client.joined) {
@@ -201,9 +205,11 @@ impl RandomScenario {
         let owned = owned
             .into_iter()
             .map(|(topic_id, partitions)| TopicPartitions { topic_id, partitions });
+
         if !client.joined {
             self.client(name).forget();
         }
+
         let tells = !client.joined || client.wishes;
         let request = ConsumerGroupHeartbeatRequest {
             group_id: "g".to_owned(),
@@ -231,9 +237,11 @@ impl RandomScenario {
         let client = self.client(name).clone();
         let group_id = "g".to_owned();
         let group_instance_id = client.instance.clone();
+
         if !client.joined {
             // A classic client revokes all partitions before it joins.
             self.client(name).owned.clear();
+
             let mut metadata = vec![0, 0];
             metadata.extend((client.topics.len() as i32).to_be_bytes());
             for topic in &client.topics {
@@ -241,6 +249,7 @@ impl RandomScenario {
                 metadata.extend(topic.as_bytes());
             }
             metadata.extend([255; 4]);
+
             let request = JoinGroupRequest {
                 group_id,
                 session_timeout_ms: 30_000,
@@ -257,6 +266,7 @@ impl RandomScenario {
                 version,
             );
         }
+
         if client.syncs {
             let assignments =
                 client.leads.iter().enumerate().map(|(at, member)| SyncGroupRequestAssignment {
@@ -272,6 +282,7 @@ impl RandomScenario {
                 ..SyncGroupRequest::default()
             });
         }
+
         Input::Heartbeat(HeartbeatRequest {
             group_id,
             generation_id: client.epoch,
@@ -317,7 +328,9 @@ impl RandomScenario {
         if client.waits || member.is_empty() {
             return;
         }
+
         self.client(name).forget();
+
         if client.is_classic {
             self.client(name).member.clear();
             let identity = MemberIdentity {
@@ -332,6 +345,7 @@ impl RandomScenario {
             };
             return self.ask(name, Input::Leave(request));
         }
+
         self.number += 1;
         self.client(name).member = format!("m{:03}", self.number);
         let request = ConsumerGroupHeartbeatRequest {
@@ -396,9 +410,11 @@ impl RandomScenario {
             (self.epoch, self.member_epochs) = (0, BTreeMap::new());
             return;
         }
+
         assert!(group.group_epoch >= self.epoch, "the group's epoch does not go back");
         assert!(group.group_epoch >= group.assignment_epoch, "no target of the future");
         self.epoch = group.group_epoch;
+
         let mut has: BTreeMap<(Uuid, i32), &str> = BTreeMap::new();
         let mut epochs = BTreeMap::new();
         for member in &group.members {
@@ -412,6 +428,7 @@ impl RandomScenario {
                     );
                 }
             }
+
             let before = self.member_epochs.get(&member.member_id).copied().unwrap_or(0);
             let may_be = member.member_epoch >= before || member.member_epoch == -2;
             assert!(
@@ -422,7 +439,9 @@ impl RandomScenario {
             assert!(member.member_epoch <= group.assignment_epoch, "{} is ahead", member.member_id);
             epochs.insert(member.member_id.clone(), member.member_epoch.max(0));
         }
+
         self.member_epochs = epochs;
+
         // The coordinator must agree with each current member about the partitions that the member
         // owns.
         for client in self.clients.values().filter(|client| client.joined && !client.is_classic) {
@@ -508,6 +527,7 @@ fn play(seed: u64) {
     };
     game.world.config.consumer.assignment_interval_ms.default = game.next(2) as i32 * 1_000;
     game.world.set_topic("a", 3);
+
     let classic = [0, 0, 2, 5][game.next(4) as usize];
     for number in 0..6_u64 {
         let is_classic = number < classic;
@@ -520,13 +540,16 @@ fn play(seed: u64) {
         };
         game.clients.insert(format!("c{number}"), client);
     }
+
     for _ in 0..300 {
         game.step();
     }
     game.come_to_rest();
+
     let group = game.described();
     if group.error_code == 0 {
         assert_eq!(group.group_state, "Stable", "seed {seed}");
+
         let mut owners: BTreeMap<(Uuid, i32), usize> = BTreeMap::new();
         let mut wanted: BTreeSet<&str> = BTreeSet::new();
         for client in game.clients.values() {
@@ -538,6 +561,7 @@ fn play(seed: u64) {
                 .map(|regex| if regex == "[ab]" { ["a", "b"] } else { ["b", "c"] });
             wanted.extend(matched.into_iter().flatten());
         }
+
         for topic in wanted.iter().filter_map(|name| game.world.image.topics.by_name(name)) {
             for index in 0..topic.partition_count() as i32 {
                 let count = owners.get(&(topic.id, index)).copied().unwrap_or(0);
@@ -549,6 +573,7 @@ fn play(seed: u64) {
             }
         }
     }
+
     game.pass(700_000);
     let counts = game.world.shard.group_counts();
     assert!(

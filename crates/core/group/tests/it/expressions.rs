@@ -124,6 +124,7 @@ fn an_expression_that_costs_too_much_is_refused() {
 #[test]
 fn reference_takes_the_same_expressions() {
     let Some(jars) = jars() else { return };
+
     let mut rng = Rng(7);
     let mut texts: Vec<String> = KNOWN
         .lines()
@@ -134,9 +135,11 @@ fn reference_takes_the_same_expressions() {
         let parts = 1 + rng.below(6);
         texts.push((0..parts).map(|_| PARTS[rng.below(PARTS.len() as u64) as usize]).collect());
     }
+
     let directory = headwater_testkit::TempDir::new("expressions");
     let file = directory.join("input");
     std::fs::write(&file, texts.join("\n")).unwrap();
+
     let program = concat!(
         env!("CARGO_MANIFEST_DIR"),
         "/../../../conformance/scenarios/groups/Expressions.java"
@@ -156,6 +159,7 @@ fn reference_takes_the_same_expressions() {
         .output()
         .expect("java runs");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+
     let theirs = String::from_utf8_lossy(&output.stdout);
     let mut different = Vec::new();
     assert_eq!(theirs.lines().count(), texts.len());
@@ -167,6 +171,7 @@ fn reference_takes_the_same_expressions() {
             different.push(format!("{text}  ours {ours}  theirs {theirs}"));
         }
     }
+
     assert!(
         different.is_empty(),
         "{}: {:#?}",

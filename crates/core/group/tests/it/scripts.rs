@@ -166,6 +166,7 @@ impl Player {
         let member_id = self.id(client);
         let group_id = self.group(client);
         let group_instance_id = self.instances.get(client).cloned();
+
         match verb {
             "join" => self.join(client, &given),
             "sync" => Input::Sync(SyncGroupRequest {
@@ -207,6 +208,7 @@ impl Player {
                         }],
                     }
                 });
+
                 let request = OffsetCommitRequest {
                     generation_id_or_member_epoch: generation(),
                     topics: topics.collect(),
@@ -231,6 +233,7 @@ impl Player {
                         ..Default::default()
                     }
                 });
+
                 Input::TxnOffsetCommit(TxnOffsetCommitRequest {
                     producer_id: given.plain[1].parse().expect("a producer's id"),
                     generation_id_or_member_epoch: generation(),
@@ -334,6 +337,7 @@ impl Player {
                 if outcome.refused {
                     return format!("{client} nothing was written, nothing has changed\n");
                 }
+
                 // Run the timers that are already due: without an initial rebalance delay, the
                 // first rebalance completes immediately.
                 let at_once = world.pass(0);

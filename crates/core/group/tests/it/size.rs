@@ -68,6 +68,7 @@ impl TimedWorld {
 #[test]
 fn t9_a_hundred_thousand_groups() {
     let mut watched = TimedWorld::new();
+
     for number in 0..GROUPS {
         let partition = OffsetCommitRequestPartition {
             committed_offset: number as i64,
@@ -86,10 +87,12 @@ fn t9_a_hundred_thousand_groups() {
         };
         watched.ask("A", Input::CommitOffsets(request, 9));
     }
+
     assert_eq!(watched.world.shard.offset_count(), GROUPS);
     assert!(watched.longest < LONG, "{:?} for a commit", watched.longest);
     let groups: usize = watched.world.shard.group_counts().values().sum();
     assert_eq!(groups, GROUPS);
+
     // All offsets expire at once, and each pass removes one batch of them.
     watched.world.now_ms += 8 * 24 * 3_600 * 1_000;
     let mut looks = 0;
@@ -123,6 +126,7 @@ fn t9_ten_thousand_members_of_a_classic_group() {
     let mut watched = TimedWorld::new();
     watched.world.config.max_size = MEMBERS;
     watched.world.config.initial_rebalance_delay_ms = 3_000;
+
     let join = |watched: &mut TimedWorld, client: &str| {
         let request = JoinGroupRequest {
             group_id: "large".to_owned(),
@@ -137,12 +141,14 @@ fn t9_ten_thousand_members_of_a_classic_group() {
         };
         watched.ask(client, Input::Join(request, Caller::default(), 3))
     };
+
     for number in 0..MEMBERS {
         assert!(
             join(&mut watched, &format!("member-{number}")).answers.is_empty(),
             "member {number} waits"
         );
     }
+
     let refused = join(&mut watched, "one-more").answers;
     assert!(
         matches!(
@@ -151,6 +157,7 @@ fn t9_ten_thousand_members_of_a_classic_group() {
         ),
         "{refused:?}"
     );
+
     // Advance time by the whole rebalance timeout, because the continuous joins have extended the
     // initial rebalance delay that far.
     let begun = Instant::now();

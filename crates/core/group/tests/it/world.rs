@@ -108,13 +108,16 @@ impl World {
     /// to the log and applies them.
     pub fn decide(&mut self, decide: impl FnOnce(&Shard, &Context<'_>) -> Decision) -> Outcome {
         self.random += 1;
+
         let look = |shard: &Shard| if self.large { String::new() } else { format!("{shard:?}") };
         let before = look(&self.shard);
         let decision = decide(&self.shard, &self.context(self.random));
         assert_eq!(before, look(&self.shard), "a decision changes nothing");
+
         if self.broken && !decision.records.is_empty() {
             return Outcome { refused: true, ..Outcome::default() };
         }
+
         for record in &decision.records {
             let (key, value) = record.encode().expect("short strings");
             let read = GroupRecord::decode(&key, value.as_deref())
@@ -126,8 +129,10 @@ impl World {
                 record.clone(),
             ));
         }
+
         self.jobs.extend(decision.effects);
         decision.soft.into_iter().for_each(|soft| self.shard.apply_soft(soft));
+
         let answers = decision.replies.into_iter().map(|reply| {
             let (client, wrap) =
                 self.asked.remove(&reply.ticket).expect("each request is answered once");

@@ -86,6 +86,7 @@ impl Rules<'_> {
         let discard = if batch.is_control() { decided && over } else { decided };
         let keep_empty =
             self.is_last_of_producer(batch) || batch.next_offset() == self.first_uncleanable;
+
         let mut counts = Counts::default();
         if discard {
             if keep_empty {
@@ -94,11 +95,14 @@ impl Rules<'_> {
             }
             return Ok(counts);
         }
+
         let Workspace { scratch, space, kept } = workspace;
         let records = batch.records(scratch, space, RECORDS_LIMIT)?;
+
         kept.clear();
         let mut tombstones = false;
         let mut before = -1;
+
         for record in records.clone() {
             let record = record?;
             let delta = record.offset - batch.base_offset;
@@ -110,11 +114,13 @@ impl Rules<'_> {
                 });
             }
             before = delta;
+
             let keep = self.keeps(batch, &record, &mut counts);
             tombstones |= keep && record.value.is_none();
             counts.retained += u64::from(keep);
             kept.push(keep);
         }
+
         counts.read = kept.len() as u64;
         if counts.retained == 0 {
             if keep_empty {
@@ -122,6 +128,7 @@ impl Rules<'_> {
             }
             return Ok(counts);
         }
+
         let marks = tombstones || (batch.is_control() && decided);
         let mut options = BatchOptions::of(batch.header());
         if marks && options.delete_horizon_ms.is_none() {
@@ -130,6 +137,7 @@ impl Rules<'_> {
             out.extend_from_slice(batch.bytes());
             return Ok(counts);
         }
+
         let mut builder = BatchBuilder::new(options);
         let mut headers: Vec<Header<'_>> = Vec::new();
         for (record, _) in records.zip(kept.iter()).filter(|(_, keep)| **keep) {
@@ -141,6 +149,7 @@ impl Rules<'_> {
         }
         builder.end_at(batch.last_offset_delta);
         out.extend(builder.build());
+
         Ok(counts)
     }
 }

@@ -30,6 +30,7 @@ pub(super) fn group(
 ) -> Result<VecDeque<Vec<Arc<Segment>>>, LogError> {
     let mut groups: VecDeque<Vec<Arc<Segment>>> = VecDeque::new();
     let mut sum = Sizes { log: 0, offsets: 0, times: 0 };
+
     for (index, segment) in segments.iter().enumerate() {
         let more = sizes(segment)?;
         // The next segment's base offset bounds this segment's offsets, which avoids reading it.
@@ -39,6 +40,7 @@ pub(super) fn group(
             offsets: sum.offsets + more.offsets,
             times: sum.times + more.times,
         };
+
         match groups.back_mut() {
             Some(group)
                 if together.log <= segment_bytes
@@ -55,5 +57,6 @@ pub(super) fn group(
             }
         }
     }
+
     Ok(groups)
 }

@@ -143,6 +143,7 @@ impl Compaction {
         let expected = (range.first_uncleanable - range.first_dirty).max(0);
         let expected = usize::try_from(expected).unwrap_or(usize::MAX);
         let config = log.config();
+
         Ok(Compaction {
             disk: log.shared_disk(),
             dir: log.dir_name().into(),
@@ -228,6 +229,7 @@ impl Compaction {
 
     fn copy(&mut self, mut copying: Box<Copying>, view: &dyn LogView) -> Result<Step, LogError> {
         let Some(segment) = copying.group.get(copying.at) else { return self.seal(*copying) };
+
         let mut walk = match copying.walk.take() {
             Some(walk) => walk,
             None => {
@@ -243,6 +245,7 @@ impl Compaction {
                 Walk::new(segment, Offset::ZERO..next_base, &self.epochs, self.limits.io_bytes)?
             }
         };
+
         let rules = Rules {
             map: &self.map,
             now_ms: self.now_ms,
@@ -255,6 +258,7 @@ impl Compaction {
         let statistics = &mut self.statistics;
         let out = &mut copying.out;
         let mut stay_aborted = Vec::new();
+
         let read = walk.advance(self.limits.io_bytes as u64, &mut |batch| {
             let decided = if batch.is_control() {
                 let kind = control_kind(batch, workspace)?;
@@ -270,6 +274,7 @@ impl Compaction {
             statistics.records_invalid += counts.invalid;
             Ok(true)
         })?;
+
         if !stay_aborted.is_empty() && !copying.target.add_aborted(&stay_aborted)? {
             let path = copying.target.path(FileKind::TransactionIndex);
             return Err(LogError::io(&path)(io::Error::new(
@@ -277,17 +282,20 @@ impl Compaction {
                 "it was modified meanwhile",
             )));
         }
+
         self.statistics.bytes_read += read.unwrap_or(0);
         match read {
             Some(_) => copying.walk = Some(walk),
             None => copying.at += 1,
         }
+
         let last = copying.at == copying.group.len();
         let mut written = 0;
         if copying.out.len() >= self.limits.io_bytes || last {
             written = copying.out.len() as u64;
             self.write(&mut copying)?;
         }
+
         self.phase = Phase::Copy(copying);
         Ok(Step::Moved(read.unwrap_or(0) + written))
     }
@@ -297,6 +305,7 @@ impl Compaction {
         if out.is_empty() {
             return Ok(());
         }
+
         let size = target.size()? + out.len() as u64;
         if size > i32::MAX as u64 {
             let found = format!("{size} bytes of what stays");
@@ -307,17 +316,20 @@ impl Compaction {
                 found,
             ));
         }
+
         let headers = batches(out)
             .map(|batch| batch.map(|batch| *batch.header()))
             .collect::<Result<Vec<_>, _>>()
             .expect("just built, or copied from where they were read");
         target.append(out, &headers, Preallocation::NOTHING).map_err(|(error, _)| error)?;
         self.statistics.bytes_written += out.len() as u64;
+
         *unsynced += out.len() as u64;
         if *unsynced >= SYNC_BYTES {
             target.file()?.sync_data().map_err(LogError::io(&self.dir))?;
             *unsynced = 0;
         }
+
         out.clear();
         out.shrink_to(4 * self.limits.io_bytes);
         Ok(())

@@ -85,6 +85,7 @@ impl Walk {
                 None => return Ok((before > from).then_some(before - from)),
                 Some(found) => found.map_err(|fault| damaged(fault.offset, fault.cause))?,
             };
+
             let base = located.header.base_offset;
             let bytes_of =
                 self.verifier.batch(&located).map_err(|source| self.segment.read_failed(source))?;
@@ -93,6 +94,7 @@ impl Walk {
             let renewed = renewed(&batch).map_err(|error| damaged(base, error.to_string()))?;
             let batch =
                 renewed.as_deref().map_or(Ok(batch), BatchView::parse).expect("was just built");
+
             let wanted = see(&batch).map_err(|error| damaged(base, error.to_string()))?;
             let read = self.verifier.position() - from;
             if !wanted || read >= bytes {
@@ -159,11 +161,13 @@ impl KeyPass {
         if self.full {
             return Ok(None);
         }
+
         let Some((segment, next_base)) = self.segments.get(self.at) else { return Ok(None) };
         let mut walk = match self.walk.take() {
             Some(walk) => walk,
             None => Walk::new(segment, self.first_dirty..*next_base, &self.epochs, chunk)?,
         };
+
         let transactions = &mut self.transactions;
         let first_dirty = self.first_dirty;
         let mut full = false;
@@ -172,6 +176,7 @@ impl KeyPass {
             Ok(!full)
         })?;
         self.full = full;
+
         match read {
             Some(bytes) => {
                 self.walk = Some(walk);

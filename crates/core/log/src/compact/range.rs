@@ -99,11 +99,13 @@ impl Extent {
         let Some(active) = self.segments.last().map(|active| active.base()) else {
             return Ok(None);
         };
+
         let (first_dirty, reset) = match checkpoint.unwrap_or(self.start) {
             at if at < self.start => (self.start, Some(Reset::BeforeStart)),
             at if at > self.end => (self.start, Some(Reset::BehindEnd)),
             at => (at, None),
         };
+
         let mut uncleanable = active.min(self.last_stable);
         if self.min_lag_ms > 0
             && let Some(young) =
@@ -113,6 +115,7 @@ impl Extent {
         }
         let inactive = self.inactive_from(uncleanable.max(first_dirty));
         let first_uncleanable = inactive.first().map_or(active, |segment| segment.base());
+
         let before =
             |upper: Offset| self.segments.partition_point(|segment| segment.base() < upper);
         let dirty =
@@ -120,6 +123,7 @@ impl Extent {
         let bytes = |from: usize, to: usize| -> Result<u64, LogError> {
             self.segments[from..to].iter().map(|segment| segment.size()).sum()
         };
+
         Ok(Some(Cleanable {
             first_dirty,
             first_uncleanable,

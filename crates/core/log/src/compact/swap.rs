@@ -70,6 +70,7 @@ impl Replacement {
             let _ = remove_stage(self.disk.as_ref(), &self.dir, self.new.base(), Stage::Cleaned);
             return Err(LogError::Replaced(self.new.path(FileKind::Log)));
         };
+
         let noted = if end > compacted_to {
             note_compacted(self.disk.as_ref(), &self.dir, end)
         } else {
@@ -82,6 +83,7 @@ impl Replacement {
             let _ = remove_stage(self.disk.as_ref(), &self.dir, self.new.base(), Stage::Cleaned);
             return Err(error);
         }
+
         let mut result = self.new.rename(Stage::Swap).and_then(|()| self.sync_names());
         if result.is_ok() {
             with_log(&mut |log| {
@@ -92,8 +94,10 @@ impl Replacement {
             result =
                 result.and_then(|()| self.sync_names()).and_then(|()| manifest.insert(&self.new));
         }
+
         with_log(&mut |log| log.release(result.as_ref().err()));
         result?;
+
         self.remove_snapshots()?;
         let paths = |segment: &Arc<Segment>| KINDS.map(|kind| deleted(&segment.path(kind)));
         Ok(self.old.iter().flat_map(paths).collect())

@@ -165,10 +165,12 @@ impl Log {
         context: &AppendContext,
     ) -> Result<Append, AppendError> {
         self.check_poison()?;
+
         let mut headers = parse(bytes)?;
         if let Some(old) = headers.iter().find(|header| header.magic != 2) {
             return Err(AppendError::Malformed(BatchError::UnsupportedMagic(old.magic)));
         }
+
         let mut next = self.log_end_offset;
         let mut position = 0;
         for header in &mut headers {
@@ -183,6 +185,7 @@ impl Log {
             next = header.next_offset();
             position += header.size();
         }
+
         let mut update = Update::default();
         let mut position = 0;
         for header in &headers {
@@ -191,12 +194,14 @@ impl Log {
             if !header.has_producer_id() {
                 continue;
             }
+
             if context.origin == Origin::Client {
                 if let Some(original) = self.producers.find_duplicate(header) {
                     return Ok(Append::duplicate_of(original));
                 }
                 self.check_producer_known(header)?;
             }
+
             let batch = BatchView::parse(bytes).map_err(AppendError::Malformed)?;
             let (origin, version) = (context.origin, context.transaction_version);
             let checked =
@@ -208,6 +213,7 @@ impl Log {
                     .ok_or(error.into());
             }
         }
+
         self.check_size(bytes)?;
         self.write(bytes, &headers, update, context.now_ms).map(Append::Appended)
     }
@@ -326,12 +332,14 @@ impl Log {
             headers.is_sorted_by(|a, b| a.next_offset() <= b.base_offset),
             "batches do not overlap"
         );
+
         let max_timestamp = headers.iter().map(|header| header.max_timestamp).max().unwrap_or(-1);
         self.create_folder()?;
         self.write_topic_id()?;
         self.unsettled = true;
         let segment =
             self.segment_for_append(bytes.len(), first, last.last_offset(), max_timestamp, now_ms)?;
+
         let ahead = Preallocation {
             preallocate: self.config.preallocate_bytes.into(),
             zeros: if self.sync.is_in_small_steps() {
@@ -352,8 +360,10 @@ impl Log {
             }
             return Err(error.into());
         }
+
         self.sync.appended(bytes.len() as u64);
         self.log_end_offset = last.next_offset();
+
         let mut epochs_changed = std::mem::take(&mut self.epochs_wait);
         for header in headers {
             epochs_changed |= self.epochs.assign(header.leader_epoch, header.base_offset);
@@ -361,6 +371,7 @@ impl Log {
         if epochs_changed {
             self.sync.epochs_changed();
         }
+
         let aborted = self.producers.commit(update, self.log_end_offset);
         if !aborted.is_empty()
             && let Err(error) = self.add_aborted(&segment, &aborted)
@@ -370,6 +381,7 @@ impl Log {
             // aborted.
             self.poison(&error.to_string());
         }
+
         Ok(Appended {
             base_offset: first.base_offset,
             last_offset: last.last_offset(),
@@ -405,6 +417,7 @@ impl Log {
                 if fits { self.log_end_offset.min(first.base_offset) } else { first.base_offset };
             return self.add_segment(base, now_ms);
         };
+
         let used = active.size()?;
         let aged = match active.first_timestamp()? {
             Some(timestamp) if timestamp >= 0 => max_timestamp.saturating_sub(timestamp),
@@ -417,6 +430,7 @@ impl Log {
         if !roll {
             return Ok(active);
         }
+
         // Roll at the log end offset if possible, so that compaction gaps stay inside a segment:
         // recovery treats a gap between segments as lost writes. Always do so for a replicated
         // legacy-format batch, whose header has no base offset if it is compressed.

@@ -36,6 +36,7 @@ impl Log {
             // space, so the log is empty.
             return Ok(());
         }
+
         self.write_topic_id()?;
         if self.active().is_none() && self.log_end_offset > Offset::ZERO {
             // If the log has no segment, create an empty one, because only its file name preserves
@@ -47,6 +48,7 @@ impl Log {
             // failure is recreated.
             return Ok(());
         };
+
         let dirty = self.is_dirty(SyncKind::Checkpoint) || self.producers.needs_snapshot();
         if dirty || self.unsettled {
             let changed = active.seal()?;
@@ -62,6 +64,7 @@ impl Log {
             // Update the segment manifest, because a read may have rebuilt a transaction index.
             listing.store()?;
         }
+
         self.close_idle()
     }
 }

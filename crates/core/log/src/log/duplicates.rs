@@ -165,6 +165,7 @@ impl Log {
         let Some(oldest) = entry.and_then(|it| it.batches().first().copied()) else {
             return Ok(None);
         };
+
         // Check whether the batch precedes the producer's oldest known batch, allowing for sequence
         // numbers that wrap modulo 2³¹.
         let is_earlier =
@@ -172,12 +173,14 @@ impl Log {
         if !is_earlier {
             return Ok(None);
         }
+
         let found = self.find_earlier_batches(header, oldest.first_offset(), false)?;
         if !found.iter().any(|it| it.has_sequences_of(header)) {
             // No duplicate was found, so repeat the search with CRC checks: the original batch may
             // have a corrupt producer id or sequence number.
             self.find_earlier_batches(header, oldest.first_offset(), true)?;
         }
+
         let searched_from =
             found.iter().nth_back(BATCHES_TO_RETAIN - 1).map_or(Offset::ZERO, |it| it.last_offset);
         if let Err(damaged) = self.check_undamaged(searched_from, oldest.first_offset()) {
@@ -189,6 +192,7 @@ impl Log {
                 .map(Some)
                 .ok_or(damaged);
         }
+
         if let Some(search) = self.remote_search(header.producer_id, &found) {
             let original = found.into_iter().find(|it| it.has_sequences_of(header));
             let pending = &mut self.batch_searches;
@@ -200,6 +204,7 @@ impl Log {
             }
             return original.map(Some).ok_or_else(|| LogError::not_cached(&self.dir));
         }
+
         Ok(self
             .producers
             .complete(header.producer_id, &found)
@@ -220,6 +225,7 @@ impl Log {
             if found.len() >= BATCHES_TO_RETAIN || bytes_left == 0 {
                 break;
             }
+
             let mut here = Vec::new();
             let size = segment.size()?;
             let end = segment
@@ -229,6 +235,7 @@ impl Log {
             bytes_left -= end - start;
             let start =
                 if start == 0 { 0 } else { segment.aligned_end(0, start, ReadMode::MayWait)? };
+
             segment.walk_bytes(start, end, &mut |header, batch| {
                 if verifies_crcs
                     && let Err(error) = BatchView::parse(&batch()?).and_then(|it| it.verify_crc())
@@ -248,9 +255,11 @@ impl Log {
                 }
                 Ok(())
             })?;
+
             here.append(&mut found);
             found = here;
         }
+
         Ok(found)
     }
 }

@@ -98,6 +98,7 @@ impl Log {
         let Some(slice) = self.slice_from(from, u64::MAX, Verification::None)? else {
             return Ok(None);
         };
+
         let index = self.segment_for(slice.segment_base_offset);
         let segment = &self.segments[index];
         let end = self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base());
@@ -107,6 +108,7 @@ impl Log {
         if end > upper {
             return Ok(None);
         }
+
         let start = from.min(slice.base_offset);
         let mut builder = IndexBuilder::new(
             start,
@@ -114,15 +116,18 @@ impl Log {
         );
         let checksums = self.verify_batches(from, &slice, &mut builder)?;
         let (mut indexes, max_timestamp) = builder.finish();
+
         let aborted = segment.aborted()?.map_or_else(|| self.rebuild_aborted(index), Ok)?;
         for entry in aborted.iter().filter(|entry| entry.last_offset >= start) {
             transaction::encode(entry, &mut indexes.transactions);
         }
         indexes.producer_snapshot = self.load_producers(end, i64::MIN)?.snapshot();
+
         let mut epochs = self.epochs.clone();
         epochs.truncate_from_end(end);
         indexes.leader_epochs = format_epochs(epochs.entries());
         epochs.truncate_from_start(start);
+
         let max_timestamp = if max_timestamp < 0 {
             segment.largest_timestamp()?.unwrap_or(-1)
         } else {
@@ -166,15 +171,18 @@ impl Log {
         let mut checksums = Vec::new();
         let mut bytes = Vec::new();
         let mut position = whole.position;
+
         while position < whole.position + whole.len {
             let step = self.slice_from(from, STEP_BYTES, Verification::Full)?;
             let step = step.filter(|it| it.position == position).ok_or_else(changed)?;
+
             bytes.resize(step.len as usize, 0);
             if whole.file.read_at(&mut bytes, position).map_err(LogError::io(&self.dir))?
                 < bytes.len()
             {
                 return Err(LogError::io(&self.dir)(io::ErrorKind::UnexpectedEof.into()));
             }
+
             for batch in batches(&bytes) {
                 // Verify each batch's CRC again in this buffer, because the buffer's checksum is
                 // used to verify the uploaded object.
@@ -182,9 +190,11 @@ impl Log {
                 builder.add(batch.header());
                 from = batch.header().next_offset();
             }
+
             checksums.push((step.len, crc32c(&bytes)));
             position += step.len;
         }
+
         Ok(checksums)
     }
 }

@@ -131,6 +131,7 @@ impl Log {
             Some(next) => self.snapshot_at(next.base())?.unwrap_or_default(),
             None => self.producers.clone(),
         };
+
         let mut offset = damage.offsets.start.max(self.log_start_offset);
         let ends_segment = damage.is_missing() && end == damage.offsets.end;
         let mut batches = Vec::new();
@@ -146,6 +147,7 @@ impl Log {
             batches.extend(self.abort_marker(offset, id, producer, producer.last_timestamp));
             offset = offset + 1;
         }
+
         while offset < end {
             // End each empty batch at a leader epoch boundary, because a follower would treat a
             // batch that crosses one as log divergence.
@@ -158,6 +160,7 @@ impl Log {
             batches.extend(empty_batch_for(offset..next, epoch, 0));
             offset = next;
         }
+
         Ok(Some(batches))
     }
 

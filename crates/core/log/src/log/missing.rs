@@ -65,6 +65,7 @@ impl Log {
         report.lost_manifest = listed.is_none();
         let mut inventory =
             Inventory { listed: listed.unwrap_or_default(), changed: BTreeMap::new() };
+
         let bases: BTreeSet<Offset> =
             found.iter().chain(inventory.listed.keys()).copied().collect();
         for base in &bases {
@@ -88,9 +89,11 @@ impl Log {
                         && inventory.listed.keys().next().is_some_and(|first| base < first)
                 }
             };
+
             if is_deleted {
                 self.create_empty_file(&segment)?;
             }
+
             // Report no loss for a segment that the manifest lists as empty, which compaction can
             // produce.
             let was_empty =
@@ -102,8 +105,10 @@ impl Log {
                 self.set_aside.extend(aside);
                 inventory.changed.insert(*base, end);
             }
+
             Arc::make_mut(&mut self.segments).push(Arc::new(segment));
         }
+
         if bases.len() > inventory.listed.len().max(1) || !inventory.changed.is_empty() {
             self.manifest.segments_changed();
         }
@@ -167,17 +172,20 @@ impl Log {
     pub(super) fn replay_completed(&mut self, index: usize) -> Result<(), LogError> {
         let segment = self.segments[index].clone();
         self.restore_epochs(&segment)?;
+
         let mut state =
             self.replay_segment(self.load_producers(segment.base(), i64::MIN)?, index)?;
         let stored = self.snapshot_at(state.map_end_offset())?;
         if stored.as_ref().is_some_and(|stored| stored.includes(&state, segment.base())) {
             return Ok(());
         }
+
         let bases: Vec<Offset> = self.segment_bases().collect();
         self.remove_snapshots(|offset| {
             offset > segment.base() && bases.binary_search(&offset).is_err()
         })?;
         self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))?;
+
         let first_snapshot = stored.map(|stored| {
             state.merge_sequences(&stored);
             state.clone()
@@ -193,6 +201,7 @@ impl Log {
                 self.correct_snapshot(&mut state)?;
             }
         }
+
         // Replace the repaired segment's producer snapshot last. The segment is still marked
         // incomplete, so after a crash before this point the producer state is rebuilt again.
         if let Some(snapshot) = first_snapshot {

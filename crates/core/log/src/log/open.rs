@@ -122,11 +122,13 @@ impl RecoveryReport {
                 cut.file, cut.bytes, cut.position, cut.found, cut.end_offset
             ));
         }
+
         for base in &self.dropped_segments {
             lines.push(format!(
                 "dropped the segment at offset {base}: what comes before it is missing"
             ));
         }
+
         for SetAside { file, offset, bytes, kind, .. } in &self.set_aside {
             let cause = match kind {
                 AsideKind::Uncommitted => "a recovery",
@@ -137,6 +139,7 @@ impl RecoveryReport {
                  log, for seven days"
             ));
         }
+
         for file in &self.rebuilt {
             lines.push(format!("{file}: built again from the batches"));
         }
@@ -152,6 +155,7 @@ impl RecoveryReport {
                 "the log ends before its recovery point {recovery_point}: records are missing"
             ));
         }
+
         lines
     }
 }
@@ -244,13 +248,16 @@ impl Log {
         let mut log = Log::empty(disk, dir_name, config, context.now_ms);
         log.load_topic_id(&swept, context.topic_id)?;
         log.set_aside = aside::find(log.disk.as_ref(), &log.dir, swept.names(), context.now_ms)?;
+
         let inventory = log.load_segments(&swept.bases, context, &mut report)?;
         let first = log.segment_bases().next().filter(|_| !log.is_tiered()).unwrap_or_default();
         log.log_start_offset = context.log_start_offset.max(first);
+
         log.load_compacted()?;
         let trusted = log.load_epochs(&swept, context, &mut report)?;
         log.find_end(context, trusted, inventory.synced_to(), &mut report)?;
         log.apply_inventory(&inventory, context)?;
+
         if log.topic_id_written {
             // Schedule a sync of `partition.metadata` if needed: it may be unsynced if the previous
             // process was killed, or closed the log while it was empty.
@@ -261,6 +268,7 @@ impl Log {
             // normal for an empty log written by Apache Kafka.
             report.rebuilt.retain(|file| !file.ends_with(LEADER_EPOCH_CHECKPOINT));
         }
+
         log.restart_if_below_log_start(context, &mut report)?;
         // Drop trailing leader epochs that have no records, as in every idle log written by Apache
         // Kafka. The checkpoint file is updated at the next append.
@@ -273,12 +281,15 @@ impl Log {
             // records that were lost in a power failure.
             log.remove_snapshots(|_| true)?;
         }
+
         log.open_producers(context, &mut report)?;
         log.replay_changed_segments(&inventory)?;
         log.note_unreplayed()?;
+
         log.unsettled = !context.clean_shutdown;
         log.length_is_new = log.unsettled && context.power_lost;
         log.close_idle()?;
+
         report.set_aside.clone_from(&log.set_aside);
         Ok((log, report))
     }
@@ -357,6 +368,7 @@ impl Log {
         } else {
             None
         };
+
         let entries = bytes.and_then(|bytes| parse_epochs(&bytes).ok());
         if let Some(epochs) = entries.and_then(LeaderEpochs::from_entries) {
             // Do not trust an empty leader epoch checkpoint in a log with segments, because it
@@ -367,6 +379,7 @@ impl Log {
                 return Ok(true);
             }
         }
+
         // No separate scan for leader epochs is needed if recovery starts at the first batch,
         // because recovery then collects them all.
         let first = self.segments.first().map(|first| first.base());
@@ -375,6 +388,7 @@ impl Log {
         if first.is_none() || walked {
             return Ok(true);
         }
+
         report.rebuilt.push(path);
         Ok(false)
     }
@@ -397,6 +411,7 @@ impl Log {
             self.sync.folder_may_be_new();
             return Ok(());
         };
+
         if context.clean_shutdown {
             self.log_end_offset = active.next_offset()?;
             if !epochs_trusted {
@@ -413,6 +428,7 @@ impl Log {
                 // made when it was rolled may not be.
                 first -= 1;
             }
+
             if epochs_trusted {
                 // Drop leader epoch entries after the recovery point: the file dates from the last
                 // checkpoint, and their records may have been truncated since. Keep the epochs of
@@ -424,10 +440,12 @@ impl Log {
             } else {
                 self.collect_epochs(first)?;
             }
+
             let walk_from = if epochs_trusted { recovery_point } else { Offset::ZERO };
             self.sync = SyncState::starting_at(recovery_point);
             self.recover(first, walk_from, synced_to, context, report)?;
             self.sync.truncated(self.log_end_offset);
+
             let covered = active.base() < recovery_point && self.log_end_offset <= recovery_point;
             if !covered || !report.is_quiet() {
                 // Include directory entries and leader epochs in the next sync, because changes
@@ -437,6 +455,7 @@ impl Log {
                 self.sync.epochs_changed();
             }
         }
+
         if recovery_point > self.log_end_offset.max(self.log_start_offset) {
             report.missing_before = Some(recovery_point);
         }
@@ -453,6 +472,7 @@ impl Log {
     ) -> Result<(), LogError> {
         let segments = self.segments.clone();
         let mut epochs = EpochRecovery::new(std::mem::take(&mut self.epochs));
+
         for (index, segment) in segments.iter().enumerate().skip(first) {
             let next_base = segments.get(index + 1).map(|next| next.base());
             let task = RecoveryParams {
@@ -466,6 +486,7 @@ impl Log {
             let found = segment.recover(&task, &mut |header| {
                 epochs.add_batch(header.leader_epoch, header.base_offset)
             })?;
+
             report.scanned_bytes += found.scanned;
             self.log_end_offset = found.end_offset;
             if found.rebuilt && recovery_point > segment.base() {
@@ -473,6 +494,7 @@ impl Log {
             }
             report.cuts.extend(found.cut);
             self.set_aside.extend(found.set_aside);
+
             if next_base.is_some() && found.gap {
                 for late in segments[index + 1..].iter().rev() {
                     report.dropped_segments.push(late.base());
@@ -481,6 +503,7 @@ impl Log {
                 Arc::make_mut(&mut self.segments).truncate(index + 1);
                 break;
             }
+
             if next_base.is_some() {
                 segment.seal()?;
                 self.sync.sealed(segment.clone());
@@ -489,6 +512,7 @@ impl Log {
                 segment.close()?;
             }
         }
+
         self.epochs = epochs.finish();
         Ok(())
     }

@@ -84,6 +84,7 @@ impl Log {
         if self.segments.is_empty() || from >= end {
             return Ok((state, aborted));
         }
+
         for segment in &self.segments[self.segment_for(from)..] {
             if segment.base() >= end {
                 break;
@@ -102,6 +103,7 @@ impl Log {
                     aborted.append(&mut take_in(&mut state, header, &whole));
                     Ok(())
                 };
+
             segment.with_temporary_handles(|| segment.walk(from, &mut see))?;
             if let Some(missing) = segment.missing().filter(|missing| missing.end <= end) {
                 let snapshot = self.snapshot_at(missing.end)?;
@@ -110,6 +112,7 @@ impl Log {
                 );
             }
         }
+
         aborted.append(&mut state.commit(Update::default(), end));
         Ok((state, aborted))
     }
@@ -125,6 +128,7 @@ impl Log {
             self.producers = ProducerState::starting_at(self.log_end_offset);
             return Ok(());
         }
+
         let end = self.log_end_offset;
         // After a crash, trust only durable producer snapshots: those up to the recovery point, and
         // the first segment's, which was synced before earlier segments were deleted.
@@ -136,11 +140,13 @@ impl Log {
             // that were lost in a power failure.
             self.remove_snapshots(|offset| offset > limit)?;
         }
+
         let mut state = self.newest_snapshot(limit, context.now_ms)?;
         let from = state.map_end_offset();
         if context.clean_shutdown && from < end {
             report.rebuilt.push(self.path(&file_name(end, FileKind::Snapshot)));
         }
+
         let mut aborted = Vec::new();
         let bases: Vec<Offset> = self.segment_bases().filter(|base| *base > from).collect();
         for boundary in bases.into_iter().chain([end]) {
@@ -152,6 +158,7 @@ impl Log {
             }
         }
         self.producers = state;
+
         if !context.clean_shutdown {
             self.reconcile_transaction_indexes(from, &aborted, context.power_lost)?;
         }
@@ -180,6 +187,7 @@ impl Log {
                     continue;
                 }
             };
+
             let mut wanted: Vec<_> =
                 stored.iter().filter(|entry| entry.last_offset < from).copied().collect();
             let here = |entry: &&AbortedTransaction| {
@@ -187,6 +195,7 @@ impl Log {
             };
             wanted.extend(replayed.iter().filter(here));
             planted!(self.config.planted, AbortedForgotten, wanted.clear());
+
             if wanted != stored || power_lost && replayed.iter().any(|entry| here(&entry)) {
                 segment.set_aborted(wanted)?;
             }

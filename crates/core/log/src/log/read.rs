@@ -256,6 +256,7 @@ impl ReadPlan {
             let damage = damage.filter(|damage| !(self.skips_missing && damage.is_missing()));
             let next_base =
                 self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base());
+
             let verify = |first_offset: Offset, start: u64, end: u64| {
                 let is_fresh = fresh_from.is_some_and(|fresh_from| start >= fresh_from);
                 match self.verification {
@@ -273,6 +274,7 @@ impl ReadPlan {
                     }
                 }
             };
+
             let readable = damage.as_ref().map_or(size, |damage| damage.bytes.start.min(size));
             let Some(first) =
                 segment.locate(self.from, size, mode)?.filter(|it| it.position < readable)
@@ -285,10 +287,12 @@ impl ReadPlan {
                     None => continue,
                 }
             };
+
             if first.header.last_offset() >= self.upper {
                 verify(first.header.base_offset, first.position, first.position)?;
                 break;
             }
+
             let cut =
                 if self.upper < next_base { segment.locate(self.upper, size, mode)? } else { None };
             let limit = cut.map_or(size, |cut| cut.position).clamp(first.position, readable);
@@ -297,6 +301,7 @@ impl ReadPlan {
             let Some(end) = end(segment, &first, limit, max_bytes, min_one, mode)? else {
                 return Ok(found);
             };
+
             verify(first.header.base_offset, first.position, end)?;
             let bound = if end == size { None } else { segment.offset_after(end, mode)? };
             let slice = LogSlice {
@@ -309,6 +314,7 @@ impl ReadPlan {
             };
             return Ok(Found { slice: Some(slice), ..found });
         }
+
         Ok(Found::default())
     }
 }

@@ -44,12 +44,14 @@ impl Removal {
     /// The first I/O error. Segments that were not renamed are loaded again at the next startup.
     pub fn rename(&self, disk: &dyn Disk) -> io::Result<()> {
         let Some(manifest) = &self.manifest else { return Ok(()) };
+
         if let Some(path) = &self.keep {
             match disk.open(path, OpenMode::Existing).and_then(|file| file.sync_data()) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
                 _ => {}
             }
         }
+
         manifest.remove(..self.first_left).map_err(LogError::into_io)?;
         for files in &self.files {
             // Sync the directory before renaming each segment's files for deletion. If all old
@@ -62,6 +64,7 @@ impl Removal {
                 }
             }
         }
+
         disk.sync_dir(&self.dir)?;
         for entry in disk.list(&self.dir)? {
             if let Some((offset, FileKind::Snapshot, Stage::Final)) = parse_file_name(&entry.name)
@@ -133,16 +136,19 @@ impl Log {
         now_ms: i64,
     ) -> Result<Removal, LogError> {
         self.check_poison()?;
+
         let durable = self.durable_offset();
         if count >= self.segments.len() && self.log_end_offset <= durable {
             self.roll(now_ms)?;
         }
+
         let durable = self.segment_bases().skip(1).take_while(|next| *next <= durable).count();
         let count = if self.is_claimed() { 0 } else { count.min(durable) };
         let mut removal = Removal { dir: self.dir.to_string(), ..Removal::default() };
         if count == 0 {
             return Ok(removal);
         }
+
         let start = self.segments[count].base();
         for segment in &self.segments[..count] {
             removal.bytes += segment.size()?;
@@ -150,6 +156,7 @@ impl Log {
         removal.manifest = Some(self.manifest());
         removal.keep = self.keep_producers(start)?;
         (removal.segments, removal.first_left) = (count, start);
+
         let gone: Vec<Arc<Segment>> = Arc::make_mut(&mut self.segments).drain(..count).collect();
         const KINDS: [FileKind; 4] =
             [FileKind::Log, FileKind::Index, FileKind::TimeIndex, FileKind::TransactionIndex];

@@ -258,12 +258,14 @@ impl Repair {
             note_compacted(self.disk.as_ref(), &self.dir, end_offset)?;
             with_log(&mut |log| log.set_compacted_to(end_offset));
         }
+
         let Range { start, end } = self.damage.bytes;
         // If the fetched batches cover only part of the damaged range, insert them before the
         // damaged bytes, which remain to mark the missing offsets.
         let rest = if patch.continues_at.is_some() { start } else { end };
         let source = self.segment.file()?;
         let size = self.segment.size()?;
+
         let path = format!("{}.tmp", self.damage.file);
         let patch_end = start + patch.bytes.len() as u64;
         let copied = self.disk.open(&path, OpenMode::Create).and_then(|target| {
@@ -278,9 +280,11 @@ impl Repair {
             let _ = self.disk.remove_file(&path);
             return Err(LogError::Io { path, source });
         }
+
         if self.segment.missing().is_none() {
             self.manifest.remove(self.segment.base()..end_offset)?;
         }
+
         let mut installed = Ok(());
         with_log(&mut |log| {
             installed = log.install_copy(
@@ -291,6 +295,7 @@ impl Repair {
         });
         installed?;
         self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))?;
+
         // Rebuild the transaction index, because the fetched batches may have different markers. An
         // index entry without its abort marker would hide later committed records.
         let mut rebuilt = Ok(());

@@ -75,12 +75,14 @@ impl Log {
                     <= self.segments.first().map_or(Offset(i64::MAX), |it| it.base())
             }
         };
+
         let mut deletable = Vec::new();
         // Delete nothing if this limit is off, or if older records are in remote storage: the
         // leader must expire those first.
         if off || self.has_remote_prefix() {
             return Ok(deletable);
         }
+
         let mut over = match reason {
             Reason::Size => self.size_bytes()?.saturating_sub(self.config.retention_bytes as u64),
             _ => 0,
@@ -93,6 +95,7 @@ impl Log {
             {
                 break;
             }
+
             let largest_timestamp = segment.largest_timestamp()?;
             let goes = match reason {
                 Reason::Time if bytes == 0 && segment.missing().is_some() => true,
@@ -107,6 +110,7 @@ impl Log {
             if !goes {
                 break;
             }
+
             over = over.saturating_sub(bytes);
             let largest_timestamp = largest_timestamp.unwrap_or(-1);
             deletable.push(DeletableSegment {
@@ -115,6 +119,7 @@ impl Log {
                 largest_timestamp,
             });
         }
+
         // If a segment has lost batches, delete it only together with a later complete segment,
         // because the age and size of those batches are unknown.
         if reason != Reason::Start {

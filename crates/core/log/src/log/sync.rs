@@ -317,6 +317,7 @@ impl Log {
         if self.lacks_topic_id() && (kind == SyncKind::Checkpoint || !self.segments.is_empty()) {
             self.write_topic_id()?;
         }
+
         let bytes = if kind == SyncKind::Data { self.sync.take_step() } else { 0 };
         let sync = &self.sync;
         let mut plan = SyncPlan {
@@ -337,6 +338,7 @@ impl Log {
             truncations: sync.truncations,
             seals: sync.seals,
         };
+
         match kind {
             SyncKind::Data => {
                 let covered = covered(self.segments_from(sync.durable), &sync.sealed);
@@ -344,6 +346,7 @@ impl Log {
             }
             SyncKind::Checkpoint => self.add_checkpoint(&mut plan),
         }
+
         // Sync the topic ID with the first records: a replica needs it to detect that its topic was
         // recreated while it was offline.
         if sync.topic_id_is_new {
@@ -355,6 +358,7 @@ impl Log {
                 plan.dirs.push(String::new());
             }
         }
+
         Ok(plan)
     }
 

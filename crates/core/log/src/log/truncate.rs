@@ -77,6 +77,7 @@ impl Log {
     ) -> Result<(), LogError> {
         self.check_poison()?;
         self.check_claim()?;
+
         if offset >= self.log_end_offset {
             // Even if no record is truncated, remove an epoch entry at the log end, left by a
             // former leader that appended nothing. The next leader does not know that epoch, and
@@ -84,9 +85,11 @@ impl Log {
             self.epochs_wait |= self.epochs.truncate_from_end(self.log_end_offset);
             return Ok(());
         }
+
         if self.segments.first().is_none_or(|first| first.base() > offset) {
             return self.truncate_all(offset, aside, now_ms);
         }
+
         let last = self.segment_for(offset);
         // Find the truncation point and save the removed batches before changing the log: the
         // lookup may find damage, and the copy may run out of space.
@@ -112,6 +115,7 @@ impl Log {
             }
             _ => last + 1,
         };
+
         let result = self.truncate_within(offset, keep, aside, now_ms);
         if let Err(error) = &result {
             self.poison(&error.to_string());
@@ -128,16 +132,19 @@ impl Log {
         now_ms: i64,
     ) -> Result<(), LogError> {
         self.manifest.remove(self.segments[keep - 1].base()..)?;
+
         // Remove the newest segment first, so that a crash leaves no gap.
         let cut: Vec<Arc<Segment>> = self.segments[keep..].iter().rev().cloned().collect();
         for segment in &cut {
             self.discard_segment(segment, aside, now_ms)?;
         }
         Arc::make_mut(&mut self.segments).truncate(keep);
+
         let active = self.segments[keep - 1].clone();
         active.truncate(offset)?;
         let end = active.next_offset()?;
         self.remove_snapshots(|at| at > end)?;
+
         self.log_end_offset = end;
         self.unsettled = true;
         self.log_start_offset = self.log_start_offset.min(end);
@@ -147,10 +154,12 @@ impl Log {
         }
         self.sync.truncated(end);
         self.drop_aborted_from(end)?;
+
         for file in active.files()? {
             file.sync_data().map_err(LogError::io(&self.dir))?;
         }
         self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))?;
+
         planted!(
             self.config.planted,
             ProducersOutliveTruncation,

@@ -272,6 +272,7 @@ impl Pending {
                 current,
             });
         }
+
         let completed =
             self.entry.transaction_first_offset.map(|first_offset| CompletedTransaction {
                 producer_id: self.producer_id,
@@ -279,6 +280,7 @@ impl Pending {
                 last_offset: offset,
                 aborted: !marker.commit,
             });
+
         self.entry.set_epoch(batch.producer_epoch);
         self.entry.coordinator_epoch = marker.coordinator_epoch;
         self.entry.last_timestamp = marker.timestamp;

@@ -136,6 +136,7 @@ impl ProducerState {
                 update.pending.len() - 1
             }
         };
+
         let pending = &mut update.pending[slot];
         if batch.is_control() {
             // A control batch that compaction has emptied has no marker and is ignored.
@@ -148,6 +149,7 @@ impl ProducerState {
         } else if pending.append_data(batch)? {
             update.started.push((batch.base_offset, id));
         }
+
         Ok(())
     }
 

@@ -132,16 +132,20 @@ mod tests {
         };
         let mut producers = vec![(ProducerId(7), some), (ProducerId(8), none)];
         producers.iter_mut().for_each(|(_, entry)| entry.set_incomplete());
+
         let bytes = encode(producers.iter().map(|(id, entry)| (*id, entry)));
         assert_eq!(decode(&bytes), Ok(producers));
+
         for cut in 0..bytes.len() {
             assert!(decode(&bytes[..cut]).is_err(), "cut at {cut}");
         }
+
         for at in 0..bytes.len() {
             let mut flipped = bytes.clone();
             flipped[at] ^= 0x10;
             assert!(decode(&flipped).is_err(), "flipped at {at}");
         }
+
         let mut longer = bytes;
         longer.push(0);
         assert!(decode(&longer).is_err());

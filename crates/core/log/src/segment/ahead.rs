@@ -64,9 +64,11 @@ impl Segment {
             state.allocated = wanted;
             return Ok(());
         }
+
         if state.no_headroom {
             return Ok(());
         }
+
         let made = match ahead.zeros {
             0 => self.reserve(file, state, end, ahead),
             _ => state.write_zeros(file, position, end, ahead),
@@ -74,6 +76,7 @@ impl Segment {
         if made.is_ok() {
             return Ok(());
         }
+
         // Disable preallocation after it fails, or every append would retry it on a full disk. The
         // append continues, because the records may still fit.
         state.no_headroom = true;

@@ -29,10 +29,12 @@ impl Segment {
         let position = self.valid_size(&mut state).map_err(sound)?;
         self.load_tail(&mut state, ReadMode::MayWait).map_err(sound)?;
         let file = self.log_file(&mut state).map_err(sound)?;
+
         let end = position + bytes.len() as u64;
         if end > state.allocated {
             self.make_room(&file, &mut state, position, end, ahead)?;
         }
+
         if let Err(source) = file.write_at(bytes, position) {
             // Sync the truncation, so that the discarded bytes cannot reappear among later writes
             // after a power loss.
@@ -40,6 +42,7 @@ impl Segment {
             (state.allocated, state.reserved) = (position, 0);
             return Err((self.failed(FileKind::Log)(source), cut.is_err()));
         }
+
         state.size = Some(end);
         state.fresh_from.get_or_insert(position);
         state.allocated = state.allocated.max(end);
@@ -48,6 +51,7 @@ impl Segment {
             self.note(&mut state, Located { position, header: *header });
             position += header.size() as u64;
         }
+
         // Flush full index buffers and ignore errors: unwritten entries stay in memory, and the
         // next segment roll or checkpoint reports the error.
         let full =

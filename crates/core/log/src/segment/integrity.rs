@@ -117,16 +117,19 @@ impl Segment {
                 .map_or(0, |entry| entry.position.into());
             (self.log_file(&mut state)?, start.min(bytes.start), state.damage.clone(), state.is_own)
         };
+
         let is_large = mode == ReadMode::CachedOnly && bytes.end - bytes.start > SMALL_RANGE_BYTES;
         if is_large && (!is_own || verification == Verification::Full) {
             return Err(LogError::not_cached(&self.path(FileKind::Log)));
         }
+
         let chunk = (bytes.end - start + SPARSE_BATCH_BYTES as u64).min(CHUNK_BYTES) as usize;
         let mut scan = HeaderScan::new(file, start, bounds.size, chunk).reading(mode);
         if is_large {
             scan = scan.sparse_from(SPARSE_BATCH_BYTES);
         }
         let mut verifier = Verifier::new(scan, self.base, bounds, known);
+
         while verifier.position() <= bytes.end {
             let position = verifier.position();
             // If the lookup found an offset gap, also check the CRCs of the preceding batches,
@@ -149,6 +152,7 @@ impl Segment {
                 }
             }
         }
+
         Ok(())
     }
 }

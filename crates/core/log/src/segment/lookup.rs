@@ -44,6 +44,7 @@ impl Segment {
             let slot = state.recent.partition_point(|batch| batch.header.last_offset() < target);
             return Ok(state.recent.get(slot).filter(|batch| batch.end() <= end).copied());
         }
+
         if let (Some(first), Some(last)) = (state.seen.first(), state.seen.last())
             && first.header.base_offset <= target
             && target <= last.header.last_offset()
@@ -51,10 +52,12 @@ impl Segment {
             let slot = state.seen.partition_point(|batch| batch.header.last_offset() < target);
             return Ok(state.seen.get(slot).filter(|batch| batch.end() <= end).copied());
         }
+
         self.load_tail(state, mode)?;
         if let Some(found) = self.search(state, target, end, mode)? {
             return Ok(found);
         }
+
         self.rebuild_indexes(state, mode)?;
         match self.search(state, target, end, mode)? {
             Some(found) => Ok(found),
@@ -80,6 +83,7 @@ impl Segment {
         if state.offsets.is_none() {
             return Ok(Some(None));
         }
+
         let entry = self.floor_entry(state, target, mode)?;
         let start = entry.map_or(0, |entry| u64::from(entry.position));
         // Treat an index entry with position 0 as invalid: the first batch is never indexed, so the
@@ -87,10 +91,12 @@ impl Segment {
         if entry.is_some() && start == 0 {
             return Ok(None);
         }
+
         let mut scan = HeaderScan::lookup(self.log_file(state)?, start, end)
             .reading(mode)
             .skipping(&state.damage);
         let mut entry = entry;
+
         loop {
             match scan.next().map_err(self.failed(FileKind::Log))? {
                 None => {

@@ -131,6 +131,7 @@ impl Segment {
     ) -> Result<Segment, LogError> {
         let segment = Segment::new(disk, dir, base, index_interval_bytes);
         segment.stage.store(stage as u8, Ordering::Release);
+
         {
             let mut state = segment.lock();
             let path = segment.path(FileKind::Log);
@@ -140,6 +141,7 @@ impl Segment {
                 // power loss, and nothing refers to them.
                 file.truncate(0).map_err(LogError::io(&path))?;
             }
+
             state.log = Some(file);
             state.size = Some(0);
             state.is_own = true;
@@ -150,6 +152,7 @@ impl Segment {
             state.aborted = Some(Vec::new());
             state.max_timestamp = Some(TimestampOffset { timestamp: -1, offset: base });
         }
+
         Ok(segment)
     }
 

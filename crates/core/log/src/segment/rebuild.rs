@@ -85,6 +85,7 @@ impl Segment {
             },
             None => TimestampOffset { timestamp: -1, offset: self.base },
         };
+
         let mut scan = HeaderScan::lookup(self.log_file(state)?, start, size)
             .reading(mode)
             .skipping(&state.damage);
@@ -92,12 +93,14 @@ impl Segment {
         let mut expected =
             last.map_or(self.base, |entry| self.base + i64::from(entry.relative_offset));
         let mut entry = last;
+
         while let Some(found) = scan.next().map_err(self.failed(FileKind::Log))? {
             let located = match found {
                 Ok(located) => located,
                 Err(_) if last.is_some() => return Ok(false),
                 Err(broken) => return Err(self.broken(scan.position(), expected, &broken)),
             };
+
             let header = &located.header;
             let fits = match entry.take() {
                 // An indexed batch must match its offset index entry, and its timestamp must not
@@ -111,6 +114,7 @@ impl Segment {
             if !fits {
                 return Ok(false);
             }
+
             expected = header.next_offset();
             if header.max_timestamp > max.timestamp {
                 max = TimestampOffset {
@@ -123,10 +127,12 @@ impl Segment {
             }
             recent.push_back(located);
         }
+
         // The time index must not refer to offsets beyond the last batch.
         if max.offset >= expected && max.timestamp >= 0 {
             return Ok(false);
         }
+
         state.recent = recent;
         state.unindexed_bytes = size - start;
         state.max_timestamp = Some(max);

@@ -121,6 +121,7 @@ impl Segment {
                     (0, self.base, true)
                 }
             };
+
         let mut scan = BatchScan::new(file.clone(), start, len, expected);
         let mut jump = None;
         let broken = loop {
@@ -137,10 +138,12 @@ impl Segment {
                 }
             }
         };
+
         let position = scan.position();
         let end_offset = scan.expected();
         let overlaps = task.next_base.is_some_and(|base| base < end_offset);
         self.check_jump(jump, broken.as_ref(), overlaps)?;
+
         let mut set_aside = None;
         let (cut, room) = match broken {
             Some(broken) => {
@@ -161,10 +164,12 @@ impl Segment {
             }
             None => (None, position),
         };
+
         if task.power_lost {
             rewrite(&file, start..position, room).map_err(self.failed(FileKind::Log))?;
         }
         self.finish(&mut state, &file, position, room)?;
+
         Ok(Recovered {
             end_offset,
             gap: task.lacks_records(end_offset) || cut.as_ref().is_some_and(|cut| cut.beyond_hole),
@@ -201,6 +206,7 @@ impl Segment {
         if recovery_point <= self.base {
             return Ok(None);
         }
+
         let offsets = IndexFile::<OffsetEntry>::load(
             self.disk.clone(),
             self.path(FileKind::Index),
@@ -214,6 +220,7 @@ impl Segment {
         let offsets = offsets.map_err(self.failed(FileKind::Index))?;
         let times = times.map_err(self.failed(FileKind::TimeIndex))?;
         let (Some(mut offsets), Some(mut times)) = (offsets, times) else { return Ok(None) };
+
         let limit = self.relative(recovery_point);
         let slot =
             offsets.partition_point(ReadMode::MayWait, |entry| entry.relative_offset < limit);
@@ -222,16 +229,19 @@ impl Segment {
         };
         offsets.truncate(slot + 1).map_err(self.failed(FileKind::Index))?;
         let Some(entry) = offsets.last() else { return Ok(None) };
+
         let kept = times.partition_point(ReadMode::MayWait, |time| {
             time.relative_offset <= entry.relative_offset
         });
         let kept = kept.map_err(self.failed(FileKind::TimeIndex))?;
         times.truncate(kept).map_err(self.failed(FileKind::TimeIndex))?;
+
         if !super::rebuild::are_sane(&mut offsets, &mut times, len, ReadMode::MayWait)
             .map_err(self.failed(FileKind::Index))?
         {
             return Ok(None);
         }
+
         let file = self.log_file(state)?;
         let mut scan = BatchScan::new(file, u64::from(entry.position), len, self.base);
         let Some(Ok(located)) = scan.next().map_err(self.failed(FileKind::Log))? else {
@@ -240,6 +250,7 @@ impl Segment {
         if self.relative(located.header.last_offset()) != entry.relative_offset {
             return Ok(None);
         }
+
         let max = match times.last() {
             Some(time) => TimestampOffset {
                 timestamp: time.timestamp,
@@ -252,6 +263,7 @@ impl Segment {
         if located.header.max_timestamp > max.timestamp {
             return Ok(None);
         }
+
         state.max_timestamp = Some(max);
         state.offsets = Some(offsets);
         state.times = Some(times);
@@ -300,11 +312,13 @@ impl Segment {
         } else {
             next_valid(file, position + 1, len, expected).map_err(failed())?
         };
+
         // Decide whether the segment's trailing zeros are padding or lost records. Lost records can
         // be detected only by an offset gap before the next segment.
         let may_end_here = task.is_settled() || (task.power_lost && !task.gapless);
         let complete = padding && (task.next_base == Some(expected) || may_end_here);
         let beyond_hole = follows.is_some() || (task.next_base.is_some() && !complete);
+
         if beyond_hole {
             let hole_end = follows.unwrap_or(len);
             let zeros = task.power_lost
@@ -325,6 +339,7 @@ impl Segment {
                 return Err(self.damaged(position, expected, "a batch", behind));
             }
         }
+
         Ok(Cut {
             file: self.path(FileKind::Log),
             position,
@@ -412,10 +427,12 @@ impl Segment {
         let Some((position, first_cut)) = self.cut_point_in(&mut state, offset)? else {
             return Ok(());
         };
+
         let file = self.log_file(&mut state)?;
         file.truncate(position)
             .and_then(|()| file.sync_data())
             .map_err(self.failed(FileKind::Log))?;
+
         state.size = Some(position);
         (state.allocated, state.reserved) = (position, 0);
         state.recent.clear();
@@ -424,6 +441,7 @@ impl Segment {
         state.fresh_from = state.fresh_from.filter(|from| *from < position);
         state.max_timestamp = None;
         state.expected.max_timestamp = None;
+
         let relative = self.relative(first_cut);
         if let Some(offsets) = &mut state.offsets {
             let kept = offsets
@@ -438,6 +456,7 @@ impl Segment {
         if position == 0 {
             state.first_timestamp = None;
         }
+
         self.flush_indexes(&mut state)?;
         self.load_tail(&mut state, ReadMode::MayWait)
     }

@@ -87,6 +87,7 @@ impl Segment {
             };
             (self.log_file(&mut state)?, start, size)
         };
+
         let mut scan = HeaderScan::lookup(file.clone(), start, size).skipping(&self.damage());
         while let Some(found) = scan.next().map_err(self.failed(FileKind::Log))? {
             let located = found.map_err(|broken| self.broken(scan.position(), from, &broken))?;
@@ -98,6 +99,7 @@ impl Segment {
                 return Ok(Some((found, located.header.leader_epoch)));
             }
         }
+
         Ok(None)
     }
 
@@ -111,12 +113,14 @@ impl Segment {
         size: u64,
     ) -> Result<Option<u64>, LogError> {
         let Some(times) = &mut state.times else { return Ok(Some(0)) };
+
         let mut floor = || {
             let after =
                 times.partition_point(ReadMode::MayWait, |entry| entry.timestamp <= timestamp)?;
             after.checked_sub(1).map(|slot| times.read(slot, ReadMode::MayWait)).transpose()
         };
         let entry = floor().map_err(self.failed(FileKind::TimeIndex))?;
+
         let mut start = 0;
         if let Some(entry) = entry {
             let offset = self.base + i64::from(entry.relative_offset);
@@ -127,6 +131,7 @@ impl Segment {
                 _ => return Ok(None),
             }
         }
+
         if from > self.base
             && let Some(located) = self.locate_in(state, from, size, ReadMode::MayWait)?
         {

@@ -46,6 +46,7 @@ pub(super) fn has_hole(
     let Range { start, end } = region;
     let mut position = start;
     let mut sector = [0; SECTOR as usize];
+
     while position < end {
         let next = ((position / SECTOR + 1) * SECTOR).min(end);
         // An all-zero sector indicates a lost write, but skip partial sectors whose zeros prove
@@ -66,8 +67,10 @@ pub(super) fn has_hole(
                 );
             }
         }
+
         position = next;
     }
+
     Ok(false)
 }
 
@@ -118,10 +121,12 @@ pub(super) fn next_valid(
         window.resize((end - position).min(CHUNK as u64) as usize, 0);
         let read = file.read_at(&mut window, position)?;
         window.truncate(read);
+
         // A header that crosses the end of the buffer is read again with the next buffer.
         let ends_here = position + read as u64 == end;
         let least = if ends_here { MIN_BATCH_SIZE } else { HEADER_SIZE };
         let Some(last) = window.len().checked_sub(least) else { return Ok(None) };
+
         for at in 0..=last {
             let candidate = position + at as u64;
             if window[at + 16] <= 2 && may_follow(&window[at..], end - candidate, expected) {
@@ -133,8 +138,10 @@ pub(super) fn next_valid(
                 }
             }
         }
+
         position += last as u64 + 1;
     }
+
     Ok(None)
 }
 

@@ -119,6 +119,7 @@ impl Verifier {
             let length_holds = following == Some(header.next_offset());
             return Ok(Some((cause, if length_holds { batch.end() } else { batch.position + 1 })));
         }
+
         let base = header.base_offset;
         let expected = self.expected;
         let end = self.bounds.end_offset;
@@ -132,6 +133,7 @@ impl Verifier {
                 batch.end(),
             )));
         }
+
         if base > expected
             && let Some(next) = self.scan.peek()?
             && next.header.base_offset < header.next_offset()
@@ -147,6 +149,7 @@ impl Verifier {
             );
             return Ok(Some((cause, if fits { batch.end() } else { next.end() })));
         }
+
         Ok(self.epoch_fault(header)?.map(|cause| (cause, batch.end())))
     }
 
@@ -204,8 +207,10 @@ impl Verifier {
             }
             from = position + 1;
         }
+
         self.scan.seek(resume.0);
         (self.expected, self.after_other_epoch) = (resume.1, false);
+
         let bytes = fault.position..resume.0;
         let offsets = fault.offset..resume.1;
         Ok(Damage { file: path, bytes, offsets, cause: fault.cause })

@@ -95,6 +95,7 @@ fn fill(log: &mut Log, seed: u64, round: usize, now: i64) {
         })
         .collect();
     let keys = 5 + rng.below(40);
+
     for step in 0..60 {
         let who = rng.below(8) as usize;
         // The last two producers are transactional.
@@ -111,12 +112,14 @@ fn fill(log: &mut Log, seed: u64, round: usize, now: i64) {
             let _ = log.append_as_leader(&mut bytes, &context);
             continue;
         }
+
         let producer = (who < 5).then(|| sequences[who]);
         let count = 1 + rng.below(6);
         let bytes =
             batch(&mut rng, producer, transactional, count, keys, now - 20_000 + step * 100);
         let context = AppendContext::client(epoch, now);
         log.append_as_leader(&mut bytes.clone(), &context).unwrap();
+
         if let Some((_, _, sequence)) = sequences.get_mut(who) {
             *sequence += count as i32;
         }
@@ -124,6 +127,7 @@ fn fill(log: &mut Log, seed: u64, round: usize, now: i64) {
             log.roll(now).unwrap();
         }
     }
+
     if rng.below(2) == 0 {
         log.roll(now).unwrap();
     }
@@ -154,6 +158,7 @@ fn batch(
         log_append_time: (rng.below(6) == 0).then_some(at + 7),
         ..BatchOptions::default()
     });
+
     for index in 0..count {
         let key = format!("key-{}", rng.below(keys));
         let key = (rng.below(40) != 0).then_some(key.as_bytes());
@@ -164,6 +169,7 @@ fn batch(
         let value = (rng.below(5) != 0).then_some(value.as_slice());
         builder.append(at + (index as i64 * 13) % 40, key, value, headers);
     }
+
     builder.build()
 }
 
@@ -188,6 +194,7 @@ fn listing(log: &Log) -> String {
 
 fn describe(batch: &BatchView<'_>, text: &mut String) {
     batch.verify_crc().unwrap();
+
     let header = batch.header();
     let plain = batch.codec() == Some(Codec::None);
     let exact = plain.then_some((header.crc, header.batch_length));
@@ -206,6 +213,7 @@ fn describe(batch: &BatchView<'_>, text: &mut String) {
         header.base_sequence,
         header.record_count,
     );
+
     let mut space = Vec::new();
     for record in batch.records(&mut Scratch::new(), &mut space, 1 << 24).unwrap() {
         let record = record.unwrap();
@@ -297,10 +305,12 @@ fn play(jars: &Path, root: &Path, cases: &mut [Case]) {
                 log.close().unwrap();
             }
         }
+
         let theirs = compact_with_reference(jars, root, "kafka", cases, now);
         assert_eq!(theirs.len(), cases.len(), "{theirs:?}");
         let their_aborted: Vec<_> = cases.iter().map(|case| aborted(root, "kafka", case)).collect();
         let mut their_aborted = their_aborted.into_iter();
+
         for (case, theirs) in cases.iter_mut().zip(theirs) {
             let (disk, mut log) = case.open(root, "ours");
             let what = format!("seed {} round {round}", case.seed);
@@ -308,6 +318,7 @@ fn play(jars: &Path, root: &Path, cases: &mut [Case]) {
             assert_eq!(offsets(&ours), offsets(&theirs), "{what}: {ours} {theirs}");
             log.close().unwrap();
             assert_eq!(Some(aborted(root, "ours", case)), their_aborted.next(), "{what}");
+
             let (_, log) = case.open(root, "ours");
             let (_, reference) = case.open(root, "kafka");
             let (ours_all, theirs_all) = (listing(&log), listing(&reference));
@@ -316,6 +327,7 @@ fn play(jars: &Path, root: &Path, cases: &mut [Case]) {
                     ours_all.lines().zip(theirs_all.lines()).find(|(ours, theirs)| ours != theirs);
                 panic!("{what}: {differs:?}\nours\n{ours_all}\ntheirs\n{theirs_all}");
             }
+
             if let Ok(next) = ours.rsplit(' ').next().unwrap_or_default().parse() {
                 case.checkpoint = next;
             }
@@ -381,6 +393,7 @@ fn dumped(jars: &Path, root: &Path, side: &str, cases: &[Case]) -> String {
             }
         }
     }
+
     let tool = "org.apache.kafka.tools.DumpLogSegments";
     let (logs, errors) =
         run(jars, &[tool, "--deep-iteration", "--print-data-log", "--files", &paths.join(",")]);
@@ -397,6 +410,7 @@ fn dumped(jars: &Path, root: &Path, side: &str, cases: &[Case]) -> String {
             assert!(!logs.contains(bad), "{logs}");
         }
     }
+
     logs.lines().filter(|line| line.starts_with("| offset") || line.starts_with("baseOffset")).fold(
         String::new(),
         |mut all, line| {

@@ -29,6 +29,7 @@ pub fn compact(
     if range.cleanable_bytes == 0 {
         return Ok(None);
     }
+
     let mut compaction = Compaction::new(log, range, limits, now_ms)?;
     loop {
         match compaction.step(log) {
@@ -139,10 +140,12 @@ fn keeps_the_last_record_per_key_and_tombstones_until_their_horizon() {
     log.roll(NOW).unwrap();
     put(&mut log, &[("a", "3")], NOW);
     durable(&mut log, &disk);
+
     let (range, outcome) = compact(&mut log, &disk, None, LIMITS, 5_000).unwrap().unwrap();
     assert_eq!((range.first_dirty, range.first_uncleanable), (Offset(0), Offset(5)));
     assert_eq!((outcome.first_dirty, outcome.statistics.records_retained), (Offset(5), 3));
     assert_eq!(pairs(&seen(&log)), ["2:c=1", "3:a=2", "4:b=-", "5:a=3"]);
+
     let horizons = |log: &Log| -> Vec<Option<i64>> {
         let bytes = read_all_sparse(log);
         batches(&bytes).map(|batch| batch.unwrap().delete_horizon_ms()).collect()
@@ -152,6 +155,7 @@ fn keeps_the_last_record_per_key_and_tombstones_until_their_horizon() {
         compact(&mut log, &disk, Some(outcome.first_dirty), LIMITS, 9_000).unwrap().is_none(),
         "nothing dirty"
     );
+
     log.roll(NOW).unwrap();
     put(&mut log, &[("d", "1")], NOW);
     durable(&mut log, &disk);
@@ -159,6 +163,7 @@ fn keeps_the_last_record_per_key_and_tombstones_until_their_horizon() {
         compact(&mut log, &disk, Some(outcome.first_dirty), LIMITS, 5_999).unwrap().unwrap();
     assert_eq!(pairs(&seen(&log)), ["2:c=1", "4:b=-", "5:a=3", "6:d=1"], "not before the horizon");
     assert_eq!(log.segment_count(), 2, "two became one");
+
     log.roll(NOW).unwrap();
     put(&mut log, &[("e", "1")], NOW);
     durable(&mut log, &disk);
@@ -251,10 +256,12 @@ fn d16_every_crash_point_of_a_compaction_leaves_the_same_table() {
             let before = pairs(&seen(&log));
             let recovery_point = log.recovery_point();
             let end = log.log_end_offset();
+
             disk.fail_after_changes(changes);
             let result = compact(&mut log, &disk, Some(checkpoint), LIMITS, 10_000);
             finished = result.is_ok();
             drop(log);
+
             // Half of the seeds simulate a power loss, the others a process crash.
             let power_lost = seed % 2 == 0;
             if power_lost {
@@ -266,6 +273,7 @@ fn d16_every_crash_point_of_a_compaction_leaves_the_same_table() {
             let recovery_point = if seed % 3 == 0 { Offset(0) } else { recovery_point };
             let context = OpenContext::unclean(recovery_point, power_lost, NOW);
             let (mut log, report) = open(&disk, config(), context);
+
             let what = format!(
                 "{changes} changes, seed {seed}, {result:?}, {report:?}, {:?}",
                 files(&disk)
@@ -277,6 +285,7 @@ fn d16_every_crash_point_of_a_compaction_leaves_the_same_table() {
             let left = pairs(&seen(&log));
             assert!(left.iter().all(|record| before.contains(record)), "{what}");
             assert!(left.len() < before.len() || !finished, "{what}");
+
             // Check that the recovered log accepts appends, and that compacting it again keeps all
             // live keys.
             put(&mut log, &[("after", "1")], NOW);
@@ -291,11 +300,13 @@ fn d16_every_crash_point_of_a_compaction_leaves_the_same_table() {
                 "{what}"
             );
         }
+
         points = changes;
         if finished {
             break;
         }
     }
+
     assert!(points > 30, "{points} crash points");
 }
 
@@ -350,6 +361,7 @@ fn compacting_an_idle_log_removes_all_aborted_records() {
     let disk = MemDisk::new();
     let mut log = create(&disk, config());
     put(&mut log, &[("a", "before")], NOW);
+
     let options = BatchOptions {
         producer_id: ProducerId(5),
         producer_epoch: ProducerEpoch(0),
@@ -362,10 +374,12 @@ fn compacting_an_idle_log_removes_all_aborted_records() {
     let context = AppendContext::client(LeaderEpoch(0), NOW);
     log.append_as_leader(&mut builder.build(), &context).unwrap();
     append_marker(&mut log, 5, 0, false);
+
     log.roll(NOW).unwrap();
     put(&mut log, &[("b", "1")], NOW);
     durable(&mut log, &disk);
     log.close_idle().unwrap();
+
     compact(&mut log, &disk, None, LIMITS, 5_000).unwrap().unwrap();
     assert_eq!(pairs(&seen(&log)).iter().filter(|it| it.contains("aborted")).count(), 0);
     assert_eq!(table(&log).get("a").map(String::as_str), Some("before"));

@@ -48,16 +48,19 @@ fn enumerate(operation: impl Fn(&mut Log, &MemDisk) -> bool, kept: impl Fn(&Case
         for seed in 0..12 {
             let disk = MemDisk::new();
             let (mut log, case) = prepared(&disk);
+
             disk.fail_after_changes(changes);
             finished = operation(&mut log, &disk);
             let recovery_point = case.recovery_point.min(log.recovery_point());
             let end = log.log_end_offset();
             drop(log);
             disk.power_loss(seed);
+
             let context =
                 OpenContext { gapless: true, ..OpenContext::unclean(recovery_point, true, NOW) };
             let (mut log, report) = open(&disk, small(), context);
             let found = contents(&log);
+
             let what = format!("{changes} changes, seed {seed}: {report:?}");
             assert!(
                 found.len() >= kept(&case),
@@ -70,11 +73,13 @@ fn enumerate(operation: impl Fn(&mut Log, &MemDisk) -> bool, kept: impl Fn(&Case
             assert!(log.log_end_offset() <= end.max(Offset(32)), "{what}");
             check_producer(&mut log, &what);
         }
+
         points = changes;
         if finished {
             break;
         }
     }
+
     assert!(points > 3, "{points} crash points");
 }
 
@@ -171,21 +176,25 @@ fn d16_retention() {
         Ok(removal) => removal.run(disk).is_ok(),
         Err(_) => false,
     };
+
     for changes in 0.. {
         let mut finished = false;
         for seed in 0..12 {
             let disk = MemDisk::new();
             let (mut log, case) = prepared(&disk);
             let start = log.segment_bases().nth(2).unwrap_or(log.log_end_offset());
+
             disk.fail_after_changes(changes);
             finished = delete(&mut log, &disk);
             drop(log);
             disk.power_loss(seed);
+
             let context = OpenContext {
                 gapless: true,
                 ..OpenContext::unclean(case.recovery_point, true, NOW)
             };
             let (mut log, report) = open(&disk, small(), context);
+
             // Segments whose deletion was not synced may reappear, but never with a gap between
             // them.
             let found = contents(&log);
@@ -194,6 +203,7 @@ fn d16_retention() {
             assert!(found[0].0 <= start.0, "nothing more is gone than was to go");
             check_producer(&mut log, "retention");
         }
+
         if finished {
             break;
         }
@@ -249,6 +259,7 @@ fn d3_an_unsynced_directory_is_synced_with_its_first_records() {
                 if clean {
                     log.close().unwrap();
                 }
+
                 drop(log);
                 disk.process_crash();
                 let context = if clean {
@@ -257,9 +268,11 @@ fn d3_an_unsynced_directory_is_synced_with_its_first_records() {
                     OpenContext::unclean(Offset(0), false, NOW)
                 };
                 let (mut log, _) = open(&disk, small(), context);
+
                 append(&mut log, records(2));
                 sync(&mut log, &disk, SyncKind::Data);
                 let expected = contents(&log);
+
                 drop(log);
                 disk.power_loss(seed);
                 let (log, _) = open(&disk, small(), OpenContext::unclean(Offset(0), true, NOW));

@@ -439,6 +439,7 @@ fn d4_what_a_failed_sync_left_in_the_page_cache_is_written_again() {
     append(&mut log, records(2).long(300));
     sync(&mut log, &disk, SyncKind::Data);
     append(&mut log, records(2).long(300));
+
     let fault = Fault {
         kind: FaultKind::Sync,
         path: String::new(),
@@ -448,6 +449,7 @@ fn d4_what_a_failed_sync_left_in_the_page_cache_is_written_again() {
     };
     disk.inject(fault);
     assert!(log.dirty(SyncKind::Data).unwrap().run(&disk).is_err());
+
     drop(log);
     disk.process_crash();
     let (mut log, _) =
@@ -455,6 +457,7 @@ fn d4_what_a_failed_sync_left_in_the_page_cache_is_written_again() {
     assert_eq!(log.log_end_offset(), Offset(4));
     sync(&mut log, &disk, SyncKind::Data);
     assert_eq!(log.durable_offset(), Offset(4));
+
     for seed in 0..10 {
         let dark = disk.fork();
         dark.power_loss(seed);

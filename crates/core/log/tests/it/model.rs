@@ -87,6 +87,7 @@ impl World {
         self.clock += self.rng.below(20) as i64;
         let count = 1 + self.rng.below(3) as usize;
         let mut spec = records(count).long(self.rng.below(200) as usize).at(self.clock);
+
         if self.rng.below(2) == 0 {
             let id = 1 + self.rng.below(3) as i64;
             let entry = self.log.producers().get(ProducerId(id));
@@ -101,10 +102,12 @@ impl World {
                 spec = spec.transactional();
             }
         }
+
         let mut bytes = spec.bytes();
         let context = AppendContext::client(LeaderEpoch(self.epoch), NOW);
         let place = self.log.append_as_leader(&mut bytes, &context)?.place();
         assert_eq!(place.base_offset.0, self.end());
+
         let last_sequence = |first: i32| first + count as i32 - 1;
         let producer =
             spec.producer.map(|(id, epoch, first)| (id, epoch, first, last_sequence(first)));
@@ -241,6 +244,7 @@ impl World {
             self.model.recovery_point = self.log.recovery_point().0;
             assert_eq!(self.model.recovery_point, self.end());
         }
+
         let must_have = if power_lost { self.model.durable } else { self.end() };
         if power_lost || (clean && self.rng.below(2) == 0) {
             let seed = self.rng.below(u64::MAX);
@@ -248,6 +252,7 @@ impl World {
         } else {
             self.disk.process_crash();
         }
+
         let context = OpenContext {
             clean_shutdown: clean,
             power_lost,
@@ -259,6 +264,7 @@ impl World {
         };
         let (log, report) = open(&self.disk, self.config.clone(), context);
         self.log = log;
+
         let end = self.log.log_end_offset().0;
         assert!(end >= must_have, "{end} of {must_have}: {report:?}");
         assert!(end <= self.end() && report.missing_before.is_none(), "{report:?}");
@@ -270,6 +276,7 @@ impl World {
         }
         assert_eq!(end, self.end(), "{report:?}");
         assert_eq!(self.log.log_start_offset().0, self.model.start, "{report:?}");
+
         self.model.durable = self.log.durable_offset().0;
         self.model.recovery_point = self.log.recovery_point().0;
         self.epoch += 1;
@@ -290,6 +297,7 @@ impl World {
             92..94 => "interrupt",
             _ => "restart",
         };
+
         self.trail.push(format!("{name}@{}", self.end()));
         match name {
             "append" => self.append().unwrap(),
@@ -354,6 +362,7 @@ impl World {
                 }
             }
         }
+
         let end = Offset(self.end());
         for (id, (epoch, sequence)) in last {
             // A producer whose batches are all below the log start offset may be missing, but its
@@ -377,6 +386,7 @@ impl World {
                 }
             }
         }
+
         let first_open = open.values().min().map_or(end.0, |first| *first);
         if first_open >= self.model.start {
             assert_eq!(
@@ -384,6 +394,7 @@ impl World {
                 first_open
             );
         }
+
         let start = Offset(self.model.start);
         let found: Vec<_> = self.log.aborted_transactions(start, end).unwrap();
         let found: Vec<_> =

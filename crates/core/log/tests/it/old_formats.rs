@@ -109,11 +109,13 @@ fn each_offset_and_timestamp_is_found() {
             })
             .map(|pair| (pair[0], pair[1]))
             .collect();
+
         for from in 0..END.0 {
             let slice = log.read(Offset(from), 1, true, END).unwrap().unwrap();
             let mut bytes = vec![0; slice.len as usize];
             slice.file.read_at(&mut bytes, slice.position).unwrap();
             let batch = batches(&bytes).next().unwrap().unwrap();
+
             let first = rows.iter().find(|(offset, _)| *offset >= from).unwrap().0;
             let mut space = Vec::new();
             let mut found = batch.records(&mut Scratch::new(), &mut space, 1 << 20).unwrap();
@@ -122,6 +124,7 @@ fn each_offset_and_timestamp_is_found() {
                 "format {magic}, offset {from}"
             );
         }
+
         let search = log.plan_time_search();
         let newest = rows.iter().map(|(_, at)| *at).max().unwrap();
         for (_, at) in &rows {
@@ -137,6 +140,7 @@ fn each_offset_and_timestamp_is_found() {
                 assert_eq!(found, first, "format {magic}, time {wanted}");
             }
         }
+
         let max = search.max_timestamp().unwrap().map(|(found, _)| found.timestamp);
         assert_eq!(max, (magic == 1).then_some(newest));
     }
@@ -201,6 +205,7 @@ fn compaction_keeps_the_last_record_of_each_key_in_the_current_format() {
         log.roll(NOW).unwrap();
         append(&mut log, records(1));
         sync(&mut log, &disk, SyncKind::Checkpoint);
+
         let mut last: BTreeMap<String, String> = BTreeMap::new();
         for line in expected(magic) {
             let key = line.split(' ').nth(2).unwrap().to_owned();
@@ -209,6 +214,7 @@ fn compaction_keeps_the_last_record_of_each_key_in_the_current_format() {
         last.remove("null");
         let mut wanted: Vec<String> = last.into_values().collect();
         wanted.sort_by_key(|line| line.split(' ').next().unwrap().parse::<i64>().unwrap());
+
         let range = log.extent(log.log_end_offset()).cleanable(None, NOW).unwrap().unwrap();
         let limits =
             CompactionLimits { slots: 1000, load_factor: 0.9, io_bytes: 500, hash_key: [1, 2] };
@@ -222,6 +228,7 @@ fn compaction_keeps_the_last_record_of_each_key_in_the_current_format() {
                 Step::Over(_) => break,
             }
         }
+
         let found = lines(&log);
         assert_eq!(found[..found.len() - 1], wanted);
         assert!(batches(&read_all(&log)).all(|batch| batch.unwrap().magic == 2));

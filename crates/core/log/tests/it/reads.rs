@@ -159,6 +159,7 @@ fn a_plan_knows_that_its_segment_was_cut_off() {
 fn offsets_by_timestamp() {
     let disk = MemDisk::new();
     let mut log = create(&disk, small());
+
     // Append batches of two records, one millisecond apart. The batch at index 10 has an
     // out-of-order timestamp, older than all others.
     let times: Vec<i64> =
@@ -166,11 +167,13 @@ fn offsets_by_timestamp() {
     for at in &times {
         append(&mut log, records(2).at(*at));
     }
+
     let all: Vec<(i64, i64)> = (0..)
         .zip(&times)
         .flat_map(|(index, at)| [(*at, 2 * index), (at + 1, 2 * index + 1)])
         .collect();
     let expected = |wanted: i64| all.iter().find(|(at, _)| *at >= wanted).copied();
+
     for _ in 0..2 {
         for wanted in (490..1700).step_by(3) {
             let found = log.plan_time_search().offset_for_timestamp(wanted).unwrap();
@@ -182,9 +185,11 @@ fn offsets_by_timestamp() {
         }
         let max = log.plan_time_search().max_timestamp().unwrap().unwrap().0;
         assert_eq!((max.timestamp, max.offset.0), (1591, 119));
+
         log.close().unwrap();
         log = open(&disk, small(), OpenContext::clean(NOW)).0;
     }
+
     log.increase_log_start_offset(Offset(31)).unwrap();
     assert_eq!(
         log.plan_time_search().offset_for_timestamp(0).unwrap().unwrap().0.offset,
@@ -206,13 +211,16 @@ fn aborted_transactions_come_in_offset_order() {
         append_marker(&mut log, 2, 0, false);
         append_marker(&mut log, 1, 0, round % 2 == 0);
     }
+
     let end = log.log_end_offset();
     let all = log.aborted_transactions(Offset(0), end).unwrap();
     assert_eq!(all.len(), 15);
     assert!(all.windows(2).all(|pair| pair[0].first_offset < pair[1].first_offset));
+
     let some = log.aborted_transactions(Offset(6), Offset(9)).unwrap();
     let firsts: Vec<i64> = some.iter().map(|entry| entry.first_offset.0).collect();
     assert_eq!(firsts, [6, 7]);
+
     for from in 0..end.0 {
         let plan = log.plan_read(Offset(from), end).unwrap().unwrap();
         let slice = plan.resolve(300, true, ReadMode::MayWait).unwrap().slice.unwrap();
@@ -223,6 +231,7 @@ fn aborted_transactions_come_in_offset_order() {
             "without the log, from {from}"
         );
     }
+
     log.close().unwrap();
     let (log, _) = open(&disk, small(), OpenContext::clean(NOW));
     assert_eq!(log.aborted_transactions(Offset(0), end).unwrap(), all);
@@ -239,6 +248,7 @@ fn missing_transaction_indexes_are_rebuilt_from_a_read_only_view() {
     let end = log.log_end_offset();
     let all = log.aborted_transactions(Offset(0), end).unwrap();
     log.close().unwrap();
+
     let bases: Vec<Offset> = log.segment_bases().collect();
     let (active, others) = bases.split_last().unwrap();
     assert!(others.len() > 2);
@@ -246,16 +256,19 @@ fn missing_transaction_indexes_are_rebuilt_from_a_read_only_view() {
         disk.remove_file(&format!("{DIR}/{}", file_name(*base, FileKind::TransactionIndex)))
             .unwrap();
     }
+
     let (mut log, _) = open(&disk, small(), OpenContext::clean(NOW));
     let plan = log.plan_read(Offset(0), end).unwrap().unwrap();
     let slice = plan.resolve(1, true, ReadMode::MayWait).unwrap().slice.unwrap();
     assert_eq!(plan.aborted_transactions(&slice, ReadMode::MayWait).unwrap(), None);
+
     let sealed = log.sealed();
     append(&mut log, records(1).of(1, 0, 10).transactional());
     append_marker(&mut log, 1, 0, false);
     let found = sealed.aborted_transactions(Offset(0), end).unwrap();
     assert_eq!(found, all[..found.len()]);
     assert!(all[found.len()..].iter().all(|entry| entry.last_offset >= *active));
+
     let first: Vec<_> =
         all.iter().filter(|entry| entry.first_offset < slice.end_offset_bound).copied().collect();
     assert_eq!(plan.aborted_transactions(&slice, ReadMode::MayWait).unwrap(), Some(first));

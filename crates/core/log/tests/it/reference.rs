@@ -96,6 +96,7 @@ fn config() -> LogConfig {
 fn fill(log: &mut Log, epoch: i32, rounds: usize) -> usize {
     let mut rng = Rng(rounds as u64);
     let mut count = 0;
+
     for round in 0..rounds {
         let codec = Codec::ALL[round % 5];
         let id = 5_000 + (round % 3) as i64;
@@ -115,6 +116,7 @@ fn fill(log: &mut Log, epoch: i32, rounds: usize) -> usize {
             compression: Compression::of(codec),
             ..BatchOptions::default()
         });
+
         for index in 0..1 + rng.below(20) {
             let value: Vec<u8> = (0..rng.below(300)).map(|_| rng.below(20) as u8).collect();
             let key = format!("key-{round}-{index}");
@@ -125,6 +127,7 @@ fn fill(log: &mut Log, epoch: i32, rounds: usize) -> usize {
             builder.append(at, (index % 3 != 2).then_some(key.as_bytes()), value, &headers);
             count += 1;
         }
+
         let context = AppendContext::client(LeaderEpoch(epoch), NOW);
         log.append_as_leader(&mut builder.build(), &context).unwrap();
         if transactional && rng.below(2) == 0 {
@@ -134,6 +137,7 @@ fn fill(log: &mut Log, epoch: i32, rounds: usize) -> usize {
             log.append_as_leader(&mut bytes, &context).unwrap();
         }
     }
+
     count
 }
 
@@ -142,11 +146,13 @@ fn lines(log: &Log, committed_only: bool) -> Vec<String> {
     let hash = |bytes: Option<&[u8]>| {
         bytes.map_or("null".to_owned(), |bytes| format!("{:x}", crc32c(bytes)))
     };
+
     let mut lines = Vec::new();
     let mut from = log.log_start_offset();
     let end = log.log_end_offset();
     let upper = if committed_only { log.last_stable_offset(end) } else { end };
     let aborted = log.aborted_transactions(from, upper).unwrap();
+
     while let Some(slice) = log.read(from, 100_000, true, upper).unwrap() {
         let mut bytes = vec![0; slice.len as usize];
         slice.file.read_at(&mut bytes, slice.position).unwrap();
@@ -162,6 +168,7 @@ fn lines(log: &Log, committed_only: bool) -> Vec<String> {
             if batch.is_control() || gone {
                 continue;
             }
+
             let mut space = Vec::new();
             for record in batch.records(&mut Scratch::new(), &mut space, 1 << 24).unwrap() {
                 let record = record.unwrap();
@@ -170,12 +177,14 @@ fn lines(log: &Log, committed_only: bool) -> Vec<String> {
             }
         }
     }
+
     lines
 }
 
 #[test]
 fn kafka_dump_log_finds_nothing_wrong() {
     let Some(jars) = jars() else { return };
+
     let folder = TempDir::new("log-dump");
     let disk = Arc::new(StdDisk(folder.to_path_buf()));
     let mut log = Log::create(disk.clone(), "dump-0", config(), Some(Uuid(12345)), NOW).unwrap();
@@ -184,6 +193,7 @@ fn kafka_dump_log_finds_nothing_wrong() {
     let count = count + fill(&mut log, 4, 100);
     log.close().unwrap();
     assert!(log.segment_count() > 5);
+
     let paths: Vec<String> = disk
         .list("dump-0")
         .unwrap()
@@ -196,6 +206,7 @@ fn kafka_dump_log_finds_nothing_wrong() {
         let wanted = |path: &&String| kinds.iter().any(|kind| path.ends_with(kind));
         paths.iter().filter(wanted).cloned().collect::<Vec<_>>().join(",")
     };
+
     let (logs, errors) =
         run(&jars, &[tool, "--deep-iteration", "--print-data-log", "--files", &of(&[".log"])]);
     quiet(&errors);
@@ -203,6 +214,7 @@ fn kafka_dump_log_finds_nothing_wrong() {
     let records = logs.lines().filter(|line| line.starts_with("| offset:"));
     let data = records.filter(|line| !line.contains("endTxnMarker")).count();
     assert_eq!(data, count, "records that the tool has seen");
+
     let indexes = of(&[".index", ".timeindex", ".txnindex", ".snapshot"]);
     let found = java(&jars, &[tool, "--files", &indexes]);
     for bad in [
@@ -220,6 +232,7 @@ fn kafka_dump_log_finds_nothing_wrong() {
     let aborted = log.aborted_transactions(Offset(0), log.log_end_offset()).unwrap().len();
     assert_eq!(found.lines().filter(|line| line.contains("lastStableOffset")).count(), aborted);
     assert_eq!(found.matches("producerId: 5001 producerEpoch: 0").count(), log.segment_count());
+
     let only = of(&[".index", ".timeindex"]);
     let (sane, errors) = run(&jars, &[tool, "--index-sanity-check", "--files", &only]);
     let passed = sane.lines().filter(|line| line.ends_with("passed sanity check.")).count();

@@ -117,6 +117,7 @@ fn d11_missing_and_garbage_files_are_built_again() {
     let recovery_point = log.recovery_point();
     assert_eq!(recovery_point, log.log_end_offset());
     assert!(log.segment_count() > 4);
+
     for kind in KINDS {
         let victims: Vec<String> =
             files(&disk).into_iter().filter(|name| name.ends_with(kind)).collect();
@@ -133,6 +134,7 @@ fn d11_missing_and_garbage_files_are_built_again() {
                 if shorter && how != "from the start" {
                     continue;
                 }
+
                 let copy = disk.fork();
                 victims.iter().for_each(|name| damage(&copy, &format!("{DIR}/{name}")));
                 let (log, _) = open(&copy, small(), context);
@@ -157,6 +159,7 @@ fn a_failed_lookup_leaves_no_partial_index() {
     let expected = answers(&log);
     let end = log.log_end_offset();
     log.close().unwrap();
+
     let mut failed = 0;
     for (without_index, after) in
         [false, true].into_iter().flat_map(|it| (0..12).map(move |after| (it, after)))
@@ -166,6 +169,7 @@ fn a_failed_lookup_leaves_no_partial_index() {
             copy.remove_file("t-0/00000000000000000000.index").unwrap();
         }
         let (log, _) = open(&copy, config.clone(), OpenContext::clean(NOW));
+
         let error = std::io::ErrorKind::WouldBlock;
         copy.inject(Fault {
             kind: FaultKind::Read,
@@ -182,6 +186,7 @@ fn a_failed_lookup_leaves_no_partial_index() {
             }
             Err(error) => panic!("{error}"),
         }
+
         copy.heal();
         assert_eq!(
             answers(&log),
@@ -189,6 +194,7 @@ fn a_failed_lookup_leaves_no_partial_index() {
             "without an index: {without_index}, after {after} reads"
         );
     }
+
     assert!(failed > 5, "{failed}");
 }
 
@@ -276,6 +282,7 @@ fn leftovers_of_interrupted_operations_are_swept() {
     let expected = answers(&log);
     log.close().unwrap();
     let bases: Vec<i64> = log.segment_bases().map(|base| base.0).collect();
+
     let touch =
         |name: &str| disk.open(&format!("{DIR}/{name}"), OpenMode::Create).map(|_| ()).unwrap();
     touch("00000000000000000500.index");
@@ -283,6 +290,7 @@ fn leftovers_of_interrupted_operations_are_swept() {
     touch("00000000000000000007.timeindex.cleaned");
     touch("leader-epoch-checkpoint.tmp");
     touch("00000000000000000000-0000000000.checkpoint.deleted");
+
     // Simulate a finished compaction by merging the second and third segments into one file.
     let read = |base: i64| {
         let path = format!("{DIR}/{base:020}.log");
@@ -290,14 +298,17 @@ fn leftovers_of_interrupted_operations_are_swept() {
     };
     let both = [read(bases[1]), read(bases[2])].concat();
     let swap = format!("{DIR}/{:020}.log.swap", bases[1]);
+
     // Remove the leftover `.cleaned` file. Otherwise recovery would treat the compaction as
     // unfinished and discard the `.swap` segment.
     disk.remove_file(&format!("{DIR}/00000000000000000007.timeindex.cleaned")).unwrap();
     disk.open(&swap, OpenMode::Create).unwrap().write_at(&both, 0).unwrap();
+
     let (log, report) = open(&disk, small(), OpenContext::clean(NOW));
     assert_eq!(answers(&log), expected);
     assert_eq!(log.segment_count(), bases.len() - 1);
     assert!(report.swept.len() >= 4, "{report:?}");
+
     let odd = |name: &&String| {
         name.contains(".swap") || name.ends_with(".deleted") || name.ends_with(".tmp")
     };

@@ -58,6 +58,7 @@ impl Stage {
     fn run(&mut self, line: &str) -> Vec<String> {
         let words: Vec<&str> = line.split_whitespace().collect();
         let arguments = &words[1..];
+
         match words[0] {
             "config" => self.configure(arguments),
             "create" => {
@@ -113,6 +114,7 @@ impl Stage {
             "show" => return vec![self.state(), format!("files: {}", files(&self.disk).join(" "))],
             other => panic!("no such command: {other}"),
         }
+
         Vec::new()
     }
 
@@ -139,6 +141,7 @@ impl Stage {
                 text.split('/').map(|part| part.parse().expect("a number")).collect();
             (parts[0], parts[1] as i16, parts[2] as i32)
         });
+
         let at = number(words, "at", NOW);
         let spec = Spec {
             count: words[0].parse().expect("a count"),
@@ -153,6 +156,7 @@ impl Stage {
             transaction_version: -1,
             now_ms: number(words, "now", at),
         };
+
         let before = self.log().segment_count();
         let said = match self.log().append_as_leader(&mut spec.bytes(), &context) {
             Ok(Append::Appended(place)) => {

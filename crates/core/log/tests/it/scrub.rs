@@ -215,6 +215,7 @@ fn d12_a_range_of_several_batches_is_repaired_in_parts() {
 fn batches_of_another_size_replace_the_segment_whenever_the_node_crashes() {
     let all = usual();
     let size = all[0].len();
+
     for parts in [vec![vec![all[4].clone()]], vec![vec![batch(6, 200)], vec![all[3].clone()]]] {
         let mut expected = all.clone();
         expected.splice(2..4, parts.concat().into_iter().filter(|batch| *batch != all[4]));
@@ -224,6 +225,7 @@ fn batches_of_another_size_replace_the_segment_whenever_the_node_crashes() {
             overwrite(&disk, 2 * size + 5..3 * size + 20);
             overwrite(&disk, 8 * size + 70..8 * size + 80);
             assert_eq!(scrub(&mut log), [(6, 12), (24, 27)]);
+
             disk.fail_after_changes(changes);
             let is_done = parts.iter().all(|part| {
                 let repair = log.plan_repair(log.damage()[0].offsets.start).unwrap();
@@ -235,6 +237,7 @@ fn batches_of_another_size_replace_the_segment_whenever_the_node_crashes() {
                 assert_eq!(consume(&mut log, 500, ReadMode::MayWait), (expected, Vec::new()));
                 break;
             }
+
             disk.power_loss(changes);
             let (mut log, _) = open(&disk, small(), OpenContext::unclean(Offset(72), true, NOW));
             let (served, _) = consume(&mut log, 500, ReadMode::MayWait);

@@ -97,6 +97,7 @@ fn r6_five_batches_survive_every_kind_of_restart() {
     }
     sync(&mut log, &disk, SyncKind::Checkpoint);
     let end = log.log_end_offset();
+
     let check = |log: &mut Log, what: &str| {
         for index in 15..20 {
             let first = i64::from(index) * 4;
@@ -109,19 +110,24 @@ fn r6_five_batches_survive_every_kind_of_restart() {
         assert!(matches!(error, ProducerError::OutOfOrderSequence { .. }), "{what}");
         assert_eq!(log.log_end_offset(), end);
     };
+
     check(&mut log, "running");
+
     let crashed = disk.fork();
     let (mut other, _) = open(&crashed, small(), OpenContext::unclean(Offset(0), false, NOW));
     check(&mut other, "killed");
+
     let crashed = disk.fork();
     crashed.power_loss(5);
     let (mut other, _) = open(&crashed, small(), OpenContext::unclean(end, true, NOW));
     check(&mut other, "power lost");
+
     log.close().unwrap();
     drop(log);
     let (mut log, report) = open(&disk, small(), OpenContext::clean(NOW));
     assert!(report.is_quiet());
     check(&mut log, "stopped in order");
+
     for name in files(&disk).iter().filter(|name| name.ends_with(".snapshot")) {
         flip(&disk, &format!("{DIR}/{name}"), 9);
     }

@@ -217,6 +217,7 @@ impl Watch {
                 self.loose.insert(name.clone());
             }
         }
+
         Ok(())
     }
 
@@ -471,6 +472,7 @@ fn d16_the_rules_find_wrong_orders() {
     let (mut watch, whole) = journal();
     let journal = one_group(&whole, |pair| matches!(&pair[0], Replaces(bases) if bases.len() > 1));
     let noted = one_group(&whole, |pair| is_note(&pair[1]));
+
     // Remove the initial compacted-offset file, so that one from an earlier compaction cannot
     // satisfy the ordering rule.
     let with_note = watch.clone();
@@ -480,6 +482,7 @@ fn d16_the_rules_find_wrong_orders() {
         watch.clone().watch(planted).err()
     };
     assert_eq!((objection(&journal), objection(&noted)), (None, None));
+
     let (swap, deleted, gets_name) = (to(Stage::Swap), to(Stage::Deleted), to(Stage::Final));
     let names_after = |at: usize| at + first(&journal[at..], |event| *event == SyncNames);
     let mut planted = vec![
@@ -515,6 +518,7 @@ fn d16_the_rules_find_wrong_orders() {
             moved(&journal, |event| matches!(event, Remove(_)), first(&journal, &gets_name))
         }),
     ];
+
     let bases = journal
         .iter()
         .find_map(|event| if let Replaces(bases) = event { Some(bases) } else { None });
@@ -526,6 +530,7 @@ fn d16_the_rules_find_wrong_orders() {
             )
     };
     planted.push(("the newest goes first", moved(&journal, of_newest, first(&journal, &deleted))));
+
     for (at, event) in journal.iter().enumerate() {
         if matches!(event, Sync(name) if name.ends_with(".cleaned")) {
             planted.push(("a new file is not synced", without(&journal, at)));
@@ -535,6 +540,7 @@ fn d16_the_rules_find_wrong_orders() {
             planted.push(("one that went is not synced", without(&journal, at)));
         }
     }
+
     assert!(planted.len() > 14, "{}", planted.len());
     for (what, planted) in planted {
         assert!(objection(&planted).is_some(), "{what}: {planted:#?}");
@@ -564,28 +570,34 @@ fn d16_startup_resumes_a_swap_in_a_safe_order() {
         let recovery_point = log.recovery_point();
         drop(log);
         disk.process_crash();
+
         let mut watch = Watch::new(&disk);
         let recorder = Recorder::new(&disk);
         let context = OpenContext::unclean(recovery_point, false, NOW);
         let (mut log, _) = Log::open(Arc::new(recorder.clone()), DIR, config(), &context).unwrap();
         durable(&mut log, &disk);
         recorder.taken();
+
         disk.fail_after_changes(changes);
         let finished = compact_recorded(&mut log, &recorder, checkpoint).is_ok();
         watch.watch(&recorder.taken()).unwrap();
+
         drop(log);
         disk.process_crash();
         watch.is_start = true;
         watch.ends = ends(&disk);
         went_on += usize::from(files(&disk).iter().any(|name| name.ends_with(".swap")));
+
         let (log, report) = Log::open(Arc::new(recorder.clone()), DIR, config(), &context).unwrap();
         let what = format!("{changes} changes, {report:?}");
         watch.watch(&recorder.taken()).unwrap_or_else(|why| panic!("{why}, {what}"));
         drop(log);
+
         if finished {
             break;
         }
     }
+
     assert!(went_on > 10, "{went_on} starts had a replacement to finish");
 }
 
@@ -600,12 +612,14 @@ fn d16_two_crashes_leave_the_same_table() {
             let (mut log, checkpoint) = prepared(&disk);
             let expected = table(&log);
             let recovery_point = log.recovery_point();
+
             disk.fail_after_changes(changes);
             let finished = compact(&mut log, &disk, Some(checkpoint), LIMITS, 10_000).is_ok();
             drop(log);
             disk.process_crash();
             (disk, expected, recovery_point, finished)
         };
+
         let (disk, _, _, finished) = prepared_disk();
         if finished {
             break;
@@ -613,12 +627,14 @@ fn d16_two_crashes_leave_the_same_table() {
         if !files(&disk).iter().any(|name| name.ends_with(".swap")) {
             continue;
         }
+
         swaps += 1;
         for seed in 0..24 {
             let (disk, expected, recovery_point, _) = prepared_disk();
             disk.fail_after_changes(seed % 12);
             let context = OpenContext::unclean(recovery_point, false, NOW);
             let _ = Log::open(Arc::new(disk.clone()), DIR, config(), &context);
+
             disk.power_loss(seed);
             let context = OpenContext::unclean(recovery_point, true, NOW);
             let (log, report) = open(&disk, config(), context);
@@ -630,5 +646,6 @@ fn d16_two_crashes_leave_the_same_table() {
             );
         }
     }
+
     assert!(swaps > 10, "{swaps} crash points with a replacement under way");
 }

@@ -268,16 +268,19 @@ fn an_epoch_without_records_is_known_and_costs_no_write() {
     let zero = LeaderEpoch(0);
     let one = LeaderEpoch(1);
     let two = LeaderEpoch(2);
+
     let disk = MemDisk::new();
     let mut log = create(&disk, small());
     log.assign_epoch(zero);
     append(&mut log, records(2));
     log.close().unwrap();
+
     log.assign_epoch(one);
     assert_eq!(log.end_offset_for_epoch(zero), Some((zero, Offset(2))));
     assert_eq!(log.end_offset_for_epoch(one), Some((one, Offset(2))));
     assert!(!log.is_dirty(SyncKind::Checkpoint), "ten thousand logs may begin an epoch at once");
     log.close().unwrap();
+
     let (mut log, _) = open(&disk, small(), OpenContext::clean(NOW));
     log.assign_epoch(two);
     assert_eq!(
@@ -286,9 +289,11 @@ fn an_epoch_without_records_is_known_and_costs_no_write() {
         "it had no records, and ended where it began"
     );
     assert!(!log.is_dirty(SyncKind::Checkpoint));
+
     let context = headwater_log::AppendContext::client(two, NOW);
     log.append_as_leader(&mut records(2).bytes(), &context).unwrap();
     sync(&mut log, &disk, SyncKind::Checkpoint);
+
     disk.power_loss(1);
     let (log, _) = open(&disk, small(), OpenContext::unclean(Offset(4), true, NOW));
     assert_eq!(log.end_offset_for_epoch(zero), Some((zero, Offset(2))));
@@ -324,6 +329,7 @@ fn retention_by_time_size_and_start() {
     }
     let segments = log.segment_count();
     assert!(segments >= 5);
+
     let all = log.log_end_offset();
     let with = |log: &mut headwater_log::Log, retention_ms, retention_bytes| {
         log.set_config(LogConfig { retention_ms, retention_bytes, ..log.config().clone() });
@@ -332,21 +338,26 @@ fn retention_by_time_size_and_start() {
     assert_eq!(with(&mut log, -1, -1), None);
     assert_eq!(with(&mut log, 0, -1).unwrap().0, segments, "the active one too");
     assert!(with(&mut log, 5_000, -1).unwrap().0 < segments);
+
     let size = log.size_bytes().unwrap() as i64;
     assert_eq!(with(&mut log, -1, size), None);
     let (count, _) = with(&mut log, -1, size / 2).unwrap();
     assert_eq!(log.delete_segments(count, NOW).unwrap().segments, 0, "nothing is durable");
+
     sync(&mut log, &disk, SyncKind::Data);
     let removal = log.delete_segments(count, NOW).unwrap();
     assert_eq!(removal.segments, count);
     removal.rename(&disk).unwrap();
     assert!(log.size_bytes().unwrap() as i64 >= size / 2);
     assert!(files(&disk).iter().any(|name| name.ends_with(".deleted")));
+
     removal.remove(&disk).unwrap();
     assert!(!files(&disk).iter().any(|name| name.ends_with(".deleted")));
+
     log.increase_log_start_offset(all).unwrap();
     let (count, reason) = with(&mut log, -1, -1).unwrap();
     assert_eq!((count, reason), (log.segment_count() - 1, headwater_log::Reason::Start));
+
     log.close().unwrap();
     drop(log);
     let context = OpenContext { log_start_offset: all, ..OpenContext::clean(NOW) };

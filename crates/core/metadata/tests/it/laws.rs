@@ -200,6 +200,7 @@ fn u3_records_that_do_not_fit_are_refused() {
             .into(),
     ]);
     let before = image.clone();
+
     let change = |broker_id, broker_epoch, fenced| {
         let default = BrokerRegistrationChangeRecord::default();
         MetadataRecord::from(BrokerRegistrationChangeRecord {
@@ -224,6 +225,7 @@ fn u3_records_that_do_not_fit_are_refused() {
         directories: vec![Uuid(300), Uuid(301)],
         ..PartitionRecord::default()
     };
+
     let wrong = [
         topic("a", 2),
         topic("b", 1),
@@ -247,6 +249,7 @@ fn u3_records_that_do_not_fit_are_refused() {
         level("metadata.version", 6),
         EndTransactionRecord {}.into(),
     ];
+
     for record in wrong {
         let mut changes = Changes::default();
         assert!(image.replay(&record, &mut changes).is_err(), "{record:?}");

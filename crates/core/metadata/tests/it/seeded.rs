@@ -112,6 +112,7 @@ impl Existing {
         if self.topics.is_empty() {
             return NoOpRecord {}.into();
         }
+
         let index = random.below(self.topics.len() as u64) as usize;
         let (_, topic_id, partitions) = &mut self.topics[index];
         if !partitions.is_empty() && random.below(3) > 0 {
@@ -133,6 +134,7 @@ impl Existing {
             }
             .into();
         }
+
         let partition_id = random.below(6) as i32;
         if !partitions.contains(&partition_id) {
             partitions.push(partition_id);
@@ -192,6 +194,7 @@ impl Existing {
             }
             .into();
         };
+
         match random.below(5) {
             0 => {
                 self.brokers.retain(|(broker, _)| *broker != id);
@@ -214,6 +217,7 @@ impl Existing {
     fn other_record(&mut self, random: &mut Seeded) -> MetadataRecord {
         let user = format!("user{}", random.below(4));
         let mechanism = 1 + random.below(2) as i8;
+
         match random.below(11) {
             0 => {
                 let id = self.fresh();

@@ -42,6 +42,7 @@ fn a_change_of_one_partition_copies_little() {
     let began = Instant::now();
     let mut image = large();
     println!("{} partitions replayed in {:?}", TOPICS * PARTITIONS.unsigned_abs(), began.elapsed());
+
     let change = PartitionChangeRecord {
         partition_id: 77,
         topic_id: Uuid(50 << 96),
@@ -55,6 +56,7 @@ fn a_change_of_one_partition_copies_little() {
         value: Some("1".to_owned()),
     };
     let records: [MetadataRecord; 2] = [change.into(), config.into()];
+
     let mut fastest = Duration::MAX;
     let mut kept = Vec::new();
     for _ in 0..50 {
@@ -63,12 +65,15 @@ fn a_change_of_one_partition_copies_little() {
         records.iter().for_each(|record| delta.replay(record).expect("valid"));
         let (next, changes) = delta.apply(Provenance::default());
         fastest = fastest.min(began.elapsed());
+
         assert_eq!((changes.partitions.len(), changes.configs.len()), (1, 1));
         // Keep the older metadata images alive, as slow readers would.
         kept.push(std::mem::replace(&mut image, next));
     }
+
     println!("one partition and one key changed in {fastest:?}");
     assert!(fastest < Duration::from_millis(2), "{fastest:?}");
+
     let epochs = |image: &Image| {
         let partition = image
             .topics

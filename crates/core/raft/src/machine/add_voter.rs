@@ -40,6 +40,7 @@ impl<L: RaftLog> Raft<L> {
     ) -> Result<Stage, VoterChangeError> {
         let key = ReplicaKey::new(NodeId(request.voter_id), request.voter_directory_id);
         self.check_change_request("Add", request.cluster_id.as_deref(), key)?;
+
         let endpoints = listeners!(request.listeners => Endpoint);
         let listener = &self.config.listener;
         let address = Endpoint::address_on(&endpoints, listener).ok_or_else(|| {
@@ -48,6 +49,7 @@ impl<L: RaftLog> Raft<L> {
             );
             VoterChangeError(ErrorCode::InvalidRequest, why)
         })?;
+
         self.check_no_change_pending()?;
         self.check_dynamic("adding")?;
         if self.voters().get(key.node_id).is_some() {
@@ -57,6 +59,7 @@ impl<L: RaftLog> Raft<L> {
                 format!("The voter id for {key} is already part of the set of voters {voters}.");
             return Err(VoterChangeError(ErrorCode::DuplicateVoter, why));
         }
+
         let lately_ms = self.now.monotonic_ms - self.config.timeouts.fetch_ms;
         let replica = self.leader().and_then(|leader| leader.replicas.of(key));
         if !replica.is_some_and(|replica| {
@@ -64,11 +67,13 @@ impl<L: RaftLog> Raft<L> {
         }) {
             return Err(aborted(ErrorCode::RequestTimedOut, key, "it is lagging behind"));
         }
+
         let question = ApiVersionsRequest {
             client_software_name: "headwater".to_owned(),
             client_software_version: env!("CARGO_PKG_VERSION").to_owned(),
         };
         self.send(address, Purpose::Versions(ticket), question);
+
         let voter = VoterNode { key, endpoints, min_kraft_version: 0, max_kraft_version: 0 };
         Ok(Stage::Checking { voter, waits_for_commit: request.ack_when_committed })
     }

@@ -22,12 +22,14 @@ impl<L: RaftLog> Raft<L> {
         if self.leader().is_none_or(|leader| now_ms < leader.announce_at_ms) {
             return;
         }
+
         let mut silent = self.other_voters();
         let State::Leader(leader) = &mut self.state else { return };
         leader.announce_at_ms = now_ms + interval_ms;
         silent.retain(|(voter, _)| {
             leader.replicas.of(*voter).is_none_or(|it| it.heard_at_ms + interval_ms <= now_ms)
         });
+
         for (voter, address) in silent {
             let partition = PartitionData {
                 partition_index: 0,

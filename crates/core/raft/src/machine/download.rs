@@ -60,6 +60,7 @@ impl<L: RaftLog> Raft<L> {
         mut response: FetchSnapshotResponse,
     ) -> Result<(), FetchFailure> {
         check_error(response.error_code)?;
+
         let misfit = || FetchFailure::Retriable("a piece of a snapshot does not fit".to_owned());
         let piece = response
             .topics
@@ -72,12 +73,14 @@ impl<L: RaftLog> Raft<L> {
             &told!(response, piece.current_leader),
             if is_gone { 0 } else { piece.error_code },
         )?;
+
         // Abandon the download if the leader has deleted the snapshot; the next Fetch response
         // names its newer one.
         let Some(Download { id, position }) = self.fetcher.download.take().filter(|_| !is_gone)
         else {
             return Ok(());
         };
+
         let Records::Bytes(bytes) = piece.unaligned_records else { return Err(misfit()) };
         let end = position + bytes.len() as u64;
         let size = u64::try_from(piece.size).unwrap_or(0);
@@ -88,6 +91,7 @@ impl<L: RaftLog> Raft<L> {
         {
             return Err(misfit());
         }
+
         let is_last = end == size;
         if is_last {
             self.fetcher.pause_until(NEVER);

@@ -139,6 +139,7 @@ impl<L: RaftLog> Raft<L> {
                 }
             }
         }
+
         if let State::Prospective(ballot) | State::Candidate(ballot) = &mut self.state {
             ballot.open.remove(&voter);
             ballot.granted.extend(is_granted.then_some(voter));

@@ -28,10 +28,12 @@ pub(super) struct Resigned {
 impl<L: RaftLog> Raft<L> {
     pub(super) fn resign(&mut self) {
         let Some(leader) = self.leader() else { return };
+
         let mut successors = self.other_voters();
         successors.sort_by_key(|(voter, _)| {
             Reverse(leader.replicas.of(*voter).map(|it| (it.log_end_offset, it.heard_at_ms)))
         });
+
         let keys = || successors.iter().map(|(key, _)| *key);
         let candidate = |key: ReplicaKey| ReplicaInfo {
             candidate_id: key.node_id.0,
@@ -52,6 +54,7 @@ impl<L: RaftLog> Raft<L> {
             }],
             leader_endpoints: listeners!(self.leader_endpoints => LeaderEndpoint),
         };
+
         self.enter(State::Resigned(Resigned {
             reachable: keys().map(|key| key.node_id).collect(),
         }));

@@ -61,6 +61,7 @@ impl<L: RaftLog> Raft<L> {
                 );
             }
         };
+
         let mut partition = PartitionData::default();
         match self.note_fetch(request, asked) {
             Ok(FetchPosition::Valid) => return self.park(ticket, listener, request, asked),
@@ -74,6 +75,7 @@ impl<L: RaftLog> Raft<L> {
             }
             Err(error) => partition = refusal(error),
         }
+
         self.answer(ticket, self.fetch_response(listener, partition));
     }
 
@@ -88,6 +90,7 @@ impl<L: RaftLog> Raft<L> {
             return Err(ErrorCode::InvalidRequest);
         }
         self.check_leader(asked.current_leader_epoch)?;
+
         // Take the larger of the two replica id fields, because the Fetch version determines which
         // one is set.
         let node_id = NodeId(request.replica_id.max(request.replica_state.replica_id));
@@ -97,6 +100,7 @@ impl<L: RaftLog> Raft<L> {
             self.actions.push_back(Action::Warn(why));
             return Err(ErrorCode::UnknownServerError);
         }
+
         let offset = Offset(asked.fetch_offset);
         let end = self.log.end();
         let snapshots: Vec<_> = self.log.snapshots().iter().map(|info| info.id).collect();
@@ -105,6 +109,7 @@ impl<L: RaftLog> Raft<L> {
             LeaderLog { start: self.log.start_offset(), end, snapshots: &snapshots, end_of_epoch };
         let position =
             log.position(LogEnd { offset, epoch: LeaderEpoch(asked.last_fetched_epoch) });
+
         let counts = self.counts_for_commit(&position);
         let key = ReplicaKey::new(node_id, asked.replica_directory_id);
         if let State::Leader(leader) = &mut self.state
@@ -114,6 +119,7 @@ impl<L: RaftLog> Raft<L> {
         {
             replica.fetched(offset, end.offset, self.now.wall_ms);
         }
+
         Ok(position)
     }
 
@@ -207,6 +213,7 @@ impl<L: RaftLog> Raft<L> {
             records: Records::Bytes(Vec::new()),
             ..partition
         };
+
         let endpoint = |(host, port): (&str, u16)| NodeEndpoint {
             node_id: told.leader_id,
             host: host.to_owned(),
@@ -219,6 +226,7 @@ impl<L: RaftLog> Raft<L> {
             partitions: vec![partition],
         };
         let node_endpoints = told.address.map(endpoint).into_iter().collect();
+
         FetchResponse { responses: vec![topic], node_endpoints, ..FetchResponse::default() }
     }
 }

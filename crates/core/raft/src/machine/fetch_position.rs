@@ -35,6 +35,7 @@ impl LeaderLog<'_> {
     pub(super) fn position(&self, asked: LogEnd) -> FetchPosition {
         let earliest = self.snapshots.first().copied();
         let latest = self.snapshots.last().copied();
+
         if asked.offset == Offset::ZERO {
             // Send a replica with an empty log the latest snapshot, which is smaller than the log
             // that it covers. Skip the bootstrap checkpoint, which has no records.
@@ -43,12 +44,14 @@ impl LeaderLog<'_> {
                 _ => FetchPosition::Valid,
             };
         }
+
         if let (Some(earliest), Some(latest)) = (earliest, latest) {
             let is_other_start = asked.offset == self.start && asked.epoch != earliest.epoch;
             if asked.offset < self.start || is_other_start || asked.epoch < earliest.epoch {
                 return FetchPosition::Snapshot(latest);
             }
         }
+
         let end = match ((self.end_of_epoch)(asked.epoch), earliest) {
             // If the requested epoch ends where the earliest snapshot ends, report that snapshot's
             // epoch, the oldest one that the log knows.
@@ -60,6 +63,7 @@ impl LeaderLog<'_> {
             (Some(end), _) => end,
             (None, _) => self.end,
         };
+
         if end.epoch == asked.epoch && end.offset >= asked.offset {
             FetchPosition::Valid
         } else {

@@ -38,6 +38,7 @@ impl<L: RaftLog> Raft<L> {
                 );
             }
         };
+
         let mut response = self.snapshot_response(listener, topic, asked.partition);
         let partition = &mut response.topics[0].partitions[0];
         if topic != METADATA_TOPIC || asked.partition != 0 {
@@ -45,6 +46,7 @@ impl<L: RaftLog> Raft<L> {
             partition.current_leader = LeaderIdAndEpoch::default();
             return self.answer(ticket, response);
         }
+
         let (SnapshotInfo { id, size_bytes, .. }, position) = match self.find_piece(asked) {
             Ok(piece) => piece,
             Err(error) => {
@@ -52,10 +54,12 @@ impl<L: RaftLog> Raft<L> {
                 return self.answer(ticket, response);
             }
         };
+
         if let State::Leader(leader) = &mut self.state {
             let key = ReplicaKey::new(NodeId(request.replica_id), asked.replica_directory_id);
             leader.replicas.heard(key, &self.history.latest().voters, self.now.monotonic_ms);
         }
+
         partition.snapshot_id =
             response::SnapshotId { end_offset: id.end_offset.0, epoch: id.epoch.0 };
         (partition.size, partition.position) = (size_bytes.cast_signed(), asked.position);

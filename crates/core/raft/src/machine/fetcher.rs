@@ -160,6 +160,7 @@ impl<L: RaftLog> Raft<L> {
         let local = self.config.local.key;
         let end = self.log.end();
         let timeouts = self.config.timeouts;
+
         // Sending a high watermark of −1 makes the leader respond immediately.
         let knows = matches!(
             &self.state,
@@ -180,6 +181,7 @@ impl<L: RaftLog> Raft<L> {
             topic_id: Uuid::METADATA_TOPIC,
             partitions: vec![partition],
         };
+
         FetchRequest {
             cluster_id: Some(self.config.cluster_id.clone()),
             replica_state: ReplicaState { replica_id: local.node_id.0, ..ReplicaState::default() },
@@ -203,10 +205,12 @@ impl<L: RaftLog> Raft<L> {
             Err(NoResponse::Refused) => Err(FetchFailure::NoLeader),
             _ => Err(FetchFailure::Lost),
         };
+
         let Err(miss) = outcome else {
             self.fetcher.failures = 0;
             return;
         };
+
         let asked_leader = self.leader_address().as_ref() == Some(asked);
         match (miss, &mut self.state) {
             (FetchFailure::Outdated, _) => return,
@@ -218,6 +222,7 @@ impl<L: RaftLog> Raft<L> {
             (FetchFailure::Retriable(why), _) => self.actions.push_back(Action::Warn(why)),
             (FetchFailure::Fatal(why), _) => self.actions.push_back(Action::Fail(why)),
         }
+
         let fetcher = &mut self.fetcher;
         fetcher.asks_others = asked_leader;
         fetcher.turn = fetcher.turn.wrapping_add(usize::from(!asked_leader));
@@ -250,11 +255,13 @@ impl<L: RaftLog> Raft<L> {
 
     fn on_fetched(&mut self, response: &FetchResponse) -> Result<(), FetchFailure> {
         check_error(response.error_code)?;
+
         let partition = only(&response.responses).and_then(|topic| only(&topic.partitions));
         let partition = partition.ok_or_else(|| {
             FetchFailure::Retriable("a Fetch response names no partition".to_owned())
         })?;
         self.check_fetched_from(&told!(response, partition.current_leader), partition.error_code)?;
+
         let (diverging, snapshot) = (&partition.diverging_epoch, &partition.snapshot_id);
         if diverging.epoch >= 0 {
             return self.truncate(LogEnd {
@@ -268,11 +275,13 @@ impl<L: RaftLog> Raft<L> {
                 epoch: LeaderEpoch(snapshot.epoch),
             });
         }
+
         if let Records::Bytes(bytes) = &partition.records
             && !bytes.is_empty()
         {
             self.append_fetched(bytes)?;
         }
+
         // Adopt the leader's high watermark only after a fetch without divergence, which shows that
         // the local log is a prefix of the leader's.
         if let State::Follower(follower) = &mut self.state

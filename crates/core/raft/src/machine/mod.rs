@@ -118,6 +118,7 @@ impl<L: RaftLog> Raft<L> {
         self.now = now;
         let first_action = self.actions.len();
         let high_watermark = self.high_watermark;
+
         match event {
             Event::Time => self.on_time(),
             Event::Request { ticket, listener, request } => {
@@ -136,6 +137,7 @@ impl<L: RaftLog> Raft<L> {
             Event::SnapshotInstalled(header) => self.on_snapshot_installed(header),
             Event::Shutdown => self.on_shutdown(),
         }
+
         self.assert_invariants(high_watermark);
         if self.election == self.persisted {
             self.proceed();

@@ -164,6 +164,7 @@ impl<L: RaftLog> Raft<L> {
             self.is_superseded = true;
             return false;
         }
+
         let leader = Some(NodeId(told.leader_id)).filter(|id| id.0 >= 0 && *id != self.local_id());
         // An observer advances to a later epoch only if that epoch has a known leader. Otherwise it
         // could be stuck, unable to fetch, in an epoch that never elects one.
@@ -172,9 +173,11 @@ impl<L: RaftLog> Raft<L> {
         if is_later {
             self.enter_epoch(LeaderEpoch(told.epoch));
         }
+
         let Some(leader) = leader.filter(|_| told.epoch == self.election.epoch.0) else {
             return is_later;
         };
+
         let is_new = self.election.leader_id.is_none();
         let has_moved = |(host, port)| {
             self.leader_endpoints.iter().all(|it| it.host != host || it.port != port)
@@ -187,6 +190,7 @@ impl<L: RaftLog> Raft<L> {
                 told.address.map(|(host, port)| Endpoint { name, host: host.to_owned(), port });
             self.follow(leader, endpoint.into_iter().collect());
         }
+
         is_new
     }
 

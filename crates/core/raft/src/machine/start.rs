@@ -67,6 +67,7 @@ impl<L: RaftLog> Raft<L> {
             if last_epoch > persisted.epoch { ElectionState::of(last_epoch) } else { persisted };
         let in_snapshot =
             log.snapshots().last().map_or(Offset::ZERO, |latest| latest.id.end_offset);
+
         let mut raft = Raft {
             config,
             history,
@@ -90,6 +91,7 @@ impl<L: RaftLog> Raft<L> {
             actions: VecDeque::new(),
             log,
         };
+
         raft.check_start()?;
         if !raft.is_only_voter() {
             raft.resume();

@@ -127,6 +127,7 @@ impl<L: RaftLog> Raft<L> {
     fn update_voter(&mut self, request: &UpdateRaftVoterRequest) -> Result<(), ErrorCode> {
         self.check_cluster(request.cluster_id.as_deref())?;
         self.check_leader(request.current_leader_epoch)?;
+
         let voter = VoterNode {
             key: ReplicaKey::new(NodeId(request.voter_id), request.voter_directory_id),
             endpoints: listeners!(request.listeners => Endpoint),
@@ -142,12 +143,14 @@ impl<L: RaftLog> Raft<L> {
         {
             return Err(ErrorCode::InvalidRequest);
         }
+
         self.check_no_change_pending().map_err(|refusal| refusal.0)?;
         let entry = self
             .voters()
             .iter()
             .find(|entry| entry.key.names(voter.key))
             .ok_or(ErrorCode::VoterNotFound)?;
+
         let is_news = !entry.is_same(&voter);
         match &mut self.state {
             State::Leader(leader) if version == KRaftVersion::V0 => {

@@ -89,6 +89,7 @@ fn the_first_batch_of_a_leader_is_byte_for_byte_kafkas() {
     {
         let expected = kafka_batch(name);
         let view = BatchView::parse(&expected).expect("a batch");
+
         let mut voter = local();
         if version == KRaftVersion::V0 {
             voter.key.directory_id = Uuid::ZERO;
@@ -103,10 +104,12 @@ fn the_first_batch_of_a_leader_is_byte_for_byte_kafkas() {
         let now = Now { wall_ms: view.base_timestamp, ..Now::default() };
         let mut raft = Raft::start(Config::new(local(), String::new()), log, history, None, now)
             .expect("starts");
+
         raft.step(now, Event::Time);
         assert!(raft.log().entries.is_empty(), "the epoch is on disk before its first record");
         raft.step(now, Event::ElectionStatePersisted);
         assert_eq!(*raft.log().entries[0].bytes, *expected, "{name}");
+
         let records = control::decode_batch(&view).expect("control records");
         let one = vec![NodeId(1)];
         let expected = ControlRecord::LeaderChange {

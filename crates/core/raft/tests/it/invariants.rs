@@ -156,9 +156,11 @@ impl InvariantChecker {
                 .filter(|((of, key), to)| *of == epoch.0 && **to == id && voters.contains(*key));
             let granted: BTreeSet<NodeId> = votes.map(|((_, key), _)| key.node_id).collect();
             self.require(voters.is_majority(&granted), "ElectedByMajority");
+
             let last = self.committed.iter().rfind(|(_, then)| *then < epoch);
             self.require(last.is_none_or(|(entry, _)| raft.log().has(entry)), "LeaderCompleteness");
         }
+
         if raft.is_established_leader() {
             let committed = &raft.membership_at(raft.high_watermark()).voters;
             let lacks =
@@ -168,6 +170,7 @@ impl InvariantChecker {
                 "OneVoterChange",
             );
         }
+
         if self.committed.last().is_some_and(|(_, then)| *then > epoch) {
             let since_ms =
                 (*self.deposed_at_ms.entry(epoch).or_insert(now_ms)).max(node.frozen_until_ms);

@@ -37,6 +37,7 @@ fn run(command: &str, world: &mut World) {
     let mut words = command.split_whitespace();
     let name = words.next().expect("a command");
     let numbers: Vec<usize> = words.filter_map(|word| word.parse().ok()).collect();
+
     match (name, numbers.as_slice()) {
         ("static", &[voters, nodes]) => *world = new_world(KRaftVersion::V0, voters, nodes),
         ("dynamic", &[voters, nodes]) => *world = new_world(KRaftVersion::V1, voters, nodes),

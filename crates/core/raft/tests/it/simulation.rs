@@ -25,6 +25,7 @@ fn play(seed: u64, planted: PlantedBug, is_traced: bool) -> World {
     let nodes = voters + random.below(3) as usize;
     let mut world = World::new(seed, version, voters, nodes, planted);
     world.trace = is_traced.then(Vec::new);
+
     let mut pick = |of: &[u64]| of[random.below(of.len() as u64) as usize];
     world.weather = FaultProfile {
         network_ms: pick(&[0, 5, 40]),
@@ -32,6 +33,7 @@ fn play(seed: u64, planted: PlantedBug, is_traced: bool) -> World {
         loses_one_message_in: pick(&[0, 0, 20]),
         restarts_at_one_action_in: pick(&[0, 0, 300, 30]),
     };
+
     // Replacing a disk must leave a majority, so it is never combined with removing voters.
     let replaces_disk = version == KRaftVersion::V1 && voters >= 3 && pick(&[0, 0, 1]) == 1;
     for (id, node) in world.nodes.iter_mut().enumerate() {
@@ -40,6 +42,7 @@ fn play(seed: u64, planted: PlantedBug, is_traced: bool) -> World {
         node.config.is_controller = id <= voters;
         node.config.auto_join = replaces_disk && id < voters;
     }
+
     (0..nodes).for_each(|id| world.start(id));
     for _ in 0..40 {
         let ms = pick(&[0, 2, 10, 40, 150, 300]);
@@ -57,6 +60,7 @@ fn disturb(world: &mut World, replaces_disk: bool) {
     let victim = if world.random.one_in(2) { leader } else { any };
     let choice = world.random.below(24);
     world.say(victim, || format!("disturbance {choice}, with {any} and {other}"));
+
     match choice {
         0 | 1 => world.kill(victim, choice == 0),
         2 => world.step(victim, Event::Shutdown),
@@ -82,6 +86,7 @@ fn disturb(world: &mut World, replaces_disk: bool) {
         20 if world.random.one_in(4) => world.nodes[victim].log_mut().is_full ^= true,
         _ => {}
     }
+
     // Propose a record on each of the two nodes that considers itself the leader, even if it has
     // already been replaced.
     for id in [leader, other] {
@@ -95,6 +100,7 @@ fn converge(world: &mut World) {
     world.cuts.clear();
     world.weather = FaultProfile::default();
     let committed = world.ledger.committed.len();
+
     for _ in 0..100 {
         for id in 0..world.nodes.len() {
             world.nodes[id].log_mut().is_full = false;
@@ -103,6 +109,7 @@ fn converge(world: &mut World) {
         let leader = world.leader();
         leader.into_iter().for_each(|leader| world.propose(leader));
         world.run(100);
+
         let end = world
             .ledger
             .committed
@@ -120,6 +127,7 @@ fn converge(world: &mut World) {
             return;
         }
     }
+
     world.ledger.require(false, "Converges");
 }
 

@@ -115,6 +115,7 @@ impl World {
         let first = VoterSet::new((0..voters).map(|id| voter(id, u128::from(!is_static))));
         let servers =
             (0..nodes).map(|id| HostPort { host: "host".to_owned(), port: 9000 + id as u16 });
+
         let node = |id| Node {
             config: Config {
                 bootstrap_servers: servers.clone().collect(),
@@ -136,6 +137,7 @@ impl World {
             asked: BTreeMap::new(),
             download: Vec::new(),
         };
+
         Self {
             now_ms: 0,
             random: Random::new(seed),
@@ -347,10 +349,12 @@ impl World {
     ) {
         let now = self.now();
         let Some(raft) = &mut self.nodes[id].raft else { return };
+
         let before = (raft.role(), raft.election());
         if let Err(error) = call(raft, now) {
             self.say(id, || format!("refuses: {error:?}"));
         }
+
         // Record the node's newly committed records before its actions run: they count even if it
         // crashes before sending anything.
         self.ledger.check_commits(&self.nodes, id);
@@ -362,12 +366,14 @@ impl World {
             self.carry_out(id, action);
         }
         self.ledger.check(&mut self.nodes, id, &self.static_voters, self.now_ms);
+
         let node = &mut self.nodes[id];
         let Some(raft) = &node.raft else { return };
         node.deadline_ms = raft.deadline_ms().unwrap_or(i64::MAX);
         let role = raft.role();
         let election = raft.election();
         let is_stopped = raft.is_stopped();
+
         if (role, election) != before {
             let vote = election.voted.filter(|_| role == Role::Unattached);
             self.say(id, || {
@@ -386,6 +392,7 @@ impl World {
         let now = self.now();
         let node = &mut self.nodes[id];
         let raft = node.raft.as_mut().expect("runs");
+
         match action {
             Action::PersistElectionState(state) => {
                 let before = node.election.replace(state);
@@ -485,6 +492,7 @@ impl World {
             (None, Response::RemoveRaftVoter(it)) => (it.error_code, it.error_message),
             (None, other) => panic!("no caller waits for {other:?}"),
         };
+
         self.say(id, || {
             format!(
                 "answers {} {}",

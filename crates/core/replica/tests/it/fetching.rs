@@ -69,6 +69,7 @@ fn play(seed: u64) {
     let mut fetcher = Fetcher::new(BACKOFF_MS);
     let (mut followed, mut ends) = (BTreeMap::new(), BTreeMap::new());
     let (mut now_ms, mut answers) = (0, 0);
+
     for _ in 0..300 {
         now_ms += random.below(40) as u64;
         let partition = id(random.below(5) as i32);
@@ -81,6 +82,7 @@ fn play(seed: u64) {
             2 => *ends.entry(partition).or_insert(0) += 1,
             _ => {}
         }
+
         fetcher.assign(&followed);
         let ready = fetcher.ready(now_ms);
         let wanted: BTreeMap<_, _> = ready
@@ -90,6 +92,7 @@ fn play(seed: u64) {
             assert!(wanted.is_empty(), "seed {seed}: it does not ask for what it wants");
             continue;
         };
+
         if random.below(12) == 0 {
             sessions.open.clear();
         }
@@ -108,6 +111,7 @@ fn play(seed: u64) {
             }
         }
     }
+
     assert!(answers > 50, "seed {seed}: only {answers} answers");
 }
 

@@ -48,6 +48,7 @@ fn run(leader: &mut Leader, command: &str, arguments: &[&str]) -> String {
         replicas,
         isr: nodes(isr),
     };
+
     match (command, arguments) {
         ("append", [end, held @ ..]) => {
             let held = held.first().unwrap_or(end);

@@ -113,6 +113,7 @@ impl World {
             min_insync: random.below(3) + 1,
             planted,
         };
+
         world.elect(&mut random);
         for _ in 0..6 {
             // Each phase uses its own random weights for the kinds of events.
@@ -122,7 +123,9 @@ impl World {
                 world.step(kinds[random.below(kinds.len())], random.of(&all), &mut random)?;
             }
         }
+
         world.converge(&all)?;
+
         if world.min_insync < all.len() {
             all.remove(&NodeId(world.newest().leader.0 % 3 + 1));
         }
@@ -151,7 +154,9 @@ impl World {
             }
             _ => {}
         }
+
         self.advance(id)?;
+
         let has_all = |node: &Node| {
             self.committed.last().is_none_or(|last| {
                 node.log[..node.synced].get(self.committed.len() - 1) == Some(last)
@@ -283,11 +288,13 @@ impl World {
         };
         let fetch =
             Fetch { from: id, to: known.leader, epoch: known.registration.leader_epoch, progress };
+
         let ours = follower.end_of_epoch(fetch.epoch);
         let Some(high_watermark) = self.leader_for(fetch).map(|leader| leader.high_watermark())
         else {
             return;
         };
+
         self.sync(id);
         let theirs = self.nodes[&fetch.to].end_of_epoch(ours.epoch);
         if theirs.epoch != ours.epoch || theirs.offset < ours.offset {

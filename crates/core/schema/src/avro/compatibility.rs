@@ -101,6 +101,7 @@ impl<'a> Comparison<'a> {
     ) -> Result<Findings, Exhausted> {
         let reader = &self.reader.nodes[reader_id];
         let writer = &self.writer.nodes[writer_id];
+
         let mut findings = Findings::new();
         match (&reader.shape, &writer.shape) {
             (Shape::Union(candidates), Shape::Union(branches)) => {
@@ -140,6 +141,7 @@ impl<'a> Comparison<'a> {
             (Shape::Primitive(reader), Shape::Primitive(writer)) if reads(*reader, *writer) => {}
             _ => findings.push(self.keep(type_mismatch(reader, writer, place))?),
         }
+
         Ok(findings)
     }
 
@@ -233,6 +235,7 @@ impl<'a> Comparison<'a> {
             self.budget.spend_on_text(name.len())?;
             matches.extend(writer.field(name));
         }
+
         let is_enum_with_default =
             matches!(self.reader.nodes[field.node].shape, Shape::Enum { default: Some(_), .. });
         let finding = match matches[..] {
@@ -253,6 +256,7 @@ impl<'a> Comparison<'a> {
             [] => missing_default(&self.writer.nodes[writer_id], place),
             [first, second, ..] => ambiguous_field(first, second, place),
         };
+
         Ok(vec![self.keep(finding)?])
     }
 
@@ -291,6 +295,7 @@ impl<'a> Comparison<'a> {
             }
             _ => None,
         };
+
         finding.map(|finding| self.keep(finding)).transpose()
     }
 }
@@ -339,12 +344,14 @@ fn missing_branch(
     if let Some(cause) = cause.filter(|cause| cause.kind == KIND) {
         return Incompatibility { path: place.path.to_owned(), ..cause.clone() };
     }
+
     let subject = place.subject();
     let theirs = writer.describe();
     let problem = format!(
         "{subject} has a union in the {READER} schema with no branch that reads {theirs} of the \
          {WRITER} schema"
     );
+
     match cause {
         Some(cause) => Incompatibility::new(
             KIND,

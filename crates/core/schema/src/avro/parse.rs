@@ -97,6 +97,7 @@ impl Parser {
                 )));
             }
         };
+
         let shape = match required(object, "A type", "type", "a string", Value::as_str)? {
             kind @ ("record" | "error" | "enum" | "fixed") => {
                 return self.named(kind, object, namespace);
@@ -112,6 +113,7 @@ impl Parser {
                 None => return self.type_by_name(name, namespace),
             },
         };
+
         Ok(self.add(shape, properties(object, |name| TYPE_ATTRIBUTES.contains(&name))))
     }
 
@@ -185,9 +187,11 @@ impl Parser {
         namespace: &str,
     ) -> Result<NodeId, SchemaError> {
         let (owner, naming) = self.naming(kind, object, namespace)?;
+
         let id = self.declare(&naming.name);
         let is_first = self.undefined.remove(&id);
         self.open.extend(is_first.then_some(id));
+
         let shape = match kind {
             "enum" => enumeration(object, &owner)?,
             "fixed" => {
@@ -200,6 +204,7 @@ impl Parser {
             TYPE_ATTRIBUTES.contains(&name) || kind == "enum" && name == "default"
         });
         let node = Node { shape, naming: Some(naming), properties };
+
         if is_first {
             self.open.pop();
             self.nodes[id] = node;

@@ -45,6 +45,7 @@ impl<'a> Printer<'a> {
         if depth > MAX_DEPTH {
             return Err(too_deep());
         }
+
         let node = &self.schema.nodes[id];
         let mut members = vec![("type", node.shape.type_name().into())];
         let mut namespace = enclosing;
@@ -54,6 +55,7 @@ impl<'a> Printer<'a> {
             }
             namespace = self.naming(naming, enclosing, &mut members);
         }
+
         match &node.shape {
             Shape::Primitive(primitive) if node.properties.is_empty() => {
                 return Ok(primitive.name().into());
@@ -87,6 +89,7 @@ impl<'a> Printer<'a> {
             }
             Shape::Fixed(size) => members.push(("size", Value::Number(size.to_string()))),
         }
+
         self.properties(&node.properties, logical_attributes(node), &mut members);
         if let Some(naming) = &node.naming {
             self.type_aliases(naming, &mut members);
@@ -170,6 +173,7 @@ impl<'a> Printer<'a> {
             value.sort();
             value
         };
+
         let shape = &self.schema.nodes[id].shape;
         match (default, shape) {
             (_, Shape::Union(branches)) => self.normalized_default(default, *branches.first()?),

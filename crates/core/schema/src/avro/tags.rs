@@ -19,6 +19,7 @@ pub(crate) fn walk_entities(
         Value::Object(object) => object,
         _ => return Ok(()),
     };
+
     let name = match (object.get_str("type"), object.get_str("name")) {
         (Some("record" | "error"), Some(name)) => {
             Name::new(name, object.get_str("namespace").unwrap_or(namespace))
@@ -28,8 +29,10 @@ pub(crate) fn walk_entities(
             return inner.map_or(Ok(()), |inner| walk_entities(walk, inner, namespace));
         }
     };
+
     let path = walk.join(name.namespace(), name.simple())?;
     walk.visit_object(EntityType::Record, Some(&path), &[name.simple()], object);
+
     let Some(Value::Array(fields)) = object.get_mut("fields") else { return Ok(()) };
     for field in fields {
         let Value::Object(field) = field else { continue };
@@ -41,5 +44,6 @@ pub(crate) fn walk_entities(
             .get_mut("type")
             .map_or(Ok(()), |inner| walk_entities(walk, inner, name.namespace()))?;
     }
+
     Ok(())
 }

@@ -52,6 +52,7 @@ pub(super) fn convert(cell: &str, field: FieldInfo, separator: DecimalSeparator)
             other => return Ok(other.unwrap_or_else(|| cell.into())),
         }
     }
+
     // Parse a JSON object even for a scalar field, because it may be a union value wrapped in its
     // branch name.
     if types.intersects(Types::ARRAY | Types::OBJECT) && text.starts_with(['[', '{'])
@@ -59,12 +60,14 @@ pub(super) fn convert(cell: &str, field: FieldInfo, separator: DecimalSeparator)
     {
         return parse(text);
     }
+
     if types.intersects(Types::NUMBER)
         && let Some(number) = read_number(text, types, separator)?
     {
         field.time.map_or(Ok(()), |time| time.check_number(&number))?;
         return Ok(json_number(&number));
     }
+
     Ok(match text.to_ascii_lowercase().as_str() {
         "true" | "1" if types.intersects(Types::BOOLEAN) => Value::Bool(true),
         "false" | "0" if types.intersects(Types::BOOLEAN) => Value::Bool(false),
@@ -78,6 +81,7 @@ fn read_number(text: &str, types: Types, separator: DecimalSeparator) -> Walked<
     let is_integer = !types.intersects(Types::FRACTION);
     let with_point = || normalize(text, '.', ',');
     let with_comma = || normalize(text, ',', '.');
+
     let readings = match separator {
         _ if !text.contains(['.', ',']) => (with_point(), None),
         DecimalSeparator::AssumedPoint if text.contains(',') => match with_point() {
@@ -100,6 +104,7 @@ fn read_number(text: &str, types: Types, separator: DecimalSeparator) -> Walked<
         }
         DecimalSeparator::Comma => (None, with_comma()),
     };
+
     let number = match readings {
         (Some(point), Some(comma)) => {
             let [point, comma] = [&point, &comma].map(|it| {
@@ -113,6 +118,7 @@ fn read_number(text: &str, types: Types, separator: DecimalSeparator) -> Walked<
         }
         (point, comma) => point.or(comma),
     };
+
     if is_integer
         && number.as_ref().is_some_and(|it| {
             it.contains("E+") && Decimal::parse(it).is_some_and(|it| it.exponent > 0)
@@ -152,6 +158,7 @@ impl TimeField {
         let Some(number) = Decimal::parse_integer::<i64>(text).map(i128::from) else {
             return Ok(());
         };
+
         let problem = match self {
             Self::Date => {
                 match time::print_date(number)
@@ -186,6 +193,7 @@ impl TimeField {
                 )
             }
         };
+
         Err(ambiguous(format_args!("the number {number} {problem}")))
     }
 }

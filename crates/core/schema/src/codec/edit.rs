@@ -16,6 +16,7 @@ impl RecordCodec {
     pub fn edit(&self, original: &[u8], text: &str, out: &mut Vec<u8>) -> Result<(), RecordError> {
         let mut edited = Vec::new();
         self.from_json(text, &mut edited)?;
+
         let finish = |stop: Stop| stop.finish(self.kind());
         match &self.model {
             Model::Json(_) => out.extend(edited),
@@ -30,6 +31,7 @@ impl RecordCodec {
                         "it has a value that JSON cannot represent, which an edit would change",
                     )));
                 }
+
                 let old = self.standard_json(original)?;
                 let new = self.standard_json(&edited)?;
                 parse(text)
@@ -49,6 +51,7 @@ impl RecordCodec {
                 );
             }
         }
+
         Ok(())
     }
 

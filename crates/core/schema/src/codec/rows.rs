@@ -82,6 +82,7 @@ impl RecordCodec {
             return Err(above_limit(format_args!("it has more than {MAX_COLUMNS} columns"))
                 .finish(self.kind()));
         }
+
         let mut targets = Vec::new();
         for (column, name) in columns.iter().enumerate() {
             let name = name.as_ref().trim_start_matches('\u{feff}').trim();
@@ -93,6 +94,7 @@ impl RecordCodec {
                     .map_err(|stop| stop.finish(self.kind()))?;
             }
         }
+
         // Require at least one column name to match a schema field. Otherwise a JSON Schema that
         // allows additional properties would accept a data row as the header row.
         let declared = fields.names(root);
@@ -105,6 +107,7 @@ impl RecordCodec {
             );
             return Err(stop(problem).finish(self.kind()));
         }
+
         Ok(RowEncoder {
             codec: self.clone(),
             columns: columns.len(),
@@ -145,11 +148,13 @@ fn add_column(
         stop(format_args!("the column matches no field; the schema has {}", list(&names)))
             .in_field(path)
     })?;
+
     let position = targets.iter().position(|target| target.name == name).unwrap_or_else(|| {
         targets.push(Target { name: name.to_owned(), field, column: None, nested: Vec::new() });
         targets.len() - 1
     });
     let target = &mut targets[position];
+
     let result = match (rest, field.owner) {
         _ if target.column.is_some() || rest.is_none() && !target.nested.is_empty() => {
             Err(stop("two columns are for this field"))

@@ -191,9 +191,11 @@ impl<'a> Subschema<'_, 'a> {
                 Shape::Anything
             }
         };
+
         for annotation in [self.at.draft.id_keyword(), "title", "description"] {
             self.string(annotation);
         }
+
         Ok(Node {
             shape,
             // In the newer JSON Schema drafts, treat `"default": null` as no default, as Confluent
@@ -219,6 +221,7 @@ impl<'a> Subschema<'_, 'a> {
                 return Ok(parts);
             }
         }
+
         if self.is_modern() {
             // In the newer JSON Schema drafts, validate `$defs` even if nothing refers to them, as
             // Confluent does.
@@ -229,6 +232,7 @@ impl<'a> Subschema<'_, 'a> {
                 parts.push(self.reference(reference)?);
             }
         }
+
         if let Some(values) = self.read("enum", "an array", Value::as_array) {
             parts.push(Shape::Enum(
                 values.iter().map(|value| self.graph.key(value)).collect::<Result<_, _>>()?,
@@ -237,6 +241,7 @@ impl<'a> Subschema<'_, 'a> {
         if let Some(value) = self.get("const").filter(|_| self.at.draft > Draft::V4) {
             parts.push(Shape::Const(self.graph.key(value)?));
         }
+
         for combinator in [Combinator::All, Combinator::Any, Combinator::One] {
             parts.extend(self.combination(combinator)?);
         }
@@ -246,6 +251,7 @@ impl<'a> Subschema<'_, 'a> {
         {
             parts.push(Shape::Conditional);
         }
+
         self.typed_parts(&mut parts);
         Ok(parts)
     }
@@ -404,6 +410,7 @@ impl<'a> Subschema<'_, 'a> {
 
     fn object_rules(&mut self) -> ObjectRules {
         self.schema("propertyNames");
+
         let required = self.read("required", "an array of strings", as_strings).unwrap_or_default();
         let mut rules = ObjectRules {
             properties: self.schema_map("properties"),
@@ -415,6 +422,7 @@ impl<'a> Subschema<'_, 'a> {
             count: self.counts("minProperties", "maxProperties"),
         };
         rules.pattern_properties.keys().for_each(|pattern| self.check_pattern(pattern));
+
         let keywords: &[&str] = if self.is_modern() {
             &["dependentRequired", "dependentSchemas"]
         } else {
@@ -431,6 +439,7 @@ impl<'a> Subschema<'_, 'a> {
                 }
             }
         }
+
         rules
     }
 
@@ -449,11 +458,13 @@ impl<'a> Subschema<'_, 'a> {
         } else {
             (self.schema("items"), Vec::new(), self.additional("additionalItems"))
         };
+
         let mut contains = Bounds::default();
         if self.schema("contains").is_some() && self.is_modern() {
             contains = self.counts("minContains", "maxContains");
             contains.min.get_or_insert(1.0);
         }
+
         let is_unique = self.boolean("uniqueItems").unwrap_or(false);
         ArrayRules {
             items,

@@ -53,6 +53,7 @@ fn walk(root: &Value, node: &Value, outliner: &mut Outliner) -> Option<Value> {
                 .chain(types(schema).map(|name| empty(name, schema)))
                 .min_by_key(|it| *it == Value::Null)
         };
+
         let given = ["const", "default"].into_iter().filter_map(|keyword| schema.get(keyword));
         given
             .chain(list(schema, "examples"))

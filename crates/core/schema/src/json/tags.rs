@@ -145,6 +145,7 @@ pub(crate) fn walk_entities(walk: &mut Walk<'_>, root: &mut Value) -> Result<(),
         if is_property {
             walk.visit_object(EntityType::Field, Some(&path.full), &[&path.short], schema);
         }
+
         let kinds = kinds(schema);
         let types = types(schema);
         let typed =
@@ -156,6 +157,7 @@ pub(crate) fn walk_entities(walk: &mut Walk<'_>, root: &mut Value) -> Result<(),
             let listed = Some(object.full.as_str()).filter(|_| !is_property);
             walk.visit_object(EntityType::Record, listed, &[&object.full, &object.short], schema);
         }
+
         let first_child = pending.len();
         for (keyword, value) in schema.iter_mut() {
             let combination =
@@ -206,7 +208,9 @@ pub(crate) fn walk_entities(walk: &mut Walk<'_>, root: &mut Value) -> Result<(),
                 _ => {}
             }
         }
+
         pending[first_child..].reverse();
     }
+
     Ok(())
 }

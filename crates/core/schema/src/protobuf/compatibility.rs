@@ -101,10 +101,12 @@ impl<'a> Comparison<'a> {
         let by_name = lists
             .map(|list| list.iter().map(|it| (it.name.as_str(), it)).collect::<BTreeMap<_, _>>());
         self.budget.spend(lists.reader.len())?;
+
         for (name, writer) in by_name.writer {
             let path = self.path(path, name)?;
             let scopes = scopes.map(|scope| qualify(scope, name));
             self.budget.spend_on_text(scopes.reader.len() + scopes.writer.len())?;
+
             match by_name.reader.get(name) {
                 Some(reader) => self.message(
                     Pair { reader, writer },
@@ -124,6 +126,7 @@ impl<'a> Comparison<'a> {
                 )?,
             }
         }
+
         Ok(())
     }
 
@@ -135,8 +138,10 @@ impl<'a> Comparison<'a> {
     ) -> Result<(), Exhausted> {
         self.budget.descend()?;
         self.budget.spend(field_count(messages.reader) + field_count(messages.writer))?;
+
         let mut fields = messages.map(|message| by_number(&message.fields));
         self.moves_into_oneofs(messages, &mut fields.writer, scopes, path)?;
+
         let reader_oneofs: BTreeMap<_, _> =
             messages.reader.oneofs.iter().map(|it| (&it.name, it)).collect();
         let writer_oneofs: BTreeMap<_, _> =
@@ -146,6 +151,7 @@ impl<'a> Comparison<'a> {
                 self.oneof(Pair { reader, writer }, scopes, path)?;
             }
         }
+
         for number in fields.reader.keys().chain(fields.writer.keys()).collect::<BTreeSet<_>>() {
             let path = self.path(path, number)?;
             match (fields.reader.get(number), fields.writer.get(number)) {
@@ -174,6 +180,7 @@ impl<'a> Comparison<'a> {
                 _ => {}
             }
         }
+
         self.messages(messages.map(|message| message.messages.as_slice()), scopes, path)?;
         self.budget.ascend();
         Ok(())
@@ -191,6 +198,7 @@ impl<'a> Comparison<'a> {
     ) -> Result<(), Exhausted> {
         let in_oneofs: BTreeSet<i32> =
             messages.writer.oneofs.iter().flat_map(|it| &it.fields).map(|it| it.number).collect();
+
         for oneof in &messages.reader.oneofs {
             let (moved, others): (Vec<&Field>, Vec<&Field>) =
                 oneof.fields.iter().partition(|field| independent.remove(&field.number).is_some());
@@ -200,6 +208,7 @@ impl<'a> Comparison<'a> {
                     ([first], Some(second)) => ("FIELD_MOVED_TO_EXISTING_ONEOF", first, second),
                     _ => continue,
                 };
+
             let problem = format!(
                 "The fields {} and {} of {} are in the oneof {} in the {READER} schema, but a \
                  record of the {WRITER} schema can have both",
@@ -212,6 +221,7 @@ impl<'a> Comparison<'a> {
                           numbers for the others";
             self.report(kind, &format!("{path}/{}", oneof.name), problem, remedy)?;
         }
+
         Ok(())
     }
 
@@ -257,6 +267,7 @@ impl<'a> Comparison<'a> {
                 },
             )?;
         let place = Place { fields, scopes, path };
+
         if let (Kind::Scalar(reader), Kind::Scalar(writer)) = (kinds.reader, kinds.writer)
             && let (Some(ours), Some(theirs)) = (fields.reader.label, fields.writer.label)
             && reader == writer
@@ -276,6 +287,7 @@ impl<'a> Comparison<'a> {
                 "Keep the label, or use a new field number",
             );
         }
+
         self.kinds(kinds, place)
     }
 
@@ -314,6 +326,7 @@ impl<'a> Comparison<'a> {
             }
             _ => ("FIELD_KIND_CHANGED", "scalars, messages and maps cannot replace each other"),
         };
+
         let types = place.fields.map(|field| field.field_type.to_string());
         self.budget.spend_on_text(types.reader.len() + types.writer.len())?;
         let problem = format!(
@@ -322,6 +335,7 @@ impl<'a> Comparison<'a> {
             Quoted(&types.reader),
             Quoted(&types.writer),
         );
+
         self.report(
             kind,
             place.path,
@@ -340,6 +354,7 @@ impl<'a> Comparison<'a> {
         if local_names.reader != local_names.writer {
             return Ok(false);
         }
+
         let (Definition::Message(reader), Definition::Message(writer)) =
             (symbols.reader.definition, symbols.writer.definition)
         else {
@@ -352,9 +367,11 @@ impl<'a> Comparison<'a> {
             }
             _ => {}
         }
+
         if let Some(is_compatible) = self.referenced.get(&names) {
             return Ok(*is_compatible);
         }
+
         self.referenced.insert(names, true);
         let before = self.findings.count();
         // Count an extra recursion level, because following a field to its message type takes
@@ -366,6 +383,7 @@ impl<'a> Comparison<'a> {
             &format!("#/{}", local_names.reader.replace('.', "/")),
         )?;
         self.budget.ascend();
+
         let is_compatible = self.findings.count() == before;
         self.referenced.insert(names, is_compatible);
         Ok(is_compatible)

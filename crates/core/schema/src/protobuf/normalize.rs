@@ -89,6 +89,7 @@ impl<'a> Normalizer<'a> {
         self.options(scope, &mut message.options)?;
         self.fields(scope, &mut message.fields)?;
         self.groups(scope, &mut message.groups)?;
+
         message.oneofs.retain(|oneof| !oneof.fields.is_empty());
         for oneof in &mut message.oneofs {
             self.options(scope, &mut oneof.options)?;
@@ -96,6 +97,7 @@ impl<'a> Normalizer<'a> {
             self.groups(scope, &mut oneof.groups)?;
         }
         message.oneofs.sort_by_key(|oneof| oneof.fields[0].number);
+
         for Extensions { ranges, mut options } in take(&mut message.extensions) {
             self.options(scope, &mut options)?;
             // Every extension range gets a copy of the options, so charge the work budget for each.
@@ -113,6 +115,7 @@ impl<'a> Normalizer<'a> {
             message.extensions.extend(ranges.into_iter().map(single));
         }
         message.extensions.sort_by_key(|extensions| extensions.ranges[0].first);
+
         self.extends(scope, &mut message.extends)
     }
 
@@ -281,6 +284,7 @@ fn merge_messages(messages: &[&OptionValue]) -> OptionValue {
             _ => {}
         }
     }
+
     let entries = by_key.into_iter().map(|(key, values)| {
         let is_on_path = values.iter().any(|value| matches!(value, OptionValue::Member(_)));
         let merged = match values[..] {

@@ -162,9 +162,11 @@ impl<'a> Collector<'a> {
                 .extensions
                 .insert(qualify(scope, &field.name), field.label == Some(Label::Repeated));
         }
+
         for enumeration in enums {
             self.add(qualify(scope, &enumeration.name), Definition::Enum)?;
         }
+
         let groups = extends.iter().flat_map(|extend| &extend.groups);
         for message in groups.map(|group| &group.message).chain(messages) {
             let name = qualify(scope, &message.name);
@@ -177,6 +179,7 @@ impl<'a> Collector<'a> {
                 &message.extends,
             )?;
         }
+
         Ok(())
     }
 

@@ -51,6 +51,7 @@ fn visit(
     };
     let is_meta =
         |option: &ProtoOption| option.is_custom && option.name.trim_start_matches('.') == name;
+
     let parts = options
         .iter()
         .filter(|option| is_meta(option))
@@ -59,16 +60,19 @@ fn visit(
         merge_entries(parts.flat_map(|part| {
             if let OptionValue::Map(entries) = part { entries } else { Vec::new() }
         }));
+
     let written = entries.iter().position(|(key, _)| key == TAGS);
     let items = written.map_or(&[][..], |at| entries[at].1.items());
     let tags = items.iter().filter_map(OptionValue::as_text).map(str::to_owned).collect();
     let Some(tags) = walk.visit(Entity { entity_type, path: Some(path), aliases, tags }) else {
         return;
     };
+
     let entry = (!tags.is_empty()).then(|| {
         (TAGS.to_owned(), OptionValue::List(tags.into_iter().map(OptionValue::String).collect()))
     });
     entries.splice(written.map_or(entries.len()..entries.len(), |at| at..at + 1), entry);
+
     let position = options.iter().take_while(|option| !is_meta(option)).count();
     options.retain(|option| !is_meta(option));
     if !entries.is_empty() {

@@ -61,6 +61,7 @@ fn the_deepest_nesting_works_and_deeper_nesting_is_refused() {
         (Json, r#"{"properties":{"a":"#, ["false", "true"], "}}", 2),
         (Protobuf, "message M {", ["optional int32 a = 1;", "optional bytes a = 1;"], "}", 1),
     ];
+
     on_small_stack(move || {
         for (kind, open, centers, close, levels) in cases {
             let text = |count: usize, center| open.repeat(count) + center + &close.repeat(count);
@@ -72,9 +73,11 @@ fn the_deepest_nesting_works_and_deeper_nesting_is_refused() {
             for format in ["resolved", "serialized", "ignore_extensions"] {
                 reader.formatted(format).iter().for_each(|text| _ = accepted(kind, text));
             }
+
             assert_above_limit(kind, &text(MAX_DEPTH / levels + 1, centers[0]));
             assert_above_limit(kind, &text(20_000, centers[0]));
         }
+
         let maps =
             |count: usize| format!("option (a) = {}1{};", "{a:".repeat(count), "}".repeat(count));
         let members =
@@ -150,6 +153,7 @@ fn types_that_double_at_each_level_are_compared_once() {
             &(1..60).fold(record("R0", &format!(r#"{{"name":"x","type":"{leaf}"}}"#)), nest),
         )
     };
+
     let json = |leaf: &str| {
         let level = |at| {
             format!(
@@ -165,6 +169,7 @@ fn types_that_double_at_each_level_are_compared_once() {
             ),
         )
     };
+
     for build in [&avro as &dyn Fn(&str) -> Schema, &json] {
         assert_eq!(reasons(&build("null"), &build("null")), "");
         assert_eq!(build("null").incompatibilities(&build("string")).len(), MAX_INCOMPATIBILITIES);

@@ -29,16 +29,19 @@ fn check_schemas(kind: SchemaType, differences: &mut Vec<String>) -> BTreeMap<St
                 ));
             }
         };
+
         compare("stored", result.as_ref().ok().map(Schema::canonical), row["stored"].as_str());
         let Ok(schema) = &result else { continue };
         let normalized = schema.validate_normalized().ok().map(|()| schema.normalized());
         compare("normalized", normalized.as_deref(), row["normalized"].as_str());
+
         let ours = format!("{:032x}", u128::from_be_bytes(guid(schema.canonical(), &[], &[])));
         compare(
             "GUID",
             Some(&ours),
             row["guid"].as_str().map(|guid| guid.replace('-', "")).as_deref(),
         );
+
         let again = register(kind, schema.canonical(), &[]);
         compare(
             "stored again",
@@ -47,6 +50,7 @@ fn check_schemas(kind: SchemaType, differences: &mut Vec<String>) -> BTreeMap<St
         );
         schemas.insert(row["n"].to_string(), schema.clone());
     }
+
     schemas
 }
 

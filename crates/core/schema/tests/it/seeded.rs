@@ -78,9 +78,11 @@ fn check_json_laws(codec: &RecordCodec, text: &str) -> bool {
 /// Checks the properties that must hold for any schema text. Returns whether the text parses.
 fn check_laws(kind: SchemaType, text: &str, original: &str) -> bool {
     let Ok(schema) = Schema::parse(kind, text, &[]) else { return false };
+
     let tags = schema.tags().unwrap_or_else(|error| panic!("{error}: {text}"));
     let untagged = schema.with_tags(&[], &tags).unwrap_or_else(|error| panic!("{error}: {text}"));
     assert!(untagged.tags().is_ok_and(|left| left.len() < tags.len().max(1)), "{text}");
+
     if let Ok(codec) = schema.codec() {
         for text in [r#"{"a":1,"b":"x"}"#, "{}", "[1.5,null]", r#""a""#] {
             check_json_laws(&codec, text);
@@ -91,6 +93,7 @@ fn check_laws(kind: SchemaType, text: &str, original: &str) -> bool {
             );
         }
     }
+
     let again = Schema::parse(kind, schema.canonical(), &[])
         .unwrap_or_else(|error| panic!("{error}: {text}"));
     // Skip Avro names with a leading dot: as in Java, the stored text drops the dot, which changes
@@ -99,6 +102,7 @@ fn check_laws(kind: SchemaType, text: &str, original: &str) -> bool {
         return true;
     }
     assert_eq!(again.canonical(), schema.canonical(), "{text}");
+
     if let Ok(original) = Schema::parse(kind, original, &[]) {
         assert_eq!(
             again.incompatibilities(&original),
@@ -109,6 +113,7 @@ fn check_laws(kind: SchemaType, text: &str, original: &str) -> bool {
             assert!(!found.message("old", "new").contains(['\u{1}', '\u{2}']), "{text}");
         }
     }
+
     if schema.validate().and(schema.validate_normalized()).is_ok() {
         // As with Confluent, a schema conflicts with itself if an Avro alias names another field of
         // the record, or a Protobuf field number is both inside and outside a oneof.
@@ -118,6 +123,7 @@ fn check_laws(kind: SchemaType, text: &str, original: &str) -> bool {
                 || it.message("new", "old").contains("matches both")),
             "{found:?}: {text}"
         );
+
         let normalized = register(kind, &schema.normalized(), &[])
             .unwrap_or_else(|error| panic!("{error}: {text}"));
         // Exempt Protobuf from this check: its stored form puts `default` and `json_name` last,
@@ -134,6 +140,7 @@ fn check_laws(kind: SchemaType, text: &str, original: &str) -> bool {
             Schema::parse(kind, &formatted, &[]).unwrap_or_else(|error| panic!("{error}: {text}"));
         }
     }
+
     true
 }
 

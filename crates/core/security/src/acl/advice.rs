@@ -83,12 +83,14 @@ mod tests {
             added,
             "kafka-acls --add --allow-principal User:alice --operation Read --topic orders"
         );
+
         let writes =
             command(Rule::NoMatchingAcl, &alice, AclOperation::IdempotentWrite, Resource::Cluster);
         assert_eq!(
             writes,
             "kafka-acls --add --allow-principal User:alice --operation IdempotentWrite --cluster"
         );
+
         let denying = AclBinding {
             pattern: ResourcePattern {
                 resource_type: AclResourceType::Group,

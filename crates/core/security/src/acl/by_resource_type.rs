@@ -29,6 +29,7 @@ impl StandardAuthorizer {
         if self.authorize(acls, client, operation, Resource::Topic(SOME_NAME)).allows() {
             return true;
         }
+
         let concerns = |acl: &&AclBinding| {
             client.is_matched_by(acl)
                 && [operation, AclOperation::All].contains(&acl.entry.operation)
@@ -40,15 +41,18 @@ impl StandardAuthorizer {
             });
             chosen.map(|acl| acl.pattern.name.as_str()).collect::<BTreeSet<_>>()
         };
+
         let denied = names(AclPermissionType::Deny, PatternType::Literal);
         if denied.contains(WILDCARD) {
             return false;
         }
+
         let denied_prefixes = names(AclPermissionType::Deny, PatternType::Prefixed);
         let is_denied = |name: &str| {
             let ends = name.char_indices().map(|(at, c)| at + c.len_utf8());
             ends.map(|end| &name[..end]).any(|start| denied_prefixes.contains(start))
         };
+
         let allowed = names(AclPermissionType::Allow, PatternType::Literal);
         allowed.contains(WILDCARD)
             || allowed.difference(&denied).any(|name| !is_denied(name))

@@ -134,6 +134,7 @@ impl Case {
             user && (entry.host == "*" || entry.host == self.host)
                 && operations.contains(&entry.operation)
         };
+
         let of_resource: Vec<&AclBinding> = self.acls.iter().filter(of_resource).collect();
         let (allow, deny): (Vec<&AclBinding>, Vec<&AclBinding>) = of_resource
             .iter()
@@ -143,6 +144,7 @@ impl Case {
             DescribeConfigs => &[All, DescribeConfigs, AlterConfigs],
             other => &[All, other],
         };
+
         self.user == "root"
             || (of_resource.is_empty() && self.authorizer.0.allow_everyone_if_no_acl_found)
             || (!deny.iter().any(|acl| about(acl, &[All, self.operation]))
@@ -230,6 +232,7 @@ fn questions() {
 fn a_protected_resource_needs_an_acl_that_names_it() {
     use AclPermissionType::{Allow, Deny};
     use PatternType::{Literal, Prefixed};
+
     let protected =
         ProtectedResources::read(|name| name.ends_with(".topics").then_some("_schemas, _sql-*"));
     let rules = StandardAuthorizer(AuthorizerConfig {
@@ -237,6 +240,7 @@ fn a_protected_resource_needs_an_acl_that_names_it() {
         ..Default::default()
     });
     let ann = Principal::user("ann".to_owned());
+
     let acl = |permission_type, pattern_type, name: &str| AclBinding {
         pattern: ResourcePattern {
             resource_type: AclResourceType::Topic,
@@ -250,6 +254,7 @@ fn a_protected_resource_needs_an_acl_that_names_it() {
             permission_type,
         },
     };
+
     let resources = ["_schemas", "_sql-catalog", "_schemas2"].map(Resource::Topic);
     for (acls, expected) in [
         (vec![], [false, false, true]),

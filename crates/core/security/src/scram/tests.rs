@@ -54,23 +54,27 @@ fn log_in(
     else {
         panic!("SCRAM takes two messages");
     };
+
     let answer = String::from_utf8(answer).expect("text");
     let field =
         |key: &str| answer.split(',').find_map(|field| field.strip_prefix(key)).expect("a field");
     let salt = base64::decode(field("s=")).expect("a salt");
     let salted =
         salted_password(mechanism, password, &salt, field("i=").parse().expect("a number"));
+
     let without_proof = format!("c=biws,r={}", field("r="));
     let said = format!("{bare},{answer},{without_proof}");
     let client_key = hmac(mechanism, &salted, b"Client Key");
     let signature = hmac(mechanism, &hash(mechanism, &client_key), said.as_bytes());
     let proof: Vec<u8> = client_key.iter().zip(signature).map(|(key, mask)| key ^ mask).collect();
+
     let last = edit(format!("{without_proof},p={}", base64::encode(&proof)));
     let step = exchange.step(last.as_bytes(), users, [5; 16])?;
     if let Step::Complete { answer, .. } = &step {
         let expected = hmac(mechanism, &hmac(mechanism, &salted, b"Server Key"), said.as_bytes());
         assert_eq!(String::from_utf8_lossy(answer), format!("v={}", base64::encode(&expected)));
     }
+
     Ok(step)
 }
 
@@ -102,6 +106,7 @@ fn s3_only_a_valid_proof_for_this_exchange_is_accepted() {
         let users = user(mechanism, "a,b=c", "secret");
         let right = log_in(mechanism, &users, "a=2Cb=3Dc", "secret", |last| last);
         assert!(matches!(right, Ok(Step::Complete { client, .. }) if client.user == "a,b=c"));
+
         let told = |refused: Result<Step, Refusal>| refused.expect_err("refused").told;
         let wrong = told(log_in(mechanism, &users, "a=2Cb=3Dc", "Secret", |last| last));
         assert_eq!(
@@ -117,6 +122,7 @@ fn s3_only_a_valid_proof_for_this_exchange_is_accepted() {
             wrong,
             "as for a wrong password"
         );
+
         let edits: [fn(String) -> String; 4] = [
             |last| last.replace("r=abc", "r=abd"),
             |last| last.replace(",p=", "0,p="),
@@ -181,6 +187,7 @@ fn plain_compares_user_and_password() {
         Ok(Step::Continue(_)) => panic!("PLAIN is one message"),
         Err(refusal) => refusal.told,
     };
+
     let wrong = "Authentication failed: Invalid username or password";
     for (message, expected) in [
         ("\0alice\0alice-secret", "alice"),

@@ -85,10 +85,12 @@ impl SharePartition {
         if max_records <= 0 || fetch_offset.0 > self.inspect_from().unwrap_or(self.ranges.end()) {
             return Vec::new();
         }
+
         let first_new = self.ranges.end();
         let mut read_end = fetch_offset.0;
         let mut deliverable = 0;
         let mut batch_bounds = Vec::new();
+
         for batch in batches {
             let span = read_end.max(batch.base_offset.0)..batch.last_offset.0 + 1;
             if span.is_empty() {
@@ -106,6 +108,7 @@ impl SharePartition {
                 break;
             }
         }
+
         self.form_in_flight_batches(request, first_new, &batch_bounds);
         self.lock(now, request, fetch_offset.0..read_end, max_records)
     }
@@ -269,6 +272,7 @@ impl SharePartition {
     ) -> Vec<AcquiredRecords> {
         let deadline_ms = now.monotonic_ms.saturating_add(self.config.lock_duration_ms);
         let phase = Phase::Acquired(Lock { member: Arc::clone(&request.member), deadline_ms });
+
         let mut acquired = Vec::<AcquiredRecords>::new();
         let mut count = 0;
         while count < max_records {
@@ -289,6 +293,7 @@ impl SharePartition {
             if selection.throttled && count > 0 {
                 break;
             }
+
             let first_entry = acquired.len();
             for (offsets, delivery_count) in selection.spans {
                 let delivery_count = delivery_count.saturating_add(1);
@@ -311,11 +316,13 @@ impl SharePartition {
                     range.delivery_count = delivery_count;
                 });
             }
+
             if selection.throttled {
                 break;
             }
             span.start = batch.end;
         }
+
         acquired
     }
 

@@ -107,8 +107,10 @@ impl SharePartition {
             expired_locks: 0,
             removed_records: 0,
         };
+
         let mut stored = MergedBatches::of(batches.iter().copied());
         stored.remove_below(start_offset);
+
         for batch in stored.batches() {
             let span = batch.first_offset.0..batch.last_offset.0 + 1;
             let delivery_count = batch.delivery_count.max(0);
@@ -129,9 +131,11 @@ impl SharePartition {
                 // stored. The record may be redelivered late, but never early.
                 _ => released_phase(&config, now, delivery_count),
             };
+
             partition.ranges.push(span.start, Phase::Available, 0);
             partition.ranges.push(span.end, phase, delivery_count);
         }
+
         partition
     }
 

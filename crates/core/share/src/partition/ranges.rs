@@ -301,6 +301,7 @@ impl Ranges {
             "{first}..{} overlaps a range",
             range.end
         );
+
         if let Some(key_hash) = range.key_hash {
             self.keys.insert((key_hash, first));
         }
@@ -316,6 +317,7 @@ impl Ranges {
             Phase::Scheduled { wall_ms } => self.scheduled.insert((wall_ms, first)),
             _ => false,
         };
+
         self.count(&range.phase, range.end - first);
         debug_assert!(
             self.counts.locked + self.counts.dead_letters_due <= self.unfinished(),

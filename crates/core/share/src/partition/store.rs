@@ -244,10 +244,12 @@ impl SharePartition {
         if !self.outbox.state.is_ready() {
             return None;
         }
+
         let transitions = take(&mut self.outbox.state.waiting);
         let mut noted = take(&mut self.outbox.noted);
         let start_offset = Offset(self.ranges.start());
         noted.remove_below(start_offset);
+
         let mut batches = noted.clone();
         let mut finished = self.ranges.counts().finished;
         let spans = transitions.iter().flat_map(|transition| &transition.stored);
@@ -270,8 +272,10 @@ impl SharePartition {
             finished += span.end - span.start;
             batches.merge(finished_batch(&self.config, span, state, range.delivery_count));
         }
+
         self.outbox.state.in_flight = Some(transitions);
         self.outbox.noted_in_flight = noted;
+
         let delivery_complete_count = i32::try_from(finished).unwrap_or(i32::MAX);
         Some(Action::WriteState(StateWrite {
             start_offset,
@@ -287,6 +291,7 @@ impl SharePartition {
         let transitions = self.outbox.state.in_flight.take().expect("a write is in flight");
         let noted = take(&mut self.outbox.noted_in_flight);
         let config = &self.config;
+
         let mut repeated = Transition::default();
         for transition in transitions {
             for span in transition.stored {
@@ -305,6 +310,7 @@ impl SharePartition {
                 .responses
                 .extend(transition.ticket.map(|ticket| Action::Respond(ticket, result)));
         }
+
         if result.is_err() {
             noted.batches().for_each(|batch| self.outbox.noted.merge(batch));
             if self.outbox.state.waiting.iter().all(|transition| transition.ticket.is_none()) {

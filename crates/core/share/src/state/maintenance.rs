@@ -48,6 +48,7 @@ impl Shard {
                 Some(context.config.prune_interval_ms)
             }
         };
+
         decision.independent = decision.records.len();
         decision.soft.push((
             timer,

@@ -71,6 +71,7 @@ impl StateRecord {
                 ShareSnapshotKey { group_id, topic_id, partition }.into()
             }
         };
+
         let value = match &self.change {
             Change::Snapshot(snapshot) => Some(RecordValue::from(ShareSnapshotValue {
                 snapshot_epoch: snapshot.snapshot_epoch,
@@ -91,6 +92,7 @@ impl StateRecord {
             })),
             Change::Tombstone => None,
         };
+
         Ok((key.encode()?, value.map(|value| value.encode(0)).transpose()?))
     }
 
@@ -101,6 +103,7 @@ impl StateRecord {
             Err(FrameError::UnknownKey(_)) => return Ok(None),
             Err(error) => return Err(error),
         };
+
         let change = match value.map(|bytes| RecordValue::decode(key.key(), bytes)).transpose()? {
             Some(RecordValue::ShareSnapshot(value)) => Change::Snapshot(Snapshot {
                 snapshot_epoch: value.snapshot_epoch,
@@ -124,6 +127,7 @@ impl StateRecord {
             None if matches!(key, RecordKey::ShareUpdate(_)) => return Ok(None),
             None => Change::Tombstone,
         };
+
         let (RecordKey::ShareSnapshot(ShareSnapshotKey { group_id, topic_id, partition })
         | RecordKey::ShareUpdate(ShareUpdateKey { group_id, topic_id, partition })) = key;
         let key = SharePartitionKey {

@@ -53,8 +53,10 @@ impl Model {
             dead_letters: random.one_in(2),
             max_unfinished_records: 3 + random.below(40) as u32,
         };
+
         let mut world = World::new(config);
         world.coordinator.config.updates_per_snapshot = random.below(6) as u32;
+
         Self {
             random,
             world,
@@ -77,6 +79,7 @@ impl Model {
 
     fn step(&mut self) {
         let member = *self.random.pick(&MEMBERS);
+
         match self.random.below(100) {
             0..12 => self.append(),
             12..37 => self.fetch(member),
@@ -116,6 +119,7 @@ impl Model {
                 self.records = self.records.split_off(&self.log_start);
             }
         }
+
         self.take_actions();
     }
 
@@ -182,12 +186,14 @@ impl Model {
             self.not_before_ms.get(&offset).is_none_or(|at_ms| *at_ms <= now.monotonic_ms),
             "{offset} backs off"
         );
+
         self.delivered.insert(offset);
         let Some(record) = self.records.get(&offset) else { return };
         assert!(
             !config.deliver_at || record.deliver_at_ms <= Some(now.wall_ms),
             "{offset} is early"
         );
+
         if config.order_by_key && record.key_hash.is_some() {
             let stored = self.world.stored();
             let finished =
@@ -208,6 +214,7 @@ impl Model {
 
     fn acknowledge(&mut self, member: &'static str, with_failures: bool) {
         use AcknowledgeType::{Accept, Gap, Reject, Release, Renew};
+
         let now = self.world.now;
         let mut chosen = Vec::new();
         for (offset, _) in
@@ -224,6 +231,7 @@ impl Model {
             };
             chosen.extend((!with_failures || !self.random.one_in(4)).then_some((*offset, kind)));
         }
+
         let batches = chosen.chunk_by(|a, b| a.0 + 1 == b.0).map(|run| Acknowledgement {
             first_offset: Offset(run[0].0),
             last_offset: Offset(run[run.len() - 1].0),
@@ -231,6 +239,7 @@ impl Model {
         });
         let ticket =
             self.world.partition.acknowledge(now, member, &batches.collect::<Vec<_>>()).unwrap();
+
         for &(offset, kind) in &chosen {
             self.locks.remove(&offset);
             match kind {
@@ -242,6 +251,7 @@ impl Model {
                 _ => {}
             }
         }
+
         chosen.retain(|(_, kind)| *kind != Renew);
         self.waiting.extend(ticket.map(|ticket| (ticket, chosen)));
     }
@@ -299,6 +309,7 @@ impl Model {
         self.records.extend(
             self.world.log.last().unwrap().records.iter().flatten().map(|it| (it.offset.0, *it)),
         );
+
         for _ in 0..5_000 {
             if self.world.partition.stats().start_offset.0 == self.world.log_end
                 && self.write.is_none()
@@ -313,16 +324,19 @@ impl Model {
             self.world.pass(50);
             self.take_actions();
         }
+
         let stats = self.world.partition.stats();
         assert_eq!(
             (stats.start_offset.0, stats.locked_records, stats.finished_records),
             (self.world.log_end, 0, 0)
         );
         assert!(self.waiting.is_empty());
+
         self.world.pass(1_000);
         self.take_actions();
         self.complete_writes(false);
         assert_eq!(self.world.lag(), 0);
+
         for offset in self.records.keys() {
             assert!(self.delivered.contains(offset), "{offset} was never delivered");
             let is_safe = self.accept_sent.contains(offset) || self.dead_letters.contains(offset);

@@ -63,6 +63,7 @@ impl Player {
         let world = &mut self.world;
         let mut output = Vec::new();
         let outcome = |word: &str| (word != "wait").then_some(word == "ok");
+
         match words[..] {
             ["new"] => *self = Self::new(),
             ["set", ref settings @ ..] => settings.iter().for_each(|setting| self.set(setting)),
@@ -136,6 +137,7 @@ impl Player {
             }
             [] => unreachable!(),
         }
+
         self.drive(&mut output);
         output
     }
@@ -185,9 +187,11 @@ impl Player {
                     if ok { world.store(write) } else { Err(ErrorCode::CoordinatorNotAvailable) };
                 world.partition.write_completed(world.now, result);
             }
+
             if let Some(ok) = self.letters.filter(|_| std::mem::take(&mut self.held_letters)) {
                 world.partition.dead_letters_completed(world.now, ok);
             }
+
             match world.partition.next_action() {
                 Some(Action::WriteState(write)) => {
                     let (start, complete) = (write.start_offset, write.delivery_complete_count);

@@ -114,6 +114,7 @@ impl Pattern {
             text.strip_suffix('>').and_then(|text| text.split_once('<')).unwrap_or((text, ""));
         let mut inner = items(inner);
         let mut next = || Box::new(Pattern::parse(inner.next().expect("a type inside brackets")));
+
         match name {
             "DECIMAL" => Pattern::Decimal,
             "ANY" => Pattern::Any,

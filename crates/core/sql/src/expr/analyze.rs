@@ -155,6 +155,7 @@ fn operator(kind: &ExprKind, mut args: Vec<Expr>) -> Result<Expr> {
     let booleans = |args: Vec<Expr>, name| {
         args.into_iter().map(|arg| boolean(arg, name)).collect::<Result<Vec<_>, _>>()
     };
+
     match kind {
         ExprKind::Literal(value) => literal(value),
         ExprKind::Field(name) => field(args.remove(0), name),
@@ -318,6 +319,7 @@ fn comparable(mut args: Vec<Expr>, is_ordered: bool) -> Result<Vec<Expr>> {
             }
         }
     }
+
     let may_have_time = |arg: &Expr| match &arg.op {
         Op::Literal(Literal::String(text)) => temporal::parse_date_with_time(text).is_some(),
         _ => arg.ty == Type::String,
@@ -342,6 +344,7 @@ fn comparable(mut args: Vec<Expr>, is_ordered: bool) -> Result<Vec<Expr>> {
             })?,
         };
     }
+
     if is_ordered && common.is_nested() {
         return Err(Error::new(format!(
             "Values of {common} have no order. Only = and <> compare them."
@@ -352,6 +355,7 @@ fn comparable(mut args: Vec<Expr>, is_ordered: bool) -> Result<Vec<Expr>> {
             cast::parse(text, &common)?;
         }
     }
+
     Ok(args.into_iter().map(|arg| arg.cast(&common)).collect())
 }
 
@@ -367,6 +371,7 @@ fn case(has_operand: bool, mut args: Vec<Expr>) -> Result<Expr> {
         }
     }
     results.push(otherwise);
+
     let mut ty = Type::Null;
     for result in &results {
         let mismatch = || {
@@ -382,6 +387,7 @@ fn case(has_operand: bool, mut args: Vec<Expr>) -> Result<Expr> {
             "All results of CASE are NULL, so it has no type. Use CAST(NULL AS type) for one.",
         ));
     }
+
     let mut tests = if has_operand { comparable(tests, false)? } else { tests }.into_iter();
     let mut args: Vec<Expr> = tests.by_ref().take(usize::from(has_operand)).collect();
     for result in results {
@@ -397,6 +403,7 @@ fn constructor(kind: &ExprKind, args: Vec<Expr>) -> Result<Expr> {
         ))),
         unified => Ok(unified),
     };
+
     match kind {
         ExprKind::Struct(names) => {
             if let Some((_, name)) =

@@ -43,6 +43,7 @@ impl Analyzer<'_> {
         if matches!(function.body, Body::Lambda) {
             return self.lambda_call(function, args);
         }
+
         let (mut typed, mut arguments) = (Vec::new(), Vec::new());
         for (index, arg) in args.iter().enumerate() {
             let unit = match &arg.kind {
@@ -66,10 +67,12 @@ impl Analyzer<'_> {
                 }
                 _ => expr,
             };
+
             let is_text = matches!(expr.op, Op::Literal(Literal::String(_)));
             arguments.push(Argument { ty: expr.ty.clone(), is_unit: unit.is_some(), is_text });
             typed.push(expr);
         }
+
         let (types, mut result) = signature::resolve(function, &arguments)?;
         let typed: Vec<Expr> =
             typed.into_iter().zip(&types).map(|(arg, ty)| arg.cast(ty)).collect();
@@ -77,6 +80,7 @@ impl Analyzer<'_> {
         let in_call =
             |error: Error| Error { message: format!("{name}: {}", error.message), ..error };
         let failed = |error: ValueError| in_call(error.into());
+
         if let Some(result_type) = function.result_type {
             result = result_type(&Call {
                 types: &types,
@@ -86,6 +90,7 @@ impl Analyzer<'_> {
             })
             .map_err(failed)?;
         }
+
         // Prepare the function now and discard the result, to report an invalid pattern or limit
         // before the query starts.
         let call = Call { types: &types, constants: &constants, result: &result, host: self.host };
@@ -94,6 +99,7 @@ impl Analyzer<'_> {
             Body::Aggregate(prepare) => drop(prepare(&call).map_err(failed)?),
             _ => {}
         }
+
         result.check_size().map_err(in_call)?;
         Ok(Expr::new(Op::Call(function.name.to_owned()), result, typed))
     }
@@ -106,6 +112,7 @@ impl Analyzer<'_> {
             Type::Map(key, value) => vec![(**key).clone(), (**value).clone()],
             _ => return Err(misuse()),
         };
+
         let (ty, rest) = match (function.name, &args[1..], item.len()) {
             ("FILTER", [test], _) => {
                 (collection.ty.clone(), vec![boolean(self.lambda(test, &item)?, "FILTER")?])
@@ -134,6 +141,7 @@ impl Analyzer<'_> {
             }
             _ => return Err(misuse()),
         };
+
         ty.check_size()?;
         Ok(Expr::new(Op::Call(function.name.to_owned()), ty, [vec![collection], rest].concat()))
     }

@@ -19,6 +19,7 @@ fn merge(target: &Type, expr: &Expr) -> Option<Type> {
         }
         Some(ty)
     };
+
     match (&expr.op, target, &expr.ty) {
         (Op::Literal(Literal::String(text)), Type::Boolean, _) => {
             cast::parse_boolean(text.trim()).map(|_| Type::Boolean)

@@ -133,6 +133,7 @@ impl Program {
     fn eval_checked(&self, row: &[Value], is_same: fn(&Value, &Value) -> bool) -> Value {
         let mut frame = Frame::default();
         let value = self.root.eval(row, &mut frame);
+
         if let Some(failure) = frame.failure {
             log(&*self.host, format!("{} failed: {failure}", self.text));
         }
@@ -143,6 +144,7 @@ impl Program {
                 self.text
             ));
         }
+
         if frame.has_met_null
             && self.checks_null_rules.load(Ordering::Relaxed)
             && !is_same(
@@ -158,6 +160,7 @@ impl Program {
                 self.text
             ));
         }
+
         value
     }
 
@@ -301,6 +304,7 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
             }
         }
     };
+
     Ok((kind, true))
 }
 
@@ -450,6 +454,7 @@ impl Node {
             let other = other.get(row, frame);
             frame.compare(operator, &first, &other)
         };
+
         match &self.kind {
             Kind::Not => first.as_bool().map(|value| !value),
             Kind::IsNull => Some(first.is_null()),
@@ -521,6 +526,7 @@ impl Node {
         let collection = self.args[0].eval(row, frame);
         let args = &self.args;
         let is_true = |value: Value| value.as_bool() == Some(true);
+
         let value = match (&self.kind, &collection) {
             (Kind::Filter, Value::Array(items)) => Value::array(
                 items.iter().filter(|item| is_true(frame.apply(&args[1], row, &[item]))).cloned(),
@@ -561,6 +567,7 @@ impl Node {
             },
             _ => Value::Null,
         };
+
         if frame.is_exhausted() { Value::Null } else { value }
     }
 }

@@ -24,6 +24,7 @@ pub(super) fn arithmetic(operator: Arithmetic, left: &Value, right: &Value, ty: 
             }
         };
     }
+
     Ok(match (left, right, ty) {
         (Value::Integer(a), Value::Integer(b), _) => Value::Integer(integers!(a, b)),
         (Value::BigInt(a), Value::BigInt(b), _) => Value::BigInt(integers!(a, b)),

@@ -66,6 +66,7 @@ impl Scope {
         if let Some(source) = source {
             self.check_source(source)?;
         }
+
         if let Some(bound) =
             self.entries.iter().find(|it| it.origin == Origin::QueryWindow && it.name == name)
         {
@@ -74,6 +75,7 @@ impl Scope {
         if let Some(merged) = self.merged.iter().rfind(|it| source.is_none() && it.name == name) {
             return Ok(merged);
         }
+
         let visible = || {
             self.entries.iter().filter(|entry| source.is_none_or(|source| entry.source == source))
         };

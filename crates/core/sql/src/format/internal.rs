@@ -77,6 +77,7 @@ pub(crate) fn write_value(value: &Value, out: &mut Vec<u8>) {
         Value::Map(_) => 13,
         Value::Struct(_) => 14,
     });
+
     match value {
         Value::Double(number) => out.extend(number.to_be_bytes()),
         Value::Decimal(number) => {

@@ -330,6 +330,7 @@ impl<'de> Visitor<'de> for Fields<'_> {
         let mut hint = 0;
         row.resize(self.fields.len(), Value::Null);
         let mut exact_matches = FieldSet::default();
+
         while let Some(found) = members.next_key_seed(Member { fields: self.fields, hint })? {
             if found.is_none() && self.refuses_unknown() {
                 return Err(A::Error::custom("It has an unknown field."));
@@ -345,6 +346,7 @@ impl<'de> Visitor<'de> for Fields<'_> {
             if is_exact {
                 exact_matches.insert(index);
             }
+
             let Field { name, ty } = &self.fields[index];
             let seed = Seed { ty, fit: self.fit };
             row[index] = if ty.is_nested() {
@@ -355,6 +357,7 @@ impl<'de> Visitor<'de> for Fields<'_> {
                     .map_err(A::Error::custom)?
             };
         }
+
         Ok(row)
     }
 }

@@ -58,6 +58,7 @@ impl<'a> Search<'a> {
         if !has_decimal(ty) {
             return;
         }
+
         let schema = resolve(self.root, schema);
         match ty {
             Type::Struct(fields) => {

@@ -95,6 +95,7 @@ impl ObjectReader {
         let mut expected = 0;
         let mut nulls = FieldSet::default();
         scanner.consume(b'{')?;
+
         loop {
             scanner.peek()?;
             let found = match self.members.get(expected) {
@@ -106,6 +107,7 @@ impl ObjectReader {
             };
             scanner.consume(b':')?;
             let token = scanner.value()?;
+
             match found {
                 None if self.refuses_unknown => return None,
                 None => {}
@@ -120,6 +122,7 @@ impl ObjectReader {
                     expected = index + 1;
                 }
             }
+
             if scanner.consume(b',').is_none() {
                 scanner.consume(b'}')?;
                 return scanner.peek().is_none().then_some(());

@@ -19,6 +19,7 @@ pub(super) fn to_type(
         if let Some(target) = alias_of(root, schema) {
             return to_type(root, target, expansion);
         }
+
         let names: Vec<&str> = items(schema, "type")
             .iter()
             .map(|it| it.as_str().unwrap_or_default())
@@ -26,6 +27,7 @@ pub(super) fn to_type(
             .collect();
         let name = if let [only] = names[..] { only } else { text(schema, "type") };
         let properties = member(schema, "properties").as_object();
+
         Some(match (name, logical_type(schema), text(schema, "connect.type")) {
             (_, "Date", _) => Type::Date,
             (_, "Time", _) => Type::Time,
@@ -131,6 +133,7 @@ fn keywords(ty: &Type) -> String {
     let logical = |name: &str, base: String| {
         format!(r#"{base},"title":"{CONNECT_TYPES}{name}","connect.version":1"#)
     };
+
     match ty {
         Type::Boolean => r#""type":"boolean""#.to_owned(),
         Type::String | Type::Null => r#""type":"string""#.to_owned(),

@@ -168,6 +168,7 @@ impl<'de> Visitor<'de> for Widener<'_> {
             Type::Null => self.set(Type::Struct(Vec::new())),
             _ => self.set(Type::String),
         }
+
         while let Some(name) = members.next_key::<String>()? {
             let mut ty = &mut Type::String;
             if let Type::Struct(fields) = self.ty
@@ -181,6 +182,7 @@ impl<'de> Visitor<'de> for Widener<'_> {
                 }
                 ty = &mut fields[index].ty;
             }
+
             members.next_value_seed(Widener {
                 ty,
                 depth: self.depth + 1,
@@ -190,6 +192,7 @@ impl<'de> Visitor<'de> for Widener<'_> {
                 self.set(Type::String);
             }
         }
+
         Ok(())
     }
 }

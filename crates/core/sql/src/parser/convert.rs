@@ -31,6 +31,7 @@ fn convert(mut expr: &sql::Expr, depth: usize) -> Result<Expr> {
             "An expression can be at most {MAX_EXPRESSION_DEPTH} operators deep."
         )));
     }
+
     while let sql::Expr::Nested(inner)
     | sql::Expr::UnaryOp { op: UnaryOperator::Plus, expr: inner } = expr
     {
@@ -42,6 +43,7 @@ fn convert(mut expr: &sql::Expr, depth: usize) -> Result<Expr> {
         args.push(convert(operand, depth + 1)?);
     }
     let position = position.or(args.first().map(|first| first.position)).unwrap_or_default();
+
     if matches!(expr, sql::Expr::Case { else_result: None, .. }) {
         args.push(Expr { kind: ExprKind::Literal(Literal::Null), args: Vec::new(), position });
     }
@@ -50,6 +52,7 @@ fn convert(mut expr: &sql::Expr, depth: usize) -> Result<Expr> {
             |arg| Expr { kind: ExprKind::Call("LCASE".to_owned()), args: vec![arg], position };
         args = args.into_iter().map(lower).collect();
     }
+
     let mut converted = Expr { kind, args, position };
     if converted.kind == ExprKind::Compare(Comparison::Distinct) {
         return Ok(distinct(converted, expr, negated));
@@ -111,8 +114,10 @@ fn decompose(expr: &sql::Expr) -> Result<Parts<'_>> {
             ..parts(kind, [])
         }
     };
+
     let negated_if = |negated: bool, parts| Parts { negated, ..parts };
     let distinct = ExprKind::Compare(Comparison::Distinct);
+
     Ok(match expr {
         sql::Expr::Identifier(name) => column(None, name),
         sql::Expr::CompoundIdentifier(names) if names.len() == 2 => {
@@ -180,6 +185,7 @@ fn extension<'a>(prefix: &Ident, value: &'a sql::Expr) -> Result<Parts<'a>> {
     let name = |expr: &sql::Expr| {
         if let sql::Expr::Identifier(name) = expr { Some(name.value.clone()) } else { None }
     };
+
     let found = match form {
         form::CALL => parts(ExprKind::Call(prefix.value.clone()), args),
         form::FIELD => parts(ExprKind::Field(prefix.value.clone()), args),
@@ -206,6 +212,7 @@ fn extension<'a>(prefix: &Ident, value: &'a sql::Expr) -> Result<Parts<'a>> {
         }
         _ => return Err(unsupported()),
     };
+
     Ok(Parts { position: Some(position(prefix.span)), ..found })
 }
 

@@ -129,6 +129,7 @@ impl Cursor<'_, '_> {
             }
             _ => None,
         };
+
         let next = self.peek(0);
         let previous = self.parser.get_current_token();
         if let (None, Some(hint), true) =
@@ -139,6 +140,7 @@ impl Cursor<'_, '_> {
                 format!("Expected {what} after {}.{hint}", previous.token),
             );
         }
+
         let found = match next {
             Token::EOF | Token::SemiColon => "the end of the statement".to_owned(),
             Token::Word(_) | Token::Number(..) | Token::SingleQuotedString(_) => {

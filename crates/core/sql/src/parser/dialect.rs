@@ -124,6 +124,7 @@ impl Cursor<'_, '_> {
                 self.expected_among("[NOT] NULL or [NOT] DISTINCT FROM", &["NULL", "DISTINCT"])
             );
         }
+
         if self.is("IN") || self.is("NOT IN") {
             let list = 1 + usize::from(self.is("NOT"));
             let first = (list..list + MAX_NESTING)
@@ -147,6 +148,7 @@ impl Cursor<'_, '_> {
                 });
             }
         }
+
         Ok(())
     }
 
@@ -205,6 +207,7 @@ impl Cursor<'_, '_> {
                 expr: Box::new(self.subexpr(self.dialect.prec_value(precedence))?),
             });
         }
+
         let span = self.span();
         if self.take_token(&Token::LParen) {
             let inner = Expr::Nested(Box::new(self.subexpr(0)?));
@@ -249,6 +252,7 @@ impl Cursor<'_, '_> {
         let name = self.any_name()?.text.to_uppercase();
         self.advance();
         let end = &Token::RParen;
+
         match name.as_str() {
             "CAST" => {
                 let value = self.subexpr(0)?;

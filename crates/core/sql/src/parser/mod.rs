@@ -88,6 +88,7 @@ fn tokenize(dialect: &StreamDialect, text: &str) -> Result<Vec<TokenWithSpan>> {
         };
         Error::at(position, format!("{}.", error.message.trim_end_matches('.')))
     })?;
+
     let mut tokens = Vec::new();
     let mut operators = 0;
     for token in found.into_iter().filter(|token| !matches!(token.token, Token::Whitespace(_))) {
@@ -98,6 +99,7 @@ fn tokenize(dialect: &StreamDialect, text: &str) -> Result<Vec<TokenWithSpan>> {
             );
             return Err(Error::at(cursor::position(token.span), message));
         }
+
         // Split `>>` into two `>` tokens: it closes two nested types, and the language has no shift
         // operator.
         if token.token == Token::ShiftRight {
@@ -106,6 +108,7 @@ fn tokenize(dialect: &StreamDialect, text: &str) -> Result<Vec<TokenWithSpan>> {
             tokens.push(token);
         }
     }
+
     let mut end = tokens.last().map_or(sqlparser::tokenizer::Span::empty(), |token| token.span);
     end.start = end.end;
     tokens.push(TokenWithSpan::new(Token::EOF, end));

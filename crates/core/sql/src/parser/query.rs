@@ -31,6 +31,7 @@ impl Cursor<'_, '_> {
         self.expect("SELECT")?;
         let distinct = self.take("DISTINCT");
         let items = self.list(Self::select_item)?;
+
         let ends = matches!(self.peek(0), Token::EOF | Token::SemiColon | Token::RParen)
             || ["UNION", "WHERE", "ORDER BY", "LIMIT"].iter().any(|it| self.is(it));
         let from = if ends && !items.iter().any(|item| matches!(item, SelectItem::All(_))) {
@@ -39,6 +40,7 @@ impl Cursor<'_, '_> {
             self.expect("FROM")?;
             self.relation(enclosing)?
         };
+
         let mut joins = Vec::new();
         while let Some((_, kind)) = JOINS.iter().find(|(words, _)| self.take(words)) {
             if joins.len() + 1 >= MAX_SOURCES {
@@ -57,9 +59,11 @@ impl Cursor<'_, '_> {
             };
             joins.push(Join { kind: *kind, relation, within, condition });
         }
+
         if *self.peek(0) == Token::Comma || self.is("CROSS JOIN") || self.is("NATURAL JOIN") {
             return Err(Error::at(self.position(), "A join needs JOIN … ON or JOIN … USING."));
         }
+
         Ok(Query {
             distinct,
             items,
@@ -180,6 +184,7 @@ impl Cursor<'_, '_> {
         if self.word(0).is_some() && self.word(1).is_some() && *self.peek(2) == Token::LParen {
             self.advance();
         }
+
         let position = self.position();
         let kind = self.choose(&["TUMBLING", "HOPPING", "SESSION"].map(|kind| (kind, kind)))?;
         self.expect_token(&Token::LParen)?;
@@ -197,6 +202,7 @@ impl Cursor<'_, '_> {
                 (WindowShape::Hopping { size_ms, advance_ms }, advance_ms)
             }
         };
+
         if !(1..=size_ms).contains(&advance_ms) {
             return Err(Error::at(
                 position,
@@ -209,6 +215,7 @@ impl Cursor<'_, '_> {
             );
             return Err(Error::at(position, message));
         }
+
         let mut window = Window { shape, retention_ms: None, grace_ms: None };
         while self.take_token(&Token::Comma) {
             let is_grace = self.choose(&[("GRACE PERIOD", true), ("RETENTION", false)])?;

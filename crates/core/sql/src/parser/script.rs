@@ -59,6 +59,7 @@ pub fn is_complete(text: &str) -> bool {
 pub fn substitute(text: &str, variables: &BTreeMap<String, String>) -> Result<String> {
     let mut result = String::new();
     let mut copied = 0;
+
     for (offset, piece, _) in pieces(text).filter(|(_, _, is_blank)| !is_blank) {
         for at in piece.match_indices('$').map(|(at, _)| offset + at) {
             let Some(rest) = text[at..].strip_prefix("${") else { continue };
@@ -67,6 +68,7 @@ pub fn substitute(text: &str, variables: &BTreeMap<String, String>) -> Result<St
             let Some(name) = rest[length..].starts_with('}').then(|| &rest[..length]) else {
                 continue;
             };
+
             if text[copied..at].ends_with('$') {
                 result.push_str(&text[copied..at]);
                 copied = at + 1;
@@ -89,6 +91,7 @@ pub fn substitute(text: &str, variables: &BTreeMap<String, String>) -> Result<St
             }
         }
     }
+
     Ok(result + &text[copied..])
 }
 

@@ -109,6 +109,7 @@ impl Cursor<'_, '_> {
             self.take("ASC");
             self.expect_token(&Token::RParen)?;
         }
+
         if self.is("FILTER") && *self.peek(1) == Token::LParen {
             if !FILTERABLE.contains(&name) {
                 return Err(Error::at(
@@ -116,6 +117,7 @@ impl Cursor<'_, '_> {
                     format!("FILTER does not apply to {name}. Use WHERE."),
                 ));
             }
+
             (0..2).for_each(|_| self.advance());
             self.expect("WHERE")?;
             let value = if args.is_empty() { text(String::new(), span) } else { args.remove(0) };
@@ -123,10 +125,12 @@ impl Cursor<'_, '_> {
             args.insert(0, node(form::CASE, "", span, branches));
             self.expect_token(&Token::RParen)?;
         }
+
         let names_window = self.word(1).is_some_and(|word| !word.eq_ignore_ascii_case("FROM"));
         if self.is("OVER") && (*self.peek(1) == Token::LParen || names_window) {
             return Err(self.unsupported("A window function with OVER"));
         }
+
         Ok(node(form::CALL, name, span, args))
     }
 }

@@ -77,6 +77,7 @@ impl Cursor<'_, '_> {
             self.expect("AS")?;
             return Ok(Statement::CreateType { name, ty: self.data_type()?, if_not_exists });
         }
+
         let is_source = self.is("SOURCE CONNECTOR");
         if self.take("SOURCE CONNECTOR") || self.take("SINK CONNECTOR") {
             let if_not_exists = self.take("IF NOT EXISTS");
@@ -89,6 +90,7 @@ impl Cursor<'_, '_> {
             })?;
             return Ok(Statement::CreateConnector { name, is_source, if_not_exists, config });
         }
+
         let or_replace = self.take("OR REPLACE");
         let read_only = self.take("SOURCE");
         let kind = self.choose(&KINDS)?;
@@ -100,6 +102,7 @@ impl Cursor<'_, '_> {
             Vec::new()
         };
         let properties = self.properties()?;
+
         if self.is("AS") && (read_only || !columns.is_empty()) {
             return Err(Error::at(
                 self.position(),
@@ -282,6 +285,7 @@ impl Cursor<'_, '_> {
                 timeout_ms: self.clause("TIMEOUT", Self::duration)?,
             });
         }
+
         let topic = self.spelling("the name of a topic")?;
         let mut partitions = None;
         let mut replicas = None;
@@ -295,6 +299,7 @@ impl Cursor<'_, '_> {
                 _ => return Err(invalid()),
             }
         }
+
         Ok(Statement::AssertTopic {
             topic,
             exists,

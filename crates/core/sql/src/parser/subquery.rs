@@ -80,6 +80,7 @@ impl Cursor<'_, '_> {
         if self.is("WITH RECURSIVE") {
             return Err(self.unsupported("WITH RECURSIVE"));
         }
+
         let mut has_next = self.take("WITH");
         while has_next {
             if enclosing.named.len() >= MAX_RELATIONS {
@@ -94,6 +95,7 @@ impl Cursor<'_, '_> {
             ));
             has_next = self.take_token(&Token::Comma);
         }
+
         let position = self.position();
         let mut branches = vec![self.select(&enclosing)?];
         // Count the leading branches to deduplicate: a UNION without ALL removes duplicates across
@@ -112,6 +114,7 @@ impl Cursor<'_, '_> {
                 return Err(self.too_large());
             }
         }
+
         if distinct_count > 0 {
             let distinct = union(branches.drain(..distinct_count).collect(), true, position);
             branches.insert(0, distinct);
@@ -119,6 +122,7 @@ impl Cursor<'_, '_> {
         let mut query =
             if branches.len() == 1 { branches.remove(0) } else { union(branches, false, position) };
         self.order_and_limit(&mut query)?;
+
         // Enforce the size limits after each query: every reference to a WITH query expands it
         // again, so the statement could double in size with each definition.
         if query.relations().len() > MAX_RELATIONS || depth(&query) > MAX_SUBQUERY_DEPTH {

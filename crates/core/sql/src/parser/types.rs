@@ -46,6 +46,7 @@ impl Cursor<'_, '_> {
                 format!("A type can have at most {MAX_TYPE_DEPTH} levels."),
             ));
         }
+
         let ty = if let Some((name, ty)) = SIMPLE.iter().find(|(name, _)| self.take(name)) {
             // Accept the type `VARCHAR(STRING)`, because DESCRIBE prints it that way.
             if *name == "VARCHAR" && self.take_token(&Token::LParen) {
@@ -86,6 +87,7 @@ impl Cursor<'_, '_> {
         } else {
             self.named_type()?
         };
+
         ty.check_size().map_err(|error| error.or_at(position))?;
         Ok(ty)
     }

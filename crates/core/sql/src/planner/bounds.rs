@@ -49,6 +49,7 @@ impl Bounds {
         // Offset and time bounds apply only to streams: in a table, a later record outside the
         // bounds still replaces its key's row.
         let is_stream = source.kind == SourceKind::Stream;
+
         let key_count = source.fields(Part::Key).len();
         let keys = (first_key..first_key + key_count).try_fold(vec![Row::new()], |keys, column| {
             let values = values(column).filter(|values| keys.len() * values.len() <= MAX_KEYS)?;
@@ -62,6 +63,7 @@ impl Bounds {
                     .collect(),
             )
         });
+
         Bounds {
             time: if is_stream && source.timestamp.is_none() { range(0) } else { ALL },
             partition: range(1),
@@ -108,6 +110,7 @@ fn range(condition: &Expr, column: usize, host: &Arc<dyn Host>) -> RangeInclusiv
     };
     let number = |expr: &Expr| eval::constant(expr, host)?.as_i64();
     let parts = || condition.args.iter().map(|part| range(part, column, host));
+
     let found = match (&condition.op, &condition.args[..]) {
         (Op::And, _) => parts().reduce(|a, b| *a.start().max(b.start())..=*a.end().min(b.end())),
         (Op::Or, _) => parts().reduce(|a, b| *a.start().min(b.start())..=*a.end().max(b.end())),
@@ -136,5 +139,6 @@ fn range(condition: &Expr, column: usize, host: &Arc<dyn Host>) -> RangeInclusiv
         }
         _ => None,
     };
+
     found.unwrap_or(ALL)
 }

@@ -59,6 +59,7 @@ impl Planner<'_> {
             })?;
             with.options(part, FormatSpec::new(format))
         };
+
         let mut source = Source {
             name: create.name.text.clone(),
             kind: create.kind,
@@ -71,13 +72,16 @@ impl Planner<'_> {
             read_only: create.read_only,
             statement: text.to_owned(),
         };
+
         let create_topic = self.topic_to_create(&source, with, None)?;
         let mut schemas = Vec::new();
         for part in [Part::Key, Part::Value] {
             schemas.extend(self.complete(&mut source, part, with, create_topic.is_none())?);
         }
+
         self.check_source(&source)?;
         self.check_replacement(create, &source)?;
+
         let is_kept =
             create.read_only && create.kind == SourceKind::Table && source.window.is_none();
         let query = is_kept.then(|| self.new_options(&source)).transpose()?.map(|options| {
@@ -93,6 +97,7 @@ impl Planner<'_> {
                 text,
             ))
         });
+
         let message =
             if create.kind == SourceKind::Stream { "Stream created" } else { "Table created" };
         let prepared = self.prepare(
@@ -139,6 +144,7 @@ impl Planner<'_> {
         let latest = needs_latest.then(|| self.host.latest_schema(&subject)).transpose()?.flatten();
         let unwrapped = spec.format.has_optional_wrapping()
             && (part == Part::Key || self.unwraps_values(with)?);
+
         let mut inferred = None;
         match (spec.schema_id, &latest) {
             (Some(_), _) if is_declared => {
@@ -170,6 +176,7 @@ impl Planner<'_> {
         if let Some(ty) = inferred {
             fields = infer::columns(ty, unwrapped, infer::sole_name(part))?;
         }
+
         if fields.is_empty() && part == Part::Value && (needs_latest || source.columns.is_empty()) {
             let reason = if needs_latest && latest.is_some() {
                 format!(", and no field in the schema of {subject} has a SQL type")
@@ -182,9 +189,11 @@ impl Planner<'_> {
                 "The statement lists no value columns{reason}. List them after the name."
             )));
         }
+
         self.wrap(with, part, &mut spec, &fields)?;
         spec.check(&fields)?;
         let derived = if is_declared { format::derive_schema(&spec, &fields)? } else { None };
+
         if !is_declared {
             let at = if part == Part::Key { 0 } else { source.columns.len() };
             source.columns.splice(at..at, to_columns(fields, part));
@@ -236,6 +245,7 @@ impl Planner<'_> {
                 "The name of a topic has 1 to 249 letters, digits, '.', '_' and '-'.",
             ));
         }
+
         let retention_ms = with.number::<i64>("RETENTION_MS", -1)?;
         if let Some(existing) = self.topics.describe(name)? {
             let sizes = [
@@ -253,6 +263,7 @@ impl Planner<'_> {
                 None => Ok(None),
             };
         }
+
         let Some(partitions) = partitions.or(like.map(|like| like.partitions)) else {
             let names = self.topics.names()?;
             let similar = names.iter().find(|known| !suggestion(name, [known.as_str()]).is_empty());
@@ -263,6 +274,7 @@ impl Planner<'_> {
                 format!("The topic {name} does not exist. Set PARTITIONS to create it.{hint}"),
             ));
         };
+
         let policy = match (source.kind, source.window) {
             (SourceKind::Stream, _) => "delete",
             (SourceKind::Table, None) if retention_ms.is_some() => {
@@ -279,6 +291,7 @@ impl Planner<'_> {
             with.text("CLEANUP_POLICY").unwrap_or_else(|| policy.to_owned()),
         )];
         configs.extend(retention_ms.map(|ms| ("retention.ms".to_owned(), ms.to_string())));
+
         Ok(Some(NewTopic {
             name: name.clone(),
             partitions,
@@ -299,6 +312,7 @@ impl Planner<'_> {
                 source.kind
             )));
         }
+
         for Column { name, ty, role } in &source.columns {
             let header = if let ColumnRole::Header(header) = role { Some(header) } else { None };
             let is_header = !matches!(role, ColumnRole::Key | ColumnRole::Value);
@@ -320,6 +334,7 @@ impl Planner<'_> {
             };
             return Err(Error::new(format!("The column {name} {problem}.")));
         }
+
         if keys.is_empty() && source.kind == SourceKind::Table {
             return Err(Error::new(
                 "A table needs a PRIMARY KEY column, as in (id STRING PRIMARY KEY, …).",
@@ -337,6 +352,7 @@ impl Planner<'_> {
         if create.or_replace && (new.read_only || old.is_some_and(|old| old.read_only)) {
             return Err(Error::new("OR REPLACE does not apply to a SOURCE stream or table."));
         }
+
         let Some(old) = old else { return Ok(()) };
         let formats = |source: &Source| {
             [&source.key_format, &source.value_format]
@@ -358,6 +374,7 @@ impl Planner<'_> {
                 create.query.is_none() && self.catalog.materializer(&old.name).is_some(),
             ),
         ];
+
         match changes.iter().find(|(_, is_changed)| *is_changed) {
             Some((what, _)) => Err(Error::new(format!(
                 "OR REPLACE cannot change the {what} of {}. DROP it first.",

@@ -114,6 +114,7 @@ impl Flow {
                 if column.role == ColumnRole::Key { Origin::Key } else { Origin::Value },
             )
         });
+
         let pseudo_columns = PSEUDO_COLUMNS;
         let pseudo = pseudo_columns
             .iter()
@@ -129,6 +130,7 @@ impl Flow {
             });
         let pseudo =
             pseudo.filter(|(_, name, ..)| source.columns.iter().all(|column| column.name != *name));
+
         let entries = declared.chain(pseudo).map(|(index, name, ty, origin)| {
             let label = if is_joined { format!("{alias}.{name}") } else { name.to_owned() };
             Entry {
@@ -150,6 +152,7 @@ impl Flow {
             .filter(|entry| entry.origin == Origin::Key)
             .map(|entry| KeyColumn::of(&entry.expr))
             .collect();
+
         let pipeline = bare_pipeline(source);
         let partitioned_by = own_encoding(source);
         let fixed_by = Some(source.topic.clone());
@@ -254,6 +257,7 @@ impl Planner<'_> {
             }
             return Ok(flow);
         };
+
         if mode != Mode::History {
             return Err(Error::new(
                 "A continuous query reads FROM streams and tables, without subqueries or UNION. \
@@ -264,6 +268,7 @@ impl Planner<'_> {
                 "The rows of a subquery have no timestamp. Move WINDOW or WITHIN into it.",
             ));
         }
+
         let (source, branches) = self.subquery(alias, queries)?;
         let mut flow = Flow::new(&source, alias, offset, !query.joins.is_empty());
         flow.scope.entries.retain(|entry| entry.origin == Origin::Value);
@@ -284,6 +289,7 @@ impl Planner<'_> {
             flow.partitioned_by.take_if(|_| unhashed_topics.contains(&flow.pipeline.source.topic));
             Ok::<_, Error>(flow)
         };
+
         let mut flow = relation(&query.from, 0)?;
         // A push query without a join, filter or aggregation does not need a table's old rows, so
         // it needs no state store.
@@ -294,6 +300,7 @@ impl Planner<'_> {
         if flow.kind == SourceKind::Table && mode != Mode::History && !is_passed_on {
             flow.materialize(None);
         }
+
         for join in &query.joins {
             let right = relation(&join.relation, flow.width)?;
             self.join(&mut flow, right, join, mode)
@@ -304,6 +311,7 @@ impl Planner<'_> {
         {
             flow.scope.entries[key].name = join_key_name(&flow.scope);
         }
+
         Ok(flow)
     }
 
@@ -324,9 +332,11 @@ impl Planner<'_> {
             Ok(source) => return Ok(source.clone()),
             Err(missing) => missing,
         };
+
         if let Some(log) = self.processing_log(relation) {
             return Ok(log);
         }
+
         let names = self.topics.names()?;
         let similar = names.iter().find(|name| name.eq_ignore_ascii_case(&relation.spelling));
         let Some(topic) = names.iter().find(|name| **name == relation.spelling).or(similar) else {
@@ -343,6 +353,7 @@ impl Planner<'_> {
                 Error::new(format!("There is no stream, table or topic {name}.{hint}"))
             });
         };
+
         if mode == Mode::Persistent {
             return Err(Error::new(format!(
                 "A persistent query cannot read the topic {topic} directly. CREATE a STREAM for it \
@@ -387,16 +398,19 @@ impl Planner<'_> {
                 "Two sources have the name {alias}. Give one an alias."
             )));
         }
+
         let (on, merged) = match &join.condition {
             ast::JoinCondition::On(on) => (on.clone(), Vec::new()),
             ast::JoinCondition::Using(names) => {
                 using::expand(names, join.kind, &left.scope, &right.scope)?
             }
         };
+
         left.subqueries.append(&mut right.subqueries);
         left.scope.has_inferred_columns |= right.scope.has_inferred_columns;
         left.scope.sources.push(alias.clone());
         left.scope.entries.append(&mut right.scope.entries);
+
         let left_width = left.width;
         let at_condition = |message: &str| Error::at(on.position, message);
         let JoinPredicates { pairs, mut rest } = JoinPredicates::new(
@@ -408,6 +422,7 @@ impl Planner<'_> {
             .iter()
             .filter_map(|key| key.moved(|index| Some(index - left_width)))
             .collect();
+
         let method = if left_keys.is_empty() {
             return Err(at_condition(
                 "ON needs an equality between the joined source and one before it, as in a.id = \
@@ -436,6 +451,7 @@ impl Planner<'_> {
             }
             method
         };
+
         left.scope.merged.extend(merged);
         left.width += right.width + 1;
         let join = Join {
@@ -508,6 +524,7 @@ impl Planner<'_> {
                 return Ok(method);
             }
         }
+
         let count =
             |topic: &str| Ok::<_, Error>(self.topics.describe(topic)?.map(|it| it.partitions));
         if let (Some(a), Some(b), Mode::Persistent) = (&left.fixed_by, &right.fixed_by, mode)
@@ -522,6 +539,7 @@ impl Planner<'_> {
                 "{problem}. Copy one with CREATE … WITH (PARTITIONS = {a_count}) AS SELECT."
             )));
         }
+
         left.fixed_by = left.fixed_by.take().or(right.fixed_by.take());
         Ok(method)
     }

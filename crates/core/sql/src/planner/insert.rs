@@ -39,6 +39,7 @@ impl Planner<'_> {
                 source.topic
             ));
         }
+
         let all = [Part::Key, Part::Value].into_iter().flat_map(|part| source.fields(part));
         let all: Vec<Name> =
             all.map(|field| Name { text: field.name, position: target.position }).collect();
@@ -51,6 +52,7 @@ impl Planner<'_> {
                 list.join(", ")
             ))));
         }
+
         let mut insert = Insert {
             source: source.clone(),
             row: vec![Value::Null; source.columns.len()],
@@ -80,6 +82,7 @@ impl Planner<'_> {
             };
             return Err(Error::at(*position, problem));
         }
+
         let mut keys = source
             .columns
             .iter()
@@ -175,12 +178,14 @@ impl Planner<'_> {
         {
             return refuse(format!("{name} has header columns, which INSERT cannot set."));
         }
+
         let (mut shaped, options) = self.shape_persistent(query)?;
         if shaped.flow.kind != SourceKind::Stream || shaped.flow.window != sink.window {
             return refuse(format!(
                 "The query must give a stream with the same windows as {name}."
             ));
         }
+
         let keys: Vec<Field> =
             shaped.take_keys()?.into_iter().map(|key| Field::new(key.name, key.expr.ty)).collect();
         let given = shaped.items;
@@ -191,6 +196,7 @@ impl Planner<'_> {
         let converted = converted
             .collect::<Option<Vec<_>>>()
             .filter(|_| given.len() == needed.len() && keys == sink.fields(Part::Key));
+
         let Some(converted) = converted else {
             let list = |keys: &[Field], values: Vec<Field>| {
                 keys.iter()
@@ -208,6 +214,7 @@ impl Planner<'_> {
                 list(&sink.fields(Part::Key), needed)
             ));
         };
+
         let plan = sink::check_loop(Plan {
             pipeline: query::finish(shaped.flow.pipeline, converted),
             sink: Some(sink.clone()),
@@ -217,6 +224,7 @@ impl Planner<'_> {
         for (property, value) in properties {
             query.id = self.query_id(property, value)?;
         }
+
         let message = format!("Created query with ID {}", query.id);
         self.prepare(Change::Insert(Box::new(query)), message)
     }

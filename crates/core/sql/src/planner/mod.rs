@@ -104,6 +104,7 @@ impl Planner<'_> {
             id.as_ref().map(|id| self.catalog.query(id).map_or(id, |query| &query.id).clone())
         };
         let has_type = |name: &Name| self.catalog.types().any(|(known, _)| known == name.text);
+
         let prepared = match statement {
             Statement::Select(query) => return Ok(Planned::Select(Box::new(self.select(query)?))),
             Statement::InsertValues { target, columns, values } => {
@@ -154,6 +155,7 @@ impl Planner<'_> {
             }
             _ => Err(Error::new("This statement has no plan.")),
         };
+
         prepared.map(|prepared| Planned::Command(Box::new(prepared)))
     }
 

@@ -101,6 +101,7 @@ fn check_upgrade(old: &Pipeline, new: &Pipeline) -> Result<()> {
         let stores_rows = steps.iter().any(|step| !matches!(step, Step::PartitionBy { .. }));
         (pipeline.source.topic.clone(), stores_rows.then(|| pipeline.source.columns.clone()), steps)
     };
+
     if stateful(old) != stateful(new) {
         let mut sources =
             old.all().zip(new.all()).filter(|(old, new)| old.source.name == new.source.name);
@@ -118,11 +119,13 @@ fn check_upgrade(old: &Pipeline, new: &Pipeline) -> Result<()> {
                     not fit";
         return Err(Error::new(format!("{rule}. DROP it first.")));
     }
+
     if filters_of_added_rows(old) != filters_of_added_rows(new) {
         return Err(Error::new(
             "OR REPLACE cannot change the WHERE of an aggregated table, because its groups have \
              the rows of the old one. DROP it first.",
         ));
     }
+
     Ok(())
 }

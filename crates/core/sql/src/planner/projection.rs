@@ -92,6 +92,7 @@ pub(super) fn items(
 ) -> Result<Vec<Item>> {
     let mut namer = Namer { scope: &flow.scope, generated: BTreeSet::new(), next: 0 };
     let mut items = Vec::new();
+
     for item in list {
         match item {
             SelectItem::Expr(expr, alias) => {
@@ -145,10 +146,12 @@ pub(super) fn items(
                 }));
             }
         }
+
         if items.len() > MAX_COLUMNS {
             return Err(Error::new(format!("A result can have at most {MAX_COLUMNS} columns.")));
         }
     }
+
     Ok(items)
 }
 

@@ -123,6 +123,7 @@ impl<'a> WithClause<'a> {
                 .error(&name, format!("{name} does not apply to the format {}.", format.name()))),
             _ => Ok(name),
         };
+
         let name = named(of_part(part, "DELIMITER"), format == Format::Delimited)?;
         let delimiter =
             self.parsed(&name, "one character other than a quote, or 'TAB' or 'SPACE'", |text| {
@@ -133,6 +134,7 @@ impl<'a> WithClause<'a> {
                 }
             })?;
         spec.delimiter = delimiter.unwrap_or(spec.delimiter);
+
         spec.schema_id =
             self.number(&named(of_part(part, "SCHEMA_ID"), format.uses_registry())?, 0)?;
         for suffix in ["AVRO_SCHEMA_FULL_NAME", "SCHEMA_FULL_NAME"] {
@@ -147,6 +149,7 @@ impl<'a> WithClause<'a> {
             })?;
             spec.schema_name = parsed.or(spec.schema_name);
         }
+
         let name = named(of_part(part, "PROTOBUF_NULLABLE_REPRESENTATION"), format.is_protobuf())?;
         let nulls = self.parsed(&name, "'OPTIONAL' or 'WRAPPER'", |text| {
             match text.to_uppercase().as_str() {

@@ -126,6 +126,7 @@ fn check_clauses(query: &Query, mode: Mode) -> Result<()> {
             "WINDOW needs GROUP BY.",
         ),
     ];
+
     rules
         .iter()
         .find(|(is_broken, _)| *is_broken)
@@ -155,6 +156,7 @@ impl Planner<'_> {
         unhashed_topics: &BTreeSet<String>,
     ) -> Result<QueryBody> {
         check_clauses(query, mode)?;
+
         let mut flow = self.from(query, mode, unhashed_topics)?;
         let input = flow.scope.clone();
         let scalar = |expr: &ast::Expr, place: &str| {
@@ -166,11 +168,13 @@ impl Planner<'_> {
             };
             check_scalar(typed?, place).map_err(|error| error.or_at(expr.position))
         };
+
         let filter = query.filter.as_ref().map(|filter| scalar(filter, "WHERE")).transpose()?;
         if let Some(filter) = filter.as_ref().filter(|_| mode == Mode::Persistent) {
             push_down(&mut flow.pipeline, filter);
         }
         flow.pipeline.steps.extend(filter.clone().map(Step::Filter));
+
         let new_keys = query
             .partition_by
             .iter()
@@ -186,6 +190,7 @@ impl Planner<'_> {
         } else {
             new_keys
         };
+
         let analyzer = &mut Analyzer::new(&scope, self.host);
         analyzer.widens_sums = mode == Mode::History;
         let items = projection::items(
@@ -195,6 +200,7 @@ impl Planner<'_> {
             mode,
             analyzer,
         )?;
+
         let item = |expr, position| Item { name: String::new(), expr, position };
         analyzer.aliases =
             items.iter().map(|item| (item.name.clone(), item.expr.clone())).collect();
@@ -204,6 +210,7 @@ impl Planner<'_> {
                 .map_or_else(|| analyzer.expr(expr), |item| Ok(item.expr.clone()))?;
             order.push((item(typed, expr.position), *direction));
         }
+
         for key in &query.group_by {
             let is_column =
                 matches!(&key.kind, ExprKind::Column { name, .. } if input.has_name(name));
@@ -217,15 +224,18 @@ impl Planner<'_> {
                 key.position,
             ));
         }
+
         let having = query
             .having
             .as_ref()
             .map(|it| analyzer.condition(it, "HAVING").map(|typed| item(typed, it.position)))
             .transpose()?;
+
         let mut shaped = QueryBody { flow, items, order, filter };
         shaped.outputs().try_for_each(|item| {
             check_outside_lambdas(&item.expr).map_err(|error| error.or_at(item.position))
         })?;
+
         let has_aggregate = shaped.outputs().any(|item| item.expr.find(&is_aggregate).is_some());
         if has_aggregate || having.is_some() || !groups.is_empty() || query.window.is_some() {
             self.aggregate(&mut shaped, query, groups, having, mode)?;
@@ -252,6 +262,7 @@ impl Planner<'_> {
             calls: Vec::new(),
             mode,
         };
+
         // Rewrite in two passes. The first only collects the aggregate calls, because the window
         // bounds come after them in the row, so their column positions depend on the count.
         for is_second_pass in [false, true] {
@@ -265,6 +276,7 @@ impl Planner<'_> {
                 }
             }
         }
+
         let (AggregateRewriter { keys, calls, .. }, flow) = (lifter, &mut shaped.flow);
         let of_table = flow.kind == SourceKind::Table && mode != Mode::History;
         let aggregate = Aggregate {
@@ -280,6 +292,7 @@ impl Planner<'_> {
                 &Aggregation::continuous(&aggregate, self.host, usize::MAX)?,
             )?;
         }
+
         if mode != Mode::History && !of_table {
             let own = flow
                 .partitioned_by
@@ -291,6 +304,7 @@ impl Planner<'_> {
                 &own.unwrap_or(KeyEncoding { format: None, window: None }),
             );
         }
+
         let column = |(index, key): (usize, &Expr)| {
             KeyColumn::of(&Expr::column(index, key.to_string(), key.ty.clone()))
         };
@@ -303,6 +317,7 @@ impl Planner<'_> {
         });
         let bounds = window_bounds(aggregate.keys.len() + aggregate.calls.len(), Origin::Window);
         flow.scope = Scope { entries: bounds.into(), ..Scope::default() };
+
         flow.pipeline.steps.push(Step::Aggregate(Box::new(aggregate)));
         flow.pipeline.steps.extend(having.map(|having| Step::Filter(having.expr)));
         Ok(())
@@ -480,6 +495,7 @@ impl QueryBody {
 /// Adds the projection, and marks the columns of each source that any step reads.
 pub(super) fn finish(mut pipeline: Pipeline, columns: Vec<Expr>) -> Pipeline {
     pipeline.steps.push(Step::Project(columns));
+
     let mut read = Vec::new();
     for step in &pipeline.steps {
         let exprs: Vec<&Expr> = match step {
@@ -507,11 +523,13 @@ pub(super) fn finish(mut pipeline: Pipeline, columns: Vec<Expr>) -> Pipeline {
             }
             Step::Aggregate(aggregate) => aggregate.keys.iter().chain(&aggregate.calls).collect(),
         };
+
         read.extend(exprs.into_iter().flat_map(Expr::columns));
         if matches!(step, Step::Aggregate(_)) {
             break;
         }
     }
+
     let mark = |used: &mut [bool], offset: usize| {
         let own = offset..offset + used.len();
         read.iter()

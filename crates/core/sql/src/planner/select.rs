@@ -134,6 +134,7 @@ impl Planner<'_> {
         let mode = if query.emit.is_some() { Mode::Push } else { Mode::History };
         let query::QueryBody { mut flow, items, order, filter } =
             self.shape(with_one_group(query).as_ref().unwrap_or(query), mode, &BTreeSet::new())?;
+
         if let Some(item) = items.iter().find(|item| item.expr.ty.contains(&|ty| *ty == Type::Null))
         {
             return Err(Error::at(
@@ -149,6 +150,7 @@ impl Planner<'_> {
                 "With DISTINCT, ORDER BY can use only the selected columns.",
             ));
         }
+
         let key_parts = items.iter().map(|item| {
             let bound = flow.scope.entry(&item.expr).filter(|entry| entry.origin == Origin::Window);
             let bound = bound.map(|entry| {
@@ -163,12 +165,14 @@ impl Planner<'_> {
         let key_parts: Vec<_> = key_parts.collect();
         let columns =
             items.iter().map(|item| Field::new(&item.name, item.expr.ty.clone())).collect();
+
         let (sort_keys, order): (Vec<_>, Vec<_>) = order.into_iter().unzip();
         let pipeline = query::finish(
             flow.pipeline,
             items.into_iter().chain(sort_keys).map(|item| item.expr).collect(),
         );
         flow.subqueries.rotate_left(1);
+
         Ok(Select {
             cache_bytes: 0,
             offset: query.offset,

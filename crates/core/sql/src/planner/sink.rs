@@ -38,6 +38,7 @@ impl QueryBody {
                     "The key of the result is missing. Add {choices} to SELECT."
                 )));
             };
+
             let mut found = self.items.extract_if(.., |item| item.expr == *chosen);
             keys.extend(found.next());
             if let Some(again) = found.next() {
@@ -49,6 +50,7 @@ impl QueryBody {
                 ));
             }
         }
+
         if self.items.is_empty() {
             return Err(Error::new(
                 "The result has only a key. Select another column, or copy the key with AS_VALUE.",
@@ -120,6 +122,7 @@ impl Planner<'_> {
                 "The query determines the windows of its result. Leave out WINDOW_TYPE.",
             ));
         }
+
         let old = self.catalog.materializer(name).filter(|_| create.or_replace);
         let (mut shaped, options) =
             self.shape_sink(query, with, old.map(|old| &old.plan.options))?;
@@ -130,6 +133,7 @@ impl Planner<'_> {
                 kind.to_string().to_uppercase()
             )));
         }
+
         let keys = fields(&shaped.take_keys()?);
         let values = fields(&shaped.items);
         let pipeline = query::finish(
@@ -155,12 +159,14 @@ impl Planner<'_> {
             read_only: false,
             statement: text.to_owned(),
         };
+
         self.check_source(&sink)?;
         self.check_replacement(create, &sink)?;
         let schemas = [
             self.sink_schema(&sink, Part::Key, with)?,
             self.sink_schema(&sink, Part::Value, with)?,
         ];
+
         let like = self.topics.describe(&pipeline.source.topic)?;
         let like = like.ok_or_else(|| {
             Error::new(format!("The topic {} no longer exists.", pipeline.source.topic))
@@ -171,6 +177,7 @@ impl Planner<'_> {
         {
             topic.configs.push(("retention.ms".to_owned(), retention_ms(&window).to_string()));
         }
+
         let prefix =
             format!("C{}AS_{name}", if create.kind == SourceKind::Stream { 'S' } else { 'T' });
         let plan = check_loop(Plan { pipeline, sink: Some(sink.clone()), options })?;
@@ -178,6 +185,7 @@ impl Planner<'_> {
         if let Some(old) = old {
             query = replacement(old, query)?;
         }
+
         let message = format!("Created query with ID {}", query.id);
         let change = Change::Create {
             source: Box::new(sink),
@@ -221,6 +229,7 @@ impl Planner<'_> {
             (None, Some(inherited)) => inherited.format,
             (None, None) => self.default_format(part)?.unwrap_or(Format::Json),
         };
+
         let base = match inherited.filter(|inherited| inherited.format == format) {
             Some(&FormatSpec { delimiter, protobuf_nulls, .. }) => {
                 FormatSpec { delimiter, protobuf_nulls, ..FormatSpec::new(format) }
@@ -229,6 +238,7 @@ impl Planner<'_> {
         };
         let mut spec = with.options(part, base)?;
         self.wrap(with, part, &mut spec, columns)?;
+
         spec.check(columns).map_err(|error| {
             Error::new(format!("{error} Set {} in WITH.", of_part(part, "FORMAT")))
         })?;

@@ -48,6 +48,7 @@ impl Planner<'_> {
         if queries.iter().any(|query| query.emit.is_some()) {
             return Err(Error::new("A subquery or a part of a UNION cannot have EMIT."));
         }
+
         let mut branches =
             queries.iter().map(|query| self.select(query)).collect::<Result<Vec<_>>>()?;
         let mut columns = branches.first().map(|first| first.columns.clone()).unwrap_or_default();
@@ -65,6 +66,7 @@ impl Planner<'_> {
                 *ty = ty.common(&other.ty).ok_or_else(mismatch)?;
             }
         }
+
         for branch in &mut branches {
             let Some(Step::Project(selected)) = branch.pipeline.steps.last_mut() else {
                 unreachable!("a SELECT ends in a projection")
@@ -74,6 +76,7 @@ impl Planner<'_> {
                 .zip(&columns)
                 .for_each(|(expr, column)| *expr = expr.clone().cast(&column.ty));
         }
+
         Ok((Source::undeclared(name, "", to_columns(columns, Part::Value).collect()), branches))
     }
 }

@@ -15,9 +15,11 @@ pub(super) fn expand(
 ) -> Result<(ast::Expr, Vec<Entry>)> {
     let mut equalities = Vec::new();
     let mut merged = Vec::new();
+
     for &Name { text: ref name, position } in names {
         let first = left.resolve(None, name).map_err(|error| error.or_at(position))?;
         let second = right.resolve(None, name).map_err(|error| error.or_at(position))?;
+
         let column = |entry: &Entry| {
             let source = Some(entry.source.clone()).filter(|it| !it.is_empty());
             ast::Expr {
@@ -31,6 +33,7 @@ pub(super) fn expand(
             args: vec![column(first), column(second)],
             position,
         });
+
         merged.push(match kind {
             JoinKind::Inner | JoinKind::Left => first.clone(),
             JoinKind::Right => second.clone(),
@@ -48,6 +51,7 @@ pub(super) fn expand(
             }
         });
     }
+
     let condition = match equalities.len() {
         0 => return Err(Error::new("USING needs a column.")),
         1 => equalities.remove(0),

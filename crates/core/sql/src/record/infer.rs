@@ -79,8 +79,10 @@ pub(crate) fn from_sample(
     if present.is_empty() {
         return Ok(None);
     }
+
     let is_most = |count: usize| 2 * count > present.len();
     let sole = |ty| vec![Field::new(sole_name(part), ty)];
+
     let frames = present.iter().filter_map(|&(field, bytes)| {
         Some((Frame::read(id_header(field), bytes).ok()?.id, field, bytes))
     });
@@ -99,6 +101,7 @@ pub(crate) fn from_sample(
             return Ok(Some((spec, columns)));
         }
     }
+
     let texts: Vec<&str> = present.iter().filter_map(|(_, bytes)| as_text(bytes)).collect();
     let mut survey = TypeSurvey::default();
     let objects = texts
@@ -111,6 +114,7 @@ pub(crate) fn from_sample(
     {
         return Ok(Some((FormatSpec { sampled: true, ..FormatSpec::new(Format::Json) }, fields)));
     }
+
     let ty = match [4, 8].map(|size| present.iter().all(|(_, bytes)| bytes.len() == size)) {
         _ if is_most(texts.len()) => Type::String,
         [true, _] => Type::Integer,

@@ -117,6 +117,7 @@ pub fn describe_bytes(
         };
         let columns = infer::columns(schema.to_type(None).ok()?, spec.unwrapped, "").ok()?;
         let ty = spec.record_type(&columns);
+
         let mut row = RowReader::new(&spec, columns, host)
             .ok()?
             .read(topology::Field { topic, part, headers: &[] }, bytes)
@@ -126,6 +127,7 @@ pub fn describe_bytes(
         write_json(&value, &ty, JsonStyle::Result, &mut json);
         Some((spec.format.name(), String::from_utf8(json).ok()?))
     };
+
     let number =
         |name, ty| kafka::read(bytes, &ty).ok().map(|value| (name, value.display(&ty).to_string()));
     match infer::as_text(bytes) {

@@ -210,6 +210,7 @@ impl RowReader {
             .map_err(|error| FormatError::Unavailable(error.message))?;
         let schema = schema
             .ok_or_else(|| invalid(&format_args!("The registry has no schema {}.", frame.id)))?;
+
         let row = match &schema.0 {
             Model::Avro(layout) => {
                 let payload = if header.is_some() { bytes } else { without_prefix(bytes) };

@@ -82,11 +82,13 @@ impl Decoder {
             self.value.reader.read_into(field, bytes, buffer)?;
         }
         let has_row = record.value.is_some() && !self.builder.is_null(buffer);
+
         let timestamp = self
             .timestamp
             .as_ref()
             .map(|reader| reader.read(key, has_row.then_some(&buffer[..]), record.timestamp));
         let timestamp = timestamp.transpose()?.unwrap_or(record.timestamp);
+
         if has_row {
             self.builder.complete(
                 buffer,

@@ -82,6 +82,7 @@ impl Push {
         let mut builder = Builder::for_push(host, partition.clone());
         let rows = builder.pipeline(&select.pipeline)?;
         let updates = builder.updates(&rows);
+
         let key_parts = select.key_parts.clone();
         let is_table = select.is_table;
         let is_windowed = select.is_windowed;
@@ -93,6 +94,7 @@ impl Push {
                 Some(KeyPart::WindowEnd) => window.map(|window| window.end.into()),
                 None => None,
             };
+
             let mut result: Row = vec![record.value.is_none().into()];
             match &record.value {
                 Some(row) => result.extend_from_slice(row.get::<Row>()),
@@ -103,6 +105,7 @@ impl Push {
             }
             out.emit(record.with(None, Some(graph::Value::new(result))))
         });
+
         builder.graph.sink(
             &results,
             &AnyTopic::new(
@@ -111,6 +114,7 @@ impl Push {
             ),
         );
         let topology = builder.graph.build()?;
+
         let aggregates =
             select.pipeline.steps.iter().any(|step| matches!(step, Step::Aggregate(_)));
         let cache_bytes = if aggregates {
@@ -128,6 +132,7 @@ impl Push {
             task.report_unusable(false);
             Ok(task)
         });
+
         Ok(Push {
             tasks: tasks.collect::<Result<_, _>>().map_err(failed)?,
             topology,

@@ -164,9 +164,11 @@ impl RowBuilder {
                 row[index] = Value::Null;
             }
         }
+
         if !self.uses_envelope {
             return row.resize_with(self.value_count + self.appended.len(), Value::default);
         }
+
         row.truncate(self.value_count);
         row.extend(self.appended.iter().map(|column| {
             match column {

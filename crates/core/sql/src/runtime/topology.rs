@@ -56,6 +56,7 @@ impl Plan {
         let rows = builder.pipeline(&self.pipeline)?;
         let target = self.sink.as_ref().unwrap_or(&self.pipeline.source);
         let sink = Arc::new(SinkWriter::new(target, host)?);
+
         if self.sink.is_some() {
             let stream = builder.updates(&rows);
             let is_windowed = rows.is_windowed;
@@ -81,11 +82,13 @@ impl Plan {
             });
             builder.graph.sink(&serialized, &AnyTopic::new(&target.topic, sink.formats()));
         }
+
         let topology = builder.graph.build()?;
         let has_headers = target
             .columns
             .iter()
             .any(|column| !matches!(column.role, ColumnRole::Key | ColumnRole::Value));
+
         // Let pull queries use the state store only if the filters and projections are
         // deterministic, because they are reapplied to the stored rows and must give the same rows
         // as the sink topic.
@@ -107,6 +110,7 @@ impl Plan {
                 self.options.watermarks && self.hashed_topics().contains(&topic.as_str())
             })
         };
+
         Ok(Built {
             table: spec.map(|spec| TableStore {
                 is_hashed: is_hashed(&spec),
@@ -290,6 +294,7 @@ impl Builder {
             &source.topic,
             Formats { key, value: AnyFormat::new(TopicFormat::value(pipeline, &host)?) },
         );
+
         let is_windowed = source.window.is_some();
         let is_table = source.kind == SourceKind::Table;
         let reader = TimestampReader::new(source)?;
@@ -303,6 +308,7 @@ impl Builder {
             time.and_then(|time| limits.check_timestamp(time, &*host)).map_err(FormatError::from)
         };
         let stream = self.graph.stream_with_timestamps(&topic, Arc::new(read_timestamp));
+
         let builder = RowBuilder::new(pipeline);
         let local = self.local.clone();
         let flow = self.graph.transform(&stream, false, move |mut record, out| {
@@ -329,6 +335,7 @@ impl Builder {
             record.value = value;
             if is_table && record.key.is_none() { Ok(()) } else { out.emit(record) }
         });
+
         Ok(Rows::stream(flow, is_windowed))
     }
 
@@ -381,6 +388,7 @@ impl Builder {
             Step::Join(join) => return self.join(&rows, join),
             Step::Aggregate(aggregate) => return self.aggregate(&rows, aggregate),
         };
+
         Ok(Rows::stream(flow, rows.is_windowed))
     }
 
@@ -437,9 +445,11 @@ impl Builder {
             .iter()
             .map(|key| key.as_ref().map(|key| Program::new(key, &self.host)).transpose());
         let from_key = from_key.collect::<Result<Vec<_>>>()?;
+
         let keys = Program::all(keys, &self.host)?;
         let is_windowed = rows.is_windowed;
         let keeps_window = is_windowed && !keys.is_empty();
+
         let flow = self.graph.transform(&rows.flow, true, move |mut record, out| {
             let (old, window) = split_key(record.key.as_ref(), is_windowed);
             let old = if old.is_empty() { &null_key } else { old };
@@ -457,6 +467,7 @@ impl Builder {
             };
             out.emit(record)
         });
+
         Ok(Rows::stream(flow, keeps_window))
     }
 
@@ -525,6 +536,7 @@ impl Builder {
         let widths = [join.left_width, join.right.used.len()];
         let is_swapped = join.kind == JoinKind::Right;
         let options = self.options(&name);
+
         let joiner: Joiner = Arc::new(move |key, first, second| {
             let mut joined = Row::with_capacity(widths[0] + widths[1] + 1);
             for (side, width) in
@@ -538,6 +550,7 @@ impl Builder {
             joined.push(split_key(key, is_windowed).0.first().cloned().unwrap_or_default());
             Some(graph::Value::new(joined))
         });
+
         let sides = if is_swapped { [&right, &left] } else { [&left, &right] };
         let kind = match join.kind {
             JoinKind::Inner => graph::JoinKind::Inner,
@@ -573,6 +586,7 @@ impl Builder {
                 return Err(Error::new("The plan of a history query has no topology."));
             }
         };
+
         let table = with_formats(table, None);
         self.graph.materialize(&table, options);
         Ok(Rows::table(table, is_windowed, name))
@@ -605,6 +619,7 @@ impl Builder {
         let aggregation =
             Arc::new(Aggregation::continuous(aggregate, &self.host, max_state_bytes)?);
         let name = self.name("aggregate");
+
         let add = accumulator(&aggregation, |it, states, row, offset| {
             it.add(states, row, offset).map(drop)
         });
@@ -612,6 +627,7 @@ impl Builder {
         let format = Some(AnyFormat::new(Internal));
         let mut store = self.options(&name);
         let init = Arc::new(move || Some(graph::Value::new(initial.clone())));
+
         let flow = if aggregate.of_table {
             let key_of = self.key_of_table_row(&aggregate.keys)?;
             let select = Arc::new(move |_: &graph::Value, row: &graph::Value| {
@@ -635,6 +651,7 @@ impl Builder {
                     && !split_key(record.key.as_ref(), false).0.iter().any(Value::is_null);
                 if is_complete { out.emit(record) } else { Ok(()) }
             });
+
             let mut windows = None;
             if let Some(window) = &aggregate.window {
                 let length = duration(window.shape.length_ms());
@@ -653,6 +670,7 @@ impl Builder {
                         Windowing::Sessions(SessionWindows::with_gap(length).grace(grace), merge)
                     }
                 };
+
                 let serves_queries =
                     self.plan.watermarks && self.local.is_none() && !aggregate.emit_final;
                 let default_ms =
@@ -661,6 +679,7 @@ impl Builder {
                 store = store.retention(duration(kept_ms).max(length + grace));
                 windows = Some((windowing, WindowedKeys::of::<Row>()));
             }
+
             let inputs = vec![(input, add)];
             let emit_on_close = aggregate.emit_final;
             self.graph.aggregate(graph::Aggregation {
@@ -672,6 +691,7 @@ impl Builder {
                 emit_on_close,
             })
         };
+
         let mut table = Rows::table(flow, aggregate.window.is_some(), name);
         table.store.take_if(|_| aggregate.emit_final);
         Ok(self.table_step(table, TableStep::Results(aggregation)))

@@ -89,6 +89,7 @@ fn what_another_encoder_writes_is_read() {
         {"name":"fare","type":{"type":"fixed","name":"F","size":4,"logicalType":"decimal","precision":6,"scale":2}}]}"#;
     let protobuf = "PROTOBUF syntax = 'proto3'; message R { sint32 s = 1; fixed32 f = 2; repeated sint64 list = 3; map<int32, string> names = 4;
         oneof pay { string card = 5; bool cash = 6; } R next = 7; enum K { A = 0; B = 1; } K kind = 8; }";
+
     let cases = [
         (
             avro,
@@ -102,12 +103,14 @@ fn what_another_encoder_writes_is_read() {
             r#"-3 | 4294967295 | [-1,2] | {"7":"x"} | null | false | "B""#,
         ),
     ];
+
     for (schema, json, row) in cases {
         let mut session = Session::new();
         session.run(&format!("schema t-value {}", schema.replace('\n', " ")));
         let (id, codec) = codec(&session, "t-value");
         let mut framed = codec.prefix(id);
         codec.from_json(json, &mut framed).expect("it fits");
+
         // Produce the record twice: with its schema id in a header, and with the id as a prefix of
         // the value.
         let (prefix, bare) = framed.split_at(codec.prefix(id).len());
@@ -245,6 +248,7 @@ fn base64_decimals_are_read_with_the_scale_of_their_schema() {
 fn the_last_value_of_a_duplicate_json_key_is_read() {
     let wide =
         (0..70).map(|index| format!("c{index} INT")).collect::<Vec<_>>().join(", ") + ", i INT";
+
     for (object, expected) in [
         (r#"{"i":1,"i":2}"#, "2"),
         (r#"{"I":1,"I":2}"#, "2"),
@@ -278,6 +282,7 @@ fn the_last_value_of_a_duplicate_json_key_is_read() {
             );
         }
     }
+
     let ty = Type::Struct(vec![Field::new("I", Type::Integer)]);
     let error = read_json(r#"{"i":1,"i":true}"#, &ty).expect_err("the last value is invalid");
     assert_eq!(error.kind(), ValueErrorKind::Mismatch);

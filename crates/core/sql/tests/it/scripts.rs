@@ -120,6 +120,7 @@ impl Session {
             };
             return Ok(plan.lines().map(str::to_owned).collect());
         }
+
         let select = match self.world.execute(text)? {
             Outcome::Message(message) => {
                 return Ok(vec![message]
@@ -129,6 +130,7 @@ impl Session {
             }
             Outcome::Select(select) => select,
         };
+
         let mut run = Run::new(&select, &self.world.host, self.max_bytes)?;
         let mut lines = vec![
             select
@@ -143,6 +145,7 @@ impl Session {
             self.pushes.push((select, run, positions));
             return Ok(lines);
         }
+
         while let next = run.advance()?
             && next != Next::End
         {
@@ -158,6 +161,7 @@ impl Session {
     fn command(&mut self, line: &str) -> Result<Vec<String>, Error> {
         let (word, rest) = line.split_once(' ').unwrap_or((line, ""));
         let words: Vec<&str> = rest.split(' ').collect();
+
         match word {
             "send" => {
                 let bytes = |word: &str| (word != "-").then(|| word.replace('_', " ").into_bytes());
@@ -253,6 +257,7 @@ impl Session {
             "store" => return Ok(self.stored_rows(rest)),
             _ => panic!("there is no command {word}"),
         }
+
         Ok(Vec::new())
     }
 
@@ -323,6 +328,7 @@ impl Session {
                 records[from.min(records.len())..].iter().map(|record| self.record(source, record)),
             );
         }
+
         self.pushes.retain_mut(|(select, run, positions)| {
             let fed = (0..positions.len()).try_for_each(|input| {
                 feed(&self.world, select, run, input, positions[input])
@@ -337,6 +343,7 @@ impl Session {
             );
             fed.is_ok() && !run.is_done()
         });
+
         lines.extend(
             self.world
                 .registry

@@ -39,9 +39,11 @@ fn expression(random: &mut Random, depth: usize) -> String {
         "CAST(# AS DECIMAL(4, 1))", "CAST(# AS INT)", "CAST(# AS DATE)", "CASE WHEN o THEN # ELSE # END", "TRANSFORM(a, x => #)",
         "REDUCE(a, #, (z, x) => z)", "FILTER(p, (x, z) => # IS NULL)",
     ];
+
     if depth == 0 || random.one_in(3) {
         return (*random.pick(LEAVES)).to_owned();
     }
+
     let form = if random.one_in(2) {
         (*random.pick(FORMS)).to_owned()
     } else {
@@ -69,6 +71,7 @@ fn expression(random: &mut Random, depth: usize) -> String {
         };
         format!("{}({})", function.name, parameters.map(argument).collect::<Vec<_>>().join(", "))
     };
+
     form.chars()
         .map(|it| if it == '#' { expression(random, depth - 1) } else { it.to_string() })
         .collect()
@@ -108,6 +111,7 @@ fn damaged_statements_are_planned_or_refused_at_a_place_in_them() {
         "(", ")", ",", "'", "`", "[", "]", "<", ">", "->", "=>", ":=", "*", ".", "-", "1", "1e",
         "é", "/*", "\n", "${", "\0",
     ];
+
     let scripts = [
         include_str!("../../testdata/statements.txt"),
         include_str!("../../testdata/joins.txt"),
@@ -115,6 +119,7 @@ fn damaged_statements_are_planned_or_refused_at_a_place_in_them() {
     ];
     let lines = scripts.iter().flat_map(|script| script.lines()).filter(|line| line.ends_with(';'));
     let (corpus, session): (Vec<&str>, _) = (lines.chain(split(SETUP)).collect(), session());
+
     for seed in seeds(2_000) {
         let random = &mut Random::new(seed);
         let mut words: Vec<&str> = random.pick(&corpus).split_inclusive([' ', '(', ',']).collect();
@@ -127,6 +132,7 @@ fn damaged_statements_are_planned_or_refused_at_a_place_in_them() {
                 _ => drop(words.splice(at..at, [*random.pick(KEYWORDS), " "])),
             }
         }
+
         let text = words.concat();
         let planned =
             std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| session.world.plan(&text)));
@@ -225,6 +231,7 @@ fn a_history_query_equals_the_final_state_of_the_continuous_one() {
         let random = &mut Random::new(seed);
         let mut session = Session::new();
         session.run(SETUP);
+
         let window = [
             "",
             "WINDOW TUMBLING (SIZE 7 SECONDS)",
@@ -238,11 +245,13 @@ fn a_history_query_equals_the_final_state_of_the_continuous_one() {
             random.pick(&window)
         );
         session.run(&format!("CREATE TABLE result AS {query};"));
+
         session.run("send u k0 {\"n\":1}\nsend u k1 {\"n\":2}");
         for _ in 0..30 {
             let [key, group, number, time] = [3, 3, 100, 60].map(|end| random.below(end));
             session.run(&format!("send s k{key} {{\"t\":\"g{group}\",\"b\":{number}}} @{time}000"));
         }
+
         let bounds = if query.contains("WINDOW") { ", WINDOWSTART, WINDOWEND" } else { "" };
         let history =
             session.run(&format!("{};", query.replace(" FROM", &format!("{bounds} FROM"))));

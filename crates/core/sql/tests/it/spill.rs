@@ -54,6 +54,7 @@ fn spilling_does_not_change_the_rows_of_a_table() {
              PARTITIONS=1{window});"
         );
         world.execute(&create).expect("it is valid");
+
         let record = |_| {
             let mut key = (random.below(400) as i32 - 200).to_be_bytes().to_vec();
             if is_windowed {
@@ -62,6 +63,7 @@ fn spilling_does_not_change_the_rows_of_a_table() {
             (key, (!random.one_in(5)).then(|| format!(r#"{{"v":{}}}"#, random.below(10))))
         };
         let records: Vec<Record> = (0..1_500).map(record).collect();
+
         let queries = [
             "SELECT *, ROWTIME t FROM t;",
             "SELECT k FROM t WHERE v < 7;",
@@ -77,6 +79,7 @@ fn spilling_does_not_change_the_rows_of_a_table() {
                 "seed {seed}: {query}"
             );
         }
+
         assert_eq!(world.registry.spill_files.load(Ordering::Relaxed), queries.len());
     }
 }

@@ -189,6 +189,7 @@ impl World {
                 for (subject, schema) in &schemas {
                     self.registry.add(subject, None, schema)?;
                 }
+
                 // Round-trip the command through JSON, so that every test query runs from its
                 // persisted form.
                 self.apply(&serde_json::to_string(&command).expect("a command is JSON"))?;
@@ -243,6 +244,7 @@ impl World {
                 {
                     return Err(Error::new(format!("The query failed: {unusable}")));
                 }
+
                 if let Some(sink) = &query.plan.sink {
                     waiting.extend(
                         driver
@@ -260,6 +262,7 @@ impl World {
                 }
             }
         }
+
         Ok(())
     }
 }

@@ -25,6 +25,7 @@ fn ids_are_never_reused_and_compaction_changes_nothing() {
         let mut random = Random::new(seed);
         let mut registry = Logged::default();
         let mut assigned = BTreeMap::new();
+
         for _ in 0..60 {
             let subject = Subject::new(["a", "b", ":.c:a"][random.below(3)]);
             let permanent = random.one_in(2);
@@ -69,6 +70,7 @@ fn ids_are_never_reused_and_compaction_changes_nothing() {
             }
         }
     }
+
     assert!(registered > 0);
 }
 

@@ -46,6 +46,7 @@ pub fn encode_objects(segment: &RemoteSegment, indexes: &SegmentIndexes) -> Enco
         });
         indexes.extend_from_slice(index);
     }
+
     let epochs: Vec<_> = segment
         .epochs
         .iter()
@@ -75,6 +76,7 @@ pub fn encode_objects(segment: &RemoteSegment, indexes: &SegmentIndexes) -> Enco
         started = segment.started_ms,
         epochs = epochs.join(","),
     );
+
     EncodedObjects { indexes, manifest: manifest.into_bytes() }
 }
 
@@ -108,6 +110,7 @@ impl Manifest {
         if !json["encryption"].is_null() {
             return Err(LayoutError::Encrypted);
         }
+
         let index = &json["chunkIndex"];
         let segment_bytes = size(index, "originalFileSize")?;
         let chunk_bytes = size(index, "originalChunkSize")?;
@@ -122,6 +125,7 @@ impl Manifest {
             (Some(_), _) => return Err(LayoutError::Field("type")),
             (None, _) => return Err(LayoutError::Field("compression")),
         };
+
         let mut indexes = <[Range<u64>; 5]>::default();
         let mut end = 0;
         for (name, range) in INDEX_NAMES.into_iter().zip(&mut indexes) {
@@ -137,6 +141,7 @@ impl Manifest {
             }
             *range = start..end;
         }
+
         Ok(Self { segment_bytes, chunks, indexes })
     }
 
@@ -200,6 +205,7 @@ pub fn described_segment(manifest: &[u8]) -> Option<RemoteSegment> {
     let json: Value = serde_json::from_slice(manifest).ok()?;
     let uuid = |value: &Value| value.as_str()?.parse::<Uuid>().ok();
     let int = |value: &Value| i32::try_from(value.as_i64()?).ok();
+
     let metadata = &json["remoteLogSegmentMetadata"];
     let partition = &metadata["remoteLogSegmentId"]["topicIdPartition"];
     let mut epochs: Vec<EpochEntry> = Vec::new();
@@ -210,6 +216,7 @@ pub fn described_segment(manifest: &[u8]) -> Option<RemoteSegment> {
         };
         epochs.insert(epochs.partition_point(|it| it.epoch < entry.epoch), entry);
     }
+
     Some(RemoteSegment {
         id: uuid(&metadata["remoteLogSegmentId"]["id"])?,
         topic: partition["topicPartition"]["topic"].as_str()?.to_owned(),

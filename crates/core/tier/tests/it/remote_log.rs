@@ -62,6 +62,7 @@ fn after_unclean_elections_an_offset_is_readable_exactly_if_a_segment_has_its_re
             let mut log = random.pick(&logs).clone();
             log.truncate(log.len().saturating_sub(random.below(6)));
             log.resize(log.len() + 1 + random.below(8), epoch);
+
             let start = random.below(log.len());
             let end = start + 1 + random.below(log.len() - start);
             uploads.push(segment(
@@ -71,6 +72,7 @@ fn after_unclean_elections_an_offset_is_readable_exactly_if_a_segment_has_its_re
             ));
             logs.push(log);
         }
+
         let segments = finished(&uploads);
         for log in &logs {
             let start = random.below(log.len());

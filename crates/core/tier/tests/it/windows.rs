@@ -168,6 +168,7 @@ fn aborted_and_open_transactions_come_from_the_indexes() {
         };
         append(&mut log, options, &[1]);
     }
+
     // The markers are at offsets 3 and 4, and the transaction at offset 2 stays open.
     for id in [1, 0] {
         let abort = TransactionMarker { commit: false, coordinator_epoch: 0 };
@@ -180,8 +181,10 @@ fn aborted_and_open_transactions_come_from_the_indexes() {
         };
         log.append_as_leader(&mut batch, &context).unwrap();
     }
+
     let index = Upload::of(log).index();
     assert_eq!(index.decided_end, Offset(2));
+
     let aborted = |markers, upper| -> Vec<i64> {
         let mut found = Vec::new();
         index.collect_aborted(offsets(markers), Offset(upper), &mut found);

@@ -100,6 +100,7 @@ impl Buffered {
             let (timestamp, offset) = (reader.i64()?, reader.i64()?);
             let topic = plan.topic_id(std::str::from_utf8(reader.sized()?).ok()?);
             let origin = Origin { topic, partition: reader.i32()?, offset };
+
             let mut headers = Vec::new();
             for _ in 0..reader.i32()? {
                 headers.push((
@@ -107,6 +108,7 @@ impl Buffered {
                     owned(reader.nullable()?),
                 ));
             }
+
             let prior = owned(reader.nullable()?);
             let old = match reader.0.starts_with(&SAME_AS_PRIOR) {
                 true => reader.i32().and(Some(prior.clone()))?,
@@ -116,6 +118,7 @@ impl Buffered {
             let buffered = Buffered { prior, old, new, timestamp, origin, headers: headers.into() };
             Some((buffered, reader.i64()?)).filter(|_| reader.0.is_empty())
         };
+
         parse().ok_or_else(|| {
             Error::Format(format!(
                 "A value of {} is not a buffered record of version 3.",

@@ -50,6 +50,7 @@ impl Source {
             (None, value)
         };
         let (value, old) = if self.changes { split_change(value)? } else { (value, None) };
+
         let headers = record.headers.as_slice();
         let read = |format: &AnyFormat, part, bytes: Option<&[u8]>| {
             let Some(bytes) = bytes else { return Ok(None) };
@@ -62,9 +63,11 @@ impl Source {
                 }
             })
         };
+
         record.key = read(&self.formats.key, Part::Key, key)?;
         record.value = read(&self.formats.value, Part::Value, value)?;
         record.old = read(&self.formats.value, Part::Value, old)?;
+
         if let Some(read_timestamp) = &self.timestamp_reader {
             record.timestamp = read_timestamp(record)?;
         }

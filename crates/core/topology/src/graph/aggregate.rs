@@ -133,6 +133,7 @@ impl Graph {
                 (gap_ms == 0).then_some("need a gap of at least 1 ms"),
             ),
         };
+
         let name = &options.name;
         let retention_ms = options.retention_ms.unwrap_or(needed_ms);
         if let Some(flaw) = flaw {
@@ -144,6 +145,7 @@ impl Graph {
                  their grace need {needed_ms} ms."
             ));
         }
+
         WindowTimes { size_ms, closes_after_ms, retention_ms }
     }
 

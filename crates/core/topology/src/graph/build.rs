@@ -18,12 +18,14 @@ impl Graph {
         if self.sources.is_empty() && self.global_stores.is_empty() {
             self.mistake("The topology reads no topic.".to_owned());
         }
+
         let (topics, written_topics) = self.resolve_names();
         self.check_names(&topics);
         self.resolve_tables();
         self.resolve_null_keys();
         let subtopologies = self.subtopologies(&topics);
         let watermarks = self.resolve_watermarks(&subtopologies, &topics);
+
         for index in 0..self.stores.len() {
             let spec = &self.stores[index].spec;
             if spec.subtopology.is_none() {
@@ -36,6 +38,7 @@ impl Graph {
         if !self.mistakes.is_empty() {
             return Err(BuildError { mistakes: self.mistakes });
         }
+
         Ok(Topology(Arc::new(Plan {
             application_id: self.application_id,
             nodes: self.nodes,
@@ -59,6 +62,7 @@ impl Graph {
             unused.remove(name);
             self.renames.get(name).unwrap_or(name).clone()
         };
+
         let mut topics = Vec::<PlannedTopic>::new();
         let mut written = Vec::new();
         for (index, topic) in self.topics.iter().enumerate() {
@@ -78,6 +82,7 @@ impl Graph {
                 formats: topic.formats.clone(),
             });
         }
+
         for store in &mut self.stores {
             let spec = &mut store.spec;
             spec.name = renamed(&spec.name);
@@ -89,6 +94,7 @@ impl Graph {
             }
         }
         self.global_stores.iter_mut().for_each(|spec| spec.name = renamed(&spec.name));
+
         let unused = unused
             .iter()
             .map(|name| format!("There is no store or repartition topic \"{name}\" to rename."));
@@ -99,6 +105,7 @@ impl Graph {
     fn check_names(&mut self, topics: &[PlannedTopic]) {
         const RULE: &str = "Use 1 to 249 letters, digits, '.', '_' and '-'.";
         let mut mistakes = Vec::new();
+
         let mut store_names = BTreeSet::new();
         for spec in self.stores.iter().map(|store| &store.spec).chain(&self.global_stores) {
             if !is_legal(&spec.name) {
@@ -111,6 +118,7 @@ impl Graph {
             mistakes
                 .push(format!("\"{}\" is not a valid application id. {RULE}", self.application_id));
         }
+
         // Validate topic names only if there are no errors yet. Otherwise an invalid name would be
         // reported again for each topic name derived from it.
         let real = topics
@@ -134,6 +142,7 @@ impl Graph {
                 ));
             }
         }
+
         let mut read: BTreeSet<_> =
             self.sources.iter().map(|source| &topics[source.topic.0 as usize].name).collect();
         for spec in self.global_stores.iter().filter(|spec| !read.insert(&spec.topic)) {
@@ -142,6 +151,7 @@ impl Graph {
                 spec.topic, spec.name
             ));
         }
+
         mistakes.into_iter().for_each(|sentence| self.mistake(sentence));
     }
 
@@ -155,18 +165,21 @@ impl Graph {
             });
             node.versioned = histories[node.id.0].is_some();
         }
+
         for (table, needed_ms, sentence) in std::mem::take(&mut self.versioning) {
             if histories[table.0] < needed_ms || histories[table.0].is_some() && needed_ms.is_none()
             {
                 self.mistake(sentence);
             }
         }
+
         for table in self.need_old.clone() {
             self.send_old(table, true);
         }
         for table in self.want_old.clone() {
             self.send_old(table, false);
         }
+
         let mut waiting: Vec<NodeId> = self.lookups.iter().map(|(_, table)| *table).collect();
         let mut seen = BTreeSet::new();
         while let Some(table) = waiting.pop() {

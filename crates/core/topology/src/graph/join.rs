@@ -110,6 +110,7 @@ impl Graph {
                             repartition() before the join.";
             self.mistake(sentence.to_owned());
         }
+
         let grace = grace.map(|(options, grace)| {
             let user = format!("The join \"{}\"", options.name);
             let sentence = format!(
@@ -122,6 +123,7 @@ impl Graph {
                 to_ms(grace),
             )
         });
+
         let operator = StreamTableJoin { table: table.node, kind, joiner, grace };
         let node = self.add("join table", Role::Stream, &[stream.node], operator);
         self.nodes[node.0].other_stores.extend(grace.map(|(store, _)| store));

@@ -126,12 +126,14 @@ impl Graph {
             let sources = upstream[node.id.0].clone();
             node.children.iter().for_each(|child| upstream[child.0].extend(&sources));
         }
+
         let mut sets = Sets::new(self.sources.len());
         for (a, b) in &self.copartitioned {
             let sources: Vec<usize> =
                 [a, b].iter().flat_map(|node| upstream[node.0].clone()).collect();
             sources.iter().for_each(|source| sets.unite(sources[0], *source));
         }
+
         let mut groups = Vec::new();
         for group in sets.groups().into_iter().filter(|group| group.len() > 1) {
             let group: Vec<usize> =
@@ -151,6 +153,7 @@ impl Graph {
             }
             groups.push(group.iter().map(|topic| topics[*topic].name.clone()).collect());
         }
+
         groups
     }
 

@@ -36,6 +36,7 @@ impl Graph {
         if !self.uses_watermarks || is_direct == [true; 2] {
             return streams.map(Flow::clone);
         }
+
         let formats = streams.map(|it| self.formats(it, &format!("The store \"{}\"", store.name)));
         let store = self.add_internal_store(store.internal(""), Layout::KeyValue, Formats::raw());
         let nodes = [0, 1].map(|side| NodeId(self.next_node().0 + side));
@@ -45,6 +46,7 @@ impl Graph {
             formats,
             first_is_direct_table: first_is_table && is_direct[0],
         });
+
         self.copartitioned.push((streams[0].node, streams[1].node));
         [0, 1].map(|side: u8| {
             let stream = streams[usize::from(side)];
@@ -88,6 +90,7 @@ impl Graph {
         if !self.uses_watermarks {
             return specs;
         }
+
         let names =
             |ids: Vec<TopicId>| ids.into_iter().map(|id| topics[id.0 as usize].name.clone());
         for (subtopology, part) in parts.iter().enumerate() {
@@ -103,6 +106,7 @@ impl Graph {
                 if internal.is_empty() {
                     continue;
                 }
+
                 for store in &part.stores {
                     let spec = &mut self.stores[*store].spec;
                     spec.follows_watermarks |=
@@ -118,6 +122,7 @@ impl Graph {
                 });
             }
         }
+
         specs
     }
 }

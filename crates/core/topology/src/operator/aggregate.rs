@@ -93,6 +93,7 @@ impl Aggregator {
         if !self.emit_on_close {
             return Ok(());
         }
+
         let table = cx.plan.node(self.table);
         let spec = &cx.plan.stores[table.table_store().0];
         let from =
@@ -101,6 +102,7 @@ impl Aggregator {
         if to < from {
             return Ok(());
         }
+
         for key in cx.store(table.table_store()).indexed_keys(from..=to)? {
             let Some(row) = cx.store(table.table_store()).get_indexed(&key)? else { continue };
             let timestamp = if spec.has_sessions() {
@@ -115,6 +117,7 @@ impl Aggregator {
             cx.forward(table, AnyRecord { timestamp, ..result })?;
             cx.task.current = current;
         }
+
         cx.store(table.table_store()).keep_from = to + 1;
         cx.task.metadata.insert(spec.name.clone(), close_time);
         cx.task.metadata_changed = true;
@@ -227,6 +230,7 @@ impl Operator for SessionAggregate {
         let time = record.timestamp;
         self.aggregator.with_key(cx, &record, |cx, table, key| {
             let close_time = cx.observe_windowed(node.id, &record) - grace_ms - gap_ms;
+
             let state = cx.store(table.table_store());
             let layout = state.spec.segmented();
             let mut sessions = state.fetch(key, time - gap_ms..=i64::MAX)?;
@@ -236,6 +240,7 @@ impl Operator for SessionAggregate {
             if cx.plan.uses_watermarks {
                 sessions.retain(|(session, _)| session.end >= close_time);
             }
+
             let alone = Window { start: time, end: time };
             let merged = sessions.iter().fold(alone, |merged, (session, _)| Window {
                 start: merged.start.min(session.start),
@@ -246,6 +251,7 @@ impl Operator for SessionAggregate {
                 cx.drop_record()?;
                 return self.aggregator.after_record(cx, node, &record, close_time, 1);
             }
+
             let mut update =
                 |cx: &mut Context<'_>, window, value: Option<Value>, old: Option<Value>| {
                     key.set_window(layout, window);
@@ -256,6 +262,7 @@ impl Operator for SessionAggregate {
                         AnyRecord { old, ..record.with(record.key.clone(), value) },
                     )
                 };
+
             let mut aggregate = (self.aggregator.init)();
             for (session, row) in sessions {
                 aggregate = cx
@@ -264,6 +271,7 @@ impl Operator for SessionAggregate {
                     update(cx, session, None, Some(row.value))?;
                 }
             }
+
             let aggregate = cx.skip_refusal(
                 &record,
                 (self.aggregator.add)(&record, record.value.as_ref(), aggregate),

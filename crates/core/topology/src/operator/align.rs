@@ -94,6 +94,7 @@ impl Operator for AlignSide {
         let Some(held) = cx.node(node.id).held.filter(|held| held.earliest <= time) else {
             return Ok(false);
         };
+
         let mut due = Vec::new();
         let mut remaining = None;
         let from = store_key((held.earliest, held.first.0, held.first.1));
@@ -107,6 +108,7 @@ impl Operator for AlignSide {
             Ok(remaining.is_none())
         })?;
         cx.node(node.id).held = remaining;
+
         for (position, value) in due {
             let side = usize::from(position.1);
             let (record, provenance) =

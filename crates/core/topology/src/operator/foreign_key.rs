@@ -132,6 +132,7 @@ impl ForeignKeyJoin {
         };
         let (old, new) = (foreign_key(&record.old)?, foreign_key(&record.value)?);
         let moved = old.is_some() && old != new;
+
         let messages = match self.kind {
             JoinKind::Inner if new.is_none() => {
                 cx.task.dropped_records += u64::from(record.value.is_some());
@@ -141,6 +142,7 @@ impl ForeignKeyJoin {
             _ if record.value.is_none() && record.old.is_none() => return Ok(()),
             _ => [moved.then_some((old, DELETE_SILENTLY)), Some((new, RESPOND_ALWAYS))],
         };
+
         let hash = self.hash(cx, record.value.as_ref())?;
         let mut bytes = vec![version_byte(1, hash), 0];
         bytes.extend(hash.iter().flatten());
@@ -150,6 +152,7 @@ impl ForeignKeyJoin {
             &mut bytes,
         )?;
         bytes.extend_from_slice(&cx.task.partition.to_be_bytes());
+
         for (foreign_key, instruction) in messages.into_iter().flatten() {
             bytes[1] = instruction;
             cx.send(

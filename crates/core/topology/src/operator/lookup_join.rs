@@ -81,6 +81,7 @@ impl StreamTableJoin {
         let key_at = |timestamp: i64| {
             StoreKey::of(Layout::KeyValue, &[&[0], &timestamp.max(0).to_be_bytes()])
         };
+
         // Start the scan after the records that were already removed, so that it does not iterate
         // over their tombstones in an on-disk store.
         let from = key_at(cx.node(node.id).scan_time.replace(due).unwrap_or(0));
@@ -93,6 +94,7 @@ impl StreamTableJoin {
                 Ok(true)
             },
         )?;
+
         let spec = &cx.plan.stores[store.0];
         for (stored_key, stored) in ready {
             let (buffered, _) = Buffered::decode(cx.plan, spec, &stored)?;

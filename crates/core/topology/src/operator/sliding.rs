@@ -81,6 +81,7 @@ impl Step<'_> {
         let mut has_left = false;
         let mut previous_time = None;
         let mut starts = Vec::new();
+
         for (window, row) in stored.iter().rev() {
             starts.push(window.start);
             if window.start > time {
@@ -101,6 +102,7 @@ impl Step<'_> {
                 return Ok(());
             }
         }
+
         if let Some(start) = previous_time.map(|previous| previous + 1)
             && !starts.contains(&start)
             && start >= time - self.size_ms
@@ -111,6 +113,7 @@ impl Step<'_> {
             let contents = before.filter(|row| row.timestamp >= time - self.size_ms);
             self.add(cx, time - self.size_ms, contents.cloned())?;
         }
+
         match latest_containing {
             Some(row) if !starts.contains(&(time + 1)) => self.create_right(cx, row),
             _ => Ok(()),

@@ -29,6 +29,7 @@ impl Operator for Sink {
         if self.drop_null_keys && record.key.is_none() {
             return Ok(());
         }
+
         let destination = match &self.topic {
             SinkTopic::Fixed(topic) => cx.destination(*topic),
             SinkTopic::Dynamic(choose) => Destination::Named(choose(&record)),
@@ -37,6 +38,7 @@ impl Operator for Sink {
             Destination::Written(id) => &cx.plan.written_topics[*id],
             Destination::Named(name) => name,
         };
+
         let provenance = self.has_provenance.then(|| cx.provenance(&record));
         let output = &mut cx.task.output;
         let mut write = |format: &AnyFormat, field, part: &Option<Value>| {
@@ -54,6 +56,7 @@ impl Operator for Sink {
                 })
             })?),
         };
+
         let route = match &self.partitioner {
             Some(choose) => Route::Modulo(choose(&record)),
             None => Route::Key { suffix: self.key_suffix },

@@ -136,12 +136,14 @@ impl StreamJoin {
         let last = record.timestamp.saturating_add(later_ms);
         let matches =
             cx.store(self.store(side.other())).fetch(key, record.timestamp - earlier_ms..=last)?;
+
         if matches.is_empty() && side.is_outer(self.kind) {
             return match self.unmatched.filter(|_| last >= stream_time) {
                 Some(store) => self.add_unmatched(cx, store, side, key.serialized(), record),
                 None => self.emit_alone(cx, side, record.clone()),
             };
         }
+
         for (window, row) in matches {
             if let Some(store) = self.unmatched.filter(|_| side.other().is_outer(self.kind)) {
                 let waiting = unmatched_key(window.start, side.other(), key.serialized());
@@ -156,6 +158,7 @@ impl StreamJoin {
                     )?;
                 }
             }
+
             let value =
                 side.join(&self.joiner, record.key.as_ref(), record.value.clone(), Some(row.value));
             let timestamp = record.timestamp.max(window.start);
@@ -164,6 +167,7 @@ impl StreamJoin {
                 AnyRecord { timestamp, ..record.with(record.key.clone(), value) },
             )?;
         }
+
         Ok(())
     }
 
@@ -218,6 +222,7 @@ impl StreamJoin {
         {
             return Ok(());
         }
+
         let mut closed = Vec::new();
         let mut last_seen = None;
         let mut open_sides = [false; 2];
@@ -234,6 +239,7 @@ impl StreamJoin {
             open_sides[usize::from(side_byte(side))] = true;
             Ok(open_sides != [true; 2] || items(list)?.len() == 1)
         })?;
+
         cx.node(self.result).scan_time = last_seen;
         self.emit_closed(cx, store, closed, record)
     }

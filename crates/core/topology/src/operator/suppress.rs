@@ -105,6 +105,7 @@ impl Operator for Suppress {
         let plan = cx.plan;
         let spec = &plan.stores[self.store.0];
         let due = cx.node(node.id).stream_time - self.wait_ms;
+
         loop {
             let buffer = &mut cx.node(node.id).buffer;
             let records = buffer.entries.len();
@@ -120,6 +121,7 @@ impl Operator for Suppress {
                     )));
                 }
             }
+
             let (_, key) =
                 buffer.by_time.first().expect("a buffer that is due or full has entries");
             let (_, update) = &buffer.entries[key];
@@ -129,6 +131,7 @@ impl Operator for Suppress {
                 let record = update.to_record(spec, key)?;
                 cx.forward(node, record)?;
             }
+
             // Remove the buffered update only after forwarding it, as in Kafka Streams: a
             // downstream join that looks up the key still finds the prior row.
             cx.node(node.id).buffer.remove_first(plan);

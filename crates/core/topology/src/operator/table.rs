@@ -101,6 +101,7 @@ impl Operator for Regroup {
         if cx.plan.node(self.parent).versioned && !record.latest {
             return Ok(());
         }
+
         let topic = cx.plan.topic(self.topic);
         let serialize = |row: &Option<Value>| -> Result<Option<(Vec<u8>, Vec<u8>)>> {
             let Some((key, value)) = row.as_ref().and_then(|row| (self.select)(key, row)) else {
@@ -113,6 +114,7 @@ impl Operator for Regroup {
             value.push(flag);
             cx.send(self.topic, Route::Key { suffix: 0 }, Some(key), &value, &record);
         };
+
         match (serialize(&record.value)?, serialize(&record.old)?) {
             (Some((key, new)), Some((old_key, old))) if key == old_key => {
                 let mut both = Vec::with_capacity(new.len() + old.len() + 6);

@@ -147,16 +147,19 @@ impl Cache {
             last_update: 0,
             size: 0,
         };
+
         let slot = self.free.pop().unwrap_or(self.entries.len());
         match self.entries.get_mut(slot) {
             Some(free) => *free = entry,
             None => self.entries.push(entry),
         }
+
         let entries = &self.entries;
         self.index.insert_unique(hash(key), slot as u32, |slot| hash(&entries[*slot as usize].key));
         if let Some(index) = &mut self.window_index {
             index.entries.insert(window_index_entry(index.layout, key, slot));
         }
+
         self.resize(slot, value_size);
         self.last = slot;
         slot

@@ -129,6 +129,7 @@ impl StoreSpec {
         self.require("queries of windows", &[StoreKind::Window, StoreKind::Session])?;
         let layout = self.segmented();
         let times = from_ms.max(0)..=if layout.shape == Shape::Session { i64::MAX } else { to_ms };
+
         let mut entries = Vec::new();
         let mut visit = |stored_key: &[u8], stored: &[u8]| {
             let window = layout.window(stored_key);
@@ -152,6 +153,7 @@ impl StoreSpec {
                 }
             }
         }
+
         let mut entries = entries.into_iter().collect::<Result<Vec<_>>>()?;
         entries.sort_by(|a, b| (&a.key, a.window).cmp(&(&b.key, b.window)));
         Ok(entries)

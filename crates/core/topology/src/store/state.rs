@@ -76,6 +76,7 @@ impl State {
             Layout::Segmented(layout) => (query::segments(&*store, 0..=i64::MAX)?, layout.indexed),
             _ => (Vec::new(), false),
         };
+
         Ok(State {
             store,
             index,
@@ -175,6 +176,7 @@ impl State {
         if self.is_cached() {
             return self.put_in_cache(key, record).map(|()| Put::Cached);
         }
+
         let timestamp = record.timestamp;
         let present = record.value.is_some();
         self.encode(record.value.as_ref(), timestamp)?;
@@ -182,6 +184,7 @@ impl State {
         // does so only for join stores.
         let headers = if self.spec.internal { record.headers.clone() } else { Headers::default() };
         self.log(output, key.stored(), present, timestamp, headers);
+
         let stored = present.then_some(self.scratch.as_slice());
         if let Layout::Versioned { .. } = self.spec.layout {
             let newest = versioned::version_at(&*self.store, key.stored(), i64::MAX)?;
@@ -194,6 +197,7 @@ impl State {
             let row = record.value.clone().map(|value| Row { value, timestamp });
             recent.update(self.spec.segmented(), key, row, self.scratch.len());
         }
+
         Ok(Put::Stored { latest: true })
     }
 
@@ -275,11 +279,13 @@ impl State {
         if times.is_empty() {
             return Ok(Vec::new());
         }
+
         if let Some(found) = self.recent.as_mut().and_then(|recent| recent.fetch(key, &times)) {
             self.hits += 1;
             return Ok(found);
         }
         self.misses += u64::from(self.recent.is_some());
+
         // Read past the requested time range, because a cache entry must also hold all of the key's
         // later windows. Do not cache the result if there are too many of them, as happens when one
         // side of a join lags.
@@ -294,6 +300,7 @@ impl State {
             items.truncate(items.len() - later);
             return Ok(items.into_iter().map(|item| (item.window, item.row)).collect());
         };
+
         // Cache a key without windows only after its second miss. One side of a one-to-many join
         // looks up each key only once, so caching at the first miss would fill the cache with the
         // other side's records, which are never read.
@@ -313,10 +320,12 @@ impl State {
         mut continues: impl FnMut(&Item) -> bool,
     ) -> Result<Vec<Item>> {
         self.write_through()?;
+
         let layout = self.spec.segmented();
         let mut from = std::mem::take(&mut self.scratch);
         let mut found = Vec::new();
         let mut outcome = Ok(true);
+
         for segment in self
             .segments
             .range(times.start() / layout.segment_ms()..=times.end() / layout.segment_ms())
@@ -333,6 +342,7 @@ impl State {
                 break;
             }
         }
+
         self.scratch = from;
         outcome.map(|_| found)
     }
@@ -378,6 +388,7 @@ impl State {
         self.write_entry(slot)?;
         let entry = self.cache.as_mut().expect("a store with a cache").entry(slot);
         entry.dirty = false;
+
         if let Layout::Segmented(layout) = self.spec.layout
             && !self.spec.has_sessions()
         {
@@ -389,11 +400,13 @@ impl State {
             });
             self.flushed_time = self.flushed_time.max(time);
         }
+
         let mut record = AnyRecord::new(None, entry.value.clone(), entry.timestamp, entry.origin);
         (record.old, record.headers) = (entry.old.take(), std::mem::take(&mut entry.headers));
         if record.value.is_none() && !entry.existed {
             return Ok(None);
         }
+
         let key = &*entry.key;
         let value = record.value.as_ref().map(|_| &self.scratch[8..]);
         log(
@@ -405,6 +418,7 @@ impl State {
             record.timestamp,
             self.watermark_headers.take().unwrap_or_default(),
         );
+
         if !emit {
             return Ok(None);
         }
@@ -476,6 +490,7 @@ impl State {
                 }
             }
         };
+
         let cache = self.cache.as_mut().expect("a store with a cache");
         let entry = cache.begin_update(slot, self.keep_old);
         entry.existed |= unread;
@@ -484,6 +499,7 @@ impl State {
             (record.value.take(), record.timestamp, record.origin);
         entry.headers = std::mem::take(&mut record.headers);
         entry.updates = entry.updates.wrapping_add(1);
+
         // Recompute the cache entry's serialized size only when its update count is a power of two.
         // This tracks a growing aggregate within a factor of two, at a constant amortized cost per
         // update.
@@ -491,6 +507,7 @@ impl State {
             encode(&self.spec, &mut self.scratch, entry.value.as_ref(), entry.timestamp)?;
             cache.resize(slot, self.scratch.len());
         }
+
         if let Some(recent) = self.recent.as_mut().filter(|recent| recent.bytes() > 0) {
             let entry = cache.entry(slot);
             let row = entry.value.clone().map(|value| Row { value, timestamp: entry.timestamp });

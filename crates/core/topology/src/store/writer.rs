@@ -178,10 +178,12 @@ impl Restorer {
         {
             self.writer.watermark = self.writer.watermark.max(i64::from_be_bytes(*time));
         }
+
         self.value.clear();
         self.value.extend_from_slice(&timestamp.to_be_bytes());
         self.value.extend_from_slice(value.unwrap_or_default());
         let value = value.map(|_| self.value.as_slice());
+
         match self.layout {
             Layout::KeyValue => {
                 self.key.set(self.layout, &[key]);
@@ -205,6 +207,7 @@ impl Restorer {
                 self.writer.write(store, self.key.stored(), value)?;
             }
         }
+
         let keep_from = self.writer.retained_from().saturating_sub(self.margin_ms);
         self.writer.expire(store, keep_from).map(drop)
     }

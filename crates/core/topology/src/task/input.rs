@@ -130,6 +130,7 @@ impl Queue {
         };
         let key = queued.key_len.map(&mut field);
         let value = queued.value_len.map(&mut field);
+
         let origin = Origin { topic: Some(source.topic), partition, offset: queued.offset };
         let mut record = AnyRecord::new(None, None, queued.timestamp, origin);
         record.headers = queued.headers.clone();
@@ -157,6 +158,7 @@ impl Queue {
                 Ok(self.head.is_some())
             }
         };
+
         self.read = read;
         self.records.pop_front();
         result
@@ -224,11 +226,13 @@ impl Inputs {
             }
             self.dropped += u64::from(!advanced?);
         }
+
         if self.heap.is_empty()
             || self.heap.len() < self.queues.len() && self.must_wait(now_ms, max_idle_ms)
         {
             return Ok(None);
         }
+
         let input = self.poll();
         let queue = &mut self.queues[input];
         let (record, provenance) = queue.head.take().expect("the heap lists queues with a head");

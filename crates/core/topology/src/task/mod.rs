@@ -133,6 +133,7 @@ impl Task {
             state.stores.push(State::open(spec, store, index, config.cache_bytes > 0, keep_old)?);
             state.store_indexes[*id] = index;
         }
+
         let mut flush_order: Vec<usize> = (0..state.stores.len()).collect();
         flush_order.sort_by_key(|index| {
             state.stores[*index].spec.emitter.map_or(usize::MAX, |table| table.0)
@@ -143,6 +144,7 @@ impl Task {
                 .position(|source| plan.topic(source.topic) == name)
                 .expect("a source for each input")
         });
+
         Ok(Task {
             topology: topology.clone(),
             config,

@@ -56,6 +56,7 @@ pub fn case(seed: u64) -> Case {
     let mut random = Random::new(seed);
     let scale = if random.one_in(5) { 10_000 } else { 1 };
     let mut generator = Generator { random, scale, defined: Vec::new(), lines: Vec::new() };
+
     let sources = 1 + generator.random.below(3);
     (0..sources).for_each(|index| generator.source(index));
     let count = sources + 1 + generator.random.below(6);
@@ -63,6 +64,7 @@ pub fn case(seed: u64) -> Case {
         generator.operator();
     }
     let input = generator.input(sources);
+
     let mut start = generator.choose(&["start", "start", "start +cache"]).to_owned();
     if start.contains("+cache") {
         // Give session stores a long retention, because Kafka Streams omits the tombstone of a
@@ -73,6 +75,7 @@ pub fn case(seed: u64) -> Case {
             .filter(|line| line.contains("gap=") && !line.contains("retention="));
         sessions.for_each(|line| *line += " retention=1000000000");
     }
+
     // Do not compare co-partitioning if a join follows a suppression or a cogroup: Kafka Streams
     // then loses track of the table's source topics, and co-partitions too few.
     let forgets = |line: &&String| {
@@ -82,6 +85,7 @@ pub fn case(seed: u64) -> Case {
     if !generator.lines.iter().skip_while(|line| !forgets(line)).any(|line| line.contains("join")) {
         start += " +copartitioning";
     }
+
     Case { definitions: generator.lines, start, input }
 }
 
@@ -133,6 +137,7 @@ impl Generator {
         if kind != Kind::Global && (!inputs.is_empty() || self.random.one_in(3)) {
             self.lines.push(format!("sink {name}"));
         }
+
         let inherits = matches!(operator, "filter" | "map-values") && !options.contains("+store");
         let own_history =
             options.split_once("history=").map(|(_, ms)| ms.parse().expect("the last option"));
@@ -140,6 +145,7 @@ impl Generator {
         let punctuated = operator == "process" || inputs.iter().any(|input| input.punctuated);
         let maybe_rekeyed = matches!(operator, "select-key" | "flat-map" | "process" | "to-stream")
             || inputs.iter().any(|input| input.maybe_rekeyed);
+
         self.defined.push(Defined {
             name,
             kind,
@@ -171,6 +177,7 @@ impl Generator {
 
     fn stream_operator(&mut self, input: &Defined) {
         let other = self.pick(&[Kind::Stream]).expect("the input itself");
+
         match self.random.below(16) {
             0..4 => {
                 let operator = self.choose(&[
@@ -236,6 +243,7 @@ impl Generator {
         let cogroup = other.name != input.name && self.random.one_in(2);
         let mut options =
             if cogroup { "" } else { self.choose(&["", " +count", " +reduce"]) }.to_owned();
+
         let (size, grace) = (self.time(1, 12), self.time(0, 8));
         let windows = match self.random.below(5) {
             0 => String::new(),
@@ -255,6 +263,7 @@ impl Generator {
             // window if the same record closes and expires it.
             options += " +on-close +uncached retention=1000000000";
         }
+
         let kind = if windows.is_empty() { Kind::Table } else { Kind::Windowed };
         if cogroup {
             // Repartition a cogroup's inputs explicitly. With an implicit repartition, Kafka
@@ -323,12 +332,14 @@ impl Generator {
     fn input(&mut self, sources: usize) -> Vec<String> {
         let mut now = self.time(0, 10);
         let mut lines = Vec::new();
+
         for _ in 0..50 {
             if self.random.one_in(12) {
                 lines.push(format!("wait ms={}", self.time(1, 20)));
             }
             now += if self.random.one_in(20) { self.time(10, 40) } else { self.time(0, 3) };
             let late = if self.random.one_in(4) { self.time(1, 20) } else { 0 };
+
             let key = if self.random.one_in(15) {
                 "null"
             } else {
@@ -344,6 +355,7 @@ impl Generator {
             } else {
                 String::new()
             };
+
             lines.push(format!(
                 "send n{} {key} {value} at={}{header}",
                 self.random.below(sources),

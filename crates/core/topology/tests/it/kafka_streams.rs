@@ -106,6 +106,7 @@ fn random_topologies_equal_those_of_kafka_streams() {
     let first: u64 =
         std::env::var("HEADWATER_FIRST_SEED").map_or(0, |seed| seed.parse().expect("a number"));
     let seeds = first..first + headwater_testkit::seed_count(200);
+
     let mut oracle = Oracle::start();
     let mut differing = Vec::new();
     for seed in seeds.clone() {
@@ -114,6 +115,7 @@ fn random_topologies_equal_those_of_kafka_streams() {
         }
         let mut case = generate::case(seed);
         let Some(transcripts) = oracle.difference(&case) else { continue };
+
         differing.push(seed);
         if differing.len() <= MAX_REPORTS {
             oracle.shrink(&mut case, &transcripts);
@@ -130,6 +132,7 @@ fn random_topologies_equal_those_of_kafka_streams() {
             );
         }
     }
+
     assert!(differing.is_empty(), "{} seeds differ: {differing:?}", differing.len());
     eprintln!("the topologies of seeds {seeds:?} are equal");
 }

@@ -24,6 +24,7 @@ fn names_must_be_legal_and_unique() {
         mistakes(|app| _ = app.stream(&topic(""))),
         [format!("\"\" is not a valid topic name. {rule}")]
     );
+
     let long = "s".repeat(240);
     assert_eq!(
         mistakes(|app| _ = app.table(long.as_str(), &topic("in"))),
@@ -38,6 +39,7 @@ fn names_must_be_legal_and_unique() {
         ["The internal topic \"app-r-repartition\" is used twice. Give each repartitioning and \
           join its own name."]
     );
+
     let renamed = mistakes(|app| {
         app.stream(&topic("in"));
         app.rename("missing", "other");
@@ -118,6 +120,7 @@ fn joins_say_what_they_need() {
         ["A stream whose keys have changed is joined with a table. Call repartition() before the \
           join."]
     );
+
     for store in [Materialized::new("t"), Materialized::new("t").versioned(millis(999))] {
         assert_eq!(
             mistakes(|app| _ = app.stream(&topic("a")).join_table_with_grace(
@@ -129,6 +132,7 @@ fn joins_say_what_they_need() {
             ["The join \"j\" needs a versioned table whose history is at least its grace period."]
         );
     }
+
     let unstored = mistakes(|app| {
         let left = app.table("l", &topic("a"));
         let right = app.table("r", &topic("b"));
@@ -145,6 +149,7 @@ fn joins_say_what_they_need() {
         ["A later operator needs the rows of a foreign-key join. Call materialize() on the \
              join's result."]
     );
+
     let unequal = mistakes(|app| {
         let [left, right] = [("a", 2), ("b", 3)]
             .map(|(name, count)| app.stream(&topic(name)).repartition_into(name, count));

@@ -33,6 +33,7 @@ fn window_and_session_stores_read_cached_writes_and_expire() -> Result<(), Error
     let retained = |name| Materialized::new(name).retention(millis(20));
     let windows = app.window_store::<String, i64>(retained("w"), millis(10), Text, Number);
     let sessions = app.session_store::<String, i64>(retained("s"), Text, Number);
+
     let report = move |cx: &mut Context<'_, '_>, key: &String| {
         let time = cx.timestamp();
         let start = cx.timestamp() / 10 * 10;
@@ -49,15 +50,18 @@ fn window_and_session_stores_read_cached_writes_and_expire() -> Result<(), Error
             values(sessions.find(cx, key, 0, time)?)
         ))
     };
+
     app.stream(&topic("in"))
         .process_values(&[&windows, &sessions], move || Report(report))
         .to(&topic("out"));
+
     let mut test = TestDriver::with_cache(app.build().expect("valid"), 1 << 20);
     [1, 2, 11, 25].into_iter().try_for_each(|time| test.send_at("in", "k", "", time))?;
     assert_eq!(
         test.read_values::<String>("out")?,
         ["[1] [1]", "[2] [2]", "[2, 1] [2, 11]", "[1, 1] [11, 25]"]
     );
+
     test.commit()?;
     assert_eq!(
         test.read_raw("app-s-changelog").len(),

@@ -118,6 +118,7 @@ pub fn build(definitions: &[String]) -> Topology {
     // Track which streams have changed keys, to reproduce the automatic repartition that Kafka
     // Streams inserts before a join with a table.
     let mut rekeyed = BTreeMap::new();
+
     for line in definitions.iter().map(|text| Line::new(text)) {
         let (operator, name) = (line.words[0], line.words[1]);
         let [input, other] = [2, 3].map(|index| line.words.get(index).map(|name| defined[name]));
@@ -152,6 +153,7 @@ pub fn build(definitions: &[String]) -> Topology {
             (_, Some(Defined::Windowed(table, size))) => windowed_operator(table, size, &line),
             _ => panic!("unknown operator {operator}"),
         };
+
         let is_rekeyed = match (operator, input, other) {
             ("select-key" | "flat-map" | "process", ..)
             | ("to-stream", Some(Defined::Windowed(..)), _) => true,
@@ -163,6 +165,7 @@ pub fn build(definitions: &[String]) -> Topology {
         rekeyed.insert(name, is_rekeyed);
         defined.insert(name, result);
     }
+
     app.build().expect("a valid script")
 }
 
@@ -262,6 +265,7 @@ fn join_stream<'a>(
     let name = line.name();
     let inner = |a: String, b: &String| mix(&a, b);
     let left = |a: String, b: Option<&String>| mix(&a, text(b));
+
     match other {
         Defined::Stream(other) => {
             let within = Within::new(line.ms("before"), line.ms("after")).grace(line.ms("grace"));
@@ -382,6 +386,7 @@ fn aggregate<'a>(stream: Strings<'a>, other: Option<Defined<'a>>, line: &Line<'_
     });
     let reduce = |sum: &mut String, value: &String| *sum = mix(sum, value);
     let (count, on_close) = (line.has("count"), line.has("on-close"));
+
     if line.has("gap") {
         let windows = SessionWindows::with_gap(line.ms("gap")).grace(line.ms("grace"));
         let sessions = if on_close {
@@ -486,6 +491,7 @@ fn describe(topology: &Topology, copartitioning: bool) -> Vec<String> {
         names.sort();
         names.join(", ")
     }
+
     let mut lines = Vec::new();
     for part in topology.subtopologies() {
         lines.push(format!(
@@ -508,6 +514,7 @@ fn describe(topology: &Topology, copartitioning: bool) -> Vec<String> {
                 .map(|group| format!("copartitioned [{}]", sorted(group))),
         );
     }
+
     lines.sort();
     lines
 }

@@ -48,6 +48,7 @@ fn final_tables_do_not_depend_on_the_cache() {
         let operator = ["to-stream", "suppress", "regroup", "process"].contains(&words[0]);
         operator || table_lookup || inner_foreign_key_join || line.contains("history")
     };
+
     let mut compared = 0;
     for seed in seeds(1000) {
         let mut case = generate::case(seed);
@@ -61,11 +62,13 @@ fn final_tables_do_not_depend_on_the_cache() {
         if case.definitions.iter().any(|line| sees_updates(&case.definitions, line)) {
             continue;
         }
+
         let [uncached, tiny, large] = [0, 700, 1 << 20].map(|bytes| {
             let mut driver = TestDriver::with_cache(script::build(&case.definitions), bytes);
             case.input.iter().for_each(|line| script::feed(&mut driver, &Line::new(line)));
             final_tables(&mut driver)
         });
+
         // Tolerate differences in table joins where one side can be flushed without the other: as
         // in Kafka Streams, the join can then see a cached row that is deleted before it is ever
         // emitted.
@@ -81,6 +84,7 @@ fn final_tables_do_not_depend_on_the_cache() {
         );
         compared += 1;
     }
+
     assert!(compared >= seeds(1000).end / 20, "only {compared} cases were compared");
 }
 
@@ -97,10 +101,12 @@ fn a_restart_from_the_changelogs_changes_no_output() {
         {
             continue;
         }
+
         let mut input: Vec<_> = case.input.iter().filter(|line| line.starts_with("send")).collect();
         input.sort_by_key(|line| {
             line.split([' ', '=']).nth(5).map(|time| time.parse::<i64>().expect("a time"))
         });
+
         let mut random = Random::new(seed);
         let [steady, restarted] = [false, true].map(|restarts| {
             let mut driver = TestDriver::new(script::build(&case.definitions));
@@ -114,6 +120,7 @@ fn a_restart_from_the_changelogs_changes_no_output() {
                 driver.produced_topics().into_iter().filter(|topic| topic.starts_with("out-"));
             sinks.map(|topic| driver.read_raw(&topic)).collect::<Vec<_>>()
         });
+
         assert!(steady == restarted, "seed {seed}: {:?}", case.definitions);
     }
 }
@@ -420,6 +427,7 @@ fn queries_find_windows_sessions_versions_and_ranges() -> Result<(), Error> {
         let index = topology.stores().iter().position(|spec| spec.name == name).expect("a store");
         (&topology.stores()[index], task.store(index) as &dyn ReadStore)
     };
+
     let windows = |name, key: Option<&[u8]>, from, to| -> Result<Vec<_>, Error> {
         let entries = store(name).0.windows(store(name).1, key, from, to)?;
         Ok(entries
@@ -436,6 +444,7 @@ fn queries_find_windows_sessions_versions_and_ranges() -> Result<(), Error> {
     assert_eq!(windows("window", Some(b"other"), 0, i64::MAX)?, []);
     assert_eq!(windows("window", Some(b"k"), 60_000, -1)?, []);
     assert_eq!(windows("session", Some(b"k"), 59_200, 59_300)?, [(59_000, 59_500)]);
+
     let (spec, versions) = store("versioned");
     let version_at =
         |time| Ok::<_, Error>(spec.get_as_of(versions, b"k", time)?.map(|entry| entry.timestamp));
@@ -443,6 +452,7 @@ fn queries_find_windows_sessions_versions_and_ranges() -> Result<(), Error> {
         [version_at(48_999)?, version_at(59_499)?, version_at(i64::MAX)?],
         [None, Some(59_000), Some(61_000)]
     );
+
     let (spec, rows) = store("key-value");
     let count =
         |from: &[u8], to: &[u8]| Ok::<_, Error>(spec.range(rows, Some(from), Some(to), 10)?.len());
@@ -458,6 +468,7 @@ fn damaged_internal_records_are_errors_and_never_panics() {
         let topology = script::build(&case.definitions);
         let mut driver = TestDriver::new(topology.clone());
         case.input.iter().take(20).for_each(|line| script::feed(&mut driver, &Line::new(line)));
+
         let mut damage = |bytes: &mut Option<Vec<u8>>| {
             let Some(bytes) = bytes.as_mut().filter(|bytes| !bytes.is_empty()) else { return };
             let at = random.below(bytes.len());
@@ -467,6 +478,7 @@ fn damaged_internal_records_are_errors_and_never_panics() {
                 _ => {}
             }
         };
+
         for (id, part) in topology.subtopologies().iter().enumerate() {
             let mut stores: Vec<Box<dyn headwater_topology::Store>> = Vec::new();
             for spec in part.stores.iter().map(|store| &topology.stores()[*store]) {
@@ -484,6 +496,7 @@ fn damaged_internal_records_are_errors_and_never_panics() {
                 }
                 stores.push(Box::new(store));
             }
+
             let mut task = Task::new(
                 &topology,
                 id,
@@ -505,6 +518,7 @@ fn damaged_internal_records_are_errors_and_never_panics() {
                     );
                 }
             }
+
             while let Err(Error::BadRecord(_)) = task.process(at(0), usize::MAX) {}
         }
     }

@@ -49,6 +49,7 @@ fn assignments_are_complete_even_and_sticky() {
                 .sum::<usize>()
         };
         let standbys = random.below(3);
+
         let mut members = Vec::new();
         for _ in 0..10 {
             if members.len() > 1 && random.one_in(3) {
@@ -63,7 +64,9 @@ fn assignments_are_complete_even_and_sticky() {
                     offsets,
                 });
             }
+
             reassign(&mut members, &subtopologies, standbys);
+
             let processes: BTreeSet<&str> = members.iter().map(|it| it.process.as_str()).collect();
             let copies = members
                 .iter()
@@ -75,6 +78,7 @@ fn assignments_are_complete_even_and_sticky() {
                 expected,
                 "seed {seed}: a task twice in a process"
             );
+
             let before = active(&members);
             assert_eq!(
                 before.concat().into_iter().collect::<BTreeSet<_>>().len(),
@@ -83,6 +87,7 @@ fn assignments_are_complete_even_and_sticky() {
             );
             let sizes: BTreeSet<usize> = before.iter().map(Vec::len).collect();
             assert!(sizes.last().unwrap() - sizes.first().unwrap() <= 1, "seed {seed}: {sizes:?}");
+
             reassign(&mut members, &subtopologies, standbys);
             assert_eq!(active(&members), before, "seed {seed}: tasks moved without a change");
         }

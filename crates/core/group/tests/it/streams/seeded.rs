@@ -34,6 +34,7 @@ fn no_task_has_two_owners_and_the_group_becomes_stable() {
         let mut tasks = 3;
         let mut app = App::stateful(tasks);
         app.world.large = true;
+
         for _ in 0..100 {
             let member = *random.pick(&MEMBERS);
             match random.below(20) {
@@ -51,10 +52,12 @@ fn no_task_has_two_owners_and_the_group_becomes_stable() {
             }
             check_ownership(&mut app, seed);
         }
+
         for member in MEMBERS.repeat(2) {
             app.beat(member);
         }
         app.settle();
+
         let active: usize = MEMBERS.iter().map(|member| app.active(member).len()).sum();
         assert_eq!(active, tasks as usize, "seed {seed}");
     }

@@ -92,6 +92,7 @@ fn an_invalid_topology_is_refused_and_creates_no_group() {
         ),
         ((0..2_001).map(|id| subtopology(&id.to_string(), &["in"])).collect(), "at most 2000"),
     ];
+
     for (subtopologies, expected) in cases {
         let mut app = App::new(subtopologies);
         app.world.set_topic("in", 1);

@@ -23,6 +23,7 @@ pub fn check_branches(
             }
             _ => Ok(()),
         };
+
     match (&schema.nodes[id].shape, old, new, written) {
         (Shape::Record(record), ..) => {
             record.fields.iter().try_for_each(|field| check_member(field.node, &field.name))
@@ -60,6 +61,7 @@ fn check_union(
     }) else {
         return Ok(());
     };
+
     let [old_name, new_name] = [old_id, new_id].map(|id| schema.nodes[id].branch_name());
     let named = written
         .only_member()
@@ -67,6 +69,7 @@ fn check_union(
     if old_id == new_id {
         return check_branches(schema, new_id, old, new, named.map_or(written, |(_, inner)| inner));
     }
+
     if named.is_none() && old.as_object().is_some() && new.as_object().is_some() {
         return Err(stop(format_args!(
             "the edit changes its type from {} to {}; if that is intended, write \

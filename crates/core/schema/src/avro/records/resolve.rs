@@ -65,6 +65,7 @@ fn matches(reader: &Node, writer: &Node) -> bool {
 impl Resolver<'_, '_> {
     fn value(&mut self, reader_id: NodeId, writer_id: NodeId) -> Walked {
         self.input.reader.budget.descend().map_err(too_complex)?;
+
         let reader = &self.reader.nodes[reader_id];
         let writer = &self.writer.nodes[writer_id];
         match (&reader.shape, &writer.shape) {
@@ -108,6 +109,7 @@ impl Resolver<'_, '_> {
             }
             _ => return Err(unreadable(reader, writer)),
         }
+
         self.input.reader.budget.ascend();
         check_length(self.out.len() - self.start)
     }
@@ -133,6 +135,7 @@ impl Resolver<'_, '_> {
     fn record(&mut self, reader: &Record, writer: &Record) -> Walked {
         let start = self.out.len();
         let mut written: Vec<Option<Range<usize>>> = vec![None; reader.fields.len()];
+
         for field in &writer.fields {
             let by_alias = || {
                 let is_renamed = |it: &Field| {
@@ -149,6 +152,7 @@ impl Resolver<'_, '_> {
             };
             outcome.map_err(|stop| stop.in_field(&field.name))?;
         }
+
         let mut end = start;
         let mut is_in_order = true;
         for (field, range) in reader.fields.iter().zip(&mut written) {
@@ -160,6 +164,7 @@ impl Resolver<'_, '_> {
             is_in_order &= range.start == end;
             end = range.end;
         }
+
         if !is_in_order || end != self.out.len() {
             let unordered_end = self.out.len();
             written.into_iter().flatten().for_each(|range| self.out.extend_from_within(range));

@@ -262,6 +262,7 @@ impl Encoder<'_> {
         let name_bytes =
             value.as_object().and_then(|it| it.iter().next()).map_or(0, |(name, _)| name.len());
         self.budget.spend(branches.len() * (1 + name_bytes / 32) / 4).map_err(too_complex)?;
+
         let start = self.out.len();
         let mut furthest: Option<(usize, Stop)> = None;
         for (index, attempt) in self.attempts(branches, value) {
@@ -276,6 +277,7 @@ impl Encoder<'_> {
                 Err(stop) if stop.is_mismatch() => stop,
                 Err(stop) => return Err(stop),
             };
+
             self.out.truncate(start);
             // If the value explicitly names a union branch, prefer that branch's error over all
             // others.
@@ -289,6 +291,7 @@ impl Encoder<'_> {
                 furthest = Some((progress, stop));
             }
         }
+
         Err(furthest.map_or_else(|| self.no_branch(branches, value), |(_, stop)| stop))
     }
 
@@ -308,6 +311,7 @@ impl Encoder<'_> {
         if self.is_in_default || name == Some(chosen.branch_name()) {
             return Ok(());
         }
+
         let end = self.out.len();
         for id in &branches[index + 1..] {
             let other = &self.schema.nodes[*id];
@@ -317,6 +321,7 @@ impl Encoder<'_> {
             if !(chosen.is_same_kind(other) && has_name && other.has_fields(members)) {
                 continue;
             }
+
             match self.value(*id, content) {
                 Ok(()) => {
                     let [first, second] = [chosen, other].map(Node::branch_name);
@@ -332,6 +337,7 @@ impl Encoder<'_> {
             }
             self.out.truncate(end);
         }
+
         Ok(())
     }
 

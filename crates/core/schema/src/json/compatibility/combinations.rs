@@ -35,6 +35,7 @@ impl<'a> Comparison<'a> {
             }
             _ => return Ok(false),
         };
+
         for &id in subschemas {
             if self
                 .compare(if is_readers {
@@ -47,6 +48,7 @@ impl<'a> Comparison<'a> {
                 return Ok(true);
             }
         }
+
         Ok(false)
     }
 
@@ -58,6 +60,7 @@ impl<'a> Comparison<'a> {
     ) -> Result<(), Exhausted> {
         let counts = lists.map(<[NodeId]>::len);
         let problem = Problem::Combination(combinators.map(Combinator::keyword).zip(counts));
+
         let is_comparable = combinators.reader == combinators.writer
             || combinators.reader == Combinator::Any
             || counts.writer == 1 && (counts.reader == 1 || combinators.reader == Combinator::One)
@@ -66,11 +69,13 @@ impl<'a> Comparison<'a> {
             found.push(Entry::at(Step::Here, "COMBINED_TYPE_CHANGED", problem));
             return Ok(());
         }
+
         if counts.reader > counts.writer && combinators.reader == Combinator::All {
             found.push(Entry::at(Step::Here, "PRODUCT_TYPE_EXTENDED", problem));
         } else if counts.reader < counts.writer && combinators.writer != Combinator::All {
             found.push(Entry::at(Step::Here, "SUM_TYPE_NARROWED", problem));
         }
+
         self.budget.spend(counts.reader + counts.writer)?;
         let mut matching = Matching::new(lists);
         for row in 0..matching.rows.len() {
@@ -84,6 +89,7 @@ impl<'a> Comparison<'a> {
                 break;
             }
         }
+
         Ok(())
     }
 }
@@ -143,6 +149,7 @@ impl<'a> Matching<'a> {
         // maps each visited column to the row from which it was reached.
         let mut reached_from = BTreeMap::new();
         let mut queue = VecDeque::from([start]);
+
         while let Some(row) = queue.pop_front() {
             if let Some(column) = self.free_partner(row, comparison)? {
                 reached_from.insert(column, row);
@@ -155,6 +162,7 @@ impl<'a> Matching<'a> {
                 }
                 return Ok(true);
             }
+
             comparison.budget.spend(self.columns.len())?;
             for column in 0..self.columns.len() {
                 if let Some(holder) = self.row_of_column[column]
@@ -166,6 +174,7 @@ impl<'a> Matching<'a> {
                 }
             }
         }
+
         Ok(false)
     }
 

@@ -77,6 +77,7 @@ impl<'a> Comparison<'a> {
         let node = &self.schemas.reader.nodes[reader];
         let step = Step::Property(name);
         let is_required = rules.reader.required.contains(name);
+
         if is_open(rules.writer) {
             let kind = match (&node.shape, is_required, node.has_default) {
                 (Shape::Anything, ..) => return Ok(()),
@@ -87,6 +88,7 @@ impl<'a> Comparison<'a> {
             found.push(Entry::at(step, kind, Problem::AddedToOpen("additionalProperties")));
             return Ok(());
         }
+
         for writer in self.undeclared(rules.writer, name)?.schemas {
             if !self.compare_below(step, Pair { reader, writer }, found)? {
                 let kind = "PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL";
@@ -94,6 +96,7 @@ impl<'a> Comparison<'a> {
                 break;
             }
         }
+
         if is_required && !node.has_default {
             found.push(Entry::at(
                 step,
@@ -114,6 +117,7 @@ impl<'a> Comparison<'a> {
         if is_open(reader_rules) {
             return Ok(());
         }
+
         let undeclared = self.undeclared(reader_rules, name)?;
         let step = Step::Property(name);
         for reader in undeclared.schemas {
@@ -123,6 +127,7 @@ impl<'a> Comparison<'a> {
                 return Ok(());
             }
         }
+
         if undeclared.may_be_forbidden
             && !matches!(self.schemas.writer.nodes[writer].shape, Shape::Nothing)
         {
@@ -180,6 +185,7 @@ impl<'a> Comparison<'a> {
                 };
             found.push(Entry::at(Step::Dependency(name), kind, Problem::Stricter("dependencies")));
         }
+
         for (name, &reader) in &rules.reader.dependent_schemas {
             self.budget.spend_on_text(name.len())?;
             let step = Step::Dependency(name);
@@ -192,6 +198,7 @@ impl<'a> Comparison<'a> {
                 )),
             }
         }
+
         Ok(())
     }
 
@@ -247,6 +254,7 @@ impl<'a> Comparison<'a> {
         found: &mut Entries<'a>,
     ) -> Result<(), Exhausted> {
         self.budget.spend(1)?;
+
         let step = Step::Item(index);
         let item = rules
             .map(|it| it.tuple.get(index).map_or(it.additional, |id| Additional::Matching(*id)));
@@ -283,6 +291,7 @@ impl<'a> Comparison<'a> {
                 ("ITEM_REMOVED_FROM_CLOSED_CONTENT_MODEL", Problem::Removed)
             }
         };
+
         found.push(Entry::at(step, kind, problem));
         Ok(())
     }

@@ -185,6 +185,7 @@ impl<'a> Comparison<'a> {
                 Problem::Type(nodes.map(|node| node.shape.name())),
             )),
         }
+
         Ok(())
     }
 

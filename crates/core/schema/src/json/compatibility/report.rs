@@ -70,6 +70,7 @@ pub fn flatten(lists: &[Vec<Entry<'_>>], root: ListId) -> Result<Vec<Incompatibi
     let mut findings = Findings::default();
     let mut budget = Budget::new(MAX_STEPS);
     let mut stack = vec![(Step::Here, lists[root].iter())];
+
     while let Some((_, entries)) =
         stack.last_mut().filter(|_| findings.count() < MAX_INCOMPATIBILITIES)
     {
@@ -85,6 +86,7 @@ pub fn flatten(lists: &[Vec<Entry<'_>>], root: ListId) -> Result<Vec<Incompatibi
                     budget.spend_on_text(step.len())?;
                     path.push_str(&step);
                 }
+
                 let path = match *kind {
                     // Leave the path empty for `SCHEMA_ADDED`, as Confluent's registry does.
                     "SCHEMA_ADDED" => "",
@@ -96,6 +98,7 @@ pub fn flatten(lists: &[Vec<Entry<'_>>], root: ListId) -> Result<Vec<Incompatibi
             }
         }
     }
+
     Ok(findings.into_vec())
 }
 

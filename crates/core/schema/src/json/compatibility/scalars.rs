@@ -92,6 +92,7 @@ pub fn compare<'a>(
         }
         _ => {}
     }
+
     Ok(())
 }
 

@@ -185,6 +185,7 @@ impl Checker<'_> {
                 matching = Some(index);
             }
         }
+
         match closest {
             Some((progress, part))
                 if matching.is_none() && !self.is_trying && (progress > 0 || parts.len() == 1) =>

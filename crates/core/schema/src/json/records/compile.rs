@@ -25,6 +25,7 @@ pub fn compile(text: &str, dependencies: &[Dependency<'_>]) -> Result<Validator,
     let document = parse_document(text)?;
     let documents = parse_dependencies(dependencies)?;
     let (resolver, root) = Resolver::new(&document, &documents)?;
+
     // Scale the compilation budget with the schema's size to bound memory, because a short regex
     // can compile to a large program.
     let text_bytes =
@@ -40,6 +41,7 @@ pub fn compile(text: &str, dependencies: &[Dependency<'_>]) -> Result<Validator,
         dynamic_anchors: BTreeMap::new(),
         budget,
     };
+
     compiler.schedule(root);
     while !compiler.queue.is_empty() {
         while let Some((id, location)) = compiler.queue.pop() {
@@ -51,6 +53,7 @@ pub fn compile(text: &str, dependencies: &[Dependency<'_>]) -> Result<Validator,
         }
         compiler.schedule_dynamic_anchors()?;
     }
+
     let mut rules = compiler.nodes.iter().flat_map(|node| &node.rules);
     Ok(Validator {
         has_unevaluated: rules.any(|rule| matches!(rule, Rule::Unevaluated(..))),
@@ -308,10 +311,12 @@ impl<'a> Keywords<'_, 'a> {
 
     fn objects(&mut self) -> Result<(), Exhausted> {
         self.count_rule(Types::OBJECT, "minProperties", "maxProperties");
+
         let required = |when: Option<&str>, names: &[Value]| Rule::Required {
             when: when.map(str::to_owned),
             names: names.iter().filter_map(Value::as_str).map(str::to_owned).collect(),
         };
+
         let mut properties = Properties {
             named: self
                 .members("properties")
@@ -331,11 +336,13 @@ impl<'a> Keywords<'_, 'a> {
         {
             self.rules.push(Rule::Properties(Box::new(properties)));
         }
+
         self.rules.extend(
             self.get("required").and_then(Value::as_array).map(|names| required(None, names)),
         );
         let names = self.schema("propertyNames").map(Rule::PropertyNames);
         self.rules.extend(names);
+
         for (name, value) in ["dependencies", "dependentRequired", "dependentSchemas"]
             .map(|it| self.members(it))
             .into_iter()

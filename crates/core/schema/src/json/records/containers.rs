@@ -45,6 +45,7 @@ impl Checker<'_> {
             Rule::UniqueItems => self.unique(items)?,
             _ => {}
         }
+
         Ok(())
     }
 

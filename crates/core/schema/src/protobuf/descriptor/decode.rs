@@ -86,6 +86,7 @@ fn message_without_nested_messages(
         enums: descriptor.messages(4, enumeration)?,
         ..Message::default()
     };
+
     descriptor.messages(2, |descriptor| {
         let field = field(descriptor, is_proto3)?;
         // Ignore the synthetic oneof of a proto3 `optional` field, which exists only in
@@ -100,6 +101,7 @@ fn message_without_nested_messages(
         }
         Ok(())
     })?;
+
     message.oneofs.retain(|oneof| !oneof.fields.is_empty());
     Ok(message)
 }

@@ -29,9 +29,11 @@ pub fn encode(schema: &ProtobufSchema) -> Result<String, SchemaError> {
         is_proto3: file.syntax == Some(Syntax::Proto3),
         budget: Budget::new(MAX_STEPS),
     };
+
     let mut writer = Writer::named("default");
     file.package.iter().for_each(|package| writer.string(2, package));
     file.syntax.iter().for_each(|syntax| writer.string(12, syntax.name()));
+
     // Omit imports that the registry cannot supply, because a client could not load a descriptor
     // that lists them.
     let referenced: BTreeSet<&String> = schema.dependencies.iter().map(|(path, _)| path).collect();
@@ -48,6 +50,7 @@ pub fn encode(schema: &ProtobufSchema) -> Result<String, SchemaError> {
             writer.varint(10, index);
         }
     }
+
     for message in &file.messages {
         writer.message(4, encoder.message(scope, message)?);
     }
@@ -55,6 +58,7 @@ pub fn encode(schema: &ProtobufSchema) -> Result<String, SchemaError> {
     file.services.iter().for_each(|it| writer.message(6, service(it)));
     encoder.extends(scope, &file.extends, 7, 4, &mut writer)?;
     writer.message(8, options::FILE.encode(&file.options));
+
     Ok(STANDARD.encode(writer.finish()))
 }
 
@@ -107,6 +111,7 @@ impl Encoder<'_> {
             }
             oneof_index += 1;
         }
+
         for field in &message.fields {
             let mut encoded = self.field(scope, field, field.label, writer)?;
             if self.is_proto3 && field.label == Some(Label::Optional) {
@@ -117,10 +122,12 @@ impl Encoder<'_> {
             }
             writer.message(2, encoded);
         }
+
         for group in &message.groups {
             let field = self.group(scope, group, 3, writer)?;
             writer.message(2, field);
         }
+
         Ok(())
     }
 
@@ -157,6 +164,7 @@ impl Encoder<'_> {
                 )
             }
         };
+
         for (name, number) in [("default", 7), ("json_name", 10)] {
             standard_option(&field.options, name)
                 .iter()

@@ -125,6 +125,7 @@ impl Table {
         let symbol = |names: &[&str], index: u64| {
             Some(OptionValue::Word((*names.get(usize::try_from(index).ok()?)?).to_owned()))
         };
+
         let mut options = Vec::new();
         for (name, number, option_type) in self.standard {
             let varint = fields.varint(*number);
@@ -142,6 +143,7 @@ impl Table {
                 values.into_iter().flatten().map(|value| ProtoOption::standard(name, value)),
             );
         }
+
         if let Some(name) = self.meta {
             let entries = decode_meta(&fields.message(META)?)?;
             if !entries.is_empty() {
@@ -152,6 +154,7 @@ impl Table {
                 });
             }
         }
+
         Ok(options)
     }
 
@@ -179,6 +182,7 @@ impl Table {
                 }
             }
         }
+
         let mut meta = Writer::default();
         for option in options
             .iter()
@@ -187,6 +191,7 @@ impl Table {
             encode_meta(&option.value.clone().members_to_maps(), &mut meta);
         }
         writer.message(META, meta);
+
         writer
     }
 }

@@ -50,6 +50,7 @@ fn check_value(
 ) -> Walked {
     let expected = field.kind.wire_type();
     let is_repeated = matches!(field.cardinality, Cardinality::Repeated { .. });
+
     match &field.kind {
         Kind::Undefined(type_name) => Err(undefined(type_name)),
         kind if is_repeated && kind.is_packable() && wire_type == WireType::Delimited => {

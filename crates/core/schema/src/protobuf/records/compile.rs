@@ -26,6 +26,7 @@ const WELL_KNOWN: [&str; 5] = [
 /// Compiles the messages of a Protobuf schema, and also returns the id of the first.
 pub fn compile(schema: &ProtobufSchema) -> Result<(Messages, MessageId), SchemaError> {
     let well_known = WELL_KNOWN.map(|text| parse::parse(text).expect("the well-known files parse"));
+
     let mut index = Index {
         types: BTreeMap::new(),
         extends: Vec::new(),
@@ -35,6 +36,7 @@ pub fn compile(schema: &ProtobufSchema) -> Result<(Messages, MessageId), SchemaE
     for file in schema.dependencies.iter().map(|(_, file)| file).chain([&schema.file]) {
         index.file(file, false)?;
     }
+
     let mut compiler = Compiler {
         types: &index.types,
         extensions: BTreeMap::new(),
@@ -53,6 +55,7 @@ pub fn compile(schema: &ProtobufSchema) -> Result<(Messages, MessageId), SchemaE
             compiler.extensions.entry(extendee).or_default().push((scope, extend, *is_proto3));
         }
     }
+
     // Also compile types that no field refers to, because an `Any` can hold them.
     for (name, declared) in &index.types {
         if !declared.is_well_known || Special::of(name).is_some() {
@@ -62,6 +65,7 @@ pub fn compile(schema: &ProtobufSchema) -> Result<(Messages, MessageId), SchemaE
     while let Some((id, scope, declared)) = compiler.queue.pop() {
         compiler.message(id, scope, declared)?;
     }
+
     let mut result = compiler.result;
     result.top_level = place(&mut result, None, &schema.file.messages);
     let first = result.top_level.first().copied();
@@ -226,6 +230,7 @@ impl<'a> Compiler<'a> {
         else {
             return Ok(());
         };
+
         let mut fields = Vec::new();
         let in_oneofs =
             oneofs.iter().enumerate().map(|(at, it)| (Some(at), &it.fields, &it.groups));
@@ -237,6 +242,7 @@ impl<'a> Compiler<'a> {
                 fields.push(self.group(name, group, oneof)?);
             }
         }
+
         for (scope, extend, is_proto3) in self.extensions.remove(name).unwrap_or_default() {
             let mut extensions = Vec::new();
             for field in &extend.fields {
@@ -251,6 +257,7 @@ impl<'a> Compiler<'a> {
                 fields.push(Field { json_name: name.clone(), name, ..field });
             }
         }
+
         let oneof_names = oneofs.iter().map(|oneof| oneof.name.clone()).collect();
         self.result.messages[id] = Message {
             oneof_names,
@@ -275,6 +282,7 @@ impl<'a> Compiler<'a> {
                 None => (self.kind(scope, type_name, is_proto3)?, false),
             },
         };
+
         let cardinality = match field.label {
             _ if is_map => Cardinality::Map,
             Some(Label::Repeated) => {
@@ -291,6 +299,7 @@ impl<'a> Compiler<'a> {
             }
             _ => Cardinality::Optional,
         };
+
         let json_name = standard_option(&field.options, "json_name")
             .map_or_else(|| camel_case(&field.name), str::to_owned);
         Ok(Field {

@@ -67,6 +67,7 @@ impl Encoder<'_> {
             if *value == Value::Null && !self.has_null_value(field) {
                 continue;
             }
+
             let same_field = values.insert(position, (name, value)).map(|(other, _)| other);
             if let Some(other) = same_field.or_else(|| oneofs.insert(field.oneof?, name)) {
                 let relation = if same_field.is_some() {
@@ -78,11 +79,13 @@ impl Encoder<'_> {
                     .in_field(name));
             }
         }
+
         if let Some(missing) =
             message.required.iter().find(|position| !values.contains_key(position))
         {
             return Err(missing_field(&message.fields[*missing].name));
         }
+
         for (position, (name, value)) in values {
             self.field(&message.fields[position], value, out, depth)
                 .map_err(|stop| stop.in_field(name))?;
@@ -218,8 +221,10 @@ impl Encoder<'_> {
         if object.is_empty() {
             return Ok(());
         }
+
         let url = object.get("@type").ok_or_else(|| missing_field("@type"))?;
         let url = url.as_str().ok_or_else(|| mismatch("a string", url).in_field("@type"))?;
+
         let only_value = object.get("value").filter(|_| object.len() == 2);
         let mut content = Vec::new();
         match (self.0.of_url(url), only_value) {
@@ -238,6 +243,7 @@ impl Encoder<'_> {
             }
             (None, _) => return Err(undefined(url)),
         }
+
         let fields = [(1, url.as_bytes()), (2, &content)];
         fields
             .iter()

@@ -65,6 +65,7 @@ pub fn merge(messages: &Messages, id: MessageId, versions: Versions<&[u8]>) -> W
     } else if versions.original == versions.unedited {
         return Ok(versions.edited.to_vec());
     }
+
     let message = &messages.messages[id];
     let original = ByNumber::read(versions.original)?;
     let unedited = ByNumber::read(versions.unedited)?;
@@ -72,6 +73,7 @@ pub fn merge(messages: &Messages, id: MessageId, versions: Versions<&[u8]>) -> W
     let type_in_any = (edited.get(1).first())
         .filter(|_| message.special == Some(Special::Any) && edited.get(1) == unedited.get(1))
         .and_then(|url| messages.of_url(str::from_utf8(url.content).ok()?));
+
     let mut out = Vec::new();
     for number in original.0.keys().chain(edited.0.keys()).copied().collect::<BTreeSet<_>>() {
         let values = Versions {
@@ -83,6 +85,7 @@ pub fn merge(messages: &Messages, id: MessageId, versions: Versions<&[u8]>) -> W
             copy(values.original, &mut out);
             continue;
         };
+
         let is_repeated =
             matches!(field.cardinality, Cardinality::Repeated { .. } | Cardinality::Map);
         let merged = match (&field.kind, type_in_any) {
@@ -107,6 +110,7 @@ pub fn merge(messages: &Messages, id: MessageId, versions: Versions<&[u8]>) -> W
         };
         merged.map_err(|stop| stop.in_field(&field.name))?;
     }
+
     Ok(out)
 }
 
@@ -157,6 +161,7 @@ fn merge_items(
     if original.len() != unedited.len() {
         return Err(stop("the map has keys that JSON cannot tell apart, so it cannot be edited"));
     }
+
     let (sources, mut remaining) = find_unchanged(unedited, edited);
     let changed = sources.iter().filter(|source| source.is_none()).count();
     if changed != remaining.len() {
@@ -168,6 +173,7 @@ fn merge_items(
         }
         remaining.clear();
     }
+
     for (index, source) in sources.into_iter().enumerate() {
         if let Some(at) = source {
             out.extend_from_slice(original[at].bytes);
@@ -184,6 +190,7 @@ fn merge_items(
             out.extend_from_slice(edited[index].bytes);
         }
     }
+
     Ok(())
 }
 

@@ -186,6 +186,7 @@ fn logical_types_are_never_rounded() {
         from_json(&in_style(&decimal, AvroStyle::Standard), r#""12""#),
         Ok(vec![2, 4, b'1', b'2'])
     );
+
     assert_round_trips(
         &codec(Avro, r#"{"type":"long","logicalType":"timestamp-millis"}"#),
         &[
@@ -230,6 +231,7 @@ fn resolution_reorders_promotes_renames_skips_and_fills_in() {
     let record = |fields: &str| {
         codec(Avro, &format!(r#"{{"type":"record","name":"R","fields":[{fields}]}}"#))
     };
+
     let writer = record(
         r#"{"name":"a","type":{"type":"array","items":"int"}},{"name":"gone","type":"string"},{"name":"old","type":["null","float"]},
            {"name":"e","type":{"type":"enum","name":"E","symbols":["X","Y","Z"]}}"#,
@@ -238,12 +240,14 @@ fn resolution_reorders_promotes_renames_skips_and_fills_in() {
         r#"{"name":"e","type":{"type":"enum","name":"E","symbols":["Z","X"],"default":"X"}},{"name":"added","type":"int","default":9},
            {"name":"new","aliases":["old"],"type":"double"},{"name":"a","type":{"type":"array","items":["string","double"]}}"#,
     );
+
     let resolved = |text: &str| {
         let mut out = Vec::new();
         let outcome =
             reader.resolve(&writer, &from_json(&writer, text).expect("it fits"), &mut out);
         outcome.and_then(|()| to_json(&reader, &out)).unwrap_or_else(|error| super::briefly(&error))
     };
+
     assert_eq!(
         resolved(r#"{"a":[1,-2],"gone":"g","old":0.5,"e":"Z"}"#),
         r#"{"e":"Z","added":9,"new":0.5,"a":[1.0,-2.0]}"#

@@ -18,6 +18,7 @@ fn a_prefix_names_the_schema_and_the_message() {
         let chosen = first.with_message(name).expect(name);
         let prefix = chosen.prefix(SchemaId::Id(258));
         assert_eq!(prefix, [&[0, 0, 0, 1, 2], indexes].concat());
+
         let value = [&prefix[..], &[8, 1]].concat();
         let header = chosen.prefix(SchemaId::Guid([9; 16]));
         assert_eq!(header, [&[1][..], &[9; 16], indexes].concat());
@@ -33,11 +34,13 @@ fn a_prefix_names_the_schema_and_the_message() {
             );
         }
     }
+
     let unknown = first.with_message("google.protobuf.Any").expect_err("it has no indexes");
     assert_eq!(
         unknown.to_string(),
         "The schema has no message 'google.protobuf.Any'; it has 'p.A', 'p.B', 'p.C'"
     );
+
     assert_eq!(codec(Avro, r#""int""#).prefix(SchemaId::Id(1)), [0, 0, 0, 0, 1]);
 }
 
@@ -74,6 +77,7 @@ fn malformed_prefixes_are_refused() {
         ),
         (None, &[0, 0, 0, 0, 1, 4, 4, 4], "the message index 2 is outside the 2 messages in 'p.C'"),
     ];
+
     for (header, data, expected) in cases {
         let error =
             Frame::read(header, data).and_then(|frame| codec.open(&frame)).expect_err(expected);

@@ -113,6 +113,7 @@ fn validation_is_bounded() {
             codec(Json, schema).validate(text.as_bytes()).is_err_and(|it| it.is_limit())
         };
         let nested = |depth: usize| format!("{}{}", "[".repeat(depth), "]".repeat(depth));
+
         let doubling = |at| {
             format!(r##""{at}":{{"allOf":[{{"$ref":"#/d/{0}"}},{{"$ref":"#/d/{0}"}}]}},"##, at + 1)
         };
@@ -121,6 +122,7 @@ fn validation_is_bounded() {
             (0..50).map(doubling).collect::<String>()
         );
         assert!(is_above_limit(&exponential, "1"));
+
         for endless in [
             r##"{"$ref":"#"}"##,
             r##"{"not":{"$ref":"#"}}"##,
@@ -129,6 +131,7 @@ fn validation_is_bounded() {
         ] {
             assert!(is_above_limit(endless, "1"), "{endless}");
         }
+
         let objects = format!("{}1{}", r#"{"a":"#.repeat(MAX_DEPTH), "}".repeat(MAX_DEPTH));
         assert!(is_above_limit(r##"{"additionalProperties":{"$ref":"#"}}"##, &objects));
         assert!(is_above_limit(
@@ -139,9 +142,11 @@ fn validation_is_bounded() {
             r##"{"items":{"$ref":"#"},"uniqueItems":true}"##,
             &nested(MAX_DEPTH / 2)
         ));
+
         let expanding =
             register(Json, r#"{"pattern":"((ab){500}){500}"}"#, &[]).expect("it is valid");
         assert!(expanding.codec().is_err_and(|error| error.is_limit()));
+
         assert!(is_above_limit("{}", &nested(MAX_DEPTH + 1)));
         assert!(is_above_limit("{}", &format!("[{}0]", "0,".repeat(MAX_JSON_VALUES))));
         assert!(is_above_limit("{}", &" ".repeat(MAX_RECORD_BYTES + 1)));

@@ -107,6 +107,7 @@ fn random_type(random: &mut Random, depth: usize, count: &mut usize) -> Value {
                 json!({"type": "record", "name": name, "fields": fields})
             }
         };
+
         if branches
             .iter()
             .all(|other| other["type"] != branch["type"] || other["name"] != branch["name"])
@@ -114,6 +115,7 @@ fn random_type(random: &mut Random, depth: usize, count: &mut usize) -> Value {
             branches.push(branch);
         }
     }
+
     branches.into()
 }
 
@@ -123,8 +125,10 @@ fn write_random(random: &mut Random, union: &Value, out: &mut Vec<u8>) {
     let write_text = |text: &str, out: &mut Vec<u8>| {
         out.extend([2 * text.len() as u8].into_iter().chain(text.bytes()))
     };
+
     let index = random.below(union.as_array().expect("a union").len());
     out.push(2 * index as u8);
+
     let branch = &union[index];
     match branch["type"].as_str().expect("a type") {
         "null" => {}
@@ -214,6 +218,7 @@ fn an_edit_with_a_random_part_of_a_protobuf_schema_keeps_the_unknown_fields() {
         )
     };
     let writer = codec_with(&PROTOBUF_FIELDS);
+
     for seed in seeds(60) {
         let mut random = Random::new(seed);
         let editor = codec_with(
@@ -224,12 +229,14 @@ fn an_edit_with_a_random_part_of_a_protobuf_schema_keeps_the_unknown_fields() {
         let original = from_json(&writer, &whole.to_string()).expect("it fits");
         let mut shown: Value =
             serde_json::from_str(&to_json(&editor, &original).expect("it prints")).expect("JSON");
+
         pointers.retain(|pointer| shown.pointer(pointer).is_some());
         let pointer = random.pick(&pointers);
         let number = random.below(3);
         for json in [&mut whole, &mut shown] {
             *json.pointer_mut(pointer).expect("a field") = number.into();
         }
+
         let expected = from_json(&writer, &whole.to_string()).expect("it fits");
         assert_eq!(
             edit(&editor, &original, &shown.to_string()),

@@ -101,6 +101,7 @@ fn json_is_read_in_all_its_variants_and_errors_name_the_field() {
             ),
         ],
     );
+
     assert_round_trips(
         &of_file("legacy.proto"),
         &[

@@ -45,6 +45,7 @@ fn protobuf_records_convert_as_in_python() {
         for (row, record) in rows {
             assert_eq!(codec.validate(&record), Ok(()), "{row}");
             let mut expected = row["encoded"].as_str().map_or(record.clone(), from_hex);
+
             for (form, is_verbose) in [("json", false), ("verbose", true)] {
                 let Some(written) = row.get(form) else { continue };
                 let options = JsonOptions {
@@ -60,10 +61,12 @@ fn protobuf_records_convert_as_in_python() {
                             .expect("JSON"),
                     )
                 };
+
                 assert_eq!(&parsed(&record), json, "{row}");
                 let mut encoded = from_json(&codec, &written.to_string())
                     .unwrap_or_else(|error| panic!("{error}: {row}"));
                 assert_eq!(&parsed(&encoded), json, "{row}");
+
                 // Compare the sorted bytes, because the order of a Protobuf map's entries is
                 // undefined.
                 encoded.sort_unstable();

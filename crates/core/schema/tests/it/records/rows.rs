@@ -124,6 +124,7 @@ fn a_cell_with_two_readings_is_refused() {
     use DecimalSeparator::{AssumedPoint, Comma, Point, Unknown};
     let date = r#"["null",{"type":"int","logicalType":"date"}]"#;
     let millis = r#"{"type":"long","logicalType":"timestamp-millis"}"#;
+
     for (field_type, separator, cell, expected) in [
         (
             r#""int""#,
@@ -156,6 +157,7 @@ fn a_cell_with_two_readings_is_refused() {
         );
         let mut rows = codec.rows(&["a"]).expect("a field");
         rows.set_decimal_separator(separator);
+
         let mut record = Vec::new();
         let outcome = rows
             .encode(&[cell], &mut record)

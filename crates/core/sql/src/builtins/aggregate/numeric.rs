@@ -55,6 +55,7 @@ impl Sum {
                 self.0
             ))
         };
+
         *state = match (&*state, value, &self.0) {
             (_, Value::Array(items), _) => {
                 let mut sum = state.clone();
@@ -84,6 +85,7 @@ impl Sum {
             }
             _ => return Ok(()),
         };
+
         Ok(())
     }
 }

@@ -211,6 +211,7 @@ fn json_of(value: &Value, ty: &Type) -> Result<String, ValueError> {
             members.collect::<Result<Vec<_>, ValueError>>()?.join(",")
         ))
     };
+
     let json = match (value, ty) {
         (Value::Array(items), Type::Array(ty)) => {
             format!(

@@ -89,6 +89,7 @@ fn expand(
             "The replacement '{replacement}' has a $ without a group, or ends with \\."
         ))
     };
+
     let mut letters = replacement.chars().peekable();
     while let Some(letter) = letters.next() {
         match letter {
@@ -114,6 +115,7 @@ fn expand(
         }
         check_size(result.len())?;
     }
+
     Ok(())
 }
 

@@ -148,15 +148,18 @@ fn instr(args: &[Value]) -> Outcome {
     if args.iter().any(Value::is_null) {
         return Ok(Value::Null);
     }
+
     let (start, occurrence) = (integer_or(args, 2, 1), integer_or(args, 3, 1));
     let length = whole.encode_utf16().count() as i64;
     let part_length = part.encode_utf16().count() as i64;
     if start == 0 || start.abs() > length || occurrence < 1 {
         return Ok(0.into());
     }
+
     let oriented =
         |text: &str| if start < 0 { text.chars().rev().collect() } else { text.to_owned() };
     let (whole, part) = (oriented(whole), oriented(part));
+
     // Occurrences of the substring may overlap. `position` is the start of `rest`, in UTF-16 units
     // from 0.
     let mut rest = whole.as_str();
@@ -173,6 +176,7 @@ fn instr(args: &[Value]) -> Outcome {
         let Some(first) = rest[at..].chars().next() else { break };
         (rest, position) = (&rest[at + first.len_utf8()..], position + first.len_utf16() as i64);
     }
+
     Ok(0.into())
 }
 
@@ -214,6 +218,7 @@ fn mask(
     if args[..first_mask].iter().any(Value::is_null) {
         return Ok(Value::Null);
     }
+
     let mut masks = ['X', 'x', 'n', '-'].map(Some);
     for (mask, given) in masks.iter_mut().zip(&args[first_mask..]) {
         *mask = given
@@ -222,11 +227,13 @@ fn mask(
             .transpose()
             .map_err(|_| ValueError::argument("A mask is one character."))?;
     }
+
     let count = if first_mask == 2 { integer(args, 1) } else { 0 };
     let count = usize::try_from(count)
         .map_err(|_| ValueError::argument("The number of characters cannot be negative."))?;
     let length = text(args, 0).chars().count();
     let range = select(count.min(length), length);
+
     let masked = |(index, it): (usize, char)| {
         let kind = [it.is_uppercase(), it.is_lowercase(), it.is_numeric()]
             .iter()

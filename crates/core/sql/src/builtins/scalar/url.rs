@@ -52,6 +52,7 @@ fn parse(args: &[Value]) -> Result<Url<'_>, ValueError> {
         return Err(invalid());
     }
     decoded(Some(whole))?;
+
     let (rest, fragment) = cut(whole, '#');
     let (scheme, rest) = match rest
         .split_once(':')
@@ -67,6 +68,7 @@ fn parse(args: &[Value]) -> Result<Url<'_>, ValueError> {
     if scheme.is_some() && !rest.starts_with('/') {
         return Ok(Url { scheme, fragment, ..Url::default() });
     }
+
     let (rest, query) = cut(rest, '?');
     let (authority, path) = rest
         .strip_prefix("//")

@@ -122,6 +122,7 @@ fn node(avro: AvroType<'_>) -> Node {
         .iter()
         .find(|(name, _)| *name == unit)
         .map_or(1, |it| it.1);
+
     let bytes = || match logical {
         "decimal" => Type::decimal(
             avro.integer_property("precision").unwrap_or(64),
@@ -129,6 +130,7 @@ fn node(avro: AvroType<'_>) -> Node {
         ),
         _ => Type::Bytes,
     };
+
     match (avro.shape(), logical) {
         (AvroShape::Null, _) => Node::Null,
         (AvroShape::Boolean, _) => Node::Boolean,
@@ -169,6 +171,7 @@ fn node(avro: AvroType<'_>) -> Node {
 pub(super) fn derive(ty: &Type, name: &str) -> Result<String> {
     let nullable =
         |ty: &Type, name: &str| Ok::<_, Error>(format!(r#"["null",{}]"#, derive(ty, name)?));
+
     let record = |fields: &[Field], name: &str, extra: &str| {
         let mut members = Vec::new();
         for Field { name: field, ty } in fields {
@@ -182,12 +185,14 @@ pub(super) fn derive(ty: &Type, name: &str) -> Result<String> {
             members.join(",")
         ))
     };
+
     let logical = |base: &str, logical: &str, connect: &str, extra: &str| {
         let connect = format!(
             r#""connect.version":1,"connect.name":"org.apache.kafka.connect.data.{connect}""#
         );
         format!(r#"{{"type":"{base}",{extra}{connect},"logicalType":"{logical}"}}"#)
     };
+
     Ok(match ty {
         Type::Integer => r#""int""#.to_owned(),
         Type::BigInt => r#""long""#.to_owned(),

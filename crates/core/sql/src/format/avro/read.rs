@@ -82,6 +82,7 @@ impl Reader<'_> {
     fn nested(&mut self, node: &Node, ty: Option<&Type>) -> Outcome {
         let mut items = Vec::new();
         let mut entries = BTreeMap::new();
+
         match (node, ty) {
             (Node::Union(branches), _) => return self.union(branches, ty),
             (Node::Record { members, .. }, Some(Type::Struct(fields))) => {
@@ -117,6 +118,7 @@ impl Reader<'_> {
                 ));
             }
         }
+
         Ok(if ty.is_some() { Value::Map(entries.into()) } else { Value::Null })
     }
 

@@ -29,6 +29,7 @@ impl Layout {
         out: &mut Vec<u8>,
     ) -> Result<(), ValueError> {
         let misfit = || misfit(value, ty);
+
         match (&self.nodes[id], value, ty) {
             (Node::Null, Value::Null, _) => {}
             (Node::Boolean, Value::Boolean(value), _) => out.push((*value).into()),
@@ -94,6 +95,7 @@ impl Layout {
             }
             _ => return Err(misfit()),
         }
+
         Ok(())
     }
 

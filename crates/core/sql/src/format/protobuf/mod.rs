@@ -124,6 +124,7 @@ impl Layout {
             }
             ref scalar => expansion.expand(usize::MAX, |_| scalar_type(scalar))?,
         };
+
         Some(if is_repeated { Type::array(single) } else { single })
     }
 }
@@ -171,6 +172,7 @@ struct Deriver {
 impl Deriver {
     fn message(&mut self, name: &str, fields: &[Field]) -> Result<String> {
         let (mut lines, mut nested) = (String::new(), String::new());
+
         for (field, number) in fields.iter().zip(1..) {
             check_field_name(&field.name, "Protobuf")?;
             let (label, single) = match &field.ty {
@@ -196,6 +198,7 @@ impl Deriver {
                 (_, Type::Struct(fields)) => self.nested("", fields, &mut nested)?,
                 _ => self.scalar(single).to_owned(),
             };
+
             let options = match single {
                 Type::Decimal { precision, scale } => format!(
                     r#" [(confluent.field_meta) = {{ params: [{{ key: "precision", value: "{precision}" }}, {{ key: "scale", value: "{scale}" }}] }}]"#
@@ -204,6 +207,7 @@ impl Deriver {
             };
             lines += &format!("{label}{ty} {} = {number}{options};\n", field.name);
         }
+
         Ok(format!("message {name} {{\n{lines}{nested}}}\n"))
     }
 

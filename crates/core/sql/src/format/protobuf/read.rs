@@ -55,6 +55,7 @@ impl Layout {
         let declared = &self.messages[id].0.fields;
         let depth = Input::deeper(depth)?;
         let mut reader = Reader::new(bytes, Strictness::Lenient);
+
         // Protobuf merges the occurrences of a singular message field, which is the same as
         // decoding their concatenation.
         let mut messages: Vec<(usize, Cow<'_, [u8]>)> = Vec::new();
@@ -71,6 +72,7 @@ impl Layout {
                 row[index] = Value::Null;
                 messages.retain(|(known, _)| *known != other);
             }
+
             let Some((index, ty)) = targets[position] else { continue };
             if let (
                 ProtobufLabel::Optional,
@@ -87,6 +89,7 @@ impl Layout {
                     .map_err(in_field(&field.name))?;
             }
         }
+
         for (position, bytes) in messages {
             let (field, Some((index, ty))) = (&declared[position], targets[position]) else {
                 continue;
@@ -95,6 +98,7 @@ impl Layout {
             row[index] =
                 self.single(&field.field_type, raw, ty, depth).map_err(in_field(&field.name))?;
         }
+
         for (field, (index, ty)) in
             declared.iter().zip(targets).filter_map(|(field, target)| Some((field, (*target)?)))
         {
@@ -134,6 +138,7 @@ impl Layout {
                 "The field has another wire type than its schema says.",
             ));
         }
+
         if is_repeated && value.is_null() {
             *value = if matches!(ty, Type::Map(..)) { Value::map([]) } else { Value::array([]) };
         }
@@ -157,6 +162,7 @@ impl Layout {
             }
             _ => return Err(mismatch("a repeated field", ty)),
         }
+
         Ok(())
     }
 
@@ -215,6 +221,7 @@ impl Layout {
             ProtobufType::Message(id) => return self.nested(*id, bytes, ty, depth),
             ProtobufType::Other => Value::Null,
         };
+
         adapt(value, ty)
     }
 
@@ -233,6 +240,7 @@ impl Layout {
             }
             _ => {}
         }
+
         let mut parts = [Raw::default(); 5];
         let mut reader = Reader::new(bytes, Strictness::Lenient);
         while let Some(Occurrence { number, value, .. }) = reader.next_field()? {
@@ -240,6 +248,7 @@ impl Layout {
                 *part = value;
             }
         }
+
         let [_, a, b, c, d] = parts.map(|part| i64::from(part.bits as i32));
         let value = match role {
             Role::Timestamp => Value::Timestamp(

@@ -196,6 +196,7 @@ impl Layout {
             }
             _ => return Err(misfit(value, ty)),
         };
+
         for (number, field) in numbers.into_iter().zip(1..).filter(|(number, _)| *number != 0) {
             write_tag(out, field, WireType::Varint);
             write_bits(out, WireType::Varint, number as u64);

@@ -75,10 +75,12 @@ impl Groups {
             self.key.extend(self.keys.iter().map(|key| key.eval(row)));
             &self.key[..]
         };
+
         self.sequence += 1;
         let aggregation = &self.aggregation;
         let sequence = self.sequence;
         let mut grown = 0;
+
         let seed = self.hash_seed;
         let entry = self.groups.entry(
             hash(seed, key),
@@ -90,6 +92,7 @@ impl Groups {
             (key.to_vec(), Vec::with_capacity(1))
         };
         let (_, windows) = entry.or_insert_with(new_group).into_mut();
+
         let mut add = |windows: &mut Windows, window: Window| -> Result<()> {
             let index = windows
                 .binary_search_by_key(&window.start, |(known, _)| known.start)
@@ -109,6 +112,7 @@ impl Groups {
                 add(windows, Window { start, end: start.saturating_add(size_ms) })
             })
         };
+
         match self.shape {
             Some(WindowShape::Tumbling { size_ms }) => add_fixed(windows, size_ms, size_ms),
             Some(WindowShape::Hopping { size_ms, advance_ms }) => {

@@ -113,6 +113,7 @@ impl InputDecoder {
             Vec::with_capacity(value_count.min(MAX_DECODED_BYTES / size_of::<Value>()));
         let mut buffer = Row::new();
         let mut bytes = 0;
+
         while bytes < MAX_DECODED_BYTES
             && let Some((partition, record)) = records.next()
         {
@@ -120,6 +121,7 @@ impl InputDecoder {
                 buffer.clear();
                 Some(self.refusal(partition, &record, error))
             });
+
             // Move the used columns out of the row buffer, which resets it to NULLs for the next
             // record.
             for &index in &self.used_columns {
@@ -129,11 +131,13 @@ impl InputDecoder {
                     values.push(value);
                 }
             }
+
             if let Some(item) = item {
                 bytes += item.byte_size();
                 items.push(item);
             }
         }
+
         Decoded { items: items.into_iter(), values: values.into_iter() }
     }
 

@@ -74,6 +74,7 @@ impl Lookup {
         let (first, last) = self.within.map_or((i64::MIN, i64::MAX), |within| {
             (timestamp.saturating_sub(within.before_ms), timestamp.saturating_add(within.after_ms))
         });
+
         let candidates = self.index.get(&eval_all(&self.left_keys, left));
         let mut has_partner = false;
         for (_, position) in
@@ -89,6 +90,7 @@ impl Lookup {
                 )?;
             }
         }
+
         if !has_partner && matches!(self.kind, JoinKind::Left | JoinKind::Full) {
             let mut alone = left.to_vec();
             alone.resize(self.width, Value::Null);

@@ -141,6 +141,7 @@ impl History {
 
     fn of(select: &Select, shared: &mut Shared<'_>) -> Result<History> {
         let host = shared.host;
+
         let mut inputs = VecDeque::new();
         for ((pipeline, filter), subquery) in
             sources(&select.pipeline).into_iter().zip(&select.subqueries)
@@ -161,6 +162,7 @@ impl History {
                 }
             });
         }
+
         let stages = select.pipeline.steps.iter().map(|step| match step {
             Step::Filter(condition) => Program::new(condition, host).map(Stage::Filter),
             Step::Explode(calls) => Program::all(calls, host).map(Stage::Explode),
@@ -174,6 +176,7 @@ impl History {
                 unreachable!("a history query has no partitions")
             }
         });
+
         Ok(History {
             inputs,
             ended_inputs: 0,
@@ -299,6 +302,7 @@ impl History {
                 }
             }
         }
+
         self.inputs.pop_front();
         self.ended_inputs += 1;
         if self.inputs.is_empty() {

@@ -25,10 +25,12 @@ pub fn run(case: &Json) -> Result<(), Failure> {
     world.properties.extend(
         case.get("properties").members().iter().map(|(name, value)| (name.clone(), value.plain())),
     );
+
     let statements: Vec<String> = case.get("statements").items().iter().map(Json::plain).collect();
     for topic in case.get("topics").items() {
         add_topic(&mut world, topic).map_err(Failure::Differs)?;
     }
+
     for text in &statements {
         // Create the topic of a CREATE statement without a query, because ksqlDB's test cases
         // assume that it exists.
@@ -48,6 +50,7 @@ pub fn run(case: &Json) -> Result<(), Failure> {
         }
         world.execute(text).map_err(|error| Failure::Refused(format!("refused: {error}")))?;
     }
+
     check(&mut world, case).map_err(Failure::Differs)
 }
 
@@ -57,6 +60,7 @@ fn add_topic(world: &mut World, topic: &Json) -> Result<(), String> {
         name.clone(),
         Topic { partitions: topic.number("partitions").unwrap_or(0) as i32, records: Vec::new() },
     );
+
     for part in PARTS {
         let schema = topic.get(&format!("{part}Schema"));
         let (kind, text) = match topic.optional(&format!("{part}Format")).as_deref() {
@@ -65,12 +69,14 @@ fn add_topic(world: &mut World, topic: &Json) -> Result<(), String> {
             Some("JSON" | "JSON_SR") => (SchemaType::Json, schema.to_string()),
             _ => (SchemaType::Avro, schema.to_string()),
         };
+
         let references = topic.get(&format!("{part}SchemaReferences")).items().iter();
         let references: Vec<_> =
             references.map(|it| (it.get("name").plain(), it.get("schema").plain())).collect();
         let references: Vec<_> =
             references.iter().map(|(name, text)| Dependency { name, text }).collect();
         let schema = Schema::parse(kind, &text, &references).map_err(|error| error.to_string())?;
+
         let next = world.registry.schemas.lock().expect("not poisoned").len() as i32 + 1;
         world
             .registry
@@ -81,6 +87,7 @@ fn add_topic(world: &mut World, topic: &Json) -> Result<(), String> {
             )
             .map_err(|error| error.to_string())?;
     }
+
     Ok(())
 }
 
@@ -93,6 +100,7 @@ fn source_of(world: &World, case: &Json, topic: &str) -> Result<Source, String> 
         .find(|source| source.topic == topic)
         .ok_or(format!("no source for {topic}"))?
         .clone();
+
     let has_schema = case
         .get("topics")
         .items()
@@ -108,6 +116,7 @@ fn source_of(world: &World, case: &Json, topic: &str) -> Result<Source, String> 
         "CREATE STREAM INFERRED WITH (KAFKA_TOPIC='{topic}', VALUE_FORMAT='{}'{wrapping}{name})",
         spec.format.name()
     );
+
     if has_schema
         && spec.format.uses_registry()
         && let Ok(Planned::Command(prepared)) = world.plan(&text)
@@ -163,6 +172,7 @@ fn deserialize(
 ) -> Result<Json, String> {
     let Some(bytes) = bytes else { return Ok(Json::Null) };
     let format = source.format(part).format;
+
     // Also check the serialized bytes with the registry's own validator.
     if let Some(frame @ Frame { id: SchemaId::Id(id), .. }) =
         Frame::read(None, bytes).ok().filter(|_| format.uses_registry())
@@ -176,6 +186,7 @@ fn deserialize(
             .and_then(|(codec, record)| codec.validate(record))
             .map_err(|error| error.to_string())?;
     }
+
     match format {
         Format::Json => Ok(Json::parse(&String::from_utf8_lossy(bytes))),
         Format::Delimited => Ok(Json::Text(String::from_utf8_lossy(bytes).into())),
@@ -224,6 +235,7 @@ fn check(world: &mut World, case: &Json) -> Result<(), String> {
         };
         world.produce(&topic, record).map_err(|error| error.to_string())?;
     }
+
     let outputs = case.get("outputs").items();
     let mut topics: BTreeSet<String> =
         outputs.iter().map(|output| output.get("topic").plain()).collect();
@@ -236,11 +248,13 @@ fn check(world: &mut World, case: &Json) -> Result<(), String> {
                 .filter_map(|query| Some(query.plan.sink.as_ref()?.topic.clone())),
         );
     }
+
     for topic in topics {
         let expected: Vec<&Json> =
             outputs.iter().filter(|output| output.get("topic").plain() == topic).collect();
         check_topic(world, &source_of(world, case, &topic)?, &expected)?;
     }
+
     case.get("post")
         .get("sources")
         .items()
@@ -253,6 +267,7 @@ fn check_topic(world: &World, source: &Source, expected: &[&Json]) -> Result<(),
     let log = world.registry.log.lock().expect("not poisoned").first().cloned().unwrap_or_default();
     let suffix =
         source.window.map_or(0, |window| if window == KeyWindow::Session { 16 } else { 8 });
+
     for (index, (expected, actual)) in expected.iter().zip(actual).enumerate() {
         let (key, window) =
             actual.key.as_deref().map(|key| key.split_at(key.len() - suffix)).unzip();
@@ -272,6 +287,7 @@ fn check_topic(world: &World, source: &Source, expected: &[&Json]) -> Result<(),
             ));
         }
     }
+
     if actual.len() == expected.len() {
         Ok(())
     } else {
@@ -282,6 +298,7 @@ fn check_topic(world: &World, source: &Source, expected: &[&Json]) -> Result<(),
 fn check_source(world: &World, expected: &Json) -> Result<(), String> {
     let source =
         world.catalog.require(&expected.get("name").plain()).map_err(|error| error.to_string())?;
+
     if let Some(schema) = expected.optional("schema") {
         let text = format!("CREATE STREAM S ({})", schema.replace("PRIMARY KEY", "KEY"));
         let Ok(Statement::Create(create)) = parse(&text, &world.catalog) else {
@@ -302,6 +319,7 @@ fn check_source(world: &World, expected: &Json) -> Result<(), String> {
             }
         }
     }
+
     let key = expected.get("keyFormat");
     let properties = [
         (expected.optional("type"), source.kind.to_string()),

@@ -32,6 +32,7 @@ fn skip(rest: &mut &str) {
 fn next(rest: &mut &str) -> Option<Json> {
     skip(rest);
     let first = rest.chars().next()?;
+
     let mut is_escaped = false;
     let length = match first {
         '[' | '{' | ']' | '}' => 1,
@@ -45,6 +46,7 @@ fn next(rest: &mut &str) -> Option<Json> {
         }
         _ => rest.find(|it: char| it.is_whitespace() || ",]}".contains(it)).unwrap_or(rest.len()),
     };
+
     let token;
     (token, *rest) = rest.split_at(length);
     Some(match first {
@@ -105,6 +107,7 @@ impl Json {
             });
             found.or(similar).map_or(Json::Null, |(_, value)| value.clone())
         };
+
         match (self, actual, ty) {
             (Json::Object(expected), Json::Object(found), _) => {
                 expected.iter().chain(found).all(|(name, _)| {

@@ -55,6 +55,7 @@ fn most_of_the_query_tests_of_ksqldb_pass() {
         std::fs::read_dir(checkout.join(DIRECTORY)).expect("the checkout has the query tests");
     let mut files: Vec<PathBuf> = files.map(|entry| entry.expect("an entry").path()).collect();
     files.sort();
+
     // The (passed, total) counts of the test runs that expect output, and of those that expect an
     // error.
     let mut counts = [(0, 0); 2];
@@ -70,6 +71,7 @@ fn most_of_the_query_tests_of_ksqldb_pass() {
                     |(case::Failure::Refused(reason) | case::Failure::Differs(reason))| reason,
                 ),
             };
+
             let (passed, all) = &mut counts[usize::from(expects_error)];
             (*passed, *all) = (*passed + usize::from(outcome.is_ok()), *all + 1);
             if let Err(reason) = outcome {
@@ -81,6 +83,7 @@ fn most_of_the_query_tests_of_ksqldb_pass() {
             }
         }
     }
+
     let [(passed, runs), (refused, errors)] = counts;
     println!(
         "{passed} of {runs} runs give the expected output, and {refused} of {errors} error cases \

@@ -14,12 +14,14 @@ impl Matcher<'_> {
     pub(super) fn search_linear(&mut self) -> Result<bool, Exhausted> {
         let program = &self.regex.program;
         self.budget.spend(program.len())?;
+
         // For each `Run` instruction, the character indexes at which active match paths entered it,
         // in ascending order.
         let mut entries = vec![VecDeque::new(); program.len()];
         let mut visited_at = vec![usize::MAX; program.len()];
         let mut active_runs = Vec::new();
         let mut reached = Vec::new();
+
         let characters = self.text.char_indices().map(|(position, c)| (position, Some(c)));
         for (index, (position, next)) in characters.chain([(self.text.len(), None)]).enumerate() {
             reached.push(0);
@@ -49,6 +51,7 @@ impl Matcher<'_> {
                     }
                 }
             }
+
             self.budget.spend(active_runs.len())?;
             active_runs.retain(|at| {
                 let Instruction::Run { class, min, max } = program[*at] else { return false };
@@ -64,6 +67,7 @@ impl Matcher<'_> {
                 !entries.is_empty()
             });
         }
+
         Ok(false)
     }
 }

@@ -199,6 +199,7 @@ impl Matcher<'_> {
     ) -> Result<Option<(usize, usize)>, Exhausted> {
         let only_if = |holds: bool| holds.then_some((at + 1, position));
         let jump = |offset: isize| (at.wrapping_add_signed(offset), position);
+
         Ok(match self.regex.program[at] {
             Instruction::Run { class, min, max } => self
                 .characters(at + 1, position, (class, min, max), is_backward)?

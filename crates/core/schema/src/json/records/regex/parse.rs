@@ -224,6 +224,7 @@ impl<'a> Parser<'a> {
     ) -> Result<Program, Refusal> {
         let optional = if max == usize::MAX { 1 } else { max - min };
         self.budget.spend(min.saturating_add(optional).saturating_mul(atom.len() + 4))?;
+
         let split = |skip: usize| {
             if is_greedy {
                 Instruction::Split(1, skip as isize)
@@ -233,6 +234,7 @@ impl<'a> Parser<'a> {
         };
         let slot = self.new_slots(1);
         let body = [&[Instruction::Save(slot)], atom, &[Instruction::Progress(slot)]].concat();
+
         let mut program = atom.repeat(min);
         if max == usize::MAX {
             program.push(split(body.len() + 2));
@@ -244,6 +246,7 @@ impl<'a> Parser<'a> {
                 program.extend(&body);
             }
         }
+
         Ok(program)
     }
 
