@@ -36,6 +36,7 @@ impl NewConnector {
                 let request: CreateConnector = from_object(&json).unwrap_or_default();
                 let (config, nulls) =
                     texts(if request.config.is_object() { &request.config } else { &json })?;
+
                 if let Some(name) = nulls.first() {
                     return Err(ConnectError::config(format!("The setting {name} is null.")));
                 }
@@ -47,6 +48,7 @@ impl NewConnector {
                 CreateConnector::default(),
             ),
         };
+
         let name = request.name.as_deref().or(config.get("name").map(String::as_str));
         let name = name
             .ok_or_else(|| {
@@ -136,6 +138,7 @@ mod tests {
         let expected =
             NewConnector::from_file("name=é\r\ntasks.max=2\r\n".as_bytes()).expect("properties");
         assert_eq!((expected.name.as_str(), expected.config.len()), ("é", 2));
+
         for text in [
             r#" {"name":"é","config":{"tasks.max":2}}"#,
             r#"{"name":"é","tasks.max":"2"}"#,
@@ -152,6 +155,7 @@ mod tests {
                 assert_eq!(NewConnector::from_file(&bytes).as_ref(), Ok(&expected), "{text}");
             }
         }
+
         for (text, cause) in [
             ("{\n\"name\":1,}", "line 2"),
             ("a=b", "'name'"),

@@ -66,15 +66,18 @@ pub fn run_connectors(
 ) -> Result<()> {
     let name = connectors.first().map_or("", name_of);
     worker.entry("group.id".to_owned()).or_insert_with(|| format!("headwater-connector-{name}"));
+
     let client = worker.extract_if(.., |key, _| is_client_setting(key)).collect();
     let base = BaseConfig::from_properties(&client)
         .map_err(|error| connect_error(error).with_kind(ErrorKind::Config))?;
     let settings = Settings::parse(ROWS, "", &worker)
         .map_err(|error| ConnectError::from_source(ErrorKind::Config, error))?;
     let config = Arc::new(WorkerConfig::new(Mode::Embedded, settings, plugins, None));
+
     for connector in connectors {
         ConnectorConfig::read(&config, connector)?;
     }
+
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
@@ -83,15 +86,18 @@ pub fn run_connectors(
         let stop = stop_at_signal().map_err(|error| {
             ConnectError::from_source(ErrorKind::Fatal, error).context("signals")
         })?;
+
         let open = Worker::open(config, base, format!("pid-{}", std::process::id()));
         let Some(worker) = stop.run_until_cancelled(open).await else { return Ok(()) };
         let worker = Arc::new(worker?);
+
         worker
             .configs
             .table
             .write(connectors.iter().map(|it| connector_entry(name_of(it), it)).collect())
             .await
             .map_err(|error| ConnectError::from_source(ErrorKind::Fatal, error))?;
+
         let watch = async {
             let failure = tokio::select! {
                 () = stop.cancelled() => None,
@@ -105,6 +111,7 @@ pub fn run_connectors(
             let _stop_watching = stop.drop_guard_ref();
             lifecycle::run(Arc::clone(&worker), stop.clone()).await
         };
+
         let (outcome, failure) = tokio::join!(run, watch);
         failure.map_or(outcome.map_err(connect_error), Err)
     })

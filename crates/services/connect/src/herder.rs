@@ -81,12 +81,14 @@ impl Herder {
                 }
             }
         }
+
         let assignment = self.worker.assignment.borrow().clone();
         let stored = self.worker.configs.table.read(|configs| configs.connectors.clone());
         let stored = if is_stopping { BTreeMap::new() } else { stored };
         let is_assigned = |id: &TaskId| {
             self.worker.config.mode == Mode::Standalone || assignment.tasks.contains(id)
         };
+
         let mut wanted = BTreeMap::new();
         for (name, connector) in
             stored.iter().filter(|(_, connector)| self.may_run_tasks(connector))
@@ -95,9 +97,11 @@ impl Herder {
                 connector.task_ids(name).into_iter().filter(is_assigned).map(|id| (id, connector)),
             );
         }
+
         self.reconcile_tasks(&wanted);
         let none = BTreeMap::new();
         self.reconcile_connectors(if self.worker.is_leader() { &stored } else { &none });
+
         if self.tasks.keys().all(|id| assignment.tasks.contains(id)) {
             self.worker.settled_epoch.send_replace(assignment.epoch);
         }
@@ -175,10 +179,12 @@ impl Herder {
             }
             is_current
         });
+
         for (name, connector) in wanted {
             if self.connectors.contains_key(name) {
                 continue;
             }
+
             let context = Context::new(name, 0, self.worker.config.files.clone());
             let status = self.worker.local.insert(
                 Subject::Connector(name.clone()),
@@ -193,6 +199,7 @@ impl Herder {
             );
             let job =
                 tokio::spawn(run.instrument(tracing::error_span!("leader", connector = %name)));
+
             self.connectors.insert(
                 name.clone(),
                 LocalConnector {

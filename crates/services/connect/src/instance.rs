@@ -66,17 +66,20 @@ impl Instance {
             registry: LocalRegistry::find(&context),
             ..WorkerConfig::new(mode, context.settings().clone(), plugins, files)
         });
+
         let worker = watch::Sender::new(Err(Unavailable::Starting));
         let java = java::is_enabled(&config).then(|| JavaWorker::new(context.clone()));
         if java.is_none() && !config.settings.list("plugin.path").is_empty() {
             tracing::warn!("plugin.path has no effect without headwater.connect.kafka.libs");
         }
+
         let instance =
             Arc::new(Self { context, config, java, is_started: AtomicBool::new(false), worker });
         let weak = Arc::downgrade(&instance);
         instance.context.add_metrics(move |text| {
             write_metrics(weak.upgrade().and_then(|it| it.current().ok()), text)
         });
+
         if mode == Mode::Service && instance.java.is_none() {
             let resumed = Arc::clone(&instance);
             instance.context.resume_if_topic_exists(
@@ -89,6 +92,7 @@ impl Instance {
         } else {
             instance.launch();
         }
+
         instance
     }
 

@@ -32,12 +32,14 @@ pub(crate) async fn run(
         }
         (_, connector) => connector?,
     };
+
     status.set_secrets(connector.secrets.clone());
     status.set_state(match stored.target {
         TargetState::Started => RunState::Running,
         TargetState::Paused => RunState::Paused,
         TargetState::Stopped => RunState::Stopped,
     });
+
     let interval = connector.plugin.connector().reconfigure_interval(connector.properties());
     let mut backoff = Backoff::default();
     loop {
@@ -48,6 +50,7 @@ pub(crate) async fn run(
             configure_tasks(&worker, &name, &stored, &connector, &status).await?;
             fence(&worker, &name, &connector).await
         };
+
         let delay = match round.await {
             Err(error) => backoff.after(&connector, error, &status, Instant::now())?,
             Ok(()) => {

@@ -55,6 +55,7 @@ pub(crate) fn set_level(logger: &str, level: &str) -> Vec<String> {
             *ours == name && (logger.starts_with(java) || java.starts_with(logger))
         })
     };
+
     let mut affected: Vec<_> = levels()
         .into_keys()
         .filter(|name| is_root || name.starts_with(logger) || is_alias(name))
@@ -62,6 +63,7 @@ pub(crate) fn set_level(logger: &str, level: &str) -> Vec<String> {
     if !is_root && !affected.iter().any(|name| name == logger) && changed().len() < MAX_LOGGERS {
         affected.push(logger.to_owned());
     }
+
     let effective = match level {
         "OFF" => "FATAL",
         "ALL" => "TRACE",
@@ -77,6 +79,7 @@ pub(crate) fn set_level(logger: &str, level: &str) -> Vec<String> {
             },
         );
     }
+
     affected
 }
 

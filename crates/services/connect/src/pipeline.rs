@@ -82,6 +82,7 @@ impl Pipeline {
         out: &mut EncodedRecords,
     ) -> StageResult<()> {
         consume_budget().await;
+
         let origin =
             record.offset.map(|offset| (offset, Arc::clone(&record.topic), record.partition));
         let Some(record) = self.transform(record)? else { return Ok(()) };
@@ -90,6 +91,7 @@ impl Pipeline {
                 *topic == record.topic && *partition == record.partition
             })
             .map(|(offset, ..)| offset);
+
         let topic = record.topic;
         let bytes = &mut out.bytes;
         let mut headers = Vec::with_capacity(record.headers.len());
@@ -101,6 +103,7 @@ impl Pipeline {
         }
         let key = serialize(&mut self.key, &topic, &record.key, bytes).await?;
         let value = serialize(&mut self.value, &topic, &record.value, bytes).await?;
+
         let (partition, timestamp_ms) = (record.partition, record.timestamp_ms);
         out.records.push(EncodedRecord {
             index,

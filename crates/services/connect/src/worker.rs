@@ -68,6 +68,7 @@ impl Worker {
             store::topic(&base, &config, kind, config.text(&format!("{kind}.storage.topic")))
         };
         let admin = base.admin().client_id("headwater-connect").build().map_err(connect_error)?;
+
         let offsets = Arc::new(match config.mode {
             Mode::Standalone => {
                 OffsetStore::in_file(config.text("offset.storage.file.filename").into())?
@@ -75,6 +76,7 @@ impl Worker {
             _ => OffsetStore::in_topic(config.text("offset.storage.topic"), topic("offset")),
         });
         startup::prepare_offsets(&offsets, &admin).await?;
+
         let (configs, statuses) = match config.is_distributed() {
             true => tokio::try_join!(
                 startup::open_configs(topic("config"), &admin, config.config_transactional_id()),
@@ -86,6 +88,7 @@ impl Worker {
         let task_thread = ClientThread::start("clients-tasks").map_err(|error| {
             ConnectError::fatal(format!("no thread: {error}")).with_source(error)
         })?;
+
         let worker = Self {
             id,
             url: String::new(),
@@ -103,6 +106,7 @@ impl Worker {
             base,
             config,
         };
+
         // Discard the restart and log level requests that were written before this worker started.
         worker.take_requests();
         Ok(worker)

@@ -149,6 +149,7 @@ fn translate(file: Properties, mode: Mode) -> Result<Options> {
         .map_err(|error| ConnectError::from_source(ErrorKind::Config, error))?;
     unresolved.iter().for_each(|warning| tracing::warn!("{warning}"));
     file.values_mut().for_each(|value| *value = value.trim().to_owned());
+
     let restricts = |(key, value): &(&String, &String)| {
         RESTRICTIONS.iter().any(|(name, off)| key == name && value != off)
     };
@@ -158,6 +159,7 @@ fn translate(file: Properties, mode: Mode) -> Result<Options> {
              see docs/connectors/connect.md."
         )));
     }
+
     let storage: &[&str] = match mode {
         Mode::Standalone => &["offset.storage.file.filename"],
         _ => &["group.id", "config.storage.topic", "offset.storage.topic", "status.storage.topic"],
@@ -171,6 +173,7 @@ fn translate(file: Properties, mode: Mode) -> Result<Options> {
             "Missing required configuration \"{key}\" which has no default value."
         )));
     }
+
     let mut settings = properties([
         ("exactly.once.source.support", "disabled"),
         ("offset.storage.partitions", "25"),
@@ -182,6 +185,7 @@ fn translate(file: Properties, mode: Mode) -> Result<Options> {
     settings.extend(file.into_iter().map(|(key, value)| {
         (key.strip_prefix("headwater.connect.").unwrap_or(&key).to_owned(), value)
     }));
+
     Ok(Options { names: vec![CONNECT.name.to_owned()], settings, client })
 }
 
@@ -208,6 +212,7 @@ fn listen(file: &mut Properties, settings: &mut Properties) -> Result<()> {
     let mut set = |name: &str, value: &str| {
         settings.insert(format!("headwater.services.{name}"), value.to_owned())
     };
+
     let listener = file
         .remove("listeners")
         .filter(|it| !it.is_empty())
@@ -220,6 +225,7 @@ fn listen(file: &mut Properties, settings: &mut Properties) -> Result<()> {
     let (scheme, address) =
         listener.split_once("://").filter(|_| !listener.contains(',')).ok_or_else(malformed)?;
     let (host, port) = address.trim_end_matches('/').rsplit_once(':').ok_or_else(malformed)?;
+
     set("listener", &format!("{}:{port}", if host.is_empty() { "0.0.0.0" } else { host }));
     set("allow.public", "true");
     if let Some(host) = file.remove("rest.advertised.host.name") {
@@ -228,6 +234,7 @@ fn listen(file: &mut Properties, settings: &mut Properties) -> Result<()> {
             &format!("{host}:{}", file.remove("rest.advertised.port").as_deref().unwrap_or(port)),
         );
     }
+
     match scheme.to_ascii_lowercase().as_str() {
         "http" => Ok(()),
         "https" => {
@@ -241,6 +248,7 @@ fn listen(file: &mut Properties, settings: &mut Properties) -> Result<()> {
                 .filter(|(key, _)| key.starts_with("ssl.keystore.") || *key == "ssl.key.password")
                 .collect();
             stores.iter().for_each(|(key, value)| drop(set(key, value)));
+
             let has_key = stores
                 .iter()
                 .any(|(key, _)| ["ssl.keystore.location", "ssl.keystore.key"].contains(key));

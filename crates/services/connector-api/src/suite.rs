@@ -155,6 +155,7 @@ async fn check_settings(connector: &dyn Connector, mut properties: Properties) -
     for class in [connector.class(), connector.task_class()] {
         assert!(class.contains('.'), "{class} is a qualified class name");
     }
+
     // Check that `validate` does not panic on empty, malformed or missing settings, because it runs
     // while a user is still typing them.
     connector.validate(&Properties::new(), &context());
@@ -165,12 +166,14 @@ async fn check_settings(connector: &dyn Connector, mut properties: Properties) -
         changed.remove(name);
         connector.validate(&changed, &context());
     }
+
     let mut problems = connector.validate(&properties, &context());
     problems.extend(connector.check(&properties, &context()).await);
     assert!(
         problems.iter().all(|it| it.is_warning),
         "the fixture's settings are valid: {problems:?}"
     );
+
     let configs = async |max| {
         connector.task_configs(&properties, max, &context()).await.expect("task configs")
     };
@@ -178,6 +181,7 @@ async fn check_settings(connector: &dyn Connector, mut properties: Properties) -
     let (first, second) = (configs(1).await, configs(1).await);
     assert_eq!(first, second, "task configs do not change without a cause");
     assert_eq!(first.len(), 1, "tasks.max=1 gives one task");
+
     properties.extend(first.into_iter().flatten());
     properties
 }

@@ -48,6 +48,7 @@ pub(crate) async fn serve(
     if path.starts_with("api/") || !matches!(method, Method::GET | Method::HEAD) {
         return Err(absent());
     }
+
     let (name, mut file) = match Assets::get(path) {
         Some(file) => (path, file),
         None if path.starts_with(BUILD_DIRECTORY) => return Err(absent()),
@@ -59,6 +60,7 @@ pub(crate) async fn serve(
         file.data = with_base_path(&String::from_utf8_lossy(&file.data), base).into_bytes().into();
         hash = Sha256::digest(&file.data).into();
     }
+
     let tag = format!("W/\"{}\"", crate::records::hex(&hash[..12]));
     let is_immutable = name.starts_with("_app/immutable/");
     let headers = [
@@ -72,6 +74,7 @@ pub(crate) async fn serve(
         (header::VARY, "Accept-Encoding"),
         (header::ETAG, &tag),
     ];
+
     let has = |name, part: &str| {
         request.get(name).and_then(|it| it.to_str().ok()).is_some_and(|it| it.contains(part))
     };
@@ -81,6 +84,7 @@ pub(crate) async fn serve(
     if !has(header::ACCEPT_ENCODING, "gzip") || name.ends_with(".woff2") {
         return Ok((headers, file.data).into_response());
     }
+
     let body =
         lock(&COMPRESSED).entry(tag.clone()).or_insert_with(|| gzip(&file.data).into()).clone();
     Ok((headers, [(header::CONTENT_ENCODING, "gzip")], body).into_response())

@@ -93,9 +93,11 @@ impl ExternalConnect {
                 )));
             }
         };
+
         caller.require(operation, Resource::Cluster).await?;
         let target = if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") };
         let (status, body) = self.send(method.clone(), &target, body).await?;
+
         Ok(match (method.as_str(), &segments[..]) {
             ("GET", [_, _, "config"]) if status.is_success() => {
                 Json(self.redact(parse(status, &body)?).await).into_response()

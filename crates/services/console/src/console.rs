@@ -49,6 +49,7 @@ impl Console {
             Arc::clone(&metrics),
             Arc::clone(&next_records),
         ));
+
         let console = Arc::new(Self {
             budget: Budget::new(context.settings()),
             registries: Registries::new(&context),
@@ -62,6 +63,7 @@ impl Console {
             saved_searches: tokio::sync::Mutex::default(),
             context,
         });
+
         let resumed = Arc::clone(&console);
         tokio::task::spawn_blocking(move || {
             resumed.context.has_state().then(|| resumed.history.start())

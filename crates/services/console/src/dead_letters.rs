@@ -124,10 +124,12 @@ async fn update_counts(
         kafka.offsets(topics, OffsetSpec::Latest, IsolationLevel::ReadCommitted),
         kafka.offsets(ledger, OffsetSpec::Latest, IsolationLevel::ReadCommitted),
     );
+
     let sum = |offsets: &Offsets, topic: &TopicMetadata| {
         partitions_of(topic).map(|it| offset_in(offsets, &it)).sum::<Option<i64>>()
     };
     let ledger_end = ledger.first().and_then(|topic| sum(&ledger_ends, topic)).unwrap_or(0);
+
     let mut outdated = Vec::new();
     {
         let mut counts = lock(&cache.0);
@@ -141,6 +143,7 @@ async fn update_counts(
             }
         }
     }
+
     outdated.sort_by_key(|(taken, ..)| *taken);
     let started = Instant::now();
     for (_, topic, position) in outdated {
@@ -151,6 +154,7 @@ async fn update_counts(
             }
             false => continue,
         };
+
         let preview = preview.inspect_err(|error| {
             tracing::warn!(
                 topic = name_of(topic),

@@ -103,6 +103,7 @@ impl From<headwater_client::Error> for ApiError {
             Client::Config | Client::RecordTooLarge => ErrorKind::Invalid,
             _ => ErrorKind::Internal,
         };
+
         Self {
             kafka_code: error.code().map(|code| code.name().to_owned()),
             ..Self::new(kind, format!("{error:#}"))

@@ -157,6 +157,7 @@ impl Kafka {
                     .push((partition(name_of(topic), it.partition_index), spec));
             }
         }
+
         let ask = |(leader, questions): (i32, Vec<(TopicPartition, OffsetSpec)>)| {
             let kafka = self.clone();
             async move {
@@ -173,6 +174,7 @@ impl Kafka {
                         kafka.run(list).await
                     }
                 };
+
                 match outcome {
                     Ok(each) => each
                         .into_iter()
@@ -185,6 +187,7 @@ impl Kafka {
                 }
             }
         };
+
         concurrently(by_leader, ask).await.into_iter().flatten().collect()
     }
 

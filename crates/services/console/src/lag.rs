@@ -143,12 +143,14 @@ impl GroupState {
                     (described.state, described.assignor, members.collect());
             }
         }
+
         for partition in self.members.iter().flat_map(|member| &member.assignment) {
             self.partitions.entry(partition.clone()).or_default();
         }
         if self.is_share() {
             return self.load_share_offsets(kafka).await;
         }
+
         for (partition, committed) in
             within_timeout(kafka.admin.last_committed_offsets(&self.id)).await?
         {
@@ -213,6 +215,7 @@ impl GroupState {
             .await?;
         let subtopologies =
             described.topology.and_then(|topology| topology.subtopologies).unwrap_or_default();
+
         let members = described.members.into_iter().map(|it| {
             let mut assignment = Vec::new();
             for tasks in &it.assignment.active_tasks {
@@ -236,6 +239,7 @@ impl GroupState {
                 assignment,
             }
         });
+
         (self.state, self.members) = (described.group_state, members.collect());
         Ok(())
     }
@@ -259,10 +263,12 @@ impl NextRecords {
         if names.is_empty() {
             return Ok(());
         }
+
         let topics = kafka.metadata(Some(names.into_iter().collect())).await?.topics;
         let bounds = LogBounds::of(kafka, &topics).await;
         let by_name: HashMap<_, &TopicMetadata> =
             topics.iter().map(|topic| (name_of(topic), topic)).collect();
+
         let mut lookups = BTreeMap::<Key, (Source, i64, Vec<&mut Position>)>::new();
         let mut remote_lookups = 0;
         for (partition, position) in groups.iter_mut().flat_map(|group| &mut group.partitions) {
@@ -270,6 +276,7 @@ impl NextRecords {
             let Some((committed, end)) = position.committed.zip(position.end) else { continue };
             let first = committed.max(offset_in(&bounds.starts, partition).unwrap_or(0));
             position.lag = position.lag.or(Some((end - first).max(0)));
+
             let topic = by_name[&*partition.topic];
             if first >= end
                 || position.lag == Some(0)
@@ -277,6 +284,7 @@ impl NextRecords {
             {
                 continue;
             }
+
             let key = (topic.topic_id, partition.partition.0, first);
             if lock(&self.0).get(&key).is_some_and(|found| found.apply(position)) {
                 continue;
@@ -287,21 +295,25 @@ impl NextRecords {
                 }
                 remote_lookups += 1;
             }
+
             let mut source = Source::new(kafka, topic, key.1)?;
             source.download_timeout = Duration::ZERO;
             lookups.entry(key).or_insert((source, end, Vec::new())).2.push(position);
         }
+
         // Only `MAX_LOOKUPS` records are read to measure lag. Prefer partitions with a lag of at
         // most two offsets, which may be only transaction markers, and then those with the largest
         // lag.
         let mut lookups: Vec<_> = lookups.into_iter().collect();
         lookups.sort_by_key(|((_, _, first), (_, end, _))| (end - first > 2, first - end));
         lookups.truncate(MAX_LOOKUPS);
+
         let tasks: Vec<_> = lookups
             .iter()
             .map(|(key, (source, end, _))| look_up(source.clone(), key.2, *end))
             .collect();
         let found = concurrently(tasks, |task| task).await;
+
         let mut cache = lock(&self.0);
         if cache.len() >= MAX_CACHED {
             cache.clear();

@@ -65,11 +65,13 @@ impl Registries {
         };
         let url = self.url.clone().ok_or_else(absent)?;
         let authorization = self.own_authorization.as_ref().or(caller).cloned();
+
         let mut clients = lock(&self.clients);
         clients.retain(|_, registry| registry.created.elapsed() < CLIENT_LIFETIME);
         if let Some(registry) = clients.get(&authorization) {
             return Ok(Arc::clone(registry));
         }
+
         let mut builder = RegistryClient::builder(&url)
             .set("max.retries", "0")
             .set("missing.id.cache.ttl.sec", "5")
@@ -82,6 +84,7 @@ impl Registries {
             builder = builder.authorization(header);
         }
         let client = builder.build()?;
+
         let context = self.context.clone();
         let registry = Arc::new(Registry {
             client,

@@ -168,6 +168,7 @@ impl Backlog {
                 bytes += if fits { size(record) } else { 0 };
                 fits
             });
+
         let respond = |inserts: Vec<Insert>, outcome: Result<(), Error>| {
             for (record, done) in inserts {
                 let _ = done.send(
@@ -179,8 +180,10 @@ impl Backlog {
         if fitting.is_empty() {
             return;
         }
+
         let records = || fitting.iter().map(|(record, _)| record);
         let outcome = store.as_mut().ok_or(Error::Closed).and_then(|store| store.insert(records()));
+
         if outcome.is_ok() {
             let mut new_topics = Vec::new();
             self.state.send_modify(|State { totals, .. }| {
@@ -194,6 +197,7 @@ impl Backlog {
             });
             new_topics.into_iter().for_each(|topic| self.start_resender(topic));
         }
+
         respond(fitting, outcome);
     }
 

@@ -58,9 +58,11 @@ impl Resender {
     /// authentication, are permanent for the old one.
     async fn send_all(&mut self) -> Result<(), Error> {
         let producer = self.backlog.producers.clone().build()?;
+
         // Send the first record alone. Until the new producer has the topic's metadata, every
         // record would wait for its own timeout.
         self.singles = self.singles.max(1);
+
         while !self.backlog.is_closed() {
             let records = self
                 .backlog
@@ -74,6 +76,7 @@ impl Resender {
                     self.backlog.closed().await; tokio::time::sleep(CLOSE_TIMEOUT).await
                 } => {}
             }
+
             // Remove records from the resend queue only up to the first retriable failure. All
             // later ones are sent again, even if they succeeded, so that their last copies in the
             // topic are in order.
@@ -96,6 +99,7 @@ impl Resender {
                     }
                 }
             }
+
             self.singles = match &failure {
                 Some(error) if is_rejection(error, true) => count - settled.len(),
                 _ => self.singles.saturating_sub(settled.len()),

@@ -87,12 +87,14 @@ impl Store {
             }
             _ => {}
         }
+
         let connection = Connection::open(path)?;
         connection.busy_timeout(Duration::ZERO)?;
         connection.execute_batch(
             "PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = FULL; PRAGMA foreign_keys = ON; \
              BEGIN EXCLUSIVE",
         )?;
+
         let number = |query: &str| connection.query_row(query, [], |row| row.get::<_, i32>(0));
         match (number("PRAGMA application_id")?, number("PRAGMA user_version")?) {
             (APPLICATION_ID, VERSION) => {}
@@ -108,6 +110,7 @@ impl Store {
                 return Err(Error::Store("the file is the database of another program".to_owned()));
             }
         }
+
         connection.execute_batch("COMMIT; PRAGMA journal_mode = WAL")?;
         Ok(Self(connection))
     }
@@ -189,6 +192,7 @@ impl Store {
         let mut select_headers =
             self.0.prepare("SELECT name, value FROM headers WHERE record = ? ORDER BY position")?;
         let mut rows = select.query(parameters)?;
+
         let mut found = Vec::new();
         let mut total_bytes = 0;
         while found.len() < max_records
@@ -209,6 +213,7 @@ impl Store {
             total_bytes += bytes;
             found.push(Stored { id, record, bytes, rejection: row.get(7)? });
         }
+
         Ok(found)
     }
 

@@ -107,10 +107,12 @@ impl Host {
             LoadedFiles::load(config, listeners.port())?;
         let uses_https =
             config.encrypts() || relying_party.as_ref().is_some_and(RelyingParty::is_encrypted);
+
         let runtime =
             new_runtime().map_err(|error| StartError::io("the services' threads", error))?;
         let handle = runtime.handle().clone();
         let _entered = handle.enter();
+
         let common = Arc::new(Common {
             tasks: Tasks::new(handle.clone()),
             stopping: tokio_util::sync::CancellationToken::new(),
@@ -140,6 +142,7 @@ impl Host {
         if let Some(audit) = common.audit.clone() {
             audit.start(&common.metrics, &common.tasks, Clients::new(&base, "audit"));
         }
+
         let server = Server::new(&config.host, Handler::new(config, Arc::clone(&common)), tls);
         common.metrics.add_collector(Box::new(server.collector()));
         let host = Self {
@@ -149,11 +152,13 @@ impl Host {
             shutdown_timeout: config.host.millis("shutdown.timeout.ms"),
             url: listeners.url(config),
         };
+
         for (socket, routes) in
             listeners.sockets.into_iter().zip(start_services(config, &base, &common))
         {
             host.server.listen(socket, routes).map_err(|error| StartError::io(&host.url, error))?;
         }
+
         let stored_work = common.stored_work.lock().unwrap_or_else(PoisonError::into_inner).take();
         if let Some(stored_work) = stored_work.filter(|work| !work.is_empty()) {
             let token = host.tasks.token();
@@ -168,6 +173,7 @@ impl Host {
                 Ok(())
             });
         }
+
         Ok(host)
     }
 
@@ -285,6 +291,7 @@ async fn resume_existing(
         }
         tokio::time::sleep(RESUME_BACKOFF).await;
     };
+
     let mut remaining = Vec::new();
     for work in stored_work {
         let topic = topics.iter().find(|topic| topic.name.as_ref() == Some(&work.topic));

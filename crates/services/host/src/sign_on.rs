@@ -135,6 +135,7 @@ impl<'a> SignOn<'a> {
             Ok(metadata) => metadata.authorization_endpoint.clone(),
             Err(error) => return self.show_failure(page, &error),
         };
+
         // Reuse the browser's cookie, so that several tabs can sign in at the same time.
         let browser =
             self.party.browser_cookie.get(headers).map_or_else(random_token, str::to_owned);
@@ -150,6 +151,7 @@ impl<'a> SignOn<'a> {
             ("code_challenge", &base64::encode_url(&digest(&verifier))),
             ("code_challenge_method", "S256"),
         ]);
+
         let mut attempts = lock(&self.party.attempts);
         if attempts.len() >= MAX_ATTEMPTS {
             attempts.pop_front();
@@ -163,6 +165,7 @@ impl<'a> SignOn<'a> {
             page: page.to_owned(),
             expiry,
         });
+
         let separator = if endpoint.contains('?') { '&' } else { '?' };
         redirect(
             format!("{endpoint}{separator}{query}"),
@@ -208,6 +211,7 @@ impl<'a> SignOn<'a> {
         let attempt = attempt.ok_or_else(|| {
             unauthorized("This sign-in has expired, or began in another browser. Try again.")
         })?;
+
         let registration = self.registration();
         if response.iss.as_ref().is_some_and(|issuer| *issuer != registration.issuer) {
             return Err(unauthorized("The response is from another identity provider."));
@@ -218,6 +222,7 @@ impl<'a> SignOn<'a> {
                 error_code(error)
             )));
         }
+
         let provider = &self.party.provider;
         let redirect_uri = registration.redirect_uri();
         let fields = [
@@ -227,6 +232,7 @@ impl<'a> SignOn<'a> {
             ("code_verifier", &attempt.verifier),
         ];
         let tokens = provider.tokens(&fields).await?;
+
         let keys = provider.keys().await?;
         check_id_token(
             tokens.id_token.as_deref().unwrap_or_default(),

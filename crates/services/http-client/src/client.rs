@@ -205,9 +205,11 @@ impl Client {
             };
             ConnectError::retriable(format!("{what} {}: {why}", origin(&url))).with_source(error)
         };
+
         let mut response = self.inner.execute(request).await.map_err(outage)?;
         let status = response.status();
         let headers = std::mem::take(response.headers_mut());
+
         let mut body = Vec::new();
         let limit = self.max_response_bytes;
         while let Some(chunk) = response.chunk().await.map_err(outage)? {
@@ -223,6 +225,7 @@ impl Client {
             }
             body.extend_from_slice(&chunk);
         }
+
         Ok(Response { status, headers, body, url, authorization })
     }
 }

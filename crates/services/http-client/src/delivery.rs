@@ -112,6 +112,7 @@ impl<D: Destination> Delivery<D> {
         let first = put.acknowledged();
         let status = response.as_ref().map(|response| response.status.as_u16());
         self.halves.pop();
+
         match result {
             Err(error) if error.kind() != ErrorKind::Data => return Err(error),
             Err(_) if count > 1 => {

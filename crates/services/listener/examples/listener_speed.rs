@@ -80,6 +80,7 @@ async fn rate(servers: &str, topic: &str, total: u64, way: &str) -> Result<()> {
         "exactly-once" => listener.guarantee(Guarantee::ExactlyOnce),
         _ => listener,
     };
+
     match way {
         "poll" => poll_loop(servers, topic, &counter).await?,
         "batches" => {
@@ -101,6 +102,7 @@ async fn rate(servers: &str, topic: &str, total: u64, way: &str) -> Result<()> {
             listener.start(Immediate(Json), handler).await?.until(counter.done.notified()).await?;
         }
     }
+
     println!(
         "{}",
         total as f64 / counter.elapsed.get().ok_or("not all records were read")?.as_secs_f64()
@@ -120,6 +122,7 @@ async fn delay(servers: &str, topic: &str, seconds: u64, way: &str) -> Result<()
         "parallel-keys" => listener.retry(POISON_BACKOFF).parallel_keys(64),
         _ => listener.retry(POISON_BACKOFF),
     };
+
     let handler = move |message: Message<Event>| {
         let sent_us = message.value.map(|event| event.number).filter(|number| *number >= 0);
         let delay_us = sent_us.map(|sent_us| started.elapsed().as_micros() as i64 - sent_us);
@@ -127,6 +130,7 @@ async fn delay(servers: &str, topic: &str, seconds: u64, way: &str) -> Result<()
         std::future::ready(delay_us.map(drop).ok_or_else(|| Failure::new("poison")))
     };
     let running = listener.start(Immediate(Json), handler).await?;
+
     let producer = SharedProducer::builder(servers).build()?;
     let event = |key: &str, number: i64| {
         Record::new(topic, format!(r#"{{"number":{number},"text":""}}"#)).with_key(key)
@@ -136,12 +140,14 @@ async fn delay(servers: &str, topic: &str, seconds: u64, way: &str) -> Result<()
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     };
+
     // The first record waits for the group, and does not count.
     producer.send(event("first", 0)).await?;
     handled(1).await;
     if way != "no-poison" {
         producer.send(event("poison", -1)).await?;
     }
+
     let mut ticks = tokio::time::interval(Duration::from_secs(1) / RATE as u32);
     for number in 0..seconds * RATE {
         ticks.tick().await;
@@ -152,6 +158,7 @@ async fn delay(servers: &str, topic: &str, seconds: u64, way: &str) -> Result<()
         );
     }
     running.until(handled(1 + seconds * RATE)).await?;
+
     let mut delays = delays.lock().unwrap_or_else(PoisonError::into_inner).split_off(1);
     delays.sort_unstable();
     let [median, p99, max] =

@@ -129,6 +129,7 @@ async fn transact(
     offsets: Offsets,
 ) -> Result<()> {
     let committing = || offsets.iter().map(|(name, end)| (&partitions[name].shared, end.offset));
+
     let transaction = producer.begin().await?;
     for (shared, end) in committing() {
         let output: Vec<_> = shared
@@ -143,11 +144,13 @@ async fn transact(
             drop(transaction.enqueue(record).await?);
         }
     }
+
     match transaction.send_offsets(&consumer.group_metadata().await?, offsets.clone()).await {
         Ok(()) => transaction.commit().await?,
         Err(error) if is_rebalancing(&error) => return transaction.abort().await,
         Err(error) => return Err(error),
     }
+
     committing().for_each(|(shared, end)| shared.output().retain(|(cause, _)| *cause >= end));
     note_committed(partitions, &offsets);
     Ok(())

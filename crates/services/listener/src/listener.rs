@@ -156,6 +156,7 @@ impl Listener {
             || policy.retry_topics.is_some()
             || !policy.in_place_by_kind.is_empty();
         let delay = |retried| policy.retry_topics?.delay(retried as u32);
+
         if policy.guarantee == Guarantee::AtMostOnce && retries {
             Some("A listener with the guarantee AtMostOnce cannot retry.".to_owned())
         } else if H::MAX_RECORDS > 1 && policy.parallel_keys.is_some() {
@@ -185,17 +186,21 @@ impl Listener {
         if let Some(contradiction) = self.contradiction::<H>() {
             return Err(Error::new(ErrorKind::Config, contradiction));
         }
+
         let Listener { properties, group, topics, dead_letter_suffix, policy } = self;
         let clients = BaseConfig::from_properties(&properties)?;
         let mut routes =
             Routes::new(&group, policy.retry_topics.unwrap_or(Backoff::NONE), &dead_letter_suffix);
+
         let request_limit =
             properties.get(MAX_REQUEST_SIZE).and_then(|text| text.trim().parse().ok());
         let max_request_bytes =
             prepare_topics(&clients.admin().build()?, &topics, &mut routes, request_limit).await?;
         let producer = clients.producer().set(MAX_REQUEST_SIZE, max_request_bytes);
+
         let calls = policy.parallel_keys.map(Semaphore::new);
         let context = Arc::new(Context { handler, policy, routes, calls });
+
         let mut running = Running { stages: JoinSet::new(), shutdown: watch::Sender::new(false) };
         for (index, hop) in context.routes.hops.iter().enumerate() {
             let group = format!("{group}{}", hop.suffix);
@@ -208,10 +213,12 @@ impl Listener {
             let mut consumer = builder.build()?;
             consumer.report_discontinuities().await?;
             consumer.subscribe(topics.iter().map(|topic| format!("{topic}{}", hop.suffix))).await?;
+
             let committer = committer(producer.clone(), &group, context.policy.guarantee).await?;
             let stage = Stage::new(Arc::clone(&context), index, consumer, reset_policy, committer);
             running.stages.spawn(stage.run(running.shutdown.subscribe()));
         }
+
         Ok(running)
     }
 }

@@ -56,6 +56,7 @@ impl<H: Handler> Worker<'_, H> {
         let may_repeat = self.context.policy.guarantee != Guarantee::AtMostOnce;
         // Handle the records of a retry topic one at a time, because each has its own due time.
         let batch_size = if self.hop == 0 { H::MAX_RECORDS } else { 1 };
+
         for start in (0..records.len()).step_by(batch_size) {
             let end = records.len().min(start + batch_size);
             if end - start > 1 {
@@ -75,6 +76,7 @@ impl<H: Handler> Worker<'_, H> {
                     Err(_) => {}
                 }
             }
+
             for (index, record) in (start..).zip(&records[start..end]) {
                 self.finish(index, self.handle(record).await?);
             }
@@ -115,6 +117,7 @@ impl<H: Handler> Worker<'_, H> {
             if *self.job.partition.is_stopping.borrow() {
                 return Err(Stopped);
             }
+
             if self.context.policy.guarantee == Guarantee::AtMostOnce {
                 self.job
                     .partition
@@ -130,6 +133,7 @@ impl<H: Handler> Worker<'_, H> {
                     tracing::warn!(%error, "cannot deserialize a record now; retrying")
                 }
             }
+
             drop(permit);
             self.sleep(UNAVAILABLE_BACKOFF).await?;
         }

@@ -173,6 +173,7 @@ impl TopicSettings {
     ) -> Result<BTreeMap<String, Self>> {
         let names: Option<Vec<String>> =
             names.map(|names| names.iter().copied().map(str::to_owned).collect());
+
         let mut found = BTreeMap::new();
         for topics in topics.chunks(TOPICS_PER_REQUEST) {
             let wanted = topics
@@ -195,6 +196,7 @@ impl TopicSettings {
                         ));
                     }
                 };
+
                 let overridden = entries
                     .iter()
                     .filter(|it| it.config_source == TOPIC_SOURCE && it.value.is_some());

@@ -109,11 +109,13 @@ pub async fn accept(
     let mut accepted = Vec::new();
     let mut deadline = runtime.now() + REPAIR_TIMEOUT;
     let mut skipped = None;
+
     loop {
         let mut damage = TopicDamage::of(admin, topic).await?;
         let skipped = skipped.get_or_insert_with(|| damage.leaderless());
         damage.report.damaged.retain(|name, _| !skipped.contains(name));
         let Some(partition) = damage.report.damaged.keys().next() else { return Ok(accepted) };
+
         let lost = match damage.lost(destroyed) {
             // Retry until the deadline, because a leader may briefly leave the ISR after the loss
             // of one of its offset ranges was accepted.
@@ -126,6 +128,7 @@ pub async fn accept(
             accepted.push(range);
             deadline = runtime.now() + REPAIR_TIMEOUT;
         }
+
         if runtime.now() >= deadline {
             return Err(Error::Refused(format!(
                 "The replicas of {partition} are still repairing each other. Repeat this command \

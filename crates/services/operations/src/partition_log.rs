@@ -188,6 +188,7 @@ impl PartitionLog<'_> {
             }],
             ..FetchRequest::default()
         };
+
         let fetched = self
             .call_leader(&request, |response| {
                 let data = response
@@ -209,6 +210,7 @@ impl PartitionLog<'_> {
                 }
             })
             .await?;
+
         if BatchView::parse(&fetched.bytes).is_ok_and(|first| first.leader_epoch.0 != last_epoch) {
             self.check_not_truncated(fetch_offset, last_epoch).await?;
         }

@@ -24,6 +24,7 @@ struct Load {
 pub fn plan(view: &View, leaving: Option<i32>, wanted: impl Fn(&Placed) -> usize) -> Vec<Move> {
     let stays = |id: &i32| Some(*id) != leaving;
     let rack = |id: &i32| view.members.get(id).and_then(|member| member.rack.as_ref());
+
     let mut loads: BTreeMap<i32, Load> =
         view.brokers().into_iter().filter(stays).map(|id| (id, Load::default())).collect();
     let (right, wrong): (Vec<_>, Vec<_>) = view
@@ -31,6 +32,7 @@ pub fn plan(view: &View, leaving: Option<i32>, wanted: impl Fn(&Placed) -> usize
         .iter()
         .partition(|it| it.replicas.len() >= wanted(it) && it.replicas.iter().all(stays));
     right.iter().for_each(|it| count(&mut loads, &it.replicas));
+
     let mut moves = Vec::new();
     for partition in wrong {
         let mut replicas: Vec<i32> = partition.replicas.iter().copied().filter(stays).collect();
@@ -43,6 +45,7 @@ pub fn plan(view: &View, leaving: Option<i32>, wanted: impl Fn(&Placed) -> usize
             };
             replicas.push(*id);
         }
+
         if replicas != partition.replicas {
             let leads = |id: &i32| loads.get(id).map_or(usize::MAX, |load| load.leads);
             if let Some(first) = (0..replicas.len()).min_by_key(|index| leads(&replicas[*index])) {
@@ -52,6 +55,7 @@ pub fn plan(view: &View, leaving: Option<i32>, wanted: impl Fn(&Placed) -> usize
             moves.push((partition.name.clone(), replicas));
         }
     }
+
     moves
 }
 

@@ -54,10 +54,12 @@ impl<'a> RemoteMetadata<'a> {
             Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => return Ok(()),
             described => described.map_err(|error| Error::about(METADATA_TOPIC, &error))?,
         };
+
         if topic.id != self.topic_id {
             *self = Self { topic_id: topic.id, ..Self::new(runtime, admin) };
         }
         self.next_offsets.resize(topic.partitions.len(), Offset::ZERO);
+
         let isolation = IsolationLevel::ReadUncommitted;
         for spec in [OffsetSpec::Earliest, OffsetSpec::Latest] {
             let partitions =
@@ -81,6 +83,7 @@ impl<'a> RemoteMetadata<'a> {
                 }
             }
         }
+
         Ok(())
     }
 

@@ -92,6 +92,7 @@ impl Verdict {
                 ..Self::default()
             });
         }
+
         let mut hidden = Vec::new();
         if view.brokers().contains(&node) && !silent.contains(&node) {
             hidden = hidden_topics(
@@ -105,6 +106,7 @@ impl Verdict {
         if silent.is_empty() && view.voters().contains(&node) {
             silent = silent_voters(runtime, admin, &view).await?;
         }
+
         let unreplicated = view
             .partitions
             .iter()
@@ -115,6 +117,7 @@ impl Verdict {
             view.partitions.retain(|it| it.replicas != [node]);
         }
         let breakages = check_view(admin, &view, node).await?;
+
         let mut responding = view.brokers();
         responding.retain(|id| !silent.contains(id));
         let last_copies =

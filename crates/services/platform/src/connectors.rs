@@ -15,6 +15,7 @@ impl ServiceReport {
             let value = connector.info.as_ref()?.config.get(name)?.as_deref()?.trim();
             (!value.is_empty() && !value.contains("${")).then_some(value)
         };
+
         let mut job = Job {
             subject: SubjectKind::Connector.named(&status.name),
             state: job_state(status),
@@ -23,6 +24,7 @@ impl ServiceReport {
             dead_letter_topic: None,
             group: None,
         };
+
         if status.kind == "sink" {
             // Prefer the sink's configured `topics` to its active topics, which include those of
             // earlier configurations.
@@ -40,6 +42,7 @@ impl ServiceReport {
             }
             job.outputs = topics;
         }
+
         // Do not report skipped records as a connector problem if they go to a dead-letter topic
         // with context headers. They are reported for that topic instead, until they are redriven.
         let has_headers = setting("errors.deadletterqueue.context.headers.enable")

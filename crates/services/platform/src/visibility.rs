@@ -37,6 +37,7 @@ impl Report {
         };
         let jobs: BTreeSet<_> =
             self.jobs().filter(has_visible_topics).map(|job| job.subject.clone()).collect();
+
         let may_describe = |subject: &Subject| match subject.kind {
             SubjectKind::Service | SubjectKind::Connector => visible.cluster,
             SubjectKind::Query => jobs.contains(subject),
@@ -49,6 +50,7 @@ impl Report {
                 problem.record.as_ref().is_none_or(|it| visible.topics.contains(&it.topic));
             may_describe(&problem.subject) && (visible.cluster || is_record_visible)
         };
+
         self.is_partial = !visible.cluster;
         for service in &mut self.services {
             let hidden = service
@@ -61,6 +63,7 @@ impl Report {
                 "The details need DESCRIBE on its topics.".clone_into(&mut problem.detail);
                 problem.record = None;
             }
+
             // If critical problems are hidden from the user, show only the kind of the most urgent
             // one. That reveals nothing new, because every user can read the problem counts per
             // kind in the metrics.
@@ -69,6 +72,7 @@ impl Report {
                 hidden_kind
                     .map(|kind| Problem::new(kind, &subject, "reports a failure", NEEDS_CLUSTER)),
             );
+
             service.jobs.retain(|job| may_name(&job.subject));
             for owned in [&mut service.topics, &mut service.groups] {
                 owned.retain(|it| it.owner.kind == SubjectKind::Service || may_name(&it.owner));
@@ -78,6 +82,7 @@ impl Report {
                 letters.sources.retain(|topic| visible.topics.contains(topic));
                 letters.writers.retain(may_name);
             }
+
             if !visible.cluster {
                 service.instances.clear();
                 service.error = service.error.is_some().then(|| NEEDS_CLUSTER.to_owned());

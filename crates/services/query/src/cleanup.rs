@@ -29,12 +29,14 @@ pub(crate) async fn run(
             let state = Arc::clone(&states.borrow_and_update());
             pending.extend_from_slice(&state.terminated[seen..]);
             seen = state.terminated.len();
+
             if pending.is_empty() {
                 if states.changed().await.is_err() {
                     return;
                 }
                 continue;
             }
+
             match sweep(&server, &pending).await {
                 Ok(remaining) => pending = remaining,
                 Err(failure) => tracing::warn!(
@@ -45,6 +47,7 @@ pub(crate) async fn run(
             tokio::time::sleep(RETRY_INTERVAL).await;
         }
     };
+
     stop.run_until_cancelled(work).await;
     Ok(())
 }
@@ -73,6 +76,7 @@ async fn sweep(server: &Server, applications: &[String]) -> Result<Vec<String>> 
         admin.list_groups().await?.into_iter().map(|group| group.id).collect();
     let topics = admin.list_topics().await?;
     let directory = server.context.state_directory().await.ok();
+
     let mut remaining = Vec::new();
     for application in applications {
         let id = server.name(application);
@@ -81,6 +85,7 @@ async fn sweep(server: &Server, applications: &[String]) -> Result<Vec<String>> 
             remaining.push(application.clone());
             continue;
         }
+
         let prefix = format!("{id}-");
         for topic in &topics {
             if topic.name.starts_with(&prefix)
@@ -100,6 +105,7 @@ async fn sweep(server: &Server, applications: &[String]) -> Result<Vec<String>> 
             );
         }
     }
+
     Ok(remaining)
 }
 

@@ -47,6 +47,7 @@ pub(crate) async fn reconcile(
     loop {
         let state = Arc::clone(&states.borrow_and_update());
         server.processing_log.update_derived_topics(&state.catalog);
+
         let active = state.catalog.queries().filter(|query| !query.paused && !stop.is_cancelled());
         let wanted: BTreeMap<String, &PersistentQuery> =
             active.map(|query| (state.application(&query.id), query)).collect();
@@ -59,6 +60,7 @@ pub(crate) async fn reconcile(
             wanted.get(name) != Some(&&it.query)
                 || is_resumed && server.persistent.get(name).is_some_and(|it| it.error.is_some())
         };
+
         let outdated: Vec<_> = supervised.extract_if(.., is_outdated).collect();
         outdated.iter().for_each(|(_, it)| it.stop.cancel());
         for (application, it) in outdated {
@@ -67,9 +69,11 @@ pub(crate) async fn reconcile(
             let _ = it.task.await;
             server.persistent.remove(&application);
         }
+
         if stop.is_cancelled() && supervised.is_empty() {
             return Ok(());
         }
+
         for (application, query) in wanted {
             supervised.entry(application.clone()).or_insert_with(|| {
                 server.persistent.update(&application, |_| {});
@@ -83,6 +87,7 @@ pub(crate) async fn reconcile(
                 Supervised { query: query.clone(), stop, task, restarts: restarts(query) }
             });
         }
+
         if let Some(Err(_)) = stop.run_until_cancelled(states.changed()).await {
             stop.cancelled().await;
         }
@@ -98,9 +103,11 @@ async fn supervise(
     stop.run_until_cancelled(session_timeout::shorten(&server, &application)).await;
     let mut delays =
         Delays::new(*BACKOFF.start(), *BACKOFF.end()).with_jitter(crate::engine::random());
+
     loop {
         let began = Instant::now();
         let Err(error) = run(&server, &application, &query, &stop).await else { return };
+
         tracing::error!(
             query = query.id,
             error = error.message,
@@ -115,6 +122,7 @@ async fn supervise(
         if error.is_permanent {
             return;
         }
+
         let pause = delays.after_run(began.elapsed());
         if stop.run_until_cancelled(tokio::time::sleep(pause)).await.is_none() {
             return;

@@ -144,6 +144,7 @@ async fn produce(
     let producer =
         context.clients().config()?.producer().client_id("headwater-sql-processing-log").build()?;
     let admin = context.clients().admin()?;
+
     let mut entries = Vec::new();
     let mut exists = false;
     let work = async {
@@ -153,12 +154,14 @@ async fn produce(
                     create_topic(&admin, &topic).await?;
                     exists = true;
                 }
+
                 let mut last = None;
                 for entry in std::mem::take(&mut entries) {
                     last = Some(producer.enqueue(Record::new(&topic, entry)).await?);
                 }
                 if let Some(delivery) = last { delivery.await.map(drop) } else { Ok(()) }
             };
+
             if let Err(error) = written.await {
                 tracing::warn!(
                     topic,
@@ -169,6 +172,7 @@ async fn produce(
             }
         }
     };
+
     stop.run_until_cancelled(work).await;
     Ok(())
 }

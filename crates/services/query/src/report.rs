@@ -34,10 +34,12 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
             outcome => drop(outcome?),
         }
     }
+
     let state = server.catalog().await?.current();
     if let Some(reason) = &state.blocked {
         report.problems.push(Problem::of_service(SERVICE, "cannot apply its catalog", reason));
     }
+
     let queries: Vec<_> =
         state.catalog.queries().map(|query| (state.application(&query.id), query)).collect();
     for (application, query) in &queries {
@@ -46,6 +48,7 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
     for (application, query) in &queries {
         report.problems.extend(skipped_records(server, application, query).await?);
     }
+
     // Discover the SQL servers from the group of one running query, because every server is a
     // member of it.
     let groups = Vec::from_iter(
@@ -97,6 +100,7 @@ fn add_query(
         None if instance.running.is_some() => JobState::Running,
         None => JobState::Starting,
     };
+
     let group = server.name(application);
     report.topics.push(Owned::prefix(&format!("{group}-"), &subject));
     report.groups.push(Owned::exact(&group, &subject));

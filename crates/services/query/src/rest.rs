@@ -204,6 +204,7 @@ async fn run_script(call: &Call, mut session: Session, script: &str, output: &mu
             }
             outcome => outcome.map(drop),
         };
+
         if let Err(failure) = outcome {
             let line = failure.line().or(Some(lines_before + 1));
             let is_placed = failure.line().is_some() || !script.trim().contains('\n');
@@ -214,6 +215,7 @@ async fn run_script(call: &Call, mut session: Session, script: &str, output: &mu
             };
             return output.event(&ScriptEvent::Error { message, line });
         }
+
         if (&before.0, &before.1) != (&session.properties, &session.variables) {
             output.event(&ScriptEvent::Session(SessionState {
                 properties: session.properties.clone(),
@@ -222,6 +224,7 @@ async fn run_script(call: &Call, mut session: Session, script: &str, output: &mu
         }
         output.flush().await;
     }
+
     output.event(&ScriptEvent::Done(true));
 }
 

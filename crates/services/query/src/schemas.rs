@@ -58,12 +58,14 @@ impl Schemas {
         if let Some(known) = lock(&self.compiled).get(&key) {
             return Ok(known.clone());
         }
+
         let response = match background {
             None => block_on(look_up(registry.clone(), key.clone())),
             Some(runtime) => self.poll(registry, &key, runtime).ok_or_else(|| {
                 Error::unavailable(format!("The registry has not sent the schema {id} yet."))
             })?,
         };
+
         let failure = response.as_ref().err().filter(|error| !error.is_bad_data());
         let was_failing = self.is_failing.swap(failure.is_some(), Ordering::Relaxed);
         // Log only failed background lookups, because the error of a blocking lookup is returned to
@@ -71,6 +73,7 @@ impl Schemas {
         if let Some(error) = failure.filter(|_| background.is_some() && !was_failing) {
             tracing::warn!(subject, %id, %error, "cannot look up a schema; retrying");
         }
+
         match response {
             Ok(compiled) => {
                 insert_bounded(&self.compiled, key, compiled.clone());

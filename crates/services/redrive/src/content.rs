@@ -33,6 +33,7 @@ async fn decode(
         return Ok(None);
     };
     let Ok(frame) = Frame::read(id_header(part, &record.headers), bytes) else { return Ok(None) };
+
     let topic = letter.topic.or(options.to.as_deref()).unwrap_or(&letter.record.topic);
     let schema = match registry.schema_in(&topic_subject(topic, part), frame.id).await {
         Ok(schema) => schema,
@@ -45,6 +46,7 @@ async fn decode(
     else {
         return Ok(None);
     };
+
     // Name the JSON members as the Protobuf schema declares its fields, which is how the console's
     // filters name them.
     let codec =
@@ -64,11 +66,13 @@ pub(crate) async fn filter(
     if options.filters.is_empty() {
         return Ok(());
     }
+
     let reads_key = options.filters.iter().any(Filter::reads_key);
     let reads_value = options.filters.iter().any(Filter::reads_value);
     let key = if reads_key { decode(options, letter, record, Part::Key).await? } else { None };
     let value =
         if reads_value { decode(options, letter, record, Part::Value).await? } else { None };
+
     let letter = letter.record;
     let raw = |part| bytes_of(record, part).map_or(Data::Null, Data::Raw);
     let headers: Vec<_> =
@@ -82,6 +86,7 @@ pub(crate) async fn filter(
         timestamp: letter.timestamp,
         size: [&record.key, &record.value].into_iter().flatten().map(Vec::len).sum(),
     };
+
     options.filters.iter().try_for_each(|filter| match filter.matches(&seen) {
         Ok(true) => Ok(()),
         Ok(false) => Err(NotSent::FilteredOut),
@@ -115,10 +120,12 @@ async fn edit_part(
     if edits.is_empty() {
         return Ok(None);
     }
+
     let name = if part == Part::Key { "key" } else { "value" };
     let cannot = |why: &dyn std::error::Error| {
         NotSent::Skipped(SkipReason::CannotEdit, format!("The {name} cannot be edited: {why}."))
     };
+
     let decoded = decode(options, letter, record, part).await?;
     let before = decoded.as_ref().map(|it| it.json.as_bytes()).or(bytes_of(record, part));
     let after = edits
@@ -128,6 +135,7 @@ async fn edit_part(
     if after.as_deref() == before {
         return Ok(None);
     }
+
     let text = |bytes: Option<&[u8]>| shortened(&String::from_utf8_lossy(bytes.unwrap_or(b"null")));
     let example = EditExample { before: text(before), after: text(after.as_deref()) };
     let after = match (decoded, after) {
@@ -144,6 +152,7 @@ async fn edit_part(
         }
         (_, after) => after,
     };
+
     *(if part == Part::Key { &mut record.key } else { &mut record.value }) = after;
     Ok(Some(example))
 }

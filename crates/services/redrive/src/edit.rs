@@ -168,6 +168,7 @@ impl<'de> Visitor<'de> for Members<'de> {
 /// field are created.
 fn set_field(json: &str, path: &[String], new: Option<&str>) -> Result<String, EditError> {
     let members = serde_json::from_str::<Members<'_>>(json).map(|members| members.0);
+
     // Try joining path segments to match an existing JSON member, because names such as that of a
     // union branch can contain dots.
     let exists = |parts: &usize| {
@@ -176,6 +177,7 @@ fn set_field(json: &str, path: &[String], new: Option<&str>) -> Result<String, E
     };
     let (name, rest) = path.split_at((1..=path.len()).find(exists).unwrap_or(1));
     let name = &name.join(".");
+
     let changed = |old: Option<&str>| match old.filter(|old| *old != "null") {
         _ if rest.is_empty() => Ok(new.map(str::to_owned)),
         None if new.is_none() => Ok(old.map(str::to_owned)),
@@ -194,6 +196,7 @@ fn set_field(json: &str, path: &[String], new: Option<&str>) -> Result<String, E
         }
         return Ok(format!("[{}]", pieces.join(",")));
     }
+
     let members = members.map_err(|_| EditError::NotInContainer { name: name.clone() })?;
     let missing = (!members.iter().any(|(existing, _)| existing == name)).then_some((name, None));
     for (member, old) in

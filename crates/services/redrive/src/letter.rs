@@ -168,6 +168,7 @@ impl<'a> Letter<'a> {
         let dialect = record.headers.iter().rev().find_map(|(name, _)| {
             DIALECTS.iter().find(|dialect| name.strip_prefix(dialect.origin) == Some("topic"))
         });
+
         let text = |names: &[&str]| {
             String::from_utf8_lossy(
                 names.iter().find_map(|name| record.header(name)).unwrap_or_default(),
@@ -175,6 +176,7 @@ impl<'a> Letter<'a> {
         };
         let (cause, message) =
             dialect.map(|it| (text(it.causes), text(it.messages))).unwrap_or_default();
+
         // Strip the listener method's signature, which Spring Kafka puts before the error message.
         let message = message
             .split_once("; ")
@@ -185,6 +187,7 @@ impl<'a> Letter<'a> {
         let summary = constant_part
             .map(str::trim)
             .filter(|it| !it.is_empty() && UNSPECIFIC_TYPES.contains(&&*cause));
+
         Letter {
             record,
             dialect,
@@ -227,6 +230,7 @@ impl<'a> Letter<'a> {
         let Some(dialect) = self.dialect.filter(|_| !self.has_copy()) else {
             return same_if(has_same_content);
         };
+
         match (dialect.writer, dialect.header(self.record, "topic.id")) {
             (Writer::Spring, _) => self
                 .original_timestamp()
@@ -348,6 +352,7 @@ mod tests {
             ("kafka_dlt-original-offset", offset),
         ];
         assert_eq!(read(spring), "t Some(3) Some(7) java.io.IOException|no disk; no luck|own");
+
         let retried: &[(&str, &[u8])] = &[
             ("kafka_original-topic", b"t"),
             ("kafka_original-partition", partition),
@@ -358,6 +363,7 @@ mod tests {
             ("retry_topic-attempts", &[3]),
         ];
         assert_eq!(read(retried), "t Some(3) None unknown customer|unknown customer 17|");
+
         let connect: &[(&str, &[u8])] = &[
             ("__connect.errors.topic", b"c"),
             ("__connect.errors.partition", b"1"),
@@ -366,6 +372,7 @@ mod tests {
             ("__connect.errors.exception.message", b"not JSON"),
         ];
         assert_eq!(read(connect), "c Some(1) Some(1234) DataException|not JSON|");
+
         let streams: &[(&str, &[u8])] = &[
             ("__streams.errors.exception", b"E"),
             ("__streams.errors.message", b"m"),
@@ -373,12 +380,14 @@ mod tests {
             ("__streams.errors.partition", b"-1"),
         ];
         assert_eq!(read(streams), "- None None E|m|");
+
         let share: &[(&str, &[u8])] = &[
             ("__dlq.errors.topic", b"s"),
             ("__dlq.errors.offset", b"0"),
             ("__dlq.errors.message", b"Rejected."),
         ];
         assert_eq!(read(share), "s None Some(0) Rejected.||");
+
         assert_eq!(read(&[("own", b"")]), "- None None ||own");
     }
 
@@ -443,12 +452,14 @@ mod tests {
                     (0..random.below(10)).map(|_| *random.pick(b"\x00\xff\xc3-19a ;:")).collect();
                 record.headers.push((name, (!random.one_in(8)).then_some(value)));
             }
+
             let letter = Letter::parse(&record);
             assert!(letter.topic.is_none_or(is_topic_name), "seed {seed}");
             assert!(
                 letter.partition.unwrap_or(0) >= 0 && letter.offset.unwrap_or(0) >= 0,
                 "seed {seed}"
             );
+
             let mut copy = letter.copy();
             let earlier = redrive_count(&copy);
             letter.mark(&mut copy.headers, earlier);

@@ -111,10 +111,12 @@ impl Reader {
         let started = Instant::now();
         let polled = self.consumer.poll(POLL_TIMEOUT).await?;
         self.stalled += started.elapsed();
+
         let is_wanted = |it: &ConsumerRecord| {
             self.remaining.get(&it.partition).is_some_and(|range| range.contains(&it.offset))
         };
         let records = polled.into_iter().filter(is_wanted).collect();
+
         let mut has_finished_one = false;
         for (name, position) in self.consumer.positions().await? {
             if let Some(range) =
@@ -128,6 +130,7 @@ impl Reader {
         if has_finished_one {
             self.consumer.assign(self.unfinished()).await?;
         }
+
         if self.stalled > STALL_TIMEOUT {
             let message = format!(
                 "no records arrived for {} s; is a partition offline?",

@@ -87,6 +87,7 @@ impl<'a> Run<'a> {
                 Err(NotSent::Failed(error)) => return Err(error),
             }
         }
+
         let sender =
             if sends { Some(Sender::new(clients, topic_id, options.rate).await?) } else { None };
         let ledger = Ledger::load(clients, topic, topic_id, sends).await?;
@@ -95,6 +96,7 @@ impl<'a> Run<'a> {
         let report = Report::default();
         let mut run =
             Run { topic, topic_id, options, topics, reader, sources, ledger, sender, report };
+
         let available = run
             .reader
             .available(topic, 0..partitions)
@@ -146,6 +148,7 @@ impl<'a> Run<'a> {
                 total_offsets.saturating_sub(run.reader.remaining_offsets() + unvisited as u64);
             on_progress(Progress { read_offsets, total_offsets, sent: run.report.sent })
         };
+
         while self.reader.remaining_offsets() > 0 {
             let letters =
                 self.reader.poll().await.map_err(about(format!("Topic {}", self.topic)))?;
@@ -153,6 +156,7 @@ impl<'a> Run<'a> {
                 if Some(self.report.selected) == self.options.max_letters {
                     return self.flush().await.map(ControlFlow::Break);
                 }
+
                 self.visit(letter).await?;
                 if self.sender.as_ref().is_some_and(Sender::is_full) {
                     self.flush().await?;
@@ -161,10 +165,12 @@ impl<'a> Run<'a> {
                     }
                 }
             }
+
             if self.reader.remaining_offsets() > 0 && report_progress(self, 0).is_break() {
                 return Ok(ControlFlow::Break(()));
             }
         }
+
         self.flush().await.map(ControlFlow::Continue)
     }
 
@@ -269,6 +275,7 @@ impl<'a> Run<'a> {
         if !letter.needs_source() {
             return Ok((letter.copy(), Origin::Exact));
         }
+
         let unidentified = |reason: &str| {
             Err(skipped(
                 SkipReason::Unidentified,
@@ -304,6 +311,7 @@ impl<'a> Run<'a> {
         else {
             return Ok(None);
         };
+
         let source = match self.topics.source(topic).await {
             Ok(source) if partition < source.partitions => source,
             Ok(_) | Err(NotSent::Skipped(SkipReason::UnknownTopic, _)) => return Ok(None),
@@ -318,6 +326,7 @@ impl<'a> Run<'a> {
             Some(_) => Identity::Other,
             None => letter.identify(record, source.id),
         };
+
         match self.sources.read(topic, partition, offset).await {
             Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => Ok(None),
             read => Ok(read

@@ -116,6 +116,7 @@ impl Sender {
         let pending = std::mem::take(&mut self.pending);
         self.pending_bytes = 0;
         let mut parts = Vec::from_iter((!pending.is_empty()).then_some(&pending[..]));
+
         while let Some(part) = parts.pop() {
             self.limit_rate(part.len()).await?;
             match (self.transact(part, ledger).await.map_err(not_sent)?, part) {
@@ -140,6 +141,7 @@ impl Sender {
                 }
             }
         }
+
         Ok(())
     }
 
@@ -164,6 +166,7 @@ impl Sender {
         for (_, record) in records {
             deliveries.push(transaction.enqueue(record.clone()).await?);
         }
+
         let mut failure: Option<Error> = None;
         for delivery in deliveries {
             // Prefer a record rejection over other errors: one failed record also fails later ones,
@@ -178,12 +181,14 @@ impl Sender {
             transaction.abort().await?;
             return if is_rejection(&error) { Ok(Some(error)) } else { Err(error) };
         }
+
         // Write the ledger last, because an open transaction in the ledger topic delays the start
         // of every other redrive.
         let update = ledger.update(records.iter().map(|(letter, _)| *letter));
         for record in ledger.records(&update) {
             drop(transaction.enqueue(record).await?);
         }
+
         transaction.commit().await?;
         ledger.apply(update);
         Ok(None)

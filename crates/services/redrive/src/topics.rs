@@ -123,6 +123,7 @@ impl Topics {
         if is_protected(name, Some(false)) {
             return Ok(Err(SkipReason::ProtectedTopic));
         }
+
         let TopicDescription { id, partitions, authorized_operations, .. } =
             match self.admin.describe_topic(name).await {
                 Ok(description) => description,
@@ -138,6 +139,7 @@ impl Topics {
                     };
                 }
             };
+
         let settings = match self.admin.topic_config(name).await {
             Err(error) if error.is(ErrorCode::TopicAuthorizationFailed) => Vec::new(),
             settings => settings?,
@@ -146,6 +148,7 @@ impl Topics {
         let is_compacted = setting("cleanup.policy").map(|policy| policy.contains("compact"));
         let origins =
             Arc::new(TopicOrigins::parse(setting(TopicOrigins::SETTING).unwrap_or_default()));
+
         let topic = Topic {
             id,
             partitions: partitions.len() as i32,

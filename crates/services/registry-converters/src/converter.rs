@@ -96,6 +96,7 @@ impl RegistryConverter {
         if data.value.is_null() {
             return Ok(Written::Null);
         }
+
         let target = match schema.and_then(|schema| self.targets.get(schema)?.get(topic)) {
             Some(target) => Arc::clone(target),
             None => Box::pin(self.target(topic, schema)).await?,
@@ -109,6 +110,7 @@ impl RegistryConverter {
             }
             _ => json::write(out, schema, &data.value, options.json)?,
         }
+
         if let Some(own) = &target.own {
             let record = out.split_off(start);
             target.codec.resolve(own, &record, out).map_err(bad_record)?;
@@ -153,12 +155,14 @@ impl RegistryConverter {
         let client = &self.client;
         let normalizes = self.options.normalizes;
         let own = client.resolve(SchemaText::new(self.format, text)).await?;
+
         let subject = self.options.strategy.subject(topic, self.is_key, own.codec()?.record_name());
         let subject = subject.ok_or_else(|| {
             headwater_serdes::Error::Schema(
                 "The subject name strategy needs a schema with a name".to_owned(),
             )
         })?;
+
         let (id, is_strict) = match self.options.selection {
             Selection::Register => {
                 (client.register(&subject, own.source(), normalizes).await?.id, None)
@@ -179,6 +183,7 @@ impl RegistryConverter {
                 own: None,
             });
         };
+
         let selected = client.schema_in(&subject, id).await?;
         let problems =
             if is_strict { selected.parsed().incompatibilities(own.parsed()) } else { Vec::new() };
@@ -190,6 +195,7 @@ impl RegistryConverter {
                 "The schema {id} cannot read the record's schema: {reason}"
             )));
         }
+
         let codec = selected.codec()?;
         let own = own.codec()?;
         let message = own.record_name().and_then(|name| codec.with_message(name).ok());
@@ -211,6 +217,7 @@ impl RegistryConverter {
     ) -> Result<SchemaAndValue> {
         let Some(bytes) = bytes else { return Ok(SchemaAndValue::NULL) };
         let frame = Frame::read(id_header, bytes).map_err(bad_record)?;
+
         let subject = topic_subject(topic, if self.is_key { Part::Key } else { Part::Value });
         let registered = self.client.schema_in(&subject, frame.id).await.map_err(failure)?;
         if registered.format() != self.format {
@@ -221,11 +228,13 @@ impl RegistryConverter {
                 frame.id
             )));
         }
+
         let (codec, record) =
             registered.codec().map_err(failure)?.open(&frame).map_err(bad_record)?;
         if self.format != SchemaType::Json || self.options.validates_json {
             codec.validate(record).map_err(bad_record)?;
         }
+
         let name = codec.record_name();
         let address = Arc::as_ptr(&registered).addr();
         let cached = self
@@ -235,10 +244,12 @@ impl RegistryConverter {
         if let Some((_, reader)) = cached {
             return reader.read(record);
         }
+
         let reader = self
             .reader(&registered, &codec)
             .map_err(|error| error.context(format_args!("Schema {}", frame.id)))?;
         let data = reader.read(record);
+
         if self.readers.len() >= MAX_CACHED {
             self.readers.clear();
         }

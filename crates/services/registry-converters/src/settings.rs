@@ -219,6 +219,7 @@ impl Options {
         let avro = config.avro.unwrap_or_default();
         let protobuf = config.protobuf.unwrap_or_default();
         let json = config.json.unwrap_or_default();
+
         Ok(Self {
             selection: match config.schema_id {
                 _ if config.registers => Selection::Register,

@@ -47,6 +47,7 @@ impl Election {
     async fn run(&self, stop: CancellationToken) -> Result<()> {
         let Some(members) = stop.run_until_cancelled(self.members()).await else { return Ok(()) };
         stop.run_until_cancelled(self.remove_predecessor(&members)).await;
+
         let mut identity = self.identity(&members);
         let settings = self.context.settings();
         let builder = self
@@ -60,6 +61,7 @@ impl Election {
             .session_timeout(settings.millis("kafkagroup.session.timeout.ms"))
             .heartbeat_interval(settings.millis("kafkagroup.heartbeat.interval.ms"))
             .build()?;
+
         while let Some(outcome) =
             stop.run_until_cancelled(self.step(&mut member, &mut identity)).await
         {
@@ -68,6 +70,7 @@ impl Election {
                 stop.run_until_cancelled(tokio::time::sleep(RETRY_INTERVAL)).await;
             }
         }
+
         if let Err(error) = member.leave().await {
             tracing::info!(
                 group = self.group,

@@ -58,6 +58,7 @@ impl Instance {
             leader: Arc::default(),
             workers,
         };
+
         let store = Arc::downgrade(&instance.store);
         let leader = Arc::downgrade(&instance.leader);
         instance.context.add_metrics(move |text| {
@@ -81,6 +82,7 @@ impl Instance {
                 is_leader,
             );
         });
+
         instance
     }
 
@@ -130,6 +132,7 @@ impl Instance {
             let state = Arc::clone(state);
             self.compute(move || decide(&state))
         };
+
         let mut decision = decide_on(&state).await??;
         let store = self.store().await?;
         let deadline = Instant::now() + LEADER_TIMEOUT;
@@ -140,6 +143,7 @@ impl Instance {
                 store.refreshed().await;
                 return Ok(WriteOutcome::Forwarded(response));
             }
+
             let lock = store.lock().await?;
             let latest = store.snapshot();
             if !Arc::ptr_eq(&latest, &state) {
@@ -149,6 +153,7 @@ impl Instance {
             if decision.records.is_empty() || lock.append(decision.records.clone()).await? {
                 break;
             }
+
             if Instant::now() >= deadline {
                 return Err(Failure::timeout(
                     "Another instance keeps writing to the schemas topic. Do both use one \
@@ -156,6 +161,7 @@ impl Instance {
                 ));
             }
         }
+
         Ok(WriteOutcome::Local(decision.response))
     }
 
@@ -192,6 +198,7 @@ impl Instance {
                     }
                 }
             };
+
             let has_ended = matches!(timeout_at(next_try, leader.changed()).await, Ok(Err(_)));
             if has_ended || Instant::now() >= deadline {
                 return Err(failure);

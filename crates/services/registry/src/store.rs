@@ -121,6 +121,7 @@ impl Store {
             state: RwLock::new(Arc::new(Registry::new(level))),
             skipped: AtomicI64::new(-1),
         });
+
         let topic = settings.text("kafkastore.topic").unwrap_or_default();
         let mut builder = context
             .clients()
@@ -133,6 +134,7 @@ impl Store {
         {
             builder = builder.replication_factor(replicas);
         }
+
         let loader = Arc::new(std::sync::Mutex::new(Loader::start(Arc::clone(&applied))));
         let follower = Arc::clone(&applied);
         let loading = Arc::clone(&loader);
@@ -142,6 +144,7 @@ impl Store {
             None => follower.apply(record),
         };
         let log = builder.open_lazily(apply).await?;
+
         // Hold the lock while the initial load of the schemas topic finishes, so that newly
         // consumed records are applied after the loaded ones.
         let finish = move || {
@@ -154,8 +157,10 @@ impl Store {
                 format!("cannot apply the records of topic {topic}"),
             ));
         }
+
         let state = Arc::clone(&applied.state.read().unwrap_or_else(PoisonError::into_inner));
         tokio::task::spawn_blocking(move || state.index_guids());
+
         let transactional_id = format!("headwater-registry-{topic}");
         Ok(Self {
             log,

@@ -89,6 +89,7 @@ impl Call {
     pub(crate) fn registry(&self) -> Result<RegistryClient> {
         let context = &self.proxy.context;
         let settings = context.settings();
+
         let build = || {
             let url = settings
                 .text("schema.registry.url")
@@ -105,6 +106,7 @@ impl Call {
             {
                 builder = builder.set(&format!("schema.registry.{name}"), value);
             }
+
             // Forward the `Authorization` header only for authenticated callers, because anonymous
             // callers share one registry client.
             let authorization =
@@ -116,6 +118,7 @@ impl Call {
             };
             Ok::<_, Error>(ProxyClient(builder.build()?))
         };
+
         Ok(self.caller.clients().cached(build)?.0)
     }
 
@@ -148,6 +151,7 @@ impl Call {
         records: Vec<Result<Record>>,
     ) -> Result<Vec<Result<RecordMetadata>>> {
         let producer = self.producer()?;
+
         // Explicit partitions are checked first, because the producer would wait for a missing one.
         let partitions = match records
             .iter()
@@ -157,6 +161,7 @@ impl Call {
             true => self.admin()?.describe_topic(topic).await?.partitions.len(),
             false => 1,
         };
+
         let mut results = Vec::with_capacity(records.len());
         let mut records = records.into_iter();
         // Send records one at a time until the topic is known to exist. If all were queued, each
@@ -175,6 +180,7 @@ impl Call {
             }
             results.push(result);
         }
+
         let mut deliveries = Vec::with_capacity(records.len());
         for record in records {
             deliveries.push(enqueue(&producer, partitions, record).await);

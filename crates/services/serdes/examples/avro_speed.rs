@@ -32,6 +32,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     };
     let (serde, count): (_, usize) =
         (AvroSerde::<Flight>::new(&RegistryClient::new(url)?)?, count.parse()?);
+
     let flight = |number: i32| Flight {
         time: 1_357_016_400_000 + i64::from(number) * 60_000,
         carrier: "United Air Lines".to_owned(),
@@ -46,6 +47,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let records =
         flights.iter().map(|it| serde.serialize("flights", it)).collect::<Result<Vec<_>, _>>()?;
     serde.deserialize("flights", &records[0])?;
+
     let began = cpu_seconds()?;
     for flight in flights.iter().cycle().take(count) {
         black_box(serde.serialize("flights", flight)?);
@@ -54,6 +56,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     for record in records.iter().cycle().take(count) {
         black_box(serde.deserialize("flights", record)?);
     }
+
     println!("{} {}", count as f64 / (written - began), count as f64 / (cpu_seconds()? - written));
     Ok(())
 }

@@ -98,12 +98,14 @@ async fn verify(bootstrap: &str, lines: u64) -> Outcome {
     (0..lines)
         .flat_map(words)
         .for_each(|word| *expected.entry(word.into_bytes()).or_default() += 1);
+
     let builder = SharedConsumer::builder(bootstrap).start_at(ResetPolicy::Earliest);
     let mut consumer = builder.isolation(IsolationLevel::ReadCommitted).build()?;
     let partition =
         |index| TopicPartition { topic: "counts".to_owned(), partition: PartitionIndex(index) };
     let count = consumer.partitions_for("counts").await?.partitions.len();
     consumer.assign((0..).take(count).map(partition).collect()).await?;
+
     let mut counts = BTreeMap::new();
     let began = Instant::now();
     loop {
@@ -120,6 +122,7 @@ async fn verify(bootstrap: &str, lines: u64) -> Outcome {
                 .into());
             }
         }
+
         if batch.is_empty() && counts == expected {
             return Ok(());
         }

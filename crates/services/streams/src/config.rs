@@ -189,6 +189,7 @@ impl Config {
         let mut unread = RemainingProperties(given);
         unread.fixed("application.id", application_id)?;
         unread.fixed("group.protocol", "streams")?;
+
         let guarantee =
             |value: &str| ["at_least_once", "exactly_once_v2"].iter().position(|it| *it == value);
         let exactly_once =
@@ -196,6 +197,7 @@ impl Config {
                 == Some(1);
         let commit_interval =
             unread.duration("commit.interval.ms", if exactly_once { 100 } else { 1_000 })?;
+
         let threads =
             |value: &str| value.parse().ok().filter(|count| (1..=MAX_THREADS).contains(count));
         let in_memory = unread.parsed("state.in.memory", "true or false", |value| {
@@ -203,6 +205,7 @@ impl Config {
         })?;
         let state_dir = unread.text("state.dir").map(PathBuf::from);
         let state_dir = state_dir.unwrap_or_else(|| std::env::temp_dir().join("headwater-streams"));
+
         Ok(Config {
             exactly_once,
             threads: unread
@@ -290,6 +293,7 @@ impl Clients {
         let timeout = unread
             .at_least("producer.transaction.timeout.ms", 0)?
             .map_or(timeout, Duration::from_millis);
+
         let [admin, consumers, main, restore, producer] =
             ["admin.", "consumer.", "main.consumer.", "restore.consumer.", "producer."]
                 .map(|it| unread.prefixed(it));
@@ -303,6 +307,7 @@ impl Clients {
                 format!("{key} cannot be set: the library sets it"),
             ));
         }
+
         let client = |defaults: &[(&str, &str)], layers: &[&Properties]| {
             let mut all =
                 properties(defaults.iter().copied().filter(|(key, _)| !common.contains_key(*key)));
@@ -318,6 +323,7 @@ impl Clients {
         };
         let committed = ("isolation.level", "read_committed");
         clients.restore_consumer.extend(properties([committed, ("auto.offset.reset", "none")]));
+
         if let Some(interval) = transaction_interval {
             if interval >= timeout {
                 let interval = interval.as_millis();
@@ -333,6 +339,7 @@ impl Clients {
                 .producer
                 .insert("transaction.timeout.ms".to_owned(), timeout.as_millis().to_string());
         }
+
         Ok(clients)
     }
 }

@@ -39,16 +39,19 @@ async fn follow(instance: &Instance, admin: &Admin) -> Result<()> {
     let names: Vec<String> =
         instance.topology.global_stores().iter().filter_map(|it| it.changelog.clone()).collect();
     let topics = lookup::topics(admin, names.clone()).await?;
+
     let overrides =
         with_client_id(&clients.restore_consumer, instance.client_id("global-consumer"));
     let consumer = clients.base.local_consumer(runtime, &overrides)?;
     let mut stores = open(instance, admin, &topics, &consumer).await?;
+
     let mut is_loaded = false;
     let mut check_at = runtime.now() + TOPIC_CHECK_INTERVAL;
     loop {
         let fetched = consumer.next_fetch();
         let count = stores.iter_mut().map(|store| store.poll(&consumer)).sum::<Result<usize>>()?;
         instance.metrics().restored_records += count as u64;
+
         if !is_loaded && stores.iter().all(RestoringStore::is_restored) {
             is_loaded = true;
             stores.iter().for_each(|it| it.store.set_status(StoreStatus::Active));
@@ -59,6 +62,7 @@ async fn follow(instance: &Instance, admin: &Admin) -> Result<()> {
         } else {
             let _ = runtime.timeout_at(check_at, fetched).await;
         }
+
         if runtime.now() >= check_at {
             if lookup::topics(admin, names.clone()).await.is_ok_and(|current| current != topics) {
                 return Err(Error::new(

@@ -26,6 +26,7 @@ pub(crate) async fn run(instance: &Instance, index: usize) -> Result<()> {
     let link = &instance.threads[index];
     let group = instance.topology.application_id();
     let coordinator = Target::Group(group.to_owned());
+
     loop {
         let step = link.member().next(runtime.now().as_millis(), || instance.task_offsets());
         match step {
@@ -65,8 +66,10 @@ pub(crate) async fn run(instance: &Instance, index: usize) -> Result<()> {
             }
             Step::End => break,
         }
+
         link.wake_thread.notify_one();
     }
+
     admin.close();
     link.member().failure().cloned().map_or(Ok(()), Err)
 }
@@ -91,12 +94,14 @@ async fn heartbeat(
             return false;
         }
     };
+
     let old_status = member.status().map(str::to_owned);
     let was_settled = member.is_settled();
     member.on_response(now_ms, &response);
     if instance.config.placement.is_some() {
         member.align_heartbeat(now_ms);
     }
+
     if let Some(status) = member.status().filter(|status| Some(*status) != old_status.as_deref()) {
         tracing::info!(group, status, "waiting for an assignment");
     }

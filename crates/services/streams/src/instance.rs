@@ -114,6 +114,7 @@ impl Instance {
                 client_tags: Some(Vec::new()),
                 ..StreamsGroupHeartbeatRequest::default()
             };
+
             ThreadLink {
                 member: Mutex::new(Member::new(
                     join,
@@ -125,6 +126,7 @@ impl Instance {
                 is_running: AtomicBool::new(false),
             }
         };
+
         Instance {
             threads: (0..config.threads).map(link).collect(),
             status: watch::channel(Status::Rebalancing).0,

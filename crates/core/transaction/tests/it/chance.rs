@@ -34,9 +34,11 @@ fn play(seed: u64, version: i16) -> usize {
     let mut outcomes: BTreeMap<(i64, i16), bool> = BTreeMap::new();
     let mut newest = ProducerIdAndEpoch::NONE;
     let mut committed = 0;
+
     for _ in 0..400 {
         let client = random.below(2) as usize;
         let id = || "A".to_owned();
+
         match (random.below(10), clients[client]) {
             (0, _) | (_, None) if random.below(3) == 0 => {
                 let expected = clients[client].filter(|_| random.below(2) == 0);
@@ -112,21 +114,25 @@ fn play(seed: u64, version: i16) -> usize {
             }
             _ => {}
         }
+
         for effect in std::mem::take(&mut world.effects) {
             match effect {
                 Effect::WriteMarkers(it) => markers.push(it),
                 other => panic!("seed {seed}: epochs do not end so soon: {other:?}"),
             }
         }
+
         let known = world.shard.get("A");
         let is_prepared = known.is_some_and(|it| it.state.is_prepared());
         let on_its_way =
             known.is_some_and(|known| markers.iter().any(|it| it.producer == known.producer));
         assert!(!is_prepared || on_its_way, "seed {seed}: prepared, and no markers on their way");
+
         newest = known.map_or(newest, |known| {
             if newer(known.producer, newest) { known.producer } else { newest }
         });
     }
+
     committed
 }
 

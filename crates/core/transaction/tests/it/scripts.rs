@@ -68,6 +68,7 @@ impl Player {
             }
             other => panic!("cannot read {other:?}"),
         }
+
         self.news()
     }
 
@@ -79,6 +80,7 @@ impl Player {
         let told = self.told.get(id).copied().unwrap_or(ProducerIdAndEpoch::NONE);
         let asking = named("as").map_or(told, parse);
         let transactional_id = id.to_owned();
+
         match verb {
             "init" => {
                 let expected = plain.clone().next().map(|text| parse(text));
@@ -94,6 +96,7 @@ impl Player {
                 if let Some(Ok(producer)) = outcome {
                     self.told.insert(id.to_owned(), producer);
                 }
+
                 show_outcome(outcome)
             }
             "add" => {
@@ -113,6 +116,7 @@ impl Player {
                     producer: asking,
                     partitions,
                 });
+
                 let verdicts = verdicts.expect("nothing is written");
                 let show = |(partition, code): &(_, headwater_base::ErrorCode)| {
                     format!("{partition} {}", code.name())
@@ -134,6 +138,7 @@ impl Player {
                 {
                     self.told.insert(id.to_owned(), producer);
                 }
+
                 show_outcome(outcome)
             }
             "written" => {

@@ -85,6 +85,7 @@ fn table(version: i16) -> String {
         ("commit", |world, asking, version| end(world, asking, true, version)),
         ("abort", |world, asking, version| end(world, asking, false, version)),
     ];
+
     let mut table = String::new();
     let states = [None, Some(0), Some(1), Some(2), Some(3), Some(4), Some(5)];
     for state in states.map(|id| id.and_then(TransactionState::from_id)) {
@@ -96,6 +97,7 @@ fn table(version: i16) -> String {
             state.map_or("unknown", TransactionState::name),
             show_producer(known)
         );
+
         let askers = [
             ("current", known),
             ("before", producer(known.id.0, known.epoch.0 - 1)),
@@ -113,6 +115,7 @@ fn table(version: i16) -> String {
             }
         }
     }
+
     table
 }
 

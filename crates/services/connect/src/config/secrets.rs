@@ -214,6 +214,7 @@ mod tests {
         ] {
             assert_eq!(redact(&definition, name, value), shown);
         }
+
         let raw = properties([("pin", "1234"), ("url", "a://u:swordfish@h"), ("user", "${env:U}")]);
         let resolved = properties([("pin", "1234"), ("url", "a://u:swordfish@h"), ("user", "ann")]);
         let scrubbed =

@@ -42,12 +42,14 @@ impl Validation {
                 Vec::from_iter(raw.keys().cloned()).join(", ")
             ))
         })?;
+
         let hide = |error: ConnectError| {
             ConnectError::config(
                 Secrets::of(&ConfigDef::new(), raw, &resolved).scrub(error.message()),
             )
         };
         let plugin = worker.plugin(class).map_err(hide)?;
+
         if let Some(converter) = plugin.connector().default_converter() {
             for part in Part::ALL {
                 resolved.entry(part.setting().to_owned()).or_insert_with(|| converter.to_owned());
@@ -56,6 +58,7 @@ impl Validation {
         for (name, value) in plugin.connector().implied_settings(&resolved) {
             resolved.entry(name).or_insert(value);
         }
+
         let mut definition = super::full_definition(plugin, &resolved);
         let mut found = Vec::new();
         for part in Part::ALL {
@@ -66,6 +69,7 @@ impl Validation {
                 Err(problem) => found.push(problem),
             }
         }
+
         found.extend(
             definition
                 .validate(&resolved)
@@ -80,14 +84,17 @@ impl Validation {
         found.extend(selection::check(&resolved));
         found.extend(signal_cluster_warning(&resolved));
         found.extend(unknown::problems(plugin, &definition, &resolved));
+
         // For a setting with an unresolved variable, report only that error.
         found.retain(|it| problems.iter().all(|known| known.setting != it.setting));
+
         let secrets = Secrets::of(&definition, raw, &resolved);
         let mut validation = Self { plugin, definition, problems, resolved, secrets };
         validation.add(found);
         if validation.errors().is_empty() {
             validation.instantiate(worker);
         }
+
         Ok(validation)
     }
 
@@ -200,6 +207,7 @@ fn check_exactly_once(
             lacks.iter().filter(|it| it.0).map(|it| Problem::error("exactly.once.support", it.1)),
         );
     }
+
     if is("transaction.boundary", "connector") && !source.defines_transactions(properties) {
         let message = "The connector does not support connector-defined transaction boundaries \
                        with the given configuration. Please reconfigure it to use a different \
@@ -222,6 +230,7 @@ fn check_topics(properties: &Properties, found: &mut Vec<Problem>) {
     let value = |name: &str| properties.get(name).map_or("", |it| it.trim());
     let topics = value("topics");
     let pattern = value("topics.regex");
+
     if topics.is_empty() == pattern.is_empty() {
         let message = match topics.is_empty() {
             true => "Must configure one of topics or topics.regex",
@@ -229,6 +238,7 @@ fn check_topics(properties: &Properties, found: &mut Vec<Problem>) {
         };
         found.extend(["topics", "topics.regex"].map(|name| Problem::error(name, message)));
     }
+
     let list: Vec<_> = topics.split(',').map(str::trim).collect();
     let outputs = [
         ("DLQ", DEAD_LETTER_TOPIC),
@@ -272,6 +282,7 @@ fn check_overrides(worker: &WorkerConfig, properties: &Properties, found: &mut V
             .any(|it| it == key),
         _ => false,
     };
+
     for (prefix, role) in ROLES.iter().zip([Role::Producer, Role::Consumer, Role::Admin]) {
         let prefix = format!("{prefix}.override.");
         for (name, key, value) in properties

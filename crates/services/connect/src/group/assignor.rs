@@ -57,6 +57,7 @@ pub(super) fn assign(
     for member in members.values_mut() {
         member.tasks.retain(|task| free.remove(task));
     }
+
     let newly_lost = previous.members.values().map(|member| (member.clone(), now_ms + delay_ms));
     let mut absent: Vec<_> = previous.absent.iter().cloned().chain(newly_lost).collect();
     absent.retain_mut(|(lost, until_ms)| {
@@ -65,6 +66,7 @@ pub(super) fn assign(
         lost.tasks.retain(|task| is_awaited && free.remove(task));
         !lost.tasks.is_empty()
     });
+
     // Tasks are assigned in connector order, so that the tasks of one connector go to different
     // workers.
     for task in free {
@@ -72,6 +74,7 @@ pub(super) fn assign(
             member.tasks.insert(task);
         }
     }
+
     // Do not rebalance tasks while a lost worker may still return, which could make the moves
     // unnecessary.
     let moving = if absent.is_empty() { revoke_excess(&mut members) } else { BTreeSet::new() };
@@ -125,9 +128,11 @@ mod tests {
         for seed in seeds(200) {
             let mut random = Random::new(seed);
             let mut plan = Plan::default();
+
             for _ in 0..10 {
                 let names: Vec<_> = (0..6).filter(|name| *name == 0 || random.one_in(2)).collect();
                 let all = tasks(random.below(25));
+
                 for _ in 0..2 {
                     let before = members(&plan, names.clone());
                     plan = assign(&plan, before.clone(), all.clone(), 0, 0);
@@ -141,6 +146,7 @@ mod tests {
                         );
                     }
                 }
+
                 let fair = all.len() / names.len()..=all.len().div_ceil(names.len());
                 assert!(
                     plan.moving.is_empty()

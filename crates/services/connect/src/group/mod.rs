@@ -67,6 +67,7 @@ impl<'a> Membership<'a> {
                     continue;
                 }
             };
+
             self.watches_plan = false;
             match event {
                 Ok(GroupEvent::Elected { generation, members }) => self.lead(&generation, members),
@@ -122,6 +123,7 @@ impl<'a> Membership<'a> {
             .unwrap_or_default();
         let hands_over = !self.own.tasks.is_disjoint(&self.plan.moving);
         let is_leader = generation.leader_id == generation.member_id;
+
         tracing::info!(
             generation = generation.id,
             is_leader,
@@ -129,6 +131,7 @@ impl<'a> Membership<'a> {
             tasks = tasks.len(),
             "the Connect group has rebalanced"
         );
+
         let waiting = self.plan.waiting_tasks().cloned().collect();
         self.publish(Assignment {
             generation: generation.id,
@@ -145,6 +148,7 @@ impl<'a> Membership<'a> {
             ..Assignment::default()
         })
         .await;
+
         self.watches_plan = is_leader && !hands_over;
         if hands_over {
             self.member.rejoin();

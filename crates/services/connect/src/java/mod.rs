@@ -255,6 +255,7 @@ impl JavaWorker {
         let mut assignment = worker.assignment.subscribe();
         let deadline = sleep(if waits { START_TIMEOUT } else { Duration::ZERO });
         tokio::pin!(deadline);
+
         loop {
             let (state, leader) = (
                 endpoint.borrow_and_update().clone(),
@@ -266,6 +267,7 @@ impl JavaWorker {
                 (None, Ok(child)) => return self.send_to(&child, &call).await,
                 (None, Err(cause)) => cause,
             };
+
             tokio::select! {
                 _ = endpoint.changed() => {}
                 _ = assignment.changed() => {}
@@ -292,6 +294,7 @@ impl JavaWorker {
     ) {
         let mut assignment = worker.assignment.subscribe();
         let mut delays = Delays::new(MIN_RESTART_DELAY, MAX_RESTART_DELAY);
+
         loop {
             let leads = async {
                 assignment
@@ -302,8 +305,10 @@ impl JavaWorker {
             if stop.run_until_cancelled(leads).await.is_none() || stop.is_cancelled() {
                 return;
             }
+
             let started = Instant::now();
             let Err(cause) = self.run_once(worker, initial, stop).await else { continue };
+
             let delay = delays.after_run(started.elapsed());
             tracing::error!(
                 cause = cause.to_string(),
@@ -325,11 +330,13 @@ impl JavaWorker {
         let Some(cluster) = stop.run_until_cancelled(worker.admin.describe_cluster()).await else {
             return Ok(());
         };
+
         let brokers = cluster.map_err(RunError::NoBroker)?.brokers.len();
         let file = settings::worker_file(&worker.config, self.context.client_properties(), brokers);
         let mut process = Process::spawn(&worker.config, file, initial).map_err(RunError::Spawn)?;
         let child = process.endpoint.clone();
         let mut assignment = worker.assignment.subscribe();
+
         let serve = async {
             let health = Call {
                 method: Method::GET,
@@ -344,10 +351,12 @@ impl JavaWorker {
             {
                 sleep(HEALTH_CHECK_INTERVAL).await;
             }
+
             tracing::info!(url = child.url, "the Java worker is ready");
             self.endpoint.send_modify(|state| *state = Ok(child.clone()));
             std::future::pending().await
         };
+
         tokio::select! {
             cause = process.ended() => return Err(cause),
             // Stop the Java worker only when another worker becomes the leader. Keep it running
@@ -358,6 +367,7 @@ impl JavaWorker {
             () = stop.cancelled() => {}
             () = serve => {}
         }
+
         self.endpoint.send_modify(|state| *state = Err(Unavailable::Starting));
         process.stop().await;
         Ok(())
@@ -466,6 +476,7 @@ mod tests {
             const { &[Plugin::Sink(&Partitioned)] },
             None,
         );
+
         let feature = "timestamp.fields.list";
         for (setting, expected) in [
             ((WORKER, "auto"), true),
@@ -483,6 +494,7 @@ mod tests {
             ]);
             assert_eq!(fallback::lacks_only_features(&worker, &config), expected, "{setting:?}");
         }
+
         for (format, expected) in [("json", None), ("avro", Some(CLOUD_EVENTS))] {
             let config = properties([
                 ("connector.class", "Partitioned"),
@@ -502,6 +514,7 @@ mod tests {
             const { &[Plugin::Sink(&Partitioned)] },
             None,
         );
+
         for (setting, expected) in [
             (("connection.url", "jdbc:oracle:thin:@db:1521:orcl"), 0),
             (("connection.url", "jdbc:h2:/data/file"), 1),
@@ -516,6 +529,7 @@ mod tests {
                 "{setting:?}"
             );
             assert_eq!(fallback::refusals(&worker, &config).await.len(), expected, "{setting:?}");
+
             config.insert("acl".to_owned(), "on".to_owned());
             assert_eq!(
                 fallback::refusals(&worker, &config).await.len(),

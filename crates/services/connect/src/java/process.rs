@@ -64,6 +64,7 @@ impl Process {
         initial: &[NewConnector],
     ) -> io::Result<Self> {
         let mut command = java_command(config)?;
+
         // Pick a free loopback port. If another process binds it before the JVM does, this start
         // fails and the next one picks another port.
         let url = format!("http://{}", TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?);
@@ -73,16 +74,19 @@ impl Process {
             ("rest.extension.classes", &extensions),
         ]));
         file.remove("admin.listeners");
+
         if config.mode == Mode::Standalone {
             inherit_offsets(
                 config.text("offset.storage.file.filename").as_ref(),
                 file["offset.storage.file.filename"].as_ref(),
             )?;
         }
+
         let password = random_text()?;
         let directory = std::path::absolute(std::env::temp_dir())?
             .join(format!("headwater-java-{}", random_text()?));
         DirBuilder::new().mode(0o700).create(&directory)?;
+
         let mut spawn = || {
             command.extend(write_files(&directory, config.mode, &file, &password, initial)?);
             let mut shell = Command::new("sh");
@@ -99,9 +103,11 @@ impl Process {
                 .stderr(Stdio::null())
                 .spawn()
         };
+
         let mut child = spawn().inspect_err(|_| drop(fs::remove_dir_all(&directory)))?;
         tracing::info!(pid = child.id(), "starting the Java worker");
         tokio::spawn(log_output(child.stdout.take().expect("it is piped")));
+
         let login = format!(
             "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"{USER}\" \
              password=\"{password}\";"
@@ -113,6 +119,7 @@ impl Process {
         ]);
         let authorization =
             headwater_host::basic_authorization(&client).expect("it has a user and a password");
+
         Ok(Self {
             endpoint: Endpoint { url, authorization },
             watchdog: child.stdin.take().expect("it is piped"),
@@ -169,11 +176,13 @@ fn write_files(
         let path: PathBuf = directory.join(name);
         fs::write(&path, text).map(|()| path.display().to_string())
     };
+
     let users = write("users.properties", &format!("{USER}={password}\n"))?;
     let jaas = format!(
         "KafkaConnect {{ {AUTHENTICATION_PACKAGE}.PropertyFileLoginModule required file={users:?}; \
          }};\n"
     );
+
     let entries = file.iter().map(|(name, value)| (name.as_str(), value.as_str()));
     let mut arguments = vec![
         format!("-Djava.security.auth.login.config={}", write("jaas.conf", &jaas)?),
@@ -187,6 +196,7 @@ fn write_files(
     for (index, connector) in initial.iter().enumerate() {
         arguments.push(write(&format!("connector-{index}.json"), &connector.to_json())?);
     }
+
     Ok(arguments)
 }
 

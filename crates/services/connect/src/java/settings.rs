@@ -91,6 +91,7 @@ pub(super) fn worker_file(
         let inherited = client.iter().filter(|(name, _)| *name != "client.id");
         file.extend(inherited.map(|(name, value)| (format!("{role}.{name}"), value.clone())));
     }
+
     // Use large batches, because the Java worker's producers keep one request in flight and each
     // waits for an fsync. Disable the rebalance delay, so that a restarted worker does not wait for
     // its previous process.
@@ -98,6 +99,7 @@ pub(super) fn worker_file(
         ("producer.batch.size", "262144"),
         ("scheduled.rebalance.max.delay.ms", "0"),
     ]));
+
     if config.is_exactly_once() {
         // Use `read_committed`, as native sinks do. Kafka's default would deliver the aborted
         // records of exactly-once sources.
@@ -106,6 +108,7 @@ pub(super) fn worker_file(
         // 60 s by default, which equals the producer's default timeout.
         file.insert("producer.transaction.timeout.ms".to_owned(), "120000".to_owned());
     }
+
     for name in SHARED {
         let family = config.settings.with_prefix(&format!("{name}."));
         file.extend(family.into_iter().map(|(rest, value)| (format!("{name}.{rest}"), value)));
@@ -113,6 +116,7 @@ pub(super) fn worker_file(
             file.extend(text(config, name).map(|value| (name.to_owned(), value)));
         }
     }
+
     // Plugin paths are made absolute, because the Java worker may have another working directory.
     let plugins = config
         .settings
@@ -124,6 +128,7 @@ pub(super) fn worker_file(
         Vec::from_iter(plugins.map(|path| path.display().to_string())).join(","),
     );
     file.extend(provider_settings(config).into_iter().filter(|(_, value)| !value.is_empty()));
+
     if config.mode == Mode::Standalone {
         file.remove("exactly.once.source.support");
         let path = own_name(config, "offset.storage.file.filename");
@@ -141,6 +146,7 @@ pub(super) fn worker_file(
         }
         file.insert("status.storage.partitions".to_owned(), "1".to_owned());
     }
+
     file.extend(config.settings.with_prefix("java.worker."));
     file
 }
@@ -184,6 +190,7 @@ mod tests {
             None,
         );
         let file = worker_file(&config, &properties([("sasl.mechanism", "SCRAM-SHA-512")]), 2);
+
         for (name, value) in [
             ("group.id", "headwater-connect-java"),
             ("config.storage.topic", "_headwater-connect-configs-java"),

@@ -154,6 +154,7 @@ async fn store(
     precondition: impl Fn(Option<&StoredConnector>) -> Result<()>,
 ) -> Result<Response> {
     let name = &connector.name;
+
     let validation = plugins::validation(instance, &connector.config, nulls).await?;
     if let errors @ [_, ..] = &validation.errors()[..] {
         return Err(bad_request(format!(
@@ -167,6 +168,7 @@ async fn store(
     for problem in &validation.problems {
         tracing::warn!(connector = name, "{}", problem.message);
     }
+
     let worker = instance.for_writing().await?;
     worker.configs.table.refresh().await?;
     let previous = worker.configs.table.read(|configs| configs.connectors.get(name).cloned());
@@ -174,6 +176,7 @@ async fn store(
         precondition(configs.connectors.get(name)).map(|()| connector.entries())
     };
     worker.configs.update(decide).await?;
+
     // As in Kafka, respond with the new configuration's tasks only in standalone mode, and
     // otherwise with the previous tasks.
     let with_tasks = match instance.config.mode {
@@ -185,6 +188,7 @@ async fn store(
         ..with_tasks.unwrap_or_default()
     };
     let body = Json(info(&instance.config, name, &stored, parameters));
+
     Ok(match previous {
         None => (StatusCode::CREATED, [(header::LOCATION, location(instance, name))], body)
             .into_response(),

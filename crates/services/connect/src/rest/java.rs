@@ -50,6 +50,7 @@ pub(super) async fn route(
     else {
         return Ok(next.run(request).await);
     };
+
     let (parts, body) = request.into_parts();
     // No size limit is needed here, because the service host has already read the body within its
     // own limit.
@@ -62,6 +63,7 @@ pub(super) async fn route(
         body,
         parameters,
     };
+
     let name = names.iter().next().map_or("", |(_, name)| name);
     match (routing.parts.method.as_str(), path) {
         ("GET", "/connectors") => routing.list_connectors(next).await,

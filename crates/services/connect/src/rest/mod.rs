@@ -65,11 +65,13 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
         ("/connectors/{name}/tasks/{task}/status", get(status::task)),
         ("/connectors/{name}/tasks/{task}/restart", post(status::restart_task)),
     ];
+
     let mut router = Router::new().route("/", get(admin::root));
     for (path, methods) in routes {
         // Also register each route with a trailing slash, which Kafka accepts and tutorials use.
         router = router.route(&format!("{path}/"), methods.clone()).route(path, methods);
     }
+
     // Authorize before routing to the Java worker: the layer that is added last runs first.
     router
         .route_layer(from_fn_with_state(Arc::clone(&instance), java::route))

@@ -38,6 +38,7 @@ const STOP_CHECK_INTERVAL: Duration = Duration::from_millis(50);
 pub(super) async fn get(instance: State, Path(name): Path<String>) -> Result<Json<OffsetList>> {
     let (worker, stored) = find(&instance, &name, connector_not_found).await?;
     let connector = ConnectorConfig::read(&worker.config, &stored.config).map_err(server_error)?;
+
     let read = async {
         Ok::<Vec<_>, _>(match connector.plugin {
             Plugin::Source(source) => {
@@ -65,6 +66,7 @@ pub(super) async fn get(instance: State, Path(name): Path<String>) -> Result<Jso
             }
         })
     };
+
     Ok(Json(OffsetList { offsets: read.await.map_err(|error| scrubbed(&connector, &error))? }))
 }
 
@@ -106,9 +108,11 @@ async fn modify(
              '/connectors/{name}/stop' endpoint"
         )));
     }
+
     let worker = instance.for_writing().await?;
     let connector = ConnectorConfig::read(&worker.config, &stored.config).map_err(server_error)?;
     await_stopped_tasks(&worker, name).await;
+
     // For a sink, report the change as complete once the consumer group's offsets are updated. Only
     // source connectors can also store offsets in an external system.
     let outcome = match connector.plugin {
@@ -120,6 +124,7 @@ async fn modify(
             .await
             .map(|()| true),
     };
+
     let verb = if changes.is_some() { "altered" } else { "reset" };
     let message = match outcome.map_err(|error| scrubbed(&connector, &error))? {
         true => format!("The offsets for this connector have been {verb} successfully"),
@@ -191,6 +196,7 @@ async fn modify_sink(
         let Some(changes) = changes else {
             return admin.delete_groups(&[group]).await.into_iter().try_for_each(|(_, it)| it);
         };
+
         let altered: Vec<_> = changes
             .iter()
             .filter_map(|(key, offset)| Some((key.clone(), (*offset)?.into())))
@@ -200,6 +206,7 @@ async fn modify_sink(
             .filter(|(_, offset)| offset.is_none())
             .map(|(key, _)| key)
             .collect();
+
         if !altered.is_empty() {
             admin
                 .alter_group_offsets(&group, altered)
@@ -216,6 +223,7 @@ async fn modify_sink(
         }
         Ok(())
     });
+
     match modify.await.flatten() {
         Err(error) if !error.is(ErrorCode::GroupIdNotFound) => Err(connect_error(error).context(format!(
             "Failed to modify the consumer group offsets of connector {}; its tasks may still be \
@@ -236,6 +244,7 @@ fn sink_changes(changes: &[PartitionOffset]) -> Result<BTreeMap<TopicPartition, 
                  'kafka_partition'",
             ));
         };
+
         let malformed = |what: &str, title: &str, value: &str| {
             bad_request(format!(
                 "Failed to parse the following Kafka {what} value in the provided offsets: \
@@ -245,6 +254,7 @@ fn sink_changes(changes: &[PartitionOffset]) -> Result<BTreeMap<TopicPartition, 
         let index = text(&kafka_partition);
         let partition =
             PartitionIndex(index.parse().map_err(|_| malformed("partition", "Partition", &index))?);
+
         let offset = match from_object(offset).map(|it: SinkOffset| text(&it.kafka_offset)) {
             Some(number) => {
                 Some(number.parse().map_err(|_| malformed("offset", "Offset", &number))?)
@@ -259,6 +269,7 @@ fn sink_changes(changes: &[PartitionOffset]) -> Result<BTreeMap<TopicPartition, 
         };
         Ok((TopicPartition { topic, partition }, offset))
     };
+
     changes.iter().map(parse).collect()
 }
 
@@ -271,6 +282,7 @@ pub(super) async fn lag(worker: &Worker, stored: &StoredConnector) -> Option<i64
     let (admin, group) = sink_group(worker, &connector).ok()?;
     let pattern =
         java::full_match_regex(connector.sink.topics_regex.as_deref().unwrap_or_default()).ok()?;
+
     let measure = async {
         let mut partitions = Vec::new();
         for topic in admin.list_topics().await.ok()?.into_iter().map(|topic| topic.name) {
@@ -282,6 +294,7 @@ pub(super) async fn lag(worker: &Worker, stored: &StoredConnector) -> Option<i64
                 }));
             }
         }
+
         let list = async |spec: OffsetSpec| {
             let listed = admin
                 .list_offsets(partitions.iter().map(|key| (key.clone(), spec)).collect())
@@ -292,6 +305,7 @@ pub(super) async fn lag(worker: &Worker, stored: &StoredConnector) -> Option<i64
                 .map(|(key, it)| Some((key, it.ok()?.offset)))
                 .collect::<Option<BTreeMap<_, _>>>()
         };
+
         let next = committed(&admin, &group).await.ok()?;
         let starts = list(OffsetSpec::Earliest).await?;
         let ends = list(OffsetSpec::Latest).await?;
@@ -301,6 +315,7 @@ pub(super) async fn lag(worker: &Worker, stored: &StoredConnector) -> Option<i64
                 .sum(),
         )
     };
+
     timeout(LAG_TIMEOUT, measure).await.ok()?
 }
 

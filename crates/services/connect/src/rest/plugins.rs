@@ -86,8 +86,10 @@ pub(super) async fn validate(
             "Included connector type {class} does not match request type {name}"
         )));
     }
+
     let validation = validation(&instance, &config, &nulls).await?;
     let Validation { definition, problems, .. } = &validation;
+
     let mut unlisted: Vec<_> = problems
         .iter()
         .map(|it| it.setting.as_str())
@@ -103,10 +105,12 @@ pub(super) async fn validate(
         .into_iter()
         .map(|name| entry(name, None))
         .chain(listed(definition).map(|it| entry(&it.name, Some(it))));
+
     let mut groups = Vec::new();
     for group in listed(definition).filter_map(|setting| setting.group.as_ref()) {
         groups.extend((!groups.contains(&group)).then_some(group));
     }
+
     Ok(Json(ValidationResult {
         name: class.cloned(),
         error_count: validation.errors().len(),
@@ -178,6 +182,7 @@ fn value(
                 .map(|it| it.message.clone()),
         )
     };
+
     let part = Part::ALL.into_iter().find(|part| {
         part.setting() == name && setting.is_some_and(|it| it.setting_type == SettingType::Class)
     });
@@ -186,6 +191,7 @@ fn value(
         None => setting.map(Setting::recommended_values).unwrap_or_default().to_vec(),
     };
     let text = given.or_else(|| setting?.default.clone());
+
     SettingValue {
         name: name.to_owned(),
         value: text,

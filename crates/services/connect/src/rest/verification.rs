@@ -29,6 +29,7 @@ pub(super) async fn serve(
     let conflict = |message: String| HttpError::new(StatusCode::CONFLICT, message);
     let not_running =
         || conflict(format!("A verification needs a running task, and connector {name} has none."));
+
     let subject = Subject::Task(TaskId::new(&name, 0));
     let Some(task) = worker.local.get(&subject) else {
         status::refresh(&worker).await;
@@ -36,6 +37,7 @@ pub(super) async fn serve(
         let path = request.uri.path_and_query().map_or("/", |it| it.as_str());
         let call =
             Call { method: request.method, path, headers: &request.headers, body: Bytes::new() };
+
         if owner.state == RunState::Unassigned
             || owner.worker_id == worker.id
             || call.is_forwarded()
@@ -45,6 +47,7 @@ pub(super) async fn serve(
         let url = worker.url.replacen(&worker.id, &owner.worker_id, 1);
         return Ok(call.forward(instance.context.peers(), &url).await?.map(Body::from));
     };
+
     if request.method == Method::DELETE {
         task.verification.cancel();
         return Ok(StatusCode::NO_CONTENT.into_response());
@@ -57,9 +60,11 @@ pub(super) async fn serve(
         };
         return Ok(Json(task.verification.report().ok_or_else(missing)?).into_response());
     }
+
     if task.state() != RunState::Running || stored.config != stored.applied_config {
         return Err(not_running());
     }
+
     let connector = ConnectorConfig::read(&worker.config, &stored.config).map_err(bad_request)?;
     let repair = parameters.flag("repair") == Some(true);
     if repair && matches!(connector.plugin, Plugin::Sink(_)) {
@@ -77,6 +82,7 @@ pub(super) async fn serve(
              its keys. Take an incremental snapshot instead."
         )));
     }
+
     match verification::start(
         worker,
         connector,

@@ -119,6 +119,7 @@ impl LiveStatus {
     pub(crate) fn snapshot(&self, worker_id: &str, generation: i32) -> Status {
         let mut report = self.context.report();
         let live = self.lock();
+
         let mut warnings: Vec<_> =
             report.warnings.iter().map(|warning| live.secrets.scrub(warning)).collect();
         for warning in self.context.take_unlogged_warnings() {
@@ -128,6 +129,7 @@ impl LiveStatus {
         if live.awaits_config && live.state == RunState::Paused {
             warnings.push(AWAITS_CONFIG.to_owned());
         }
+
         if live.skipped_records > 0 {
             report.gauges.insert(SKIPPED_RECORDS, live.skipped_records.cast_signed());
         }
@@ -148,6 +150,7 @@ impl LiveStatus {
             skipped_record: live.skipped_record.clone(),
             ..RunDetails::default()
         };
+
         Status {
             state: live.state,
             trace: live.trace.clone(),

@@ -174,6 +174,7 @@ impl State for Configs {
         self.version += 1;
         let value: Value =
             value.map_or(Some(Value::Null), |bytes| serde_json::from_slice(bytes).ok())?;
+
         if let Some(name) = key.strip_prefix("connector-") {
             self.apply_connector(name, &value)?;
         } else if let Some(name) = key.strip_prefix("target-state-") {
@@ -196,6 +197,7 @@ impl State for Configs {
             let level = value["level"].as_str()?.to_owned();
             self.requests.push(Request::LogLevel { logger: logger.to_owned(), level });
         }
+
         // Ignore other keys, such as `session-key`, with which Java workers sign requests to each
         // other.
         Some(())
@@ -270,6 +272,7 @@ impl ConfigStore {
     ) -> Result<(), E> {
         let mut slot = self.writer.lock().await;
         self.table.refresh().await?;
+
         let mut attempts = 0;
         let mut delays = Delays::new(FIRST_RETRY_DELAY, MAX_RETRY_DELAY)
             .with_jitter(RandomState::new().hash_one(()));
@@ -279,12 +282,14 @@ impl ConfigStore {
             let Some((log, id)) = fencing.filter(|_| !entries.is_empty()) else {
                 return Ok(self.table.write(entries).await?);
             };
+
             // The writer is cached again only after a successful write. After a failure,
             // initializing a new writer resolves the previous transaction.
             let Some(mut writer) = slot.take() else {
                 *slot = Some(log.transactional_writer(id).await?);
                 continue;
             };
+
             match writer.write_all(entries).await {
                 Ok(_) => {
                     *slot = Some(writer);
@@ -297,6 +302,7 @@ impl ConfigStore {
                 }
                 Err(error) => return Err(error.into()),
             }
+
             // Retry the first failure without a delay: it usually means that the cached writer was
             // fenced long ago.
             if attempts > 1 {

@@ -91,6 +91,7 @@ impl Task {
     async fn run(self) -> Result<()> {
         let mut backoff = Backoff::default();
         let mut throttle = sink::PutThrottle::new();
+
         while self.command() != Command::Stop {
             // Resolve the configuration's variables again for each attempt to run the task, so that
             // a changed password takes effect.
@@ -98,6 +99,7 @@ impl Task {
             self.status.set_secrets(connector.secrets.clone());
             self.status.context.set_progress(None);
             self.status.context.set_retrying(None);
+
             let properties = connector.task_properties(&self.worker.config, &self.task_config)?;
             let mut attempt = Attempt {
                 task: &self,
@@ -112,6 +114,7 @@ impl Task {
                 Plugin::Source(source) => source::run(&mut attempt, source).await,
                 Plugin::Sink(sink) => sink::run(&mut attempt, sink, &mut throttle).await,
             };
+
             if let Err(error) = outcome {
                 backoff.has_failed_after_start |= attempt.has_started;
                 let delay = backoff.after(&connector, error, &self.status, Instant::now())?;
@@ -123,6 +126,7 @@ impl Task {
                 self.unless_stopped(sleep(delay)).await;
             }
         }
+
         tracing::info!("the task has stopped");
         Ok(())
     }

@@ -44,6 +44,7 @@ impl Signals {
             .thread(&worker.task_thread)
             .set_all(&settings.overrides)
             .commit_by_hand();
+
         let (sender, receiver) = mpsc::channel(1);
         let reader = Reader {
             admin: worker.connector_admin(attempt.connector)?,
@@ -57,6 +58,7 @@ impl Signals {
             topic,
             sender: sender.clone(),
         };
+
         let read = async move {
             tokio::select! {
                 () = reader.run() => {}
@@ -109,9 +111,11 @@ impl Reader {
     /// must be refreshed.
     async fn read(&mut self) -> headwater_client::Result<()> {
         self.assign().await?;
+
         let started = Instant::now();
         while started.elapsed() < METADATA_INTERVAL {
             let batch = self.consumer.poll_batch(POLL_TIMEOUT).await?;
+
             // Discard the batch if the signal topic was recreated, so that its offsets are not
             // stored with the old topic id.
             if !batch.is_empty()
@@ -120,6 +124,7 @@ impl Reader {
             {
                 break;
             }
+
             for record in Vec::from_iter(batch.records()) {
                 self.position.offsets.insert(record.partition, record.offset() + 1);
                 if record.key().is_none() {
@@ -140,6 +145,7 @@ impl Reader {
                 }
             }
         }
+
         Ok(())
     }
 
@@ -160,12 +166,14 @@ impl Reader {
                 offsets: committed.map(|(key, it)| (key.partition.0, it.offset)).collect(),
             };
         }
+
         let partition = |index| TopicPartition {
             topic: described.name.clone(),
             partition: PartitionIndex(index),
         };
         let partitions: Vec<_> = (0..described.partitions.len() as i32).map(partition).collect();
         self.consumer.assign(partitions.clone()).await?;
+
         for partition in partitions {
             match self.position.offsets.get(&partition.partition.0) {
                 Some(offset) => self.consumer.seek(&partition, *offset).await?,

@@ -31,6 +31,7 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
     let worker = &attempt.task.worker;
     let pipeline = Pipeline::new(&worker.config, attempt.connector)?;
     let topics = TopicCreation::new(worker, attempt.connector)?;
+
     let start = async {
         let offsets = Arc::new(worker.connector_offsets(attempt.connector)?);
         let writer = Writer::start(attempt, Arc::clone(&offsets)).await?;
@@ -46,16 +47,19 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
                 std::future::pending::<()>().await;
             }
         }
+
         // Offsets are read after fencing, so that no earlier task can still commit any.
         let stored = offsets.read().await?;
         let source =
             connector.start(&attempt.properties, &stored, task.status.context.clone()).await?;
         Ok::<_, ConnectError>((offsets, writer, source))
     };
+
     let Some(started) = task.unless_stopped(start).await else { return Ok(()) };
     let (offsets, mut writer, mut source) = started?;
     writer.set_observer(source.write_observer());
     attempt.note_start();
+
     let source = GuardedTask { task: source, has_failed: false };
     let mut running = Running {
         attempt,
@@ -68,6 +72,7 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
         signals: None,
         barrier: None,
     };
+
     let outcome = running.poll_until_stopped().await;
     let drained = running.drain().await;
     stop_in_time(running.source.task.stop()).await;
@@ -136,6 +141,7 @@ impl Running<'_, '_> {
             while let Ok(event) = self.writer.events.try_recv() {
                 self.handle(event).await?;
             }
+
             match self.attempt.apply_command() {
                 Command::Stop => return Ok(()),
                 Command::Pause => {
@@ -146,8 +152,10 @@ impl Running<'_, '_> {
                 }
                 Command::Run => {}
             }
+
             self.apply_signal().await?;
             self.serve_barrier().await?;
+
             let started = Instant::now();
             let overdue = async {
                 stop_requested(&mut command).await;
@@ -158,12 +166,14 @@ impl Running<'_, '_> {
                 () = overdue => return Ok(()),
             };
             let batch = self.source.note(polled)?;
+
             let is_idle = batch.records.is_empty() && batch.offsets.is_empty();
             self.has_records |= !batch.records.is_empty();
             self.attempt.observe_connector()?;
             if !self.has_records {
                 self.attempt.note_idle();
             }
+
             self.process(batch).await?;
             match is_idle && started.elapsed() < MIN_IDLE {
                 true => sleep(MIN_IDLE).await,
@@ -192,6 +202,7 @@ impl Running<'_, '_> {
             let position = self.source.task.end_position().await;
             self.barrier = self.source.note(position)?.map(|position| (request, position));
         }
+
         let Some((request, position)) =
             self.barrier.take().filter(|(request, _)| !request.is_cancelled())
         else {
@@ -202,6 +213,7 @@ impl Running<'_, '_> {
             self.barrier = Some((request, position));
             return Ok(());
         }
+
         let confirmed =
             |encoded| Batch { encoded, is_boundary: Some(true), confirm: true, ..Batch::default() };
         self.write(confirmed(EncodedRecords::default())).await?;

@@ -105,6 +105,7 @@ impl Writer {
         let mut settings =
             ClientSettings::new(&worker.base, &worker.config, attempt.connector, "producer")?;
         settings.set_default("client.id", format!("connector-producer-{id}"));
+
         let policy = policy(attempt);
         let is_transactional = worker.config.is_exactly_once();
         if is_transactional {
@@ -122,12 +123,14 @@ impl Writer {
                 worker.config.task_transactional_id(&id.connector, id.task),
             );
         }
+
         let (batch_sender, batches) = mpsc::channel(MAX_QUEUED_BATCHES);
         let (events, event_receiver) = mpsc::unbounded_channel();
         let (ready, is_ready) = oneshot::channel();
         let (observer_sender, observer) = oneshot::channel();
         let actor =
             ProducerLoop { batches, events: events.clone(), policy, offsets, observer: None };
+
         let spawn = move |runtime: Runtime| async move {
             runtime.clone().spawn_detached("connect-writer", async move {
                 tokio::select! {
@@ -144,6 +147,7 @@ impl Writer {
             observer: Some(observer_sender),
             events: event_receiver,
         };
+
         worker.task_thread.run(spawn).await.map_err(connect_error)?;
         if is_ready.await.is_err()
             && let Some(Event::Failed(error)) = writer.events.recv().await
@@ -258,6 +262,7 @@ impl Session<'_> {
                     .iter()
                     .map(|(name, value)| Header { key: name.as_bytes(), value: part(value) }),
             );
+
             let topic = &*record.topic;
             let partition = record.partition;
             let timestamp = record.timestamp_ms;
@@ -269,6 +274,7 @@ impl Session<'_> {
                 headers: &headers,
                 timestamp,
             };
+
             let enqueued = match &self.channel {
                 Channel::Plain(producer) => producer.enqueue_ref(borrowed).await,
                 Channel::Transaction(transaction) => transaction.enqueue_ref(borrowed).await,
@@ -390,8 +396,10 @@ impl ProducerLoop {
             ),
             false => AnyProducer::Plain(base.local_producer(runtime, &overrides)?),
         };
+
         let _ = ready.send(());
         self.observer = observer.await.ok();
+
         let mut carried = None;
         loop {
             if carried.is_none() {
@@ -419,11 +427,13 @@ impl ProducerLoop {
         let started = Instant::now();
         let mut may_end = true;
         let mut offsets = SourceOffsets::new();
+
         let carried = loop {
             let mut records = batch.encoded.records.iter();
             while let Some(refusal) = session.enqueue(&batch.encoded.bytes, &mut records).await {
                 self.skip(refusal)?;
             }
+
             // Collect the producer's acknowledgements after each batch, so that memory does not
             // grow with the number of records in a commit.
             while let Some(refusal) = session.settle(false).await {
@@ -432,6 +442,7 @@ impl ProducerLoop {
             if session.written.len() >= MAX_UNREPORTED_RUNS {
                 self.report_written(&mut session).await?;
             }
+
             offsets.merge(batch.offsets);
             may_end = !self.policy.follows_source || batch.is_boundary.unwrap_or(may_end);
             let is_drained = self.policy.is_eager && self.batches.is_empty();
@@ -441,6 +452,7 @@ impl ProducerLoop {
             {
                 break None;
             }
+
             let next = tokio::select! {
                 biased;
                 next = self.batches.recv() => next,
@@ -452,6 +464,7 @@ impl ProducerLoop {
                 next => break next,
             }
         };
+
         self.commit(session, offsets, false).await.map(|()| carried)
     }
 
@@ -499,6 +512,7 @@ impl ProducerLoop {
             }
             self.report_written(&mut session).await?;
         }
+
         match session.channel {
             Channel::Plain(_) => {}
             Channel::Transaction(transaction) => {
@@ -520,6 +534,7 @@ impl ProducerLoop {
                 transaction.commit().await?;
             }
         }
+
         let _ = self.events.send(Event::Committed { offsets, is_confirmation });
         Ok(())
     }

@@ -141,6 +141,7 @@ impl SourceTask for NumbersTask {
         {
             return Ok(SourceBatch::default());
         }
+
         reach(&self.properties)?;
         let (available, is_open, oversized) = with(self.context.connector_name(), |it| {
             (it.available, it.is_in_transaction, it.oversized)
@@ -149,6 +150,7 @@ impl SourceTask for NumbersTask {
             tokio::time::sleep(Duration::from_millis(20)).await;
             return Ok(SourceBatch::default());
         }
+
         let record = |number| {
             let text = if oversized == Some(number) {
                 "x".repeat(1 << 21)
@@ -161,6 +163,7 @@ impl SourceTask for NumbersTask {
                 SchemaAndValue::string(text),
             )
         };
+
         let end = available.min(self.next + 10);
         let mut batch = SourceBatch {
             records: (self.next..end).map(record).collect(),
@@ -169,6 +172,7 @@ impl SourceTask for NumbersTask {
         batch.boundary = if is_open { Boundary::Continue } else { Boundary::Commit };
         batch.confirm = self.properties.contains_key("confirm");
         batch.offsets.set(self.partition.clone(), Fields::new().with("next", end));
+
         (self.first_of_batch, self.next) = (self.next, end);
         self.context.set_progress(Some(Progress {
             description: "numbers".to_owned(),

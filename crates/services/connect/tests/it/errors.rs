@@ -59,13 +59,16 @@ fn bad_records_go_to_the_dead_letter_queue_and_an_outage_is_retried() {
 fn a_task_fails_alone_with_a_sentence_and_restarts() {
     let broker = broker();
     let worker = Worker::open(&options(&broker));
+
     produce(&broker, "t", &["refused"]);
     with("buggy", |system| system.panics = true);
     with("unreachable", |system| system.is_down = true);
+
     worker.put_source("healthy", json!({}));
     worker.put_source("buggy", json!({}));
     worker.put_source("unreachable", json!({"pin": "s3cret", "errors.retry.timeout": 1}));
     worker.put_sink("strict", "t", json!({}));
+
     for (name, cause) in [
         ("buggy", "a planted bug"),
         ("unreachable", "longer than errors.retry.timeout: No connection with pin [hidden]"),
@@ -80,12 +83,14 @@ fn a_task_fails_alone_with_a_sentence_and_restarts() {
         assert!(trace[0].as_str().unwrap().contains(cause), "{trace}");
     }
     assert_eq!(worker.first_offset("strict"), json!(null));
+
     with("buggy", |system| system.panics = false);
     for name in ["healthy", "buggy"] {
         worker.ask(&format!("POST /connectors/{name}/restart?includeTasks=true&onlyFailed=true"));
         with(name, |system| system.available = 3);
         eventually(|| committed_values(&broker, name), numbers(0..3));
     }
+
     assert_eq!(with("healthy", |system| system.starts), 1);
     assert!(!committed_values(&broker, "_headwater-connect-status").concat().contains("s3cret"));
 }

@@ -89,6 +89,7 @@ fn a_stopped_source_continues_at_altered_offsets_in_its_own_topic() {
         "topic.creation.default.replication.factor": 1,
         "topic.creation.default.retention.ms": 123_456
     });
+
     worker.put_source("altered", creation);
     eventually(|| worker.first_offset("altered"), json!({"next": 5}));
     let settings = block_on(admin(&broker).topic_config("altered")).unwrap();
@@ -97,14 +98,17 @@ fn a_stopped_source_continues_at_altered_offsets_in_its_own_topic() {
             .iter()
             .any(|it| it.name == "retention.ms" && it.value.as_deref() == Some("123456"))
     );
+
     worker.ask("PUT /connectors/altered/stop");
     worker.call(
         "PATCH /connectors/altered/offsets",
         &json!({"offsets": [{"partition": {"task": 0}, "offset": {"next": 3}}]}),
     );
     assert_eq!(committed_values(&broker, "own"), [r#"{"next":5}"#, r#"{"next":3}"#]);
+
     worker.ask("PUT /connectors/altered/resume");
     eventually(|| committed_values(&broker, "altered"), numbers((0..5).chain(3..5)));
+
     worker.ask("PUT /connectors/altered/stop");
     worker.ask("DELETE /connectors/altered/offsets");
     assert_eq!(worker.ask("GET /connectors/altered/offsets"), json!({"offsets": []}));

@@ -21,10 +21,12 @@ fn an_empty_poll_does_not_end_an_outage() {
 fn a_worker_aborts_the_transactions_of_its_killed_predecessor() {
     let broker = broker();
     let worker = Worker::open(&options(&broker));
+
     with("killed", |system| system.available = 3);
     worker.put_source("killed", json!({}));
     eventually(|| worker.first_offset("killed"), json!({"next": 3}));
     drop(worker);
+
     let abandoned = [
         (
             "headwater-connect-killed-0",
@@ -56,6 +58,7 @@ fn a_worker_aborts_the_transactions_of_its_killed_predecessor() {
             producer
         })
     });
+
     with("killed", |system| system.available = 8);
     let _worker = Worker::open(&options(&broker));
     eventually(|| committed_values(&broker, "killed"), numbers(0..8));

@@ -92,6 +92,7 @@ fn managing_connectors_and_reading_their_settings_needs_alter_on_the_cluster() {
         .set("super.users", "User:admin;User:ANONYMOUS")
         .start()
         .unwrap();
+
     let mut options = options(&broker);
     let jaas = format!("{PLAIN};");
     options.client.extend(properties([
@@ -99,6 +100,7 @@ fn managing_connectors_and_reading_their_settings_needs_alter_on_the_cluster() {
         ("sasl.mechanism", "PLAIN"),
         ("sasl.jaas.config", &jaas),
     ]));
+
     let creations = [("User:writer", AclOperation::Alter), ("User:reader", AclOperation::Describe)]
         .map(|(principal, operation)| AclCreation {
             resource_type: 4,
@@ -114,17 +116,20 @@ fn managing_connectors_and_reading_their_settings_needs_alter_on_the_cluster() {
         Admin::from_properties(&runtime, &options.client)?.call(&Target::Any, &request).await
     })
     .unwrap();
+
     let worker = Worker::open(&options);
     let [writer, reader] =
         ["d3JpdGVyOnc=", "cmVhZGVyOnI="].map(|token| format!("Authorization: Basic {token}\r\n"));
     let status = |line: &str, user: &str| {
         worker.raw(line, user, r#"{"connector.class":"Numbers","topic":"t"}"#).0
     };
+
     with("status", |system| system.available = 1);
     // Name the connector `status`, to check that authorization does not mistake the name for the
     // status endpoint.
     assert_eq!(status("PUT /connectors/status/config", &writer), 201);
     eventually(|| with("status", |system| system.committed), 1);
+
     for line in
         ["GET /connectors?expand=status", "GET /connectors/status/status", "GET /connector-plugins"]
     {

@@ -11,6 +11,7 @@ use crate::support::{Worker, block_on, broker, committed_values, eventually, opt
 fn workers_share_tasks_incrementally_and_take_over() {
     let broker = broker();
     let first = Worker::open(&options(&broker));
+
     let share = |worker: &Worker| {
         worker
             .tasks("shared", "worker_id")
@@ -33,19 +34,23 @@ fn workers_share_tasks_incrementally_and_take_over() {
         };
         eventually(sorted, expected);
     };
+
     first.put_source("shared", json!({"tasks.max": 4}));
     advance(15, 4);
+
     let second = Worker::open(&options(&broker));
     eventually(
         || (share(&first), share(&second), with("shared", |system| system.starts)),
         (2, 2, 6),
     );
     advance(30, 4);
+
     // Any worker can change a connector's configuration, and the other worker must see the change
     // immediately.
     second.put_source("shared", json!({"tasks.max": 5}));
     assert_eq!(first.ask("GET /connectors/shared/config")["tasks.max"], "5");
     advance(45, 5);
+
     drop(first);
     eventually(|| share(&second), 5);
     advance(60, 5);

@@ -62,17 +62,20 @@ async fn deliver(
         fixture.bad_record().filter(|_| Some(id) == bad_id).unwrap_or_else(|| fixture.record(id))
     };
     let records = Vec::from_iter(ids.map(|id| sink_record(record(id), id)));
+
     let start = async || connector.start(properties, context()).await.expect("a task starts");
     let mut task = start().await;
     let mut rest = records.as_slice();
     let mut reported = Vec::new();
     let deadline = Instant::now() + PATIENCE;
+
     while !rest.is_empty() {
         assert!(
             Instant::now() < deadline,
             "the sink makes progress; {} records are left",
             rest.len()
         );
+
         // A time budget of zero simulates a slow destination.
         let mut put = PutContext::new(true).with_budget(Duration::ZERO);
         let count = match task.put(rest, &mut put).await {
@@ -85,6 +88,7 @@ async fn deliver(
             }
         };
         assert!(count < records.len(), "a put ends after its time budget");
+
         let ids = Vec::from_iter(rest[..count].iter().map(|record| record.offset.cast_unsigned()));
         reported.extend(put.iter().filter_map(|(index, _)| ids.get(index).copied()));
         expected.extend(ids.into_iter().filter(|id| Some(*id) != bad_id));
@@ -93,7 +97,9 @@ async fn deliver(
             *expected,
             "exactly the acknowledged items are stored, each once"
         );
+
         rest = &rest[count..];
     }
+
     assert_eq!(reported, Vec::from_iter(bad_id), "an outage makes no record bad");
 }

@@ -31,14 +31,17 @@ fn the_typescript_types_are_current() {
         PartitionTiers, Partition,
         CreateTopic, AddPartitions, EmptyTopic, TopicGroup, Producer, OpenTransaction,
     ];
+
     let header = "// Generated from crates/services/console/src/api, whose headers list the \
                   routes. Do not edit.\n";
     let generated = format!("{header}\n{}", declarations.join("\n"));
     let generated: String = generated.lines().flat_map(|line| [line.trim_end(), "\n"]).collect();
+
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../web/src/lib/api/types.ts");
     if std::env::var_os("UPDATE").is_some() {
         std::fs::write(path, &generated).expect("a writable file");
     }
+
     let stored = std::fs::read_to_string(path).unwrap_or_default();
     assert!(
         stored == generated,

@@ -133,6 +133,7 @@ impl History {
             .iter()
             .map(|(key, it)| (key, it, tracks.and_then(|all| all.get(key))))
             .collect();
+
         let owners: HashMap<_, _> = group
             .members
             .iter()
@@ -152,9 +153,11 @@ impl History {
                 .and_then(|track| track.stuck_since(position, self.stuck_ms)),
         });
         let partitions: Vec<_> = partitions.collect();
+
         let mut topics: Vec<_> = partitions.iter().map(|it| it.topic.clone()).collect();
         topics.dedup();
         let lag = partitions.iter().filter_map(|it| it.lag).reduce(|a, b| a + b);
+
         let summary = GroupSummary {
             id: group.id.clone(),
             kind: group.kind.clone(),

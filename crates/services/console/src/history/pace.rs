@@ -90,6 +90,7 @@ pub(crate) fn pace(
     if partitions.iter().all(|it| it.1.lag.is_none()) {
         return Pace::Unknown;
     }
+
     let behind: Vec<_> = partitions.iter().filter(|it| it.1.lag > Some(0)).collect();
     let stuck = behind.iter().filter_map(|(partition, position, track)| {
         let offset = position.next.map(|next| next.offset).or(position.committed)?;
@@ -103,11 +104,13 @@ pub(crate) fn pace(
             offset: Int64(offset),
         };
     }
+
     let rates =
         behind.iter().map(|(_, position, track)| Some((position.lag? as f64, (*track)?.rates()?)));
     let Some(rates) = rates.collect::<Option<Vec<_>>>() else { return Pace::Unknown };
     let (read, written) =
         rates.iter().fold((0.0, 0.0), |sum, (_, rates)| (sum.0 + rates.0, sum.1 + rates.1));
+
     let eta = |(lag, (read, written)): &(f64, (f64, f64))| {
         (read > written).then(|| (lag / (read - written)) as i64)
     };

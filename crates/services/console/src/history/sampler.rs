@@ -128,12 +128,14 @@ impl Sampler {
             .log_directories(metadata.brokers.iter().map(|it| it.node_id).collect(), None)
             .await;
         let sizes = partition_sizes(&directories);
+
         let seconds = (times.end() - times.start()) as f64 / 1_000.0;
         let history = &self.history;
         let mut rates = HashMap::new();
         let mut store = lock(&history.store);
         let names: HashSet<_> = metadata.topics.iter().map(name_of).collect();
         store.retain(Scope::Topic, |name| names.contains(name));
+
         for topic in &metadata.topics {
             let resource = (Scope::Topic, name_of(topic));
             let growth = partitions_of(topic)
@@ -147,6 +149,7 @@ impl Sampler {
                 store.record(resource, "size_bytes", times.clone(), size as f64);
             }
         }
+
         // Record no cluster-wide rate if topics exist but none has a rate yet: the cluster's rate
         // is then unknown, not zero.
         if seconds > 0.0 && (!rates.is_empty() || metadata.topics.is_empty()) {
@@ -162,6 +165,7 @@ impl Sampler {
                 external.fold(0.0, |sum, rate| sum + rate),
             );
         }
+
         if directories.values().all(Result::is_ok) {
             let bytes = directories
                 .values()
@@ -170,6 +174,7 @@ impl Sampler {
                 .map(|it| headwater_health::Directory::from(it).log_bytes);
             store.record(CLUSTER, "disk_bytes", times, bytes.sum::<u64>() as f64);
         }
+
         drop(store);
         lock(&history.recent).rates = rates;
         ends.keys().filter_map(|key| Some((key.clone(), offset_in(&ends, key)?))).collect()
@@ -210,9 +215,11 @@ pub(super) async fn sample_groups(
 ) -> Result<()> {
     let mut groups = lag::describe(kafka, lag::list(kafka).await?).await;
     history.next_records.measure(kafka, &mut groups).await?;
+
     let now = now_ms();
     let mut room = MAX_TRACKS;
     let mut sample = GroupSample { taken: Some(Instant::now()), ..GroupSample::default() };
+
     for group in groups.iter().filter(|group| group.error.is_none()) {
         let mut recent = lock(&history.recent);
         let tracks = recent.tracks.entry(group.id.clone()).or_default();
@@ -224,6 +231,7 @@ pub(super) async fn sample_groups(
         let read = read.reduce(|a, b| a + b).filter(|_| times.start() < times.end());
         room = room.saturating_sub(tracks.len());
         drop(recent);
+
         let summary = history.summarize(group).0;
         let rate = read.map(|read| read as f64 * 1_000.0 / (times.end() - times.start()) as f64);
         let figures = [
@@ -236,6 +244,7 @@ pub(super) async fn sample_groups(
         {
             lock(&history.store).record((Scope::Group, &group.id), figure, times.clone(), value);
         }
+
         let behind = group.partitions.iter().filter(|(_, position)| position.lag != Some(0));
         let behind: HashSet<_> = behind.map(|(partition, _)| &partition.topic).collect();
         sample
@@ -244,11 +253,13 @@ pub(super) async fn sample_groups(
         sample.rates.extend(rate.map(|rate| (group.id.clone(), rate)));
         sample.summaries.push(summary);
     }
+
     let ids: HashSet<_> = groups.iter().map(|group| &*group.id).collect();
     let mut recent = lock(&history.recent);
     recent.tracks.retain(|id, _| ids.contains(&**id));
     recent.groups = Arc::new(sample);
     drop(recent);
+
     // Drop the history of groups missing from the latest listing only if the history store is full.
     // Such a group may still exist, with its coordinator temporarily down.
     lock(&history.store).make_room(Scope::Group, |id| ids.contains(id));

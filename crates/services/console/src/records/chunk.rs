@@ -84,9 +84,11 @@ impl Source {
         if self.leader < 0 {
             ApiError::check(headwater_client::ErrorCode::LeaderNotAvailable.code())?;
         }
+
         // Fetch with `read_committed` only below the last stable offset. That isolation level is
         // needed to list aborted transactions, but reads no further.
         let is_stable = offset < self.last_stable_offset;
+
         let started = Instant::now();
         loop {
             let data = self.request(offset, max_bytes, is_stable).await?;
@@ -94,6 +96,7 @@ impl Source {
             if offset >= end || !data.records.bytes().unwrap_or_default().is_empty() {
                 return chunk.append(&data, is_stable, &keep);
             }
+
             if started.elapsed() >= self.download_timeout {
                 let message = format!(
                     "The broker returned no records at offset {offset}. Remote storage may be \
@@ -129,10 +132,12 @@ impl Source {
             topics: vec![topic],
             ..Default::default()
         };
+
         let target = Target::Node(self.leader);
         let mut response =
             self.kafka.run(async move |admin: &Admin| admin.call(&target, &request).await).await?;
         ApiError::check(response.error_code)?;
+
         let Some(data) = response.responses.pop().and_then(|mut topic| topic.partitions.pop())
         else {
             // Report a Fetch response without partitions as throttling, because a broker returns
@@ -286,6 +291,7 @@ impl Chunk {
         keep: &Range<i64>,
     ) -> Result<Option<Span>> {
         let region = data.records.bytes().unwrap_or_default();
+
         let mut aborted: Vec<_> = data.aborted_transactions.iter().flatten().collect();
         aborted.sort_by_key(|it| std::cmp::Reverse(it.first_offset));
         let mut aborting = HashSet::new();
@@ -294,6 +300,7 @@ impl Chunk {
         let mut space = Vec::new();
         let before = self.memory();
         self.bytes.reserve(region.len());
+
         for batch in batches(region) {
             let batch = match batch {
                 Ok(batch) => batch,
@@ -302,6 +309,7 @@ impl Chunk {
                     return Err(ApiError::internal(format!("A batch is damaged: {error}")));
                 }
             };
+
             while let Some(next) = aborted.pop_if(|it| it.first_offset <= batch.last_offset().0) {
                 aborting.insert(next.producer_id);
             }
@@ -310,6 +318,7 @@ impl Chunk {
                 true if aborting.contains(&batch.producer_id.0) => TransactionOutcome::Aborted,
                 true => TransactionOutcome::Committed,
             });
+
             let damaged = |error| {
                 ApiError::internal(format!(
                     "The batch at offset {} is damaged: {error}",
@@ -322,6 +331,7 @@ impl Chunk {
             {
                 aborting.remove(&batch.producer_id.0);
             }
+
             let (start, bytes) =
                 span.map_or((batch.base_offset.0, 0), |span| (span.offsets.start, span.bytes));
             span =
@@ -330,6 +340,7 @@ impl Chunk {
                 break;
             }
         }
+
         Ok(span)
     }
 
@@ -344,6 +355,7 @@ impl Chunk {
     ) -> std::result::Result<bool, DamagedBatch> {
         batch.verify_crc()?;
         self.batch = Some(*batch.header());
+
         let is_marker = batch.is_control();
         let mut is_abort = false;
         for record in batch.records(scratch, space, MAX_BATCH_BYTES)? {
@@ -353,6 +365,7 @@ impl Chunk {
             if !keep.contains(&record.offset.0) {
                 continue;
             }
+
             let start = self.dropped + self.bytes.len();
             let mut push = |bytes: &[u8]| {
                 self.bytes.extend_from_slice(bytes);
@@ -365,6 +378,7 @@ impl Chunk {
                 header_bytes += push(&part.map_or(-1, |part| part.len() as i32).to_ne_bytes());
                 header_bytes += push(part.unwrap_or_default());
             }
+
             let offset = record.offset.0;
             let timestamp = record.timestamp;
             self.entries.push_back(Entry {
@@ -378,6 +392,7 @@ impl Chunk {
                 header_bytes,
             });
         }
+
         Ok(is_abort)
     }
 }

@@ -166,6 +166,7 @@ impl Decoder {
         let Some(data) = bytes.filter(|bytes| !bytes.is_empty() || header.is_some()) else {
             return detected();
         };
+
         let outcome = match chosen {
             Some(Format::Hex) => Ok(Decoded::new(Format::Hex, "")),
             Some(Format::Text) => Ok(Decoded::new(Format::Text, String::from_utf8_lossy(data))),
@@ -214,15 +215,18 @@ impl Decoder {
         let frame = Frame::read(header, data).map_err(FormatError::Frame)?;
         let id = if let SchemaId::Id(id) = frame.id { Some(id) } else { None };
         let mismatch = |cause| FormatError::SchemaMismatch { id: frame.id, cause: Box::new(cause) };
+
         let key = (subject, frame.id);
         self.look_up(&key);
         let schema = self.schemas.get(&key).ok_or(FormatError::TooManySchemas { id: frame.id })?;
         let KnownSchema { codec, usage } = schema.as_ref().map_err(|error| {
             FormatError::SchemaLookup { id: frame.id, cause: Box::new(error.clone()) }
         })?;
+
         let (codec, record) = codec.open(&frame).map_err(mismatch)?;
         let mut text = String::new();
         codec.to_json(record, &mut text).map_err(mismatch)?;
+
         let (subject, version) = usage.clone().unzip();
         let format = match codec.kind() {
             SchemaType::Avro => Format::Avro,

@@ -38,6 +38,7 @@ impl Import {
         let mut importer = Importer::of_file(self.options(), file);
         let mut records = Vec::new();
         let mut bytes = 0;
+
         while let Some(record) = importer
             .next_record()
             .map_err(|error| ApiError::invalid(format!("Line {}: {}.", error.line, error.kind)))?
@@ -59,6 +60,7 @@ impl Import {
                 headers: record.headers,
             });
         }
+
         let mut warnings: Vec<_> = importer
             .take_warnings()
             .iter()
@@ -69,6 +71,7 @@ impl Import {
                 format!("The file has no records. {}", warnings.join(" ")).trim_end(),
             ));
         }
+
         warnings.extend(self.fit_partitions(&mut records));
         let format = FORMATS
             .into_iter()

@@ -145,6 +145,7 @@ fn check_unique_members(json: &str) -> std::result::Result<(), InputError> {
 fn msgpack_value(json: Json, original: Option<&rmpv::Value>) -> rmpv::Value {
     let shown =
         |value| serde_json::from_str::<Json>(&serde_json::to_string(&AsJson(value)).ok()?).ok();
+
     match (json, original) {
         (Json::Array(items), _) => {
             let mut originals = original.and_then(rmpv::Value::as_array).into_iter().flatten();

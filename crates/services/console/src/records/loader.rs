@@ -94,6 +94,7 @@ impl Loader {
         let local_start = self.source.local_start_offset;
         let floor = if end > local_start { floor.max(local_start) } else { floor };
         let mut start = end.saturating_sub(self.window).max(floor);
+
         let mut chunk = Chunk::default();
         let mut next = start;
         let mut fetched_bytes = 0;
@@ -102,6 +103,7 @@ impl Loader {
                 self.window = (end - next) / 2;
                 return Ok(Chunk::default());
             }
+
             // Keep the first batch's records even if they precede the requested offset range, so
             // that the next backward step does not fetch that batch again.
             let keep = if fetched_bytes == 0 { floor..end } else { next..end };
@@ -109,6 +111,7 @@ impl Loader {
             let Some(span) = self.source.fetch(next, request_bytes, keep, &mut chunk).await? else {
                 break;
             };
+
             if fetched_bytes == 0 {
                 start = start.min(span.offsets.start).max(floor);
             }
@@ -120,6 +123,7 @@ impl Loader {
                 start = first.offset;
             }
         }
+
         self.unread.end = start;
         if chunk.entries.is_empty() {
             self.window = self.window.saturating_mul(2);

@@ -137,8 +137,10 @@ impl Plan {
                  cursor:P:N,…"
             ))
         })?;
+
         let mut topic = kafka.topic(topic).await?;
         kafka.require(&topic, AclOperation::Read)?;
+
         let count = topic.partitions.len();
         select_partitions(&mut topic, query.partitions.as_deref())?;
         let mut key_partitions = None;
@@ -151,11 +153,13 @@ impl Plan {
             topic.partitions.retain(|it| candidates.contains(&it.partition_index));
             key_partitions = (candidates.len() < count).then(|| candidates.into_iter().collect());
         }
+
         let default =
             if matches!(start, Start::Newest) { Direction::Backward } else { Direction::Forward };
         let direction = query.direction.unwrap_or(default);
         let mut plan =
             Self { direction, partitions: Vec::new(), failures: Vec::new(), key_partitions };
+
         plan.add_partitions(kafka, &topic, query).await?;
         plan.seek(kafka, &topic, start).await?;
         Ok(plan)
@@ -174,6 +178,7 @@ impl Plan {
         let at = |time: Option<i64>| time.map(|time| OffsetSpec::Timestamp(time.max(0)));
         let all = IsolationLevel::ReadUncommitted;
         let is_backward = matches!(self.direction, Direction::Backward);
+
         let (local, earliest, stable, latest, from, to) = tokio::join!(
             list(is_backward.then_some(OffsetSpec::EarliestLocal), all),
             list(Some(OffsetSpec::Earliest), all),
@@ -182,6 +187,7 @@ impl Plan {
             list(at(query.from), all),
             list(at(query.to), all),
         );
+
         for index in topic.partitions.iter().map(|it| it.partition_index) {
             let key = partition(name_of(topic), index);
             let failure = [&earliest, &stable, &latest, &from, &to]
@@ -191,6 +197,7 @@ impl Plan {
                 self.failures.push((index, error.clone()));
                 continue;
             }
+
             let mut source = Source::new(kafka, topic, index)?;
             source.local_start_offset = offset_in(&local, &key).unwrap_or(0);
             source.last_stable_offset = offset_in(&stable, &key).unwrap_or(0);
@@ -205,6 +212,7 @@ impl Plan {
                 position: end,
             });
         }
+
         Ok(())
     }
 
@@ -219,6 +227,7 @@ impl Plan {
                 let found = kafka
                     .offsets(std::slice::from_ref(topic), spec, IsolationLevel::ReadUncommitted)
                     .await;
+
                 // Report and skip partitions whose timestamp lookup failed, rather than treat them
                 // as having no record after that time.
                 self.partitions.retain(|it| {
@@ -252,6 +261,7 @@ impl Plan {
                 )
             }
         };
+
         for it in &mut self.partitions {
             it.position = positions
                 .get(&it.source.partition)

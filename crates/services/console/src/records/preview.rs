@@ -101,6 +101,7 @@ fn fields(json: &str, columns: &str) -> (Vec<Field>, bool) {
         Some(payload) => collect_leaves(payload, &mut vec!["payload".to_owned()], &mut leaves),
         None => collect_leaves(json, &mut Vec::new(), &mut leaves),
     }
+
     let size = |(path, json): &(Vec<String>, &str)| {
         path.iter().map(String::len).sum::<usize>() + json.len().min(FIELD_BYTES)
     };
@@ -111,12 +112,14 @@ fn fields(json: &str, columns: &str) -> (Vec<Field>, bool) {
             !columns.split(',').any(|column| column == name)
         });
     }
+
     let mut room = VALUE_BYTES;
     order.retain(|index| room.checked_sub(size(&leaves[*index])).map(|left| room = left).is_some());
     order.truncate(MAX_FIELDS);
     order.sort_unstable();
     let truncated =
         order.len() < leaves.len() || leaves.iter().any(|(_, json)| json.len() > FIELD_BYTES);
+
     let field = |index: usize| {
         let (path, json) = std::mem::take(&mut leaves[index]);
         let kind = match json.as_bytes().first() {
@@ -135,6 +138,7 @@ fn fields(json: &str, columns: &str) -> (Vec<Field>, bool) {
             text: shorten(string.as_deref().unwrap_or(json), FIELD_BYTES).to_owned(),
         }
     };
+
     (order.into_iter().map(field).collect(), truncated)
 }
 

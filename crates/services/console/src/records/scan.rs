@@ -112,6 +112,7 @@ impl<'a> Scan<'a> {
         let direction = plan.direction;
         let chunk_bytes = (CHUNKS_BYTES / plan.partitions.len().max(1))
             .clamp(*CHUNK_BYTES.start(), *CHUNK_BYTES.end());
+
         let readers = plan.partitions.into_iter().map(|it| {
             let position = if selection.latest { it.bounds.end } else { it.position };
             let (bound, unread) = match direction {
@@ -130,6 +131,7 @@ impl<'a> Scan<'a> {
                 loading: JoinSet::new(),
             }
         });
+
         let readers = readers.collect();
         let (heads, keys, hasher, progress) = Default::default();
         Self {
@@ -150,12 +152,14 @@ impl<'a> Scan<'a> {
         if self.load_first_chunks(sink)?.is_break() {
             return Ok(EndReason::Limit);
         }
+
         // Read the clock only every 64 records, because that costs as much as searching a small
         // record. An expression filter can be slow, so it is checked after each record.
         let clock_stride =
             if matches!(*self.selection.filter, Filter::Expression(_)) { 1 } else { 64 };
         let mut reported = Instant::now();
         let mut steps = 0_u64;
+
         while let Some((_, index)) = self.heads.pop() {
             if self.progress.matched >= limits.rows as u64 {
                 return Ok(EndReason::Limit);
@@ -163,11 +167,13 @@ impl<'a> Scan<'a> {
             if self.progress.scanned_bytes >= limits.bytes || self.keys.len() >= MAX_KEYS {
                 return Ok(EndReason::Budget);
             }
+
             let mut flow = self.step(index, sink);
             let is_chunk_end = self.readers[index].chunk.entries.is_empty();
             if flow.is_continue() {
                 flow = self.advance(index, sink)?;
             }
+
             steps += 1;
             if is_chunk_end || steps % clock_stride == 0 {
                 if self.started.elapsed() >= limits.time && !self.heads.is_empty() {
@@ -181,6 +187,7 @@ impl<'a> Scan<'a> {
                 return Ok(EndReason::Limit);
             }
         }
+
         Ok(EndReason::Exhausted)
     }
 
@@ -307,8 +314,10 @@ impl<'a> Scan<'a> {
             Direction::Forward => (entries.pop_front(), 0, 1),
         };
         let entry = entry.expect("a head has an entry");
+
         self.skip_to(index, entry.offset + before, sink)?;
         self.readers[index].position = entry.offset + after;
+
         let Self { readers, selection, progress, decoder, .. } = self;
         let reader = &readers[index];
         let partition = readers[index].partition;
@@ -316,6 +325,7 @@ impl<'a> Scan<'a> {
             return ControlFlow::Continue(());
         }
         let stored = reader.chunk.stored(&entry);
+
         // When finding each key's latest value, ignore records after the time range, so that the
         // result is the value as of that time.
         if selection.latest && entry.timestamp <= *selection.times.end() {
@@ -330,18 +340,21 @@ impl<'a> Scan<'a> {
                 return ControlFlow::Continue(());
             }
         }
+
         count(progress, &entry);
         if !selection.times.contains(&entry.timestamp)
             || selection.key.as_deref().is_some_and(|key| stored.key != Some(key))
         {
             return ControlFlow::Continue(());
         }
+
         let (is_match, is_undecodable) =
             apply(&selection.filter, decoder, partition, &entry, stored);
         progress.undecodable += u64::from(is_undecodable);
         if !is_match {
             return ControlFlow::Continue(());
         }
+
         progress.matched += 1;
         sink(Event::Record { partition, entry: &entry, stored, decoder })
     }
@@ -365,8 +378,10 @@ fn apply(
     if matches!(filter, Filter::All) {
         return (true, false);
     }
+
     let key = filter.reads_key().then(|| decoder.convert(Part::Key, stored)).flatten();
     let value = filter.reads_value().then(|| decoder.convert(Part::Value, stored)).flatten();
+
     fn data<'a>(
         json: &'a Option<std::result::Result<String, ()>>,
         raw: Option<&'a [u8]>,
@@ -376,6 +391,7 @@ fn apply(
             _ => raw.map_or(Data::Null, Data::Raw),
         }
     }
+
     let record = Record {
         key: data(&key, stored.key),
         value: data(&value, stored.value),
@@ -385,6 +401,7 @@ fn apply(
         timestamp: entry.timestamp,
         size: stored.key.map_or(0, <[u8]>::len) + stored.value.map_or(0, <[u8]>::len),
     };
+
     let outcome = filter.matches(&record);
     (outcome == Ok(true), outcome.is_err() || [&key, &value].contains(&&Some(Err(()))))
 }

@@ -44,6 +44,7 @@ impl Timelines {
             .min(MAX_LOOKUPS / partitions.len().max(1))
             .clamp(1, MAX_BUCKETS);
         let key = (topic.topic_id, partitions, query.from, query.to, buckets);
+
         let bounds = LogBounds::of(kafka, std::slice::from_ref(&topic)).await;
         let topics = Arc::new([bounds.local_partitions(&topic)]);
         let list = |spec| {
@@ -52,6 +53,7 @@ impl Timelines {
             async move { kafka.offsets(&*topics, spec, IsolationLevel::ReadUncommitted).await }
         };
         let LogBounds { starts, ends, .. } = &bounds;
+
         // For a partition without a record at or after the timestamp, use its end offset.
         let sum = |found: &Offsets| -> i64 {
             ends.keys()
@@ -67,10 +69,12 @@ impl Timelines {
         {
             return timeline.clone();
         }
+
         let local_only =
             partitions_of(&topic).any(|key| bounds.remote_end(&key).is_some()).then_some(true);
         let empty = Timeline { local_only, ..Timeline::default() };
         let Some(floor) = first_local_time(kafka, &topics[0], &bounds).await else { return empty };
+
         let (oldest, newest) =
             tokio::join!(list(OffsetSpec::Timestamp(floor)), list(OffsetSpec::MaxTimestamp));
         let times = |found: Offsets| {
@@ -81,6 +85,7 @@ impl Timelines {
         let Some((from, to)) = from.zip(to).filter(|(from, to)| from < to) else {
             return empty;
         };
+
         let bucket_ms = ((to - from) as u64).div_ceil(buckets as u64);
         let edge = |index: u64| {
             OffsetSpec::Timestamp(from.saturating_add_unsigned(index * bucket_ms).min(to))
@@ -90,6 +95,7 @@ impl Timelines {
         let edges: Vec<i64> = edges.iter().map(sum).collect();
         let counts = edges.windows(2).map(|pair| (pair[1] - pair[0]).max(0)).collect();
         let timeline = Timeline { from, bucket_ms: bucket_ms as i64, counts, local_only };
+
         let mut cache = lock(&self.0);
         if cache.len() >= MAX_CACHED {
             cache.clear();

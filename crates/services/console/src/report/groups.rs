@@ -60,6 +60,7 @@ pub(super) fn problem(group: &GroupSummary, others: &Report) -> Option<Problem> 
         Some(job) => (job.state == JobState::Running).then(|| job.subject.clone()),
         None => Some(SubjectKind::Group.named(&group.id)),
     };
+
     let behind = |remark: &str| {
         let lag = group.lag.filter(|lag| *lag >= MIN_LAG)?;
         let age = duration(group.lag_ms.filter(|age| *age >= MIN_LAG_MS)? as f64 / 1_000.0);
@@ -71,6 +72,7 @@ pub(super) fn problem(group: &GroupSummary, others: &Report) -> Option<Problem> 
             &detail,
         ))
     };
+
     match &group.pace {
         Pace::Stuck { topic, partition, offset, since } => {
             let time = duration((now_ms() - since) as f64 / 1_000.0);

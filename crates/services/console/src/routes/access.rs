@@ -260,6 +260,7 @@ async fn authorizer(call: &Call) -> (AuthorizerConfig, ProtectedResources, Optio
         .ok()
     };
     let settings = settings.await.unwrap_or_default();
+
     let find = |name: &str| settings.iter().find(|it| it.name == name);
     let super_users = find("super.users");
     let allow_everyone = find("allow.everyone.if.no.acl.found");
@@ -271,6 +272,7 @@ async fn authorizer(call: &Call) -> (AuthorizerConfig, ProtectedResources, Optio
             .and_then(|it| it.value.as_deref())
             .is_some_and(|it| it.eq_ignore_ascii_case("true")),
     };
+
     let hidden = [super_users, allow_everyone]
         .into_iter()
         .flatten()
@@ -281,6 +283,7 @@ async fn authorizer(call: &Call) -> (AuthorizerConfig, ProtectedResources, Optio
     } else {
         hidden.collect()
     };
+
     (
         config,
         ProtectedResources::read(|name| find(name)?.value.as_deref()),
@@ -308,6 +311,7 @@ pub(super) async fn check(
     };
     let principal = Principal::parse(&principal(&query.principal))
         .ok_or_else(|| ApiError::invalid("A principal is TYPE:NAME."))?;
+
     let acls = match acls(&call, Some((kind, name.clone()))).await {
         Err(error) if error.kind == ErrorKind::Unsupported => {
             let reason = "The cluster has no authorizer, so everything is allowed.".to_owned();
@@ -315,6 +319,7 @@ pub(super) async fn check(
         }
         acls => acls?,
     };
+
     let (config, protected, caveat) = authorizer(&call).await;
     let client = Client {
         principal: &principal,
@@ -327,11 +332,13 @@ pub(super) async fn check(
     let groups =
         call.caller.groups().iter().filter(|_| is_caller).map(|name| group(name)).collect();
     let member = Member { client, groups: &groups };
+
     let is_protected = protected.contains(kind, &name);
     let rule = match is_protected {
         true => StandardAuthorizer(config).authorize_protected_by(acls.iter(), member, operation),
         false => StandardAuthorizer(config).authorize_by(acls.iter(), member, operation),
     };
+
     // If the checked principal is the caller and the ACLs deny it, also ask the broker, which knows
     // the super users. The broker reports only the caller's own permissions.
     let resource = match kind {
@@ -347,6 +354,7 @@ pub(super) async fn check(
             "The broker allows it to you, as a super user or by its own settings.".to_owned();
         return Ok(Json(AccessDecision { allowed: true, reason, acl: None, caveat: None }));
     }
+
     let reason = match rule {
         Rule::SuperUser => format!("{principal} is a super user."),
         Rule::Acl(_) if rule.allows() => "An ACL allows it, and none denies it.".to_owned(),

@@ -65,12 +65,14 @@ impl Snapshot {
 pub(super) async fn list(call: Call) -> Result<Json<Brokers>> {
     let Snapshot { view, quorum, mut directories, .. } = Snapshot::take(&call, true).await?;
     let nodes = call.console.metrics.nodes(&view.cluster_id).await;
+
     let mut brokers = Vec::new();
     for (id, member) in &view.members {
         let replicas = view.partitions.iter().filter(|it| it.replicas.contains(id)).count();
         if member.broker.is_none() && replicas == 0 {
             continue;
         }
+
         let directories = directories.remove(id).unwrap_or(Ok(Vec::new()));
         let is_refused =
             directories.as_ref().is_err_and(|error| error.kind == ErrorKind::Forbidden);
@@ -89,6 +91,7 @@ pub(super) async fn list(call: Call) -> Result<Json<Brokers>> {
             error: directories.err(),
         });
     }
+
     let lagging =
         view.partitions.into_iter().filter(|it| it.leader < 0 || it.isr.len() < it.replicas.len());
     let out_of_sync = lagging.take(MAX_OUT_OF_SYNC).map(|it| OutOfSync {
@@ -98,6 +101,7 @@ pub(super) async fn list(call: Call) -> Result<Json<Brokers>> {
         replicas: it.replicas,
         isr: it.isr,
     });
+
     let (quorum, quorum_error) = (quorum.as_ref().ok().map(describe_quorum), quorum.err());
     Ok(Json(Brokers { brokers, quorum, quorum_error, out_of_sync: out_of_sync.collect() }))
 }

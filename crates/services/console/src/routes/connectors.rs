@@ -20,6 +20,7 @@ pub(super) async fn forward(
 ) -> Result<Response> {
     let path = uri.path().strip_prefix("/api/connect").unwrap_or_default();
     refuse_dot_segments(path, "Connect")?;
+
     // In read-only mode, forward only GET requests to Connect. Config validation is rejected too,
     // because it connects to external systems.
     if method != Method::GET {
@@ -30,6 +31,7 @@ pub(super) async fn forward(
             .forward(&call.caller, method, path, uri.query().unwrap_or_default(), body)
             .await;
     }
+
     let context = &call.console.context;
     let absent = || {
         ApiError::new(
@@ -39,6 +41,7 @@ pub(super) async fn forward(
         )
     };
     let url = context.url_of("connect").ok_or_else(absent)?;
+
     // Put `redact=true` first so that the caller cannot override it: the worker uses the first of
     // repeated parameters.
     let url = format!("{url}{path}?redact=true&{}", uri.query().unwrap_or_default());
@@ -51,6 +54,7 @@ pub(super) async fn forward(
     }
     let request =
         request.body(body).map_err(|error| ApiError::invalid(format!("Invalid path: {error}")))?;
+
     let response = context.peers().send(request).await?;
     // Map 401 to 403, because the front end treats a 401 as the expiry of its console session.
     let status = if response.status() == StatusCode::UNAUTHORIZED {

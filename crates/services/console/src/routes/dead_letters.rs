@@ -77,6 +77,7 @@ async fn run(
     let clients = call.caller.clients().config()?;
     let started = Instant::now();
     let mut next_event = Instant::now();
+
     let on_progress = |headwater_redrive::Progress { read_offsets, total_offsets, sent }| {
         // Drop progress events if the browser does not keep up, so that it cannot delay the
         // redrive.
@@ -94,6 +95,7 @@ async fn run(
             false => ControlFlow::Continue(()),
         }
     };
+
     let outcome = match sends {
         true => headwater_redrive::execute(&clients, topic, options, on_progress).await,
         false => headwater_redrive::preview(&clients, topic, options, on_progress).await,
@@ -109,11 +111,13 @@ fn options(request: RedriveRequest) -> Result<Options> {
     if texts.len() > MAX_EDITS {
         return Err(ApiError::invalid(format!("There can be at most {MAX_EDITS} edits.")));
     }
+
     let replacement = request.replace.map(|(old, new)| Edit::replace(&old, &new));
     let edits = texts
         .iter()
         .map(|text| if text.contains('=') { Edit::set(text) } else { Edit::unset(text) });
     let edits: std::result::Result<_, _> = replacement.into_iter().chain(edits).collect();
+
     Ok(Options {
         cause: request.cause,
         source: request.source,
@@ -155,6 +159,7 @@ fn describe(report: Report) -> DeadLetters {
         records,
         is_compacted,
     };
+
     DeadLetters {
         warnings: report.warnings(),
         already_sent: report.already_sent,

@@ -109,6 +109,7 @@ pub(super) async fn one(
     call.console.next_records.measure(&call.kafka, &mut groups).await?;
     let [group] = groups;
     let (summary, partitions) = call.console.history.summarize(&group);
+
     let (coordinator, operations, metadata) = tokio::join!(
         coordinator(&call, &id),
         authorized_operations(&call, &group),
@@ -125,6 +126,7 @@ pub(super) async fn one(
         &[AclOperation::Read, AclOperation::Delete],
         Resource::Group(&id),
     );
+
     let members = group.members.into_iter();
     let members = members.map(|it| Member {
         id: it.id,
@@ -180,6 +182,7 @@ pub(super) async fn preview_reset(
     partitions.retain(|it| {
         request.partitions.as_ref().is_none_or(|chosen| chosen.contains(&it.partition.0))
     });
+
     let committed = |key: &_| group.partitions.get(key).and_then(|position| position.committed);
     let shifted = |by: i64| {
         partitions
@@ -187,6 +190,7 @@ pub(super) async fn preview_reset(
             .filter_map(|key| Some((key.clone(), committed(key)?.saturating_add(by))))
             .collect()
     };
+
     // Shifted offsets are computed here, because the admin client's shift supports only consumer
     // groups.
     let (reset, shifted) = match request.target {
@@ -201,6 +205,7 @@ pub(super) async fn preview_reset(
         None => admin.clamp_offsets(shifted).await,
     };
     let offsets = call.kafka.run(work).await?;
+
     let mut plan =
         ResetPlan { members: group.members.len(), changes: Vec::new(), reads_again: 0, skips: 0 };
     for (key, new) in offsets {
@@ -214,6 +219,7 @@ pub(super) async fn preview_reset(
             new: Some(Int64(new)),
         });
     }
+
     Ok(Json(plan))
 }
 
@@ -229,6 +235,7 @@ pub(super) async fn set_offsets(
             "The group {id} has members. Stop them before you change its offsets."
         ));
     }
+
     let mut offsets = BTreeMap::new();
     for OffsetChange { topic, partition: index, old, new } in &changes {
         let key = partition(topic, *index);
@@ -244,6 +251,7 @@ pub(super) async fn set_offsets(
         }
         offsets.insert(key, new.map(|new| new.0));
     }
+
     // The console audits the offset reset, because a broker cannot distinguish it from a consumer's
     // commit.
     let targets = offsets
@@ -256,6 +264,7 @@ pub(super) async fn set_offsets(
         outcome.as_ref().map_or_else(ApiError::status, |()| StatusCode::OK),
     );
     call.caller.audit(event.resource(format!("GROUP {id}")).detail(detail));
+
     outcome?;
     Ok(Json(SetOffsets {
         changes: changes
@@ -278,6 +287,7 @@ async fn write_offsets(
     let id = group.id.clone();
     let is_share = group.is_share();
     let resource = Resource::Group(&group.id);
+
     if is_share
         && group.partitions.keys().any(|key| topics.contains(&key.topic) && !deleted.contains(key))
     {
@@ -285,6 +295,7 @@ async fn write_offsets(
             "A share group's offsets can be deleted only for a whole topic.",
         ));
     }
+
     let set: Vec<_> = offsets.into_iter().filter_map(|(key, new)| Some((key, new?))).collect();
     if !set.is_empty() {
         let id = id.clone();
@@ -299,6 +310,7 @@ async fn write_offsets(
         };
         call.kafka.run_as((AclOperation::Read, resource), work).await?;
     }
+
     if !deleted.is_empty() {
         let work = async move |admin: &Admin| match is_share {
             true => all(admin.delete_share_group_offsets(&id, &Vec::from_iter(topics)).await?),

@@ -65,6 +65,7 @@ fn reported_problems(report: &Report) -> impl Iterator<Item = Problem> {
             record: problem.record.clone(),
         }
     });
+
     let unknown = report.services.iter().filter_map(|service| {
         let title = format!("The report of service {} is incomplete", service.name);
         Some(problem(
@@ -74,6 +75,7 @@ fn reported_problems(report: &Report) -> impl Iterator<Item = Problem> {
             Link::Pipeline,
         ))
     });
+
     reported.chain(unknown)
 }
 
@@ -90,6 +92,7 @@ fn node_problems(snapshot: &Snapshot) -> Vec<Problem> {
             Link::Brokers,
         ));
     }
+
     for id in view.those(|member| !member.is_up) {
         let member = &view.members[&id];
         let (role, cause) = match member.broker {
@@ -107,6 +110,7 @@ fn node_problems(snapshot: &Snapshot) -> Vec<Problem> {
             Link::Broker { id },
         ));
     }
+
     for (id, directories) in &snapshot.directories {
         let link = || Link::Broker { id: *id };
         if let Some(error) =
@@ -138,6 +142,7 @@ fn node_problems(snapshot: &Snapshot) -> Vec<Problem> {
             });
         }
     }
+
     let mut lagging = BTreeMap::<Vec<i32>, u64>::new();
     for it in view.partitions.iter().filter(|it| it.leader >= 0 && it.isr.len() < it.replicas.len())
     {
@@ -146,6 +151,7 @@ fn node_problems(snapshot: &Snapshot) -> Vec<Problem> {
         missing.sort_unstable();
         *lagging.entry(missing).or_default() += 1;
     }
+
     for (missing, count) in lagging {
         let why = if missing.iter().any(|id| view.is_up(*id)) {
             "have not caught up with their leaders"
@@ -160,6 +166,7 @@ fn node_problems(snapshot: &Snapshot) -> Vec<Problem> {
             Link::Brokers,
         ));
     }
+
     problems
 }
 
@@ -177,6 +184,7 @@ async fn leaderless_problems(call: &Call, snapshot: &Snapshot) -> Result<Vec<Pro
     if topics.is_empty() {
         return Ok(Vec::new());
     }
+
     let mut by_cause = BTreeMap::<_, Vec<_>>::new();
     for (topic, described) in
         call.kafka.run(async move |admin: &Admin| admin.describe_topics(&topics).await).await?
@@ -188,6 +196,7 @@ async fn leaderless_problems(call: &Call, snapshot: &Snapshot) -> Result<Vec<Pro
                 .push(topic.clone());
         }
     }
+
     let problems = by_cause.into_iter().map(|((cause, brokers), topics)| {
         let link = if topics.first() == topics.last() {
             Link::Topic { name: topics[0].clone() }
@@ -296,9 +305,11 @@ pub(super) async fn rates(call: Call) -> Result<Json<Rates>> {
 pub(super) async fn cluster(call: Call) -> Result<Json<Cluster>> {
     use AclOperation::{Alter, AlterConfigs, Create, Describe, DescribeConfigs};
     use headwater_client::messages::describe_cluster_request::DescribeClusterRequest;
+
     let (snapshot, groups, report) =
         tokio::try_join!(Snapshot::take(&call, false), lag::list(&call.kafka), call.report())?;
     let problems = problems(&call, &snapshot, &report).await?;
+
     let request = DescribeClusterRequest {
         include_cluster_authorized_operations: true,
         ..Default::default()
@@ -307,6 +318,7 @@ pub(super) async fn cluster(call: Call) -> Result<Json<Cluster>> {
         .kafka
         .run(async move |admin: &Admin| admin.call(&headwater_client::Target::Any, &request).await)
         .await?;
+
     let view = &snapshot.view;
     let wanted = [Create, Describe, Alter, DescribeConfigs, AlterConfigs];
     let addresses: Vec<_> =
@@ -335,6 +347,7 @@ pub(super) async fn overview(call: Call) -> Result<Json<Overview>> {
     let groups = groups::summaries(&call, lag::describe(&call.kafka, listed).await).await?;
     let groups: Vec<_> = groups.into_iter().map(|it| it.summary).collect();
     let problems = problems(&call, &snapshot, &report).await?;
+
     let history = &call.console.history;
     let topics = user_topics(&snapshot, &report);
     let mut rates: Vec<_> = topics
@@ -347,11 +360,13 @@ pub(super) async fn overview(call: Call) -> Result<Json<Overview>> {
         rate: *rate,
         sparkline: history.sparkline((Scope::Topic, name), "records_in"),
     });
+
     let directories: Vec<_> =
         snapshot.directories.values().flatten().flatten().map(Directory::from).collect();
     let free =
         || directories.iter().filter(|it| it.total_bytes > 0).map(|it| it.available_bytes as i64);
     let disk_bytes = directories.iter().map(|it| it.log_bytes as i64).reduce(|a, b| a + b);
+
     // Show cluster-wide metrics only if the caller is authorized to describe the log directories.
     let nodes = call.console.metrics.nodes(&snapshot.view.cluster_id).await;
     let nodes: Option<Vec<_>> = snapshot
@@ -367,6 +382,7 @@ pub(super) async fn overview(call: Call) -> Result<Json<Overview>> {
         &["disk_bytes"],
         &HistoryQuery { range_ms: Some(DAY_MS) },
     ));
+
     Ok(Json(Overview {
         health: health(&problems),
         problems,

@@ -110,8 +110,10 @@ pub(super) async fn copy(
     if !(1..=MAX_COPIES).contains(&request.records.len()) {
         return Err(ApiError::invalid(format!("Select 1 to {MAX_COPIES} records.")));
     }
+
     let _permit = call.console.budget.scan().await?;
     let source = sources(&call, &request.source_topic, None).await?;
+
     let mut records = Vec::new();
     let mut bytes = 0;
     for id in &request.records {
@@ -123,6 +125,7 @@ pub(super) async fn copy(
                 MAX_COPIED_BYTES >> 20
             )));
         }
+
         let stored = chunk.stored(&chunk.entries[0]);
         let header = |(name, value): (&[u8], Option<&[u8]>)| {
             (String::from_utf8_lossy(name).into_owned(), value.map(Vec::from))
@@ -138,6 +141,7 @@ pub(super) async fn copy(
             ..Record::default()
         });
     }
+
     send(&call, &name, records).await.map(Json)
 }
 
@@ -199,14 +203,17 @@ async fn send(call: &Call, name: &str, mut records: Vec<Record>) -> Result<Produ
     // Check that the topic exists, because the producer would auto-create it.
     let topic = call.kafka.topic(name).await?;
     call.kafka.require(&topic, AclOperation::Write)?;
+
     for record in &mut records {
         record.partition = partition_of(&topic, record.partition, record.key.as_deref())?;
         record.topic = name.to_owned();
     }
+
     let builder = call.caller.clients().config()?.producer().client_id("headwater-console");
     let builder = builder.request_timeout(DELIVERY_TIMEOUT / 2).delivery_timeout(DELIVERY_TIMEOUT);
     let producer =
         builder.set("max.request.size", MAX_REQUEST_BYTES).set("max.block.ms", 5_000).build()?;
+
     let mut outcome = ProducedMany { records: records.len(), ..ProducedMany::default() };
     let mut deliveries = Vec::new();
     let mut failure = None;
@@ -219,6 +226,7 @@ async fn send(call: &Call, name: &str, mut records: Vec<Record>) -> Result<Produ
             }
         }
     }
+
     for delivery in deliveries {
         match delivery.await {
             Ok(written) => {
@@ -230,6 +238,7 @@ async fn send(call: &Call, name: &str, mut records: Vec<Record>) -> Result<Produ
         }
     }
     let _ = producer.close().await;
+
     match failure
         .map(|error| call.kafka.explain(error.into(), AclOperation::Write, Resource::Topic(name)))
     {

@@ -54,10 +54,12 @@ pub(super) async fn preview(
     let metadata = call.kafka.metadata(Some(vec![name.clone()])).await?;
     let view =
         call.kafka.run(async move |admin: &Admin| View::of_brokers(admin, &metadata).await).await?;
+
     let mut brokers = view.brokers();
     if let Some(absent) = target.brokers.iter().find(|id| !brokers.contains(id)) {
         return Err(ApiError::invalid(format!("Broker {absent} is down or does not exist.")));
     }
+
     brokers.retain(|id| target.brokers.contains(id));
     if !(1..=brokers.len()).contains(&target.replication_factor) {
         return Err(ApiError::invalid(format!(
@@ -65,6 +67,7 @@ pub(super) async fn preview(
             brokers.len()
         )));
     }
+
     let changes = plan_topic(&view, &name, &brokers, target.replication_factor)
         .into_iter()
         .filter_map(|(name, new)| {

@@ -93,10 +93,12 @@ pub(super) async fn scan(
     Query(query): Query<ScanQuery>,
 ) -> Result<Response> {
     let (mut plan, selection, mut decoder) = prepare(&call, &topic, &query).await?;
+
     let budget = &call.console.budget;
     let permit = if selection.is_search() { budget.search().await? } else { budget.scan().await? };
     let limits =
         Limits { rows: query.limit.unwrap_or(DEFAULT_ROWS).clamp(1, MAX_ROWS), ..budget.limits };
+
     let (sender, response) = stream::response(stream::JSON_LINES);
     let mut out = Output { call, sender, buffer: Vec::new() };
     let cursor = plan.cursor();
@@ -104,6 +106,7 @@ pub(super) async fn scan(
     let total = plan.total();
     let filter = filter_info(&selection.filter);
     let key_partitions = plan.key_partitions.take();
+
     push_line(
         &mut out.buffer,
         &ScanEvent::Start { cursor, direction, filter, total, key_partitions },
@@ -111,6 +114,7 @@ pub(super) async fn scan(
     for (partition, error) in plan.failures.drain(..) {
         push_line(&mut out.buffer, &ScanEvent::PartitionError { partition, error });
     }
+
     spawn_blocking(move || {
         let columns = query.columns.unwrap_or_default();
         let mut scan = Scan::new(plan, selection, &mut decoder);
@@ -132,11 +136,13 @@ pub(super) async fn scan(
             push_line(&mut out.buffer, &event);
             out.send(matches!(event, ScanEvent::Progress(_)))
         });
+
         let end = |reason| ScanEvent::End { reason, progress: scan.progress() };
         push_line(&mut out.buffer, &outcome.map_or_else(|error| ScanEvent::Error { error }, end));
         drop((scan, permit));
         out.send(true)
     });
+
     Ok(response)
 }
 
@@ -152,6 +158,7 @@ pub(super) async fn download(
     if !(1..=MAX_DOWNLOAD_ROWS).contains(&rows) {
         return Err(ApiError::invalid(format!("A download has 1 to {MAX_DOWNLOAD_ROWS} records.")));
     }
+
     let (mut plan, selection, mut decoder) = prepare(&call, &topic, &query).await?;
     if let Some((partition, error)) = plan.failures.pop() {
         return Err(ApiError {
@@ -159,6 +166,7 @@ pub(super) async fn download(
             ..error
         });
     }
+
     let permit = call.console.budget.search().await?;
     let (content_type, extension, first_line, push) = match format {
         DownloadFormat::Jsonl => {
@@ -173,6 +181,7 @@ pub(super) async fn download(
     };
     let (sender, response) = stream::response(content_type);
     let mut out = Output { call, sender, buffer: first_line.into() };
+
     spawn_blocking(move || {
         let (_permit, mut flow) = (permit, ControlFlow::Continue(()));
         let limits = Limits { rows, bytes: u64::MAX, time: MAX_DOWNLOAD_TIME };
@@ -187,6 +196,7 @@ pub(super) async fn download(
             };
             flow
         });
+
         if flow.is_break()
             || !matches!(outcome, Ok(EndReason::Limit | EndReason::Exhausted))
             || out.send(true).is_break()
@@ -194,6 +204,7 @@ pub(super) async fn download(
             let _ = out.sender.blocking_send(Err(io::Error::other("the download is incomplete")));
         }
     });
+
     // The file name needs no escaping: the topic exists, so its name has only letters, digits, `.`,
     // `_` and `-`.
     Ok((
@@ -250,6 +261,7 @@ pub(super) async fn detail(
     let permit = call.console.budget.scan().await?;
     let chunk = read_one(&call, &topic, partition, offset).await?;
     let mut decoder = Decoder::new(&topic, call.registry(), query.key_format, query.value_format);
+
     let describe = move || {
         let _permit = permit;
         let entry = &chunk.entries[0];
@@ -279,6 +291,7 @@ pub(super) async fn detail(
             },
         }
     };
+
     Ok(Json(spawn_blocking(describe).await?))
 }
 
@@ -292,6 +305,7 @@ pub(super) async fn key_history(
     let Some(key) = chunk.stored(&chunk.entries[0]).key.map(<[u8]>::to_vec) else {
         return Ok(Json(KeyHistory { versions: Vec::new(), complete: true, scanned: 0 }));
     };
+
     let query = ScanQuery {
         partitions: Some(partition.to_string()),
         key_format,
@@ -301,6 +315,7 @@ pub(super) async fn key_history(
     let (mut plan, selection, mut decoder) = prepare(&call, &topic, &query).await?;
     let limits =
         Limits { rows: MAX_KEY_VERSIONS, time: MAX_KEY_HISTORY_TIME, ..call.console.budget.limits };
+
     let search = move || {
         let (_permit, mut versions, mut bytes, mut failure) =
             (permit, Vec::new(), 0, plan.failures.pop().map(|it| it.1));
@@ -325,6 +340,7 @@ pub(super) async fn key_history(
                 ControlFlow::Break(())
             }
         })?;
+
         let history = KeyHistory {
             versions,
             complete: reason == EndReason::Exhausted,
@@ -332,5 +348,6 @@ pub(super) async fn key_history(
         };
         failure.map_or(Ok(Json(history)), Err)
     };
+
     spawn_blocking(search).await?
 }

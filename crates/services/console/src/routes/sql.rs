@@ -24,6 +24,7 @@ pub(super) async fn forward(
     if !RESOURCES.contains(&resource.as_str()) {
         return Err(ApiError::not_found(format!("There is no /api/sql/{resource}.")));
     }
+
     let context = &call.console.context;
     let configured = context.settings().text("sql.url").filter(|url| !url.is_empty());
     let url = configured
@@ -35,6 +36,7 @@ pub(super) async fn forward(
             "There is no SQL service. Set headwater.console.sql.url.",
         )
     };
+
     let mut request = Request::builder()
         .method(method)
         .uri(format!("{}/{resource}", url.ok_or_else(absent)?))
@@ -47,8 +49,10 @@ pub(super) async fn forward(
     if call.console.is_read_only() {
         request = request.header(READ_ONLY, "true");
     }
+
     let invalid = |error| ApiError::invalid(format!("The SQL service's URL is invalid: {error}"));
     let response = context.peers().stream(request.body(body).map_err(invalid)?).await?;
+
     // Map 401 to 403, because the front end treats a 401 as the expiry of its console session.
     let status = if response.status() == StatusCode::UNAUTHORIZED {
         StatusCode::FORBIDDEN

@@ -45,6 +45,7 @@ pub(super) async fn tail(
     let filter = filter_of(query.filter.as_ref()).await?;
     let permit = call.console.budget.tail().await?;
     let plan = Plan::new(&call.kafka, &topic, &query, &filter).await?;
+
     let query =
         ScanQuery { start: None, direction: Some(Direction::Backward), latest: None, ..query };
     let tail = Tail {
@@ -57,10 +58,12 @@ pub(super) async fn tail(
         topic,
         query,
     };
+
     // Tail a currently unavailable partition from its end once it recovers. A partition that is
     // added later is read from its start.
     let unknown = plan.failures.iter().map(|(partition, _)| (*partition, i64::MAX));
     let tail = Tail { positions: unknown.chain(tail.positions).collect(), ..tail };
+
     let (sender, response) = stream::response(stream::JSON_LINES);
     tokio::spawn(async move {
         let _permit = permit;
@@ -74,6 +77,7 @@ pub(super) async fn tail(
             let _ = sender.send(Ok(line)).await;
         }
     });
+
     Ok(response)
 }
 
@@ -104,12 +108,14 @@ impl Tail {
             push_line(&mut lines, &TailEvent::PartitionError { partition, error });
         }
         self.failing = failing;
+
         plan.direction = Direction::Backward;
         for it in &mut plan.partitions {
             let next = self.positions.insert(it.source.partition, it.bounds.end).unwrap_or(0);
             (it.bounds.start, it.position) =
                 (next.clamp(it.bounds.start, it.bounds.end), it.bounds.end);
         }
+
         let mut rows = Vec::new();
         let mut refusal = None;
         let columns = self.query.columns.as_deref().unwrap_or_default();
@@ -129,8 +135,10 @@ impl Tail {
             }
             ControlFlow::Continue(())
         })?;
+
         let skipped = scan.remaining();
         rows.reverse();
+
         let is_due = self.last_sent.is_none_or(|sent| sent.elapsed() >= HEARTBEAT);
         if is_due {
             self.decoder.forget_failures();
@@ -142,6 +150,7 @@ impl Tail {
             push_line(&mut lines, &TailEvent::Rows { rows, skipped, cursor });
             self.last_sent = Some(Instant::now());
         }
+
         refusal.map_or(Ok(lines), Err)
     }
 }

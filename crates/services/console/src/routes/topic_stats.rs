@@ -65,15 +65,18 @@ impl BrokerTopicStats {
         let setting = |key: &str| self.settings.get(name)?.get(key);
         let records =
             |key| Some((offset_in(&self.ends, &key)? - offset_in(&self.starts, &key)?).max(0));
+
         let readers = self.readers.get(name).into_iter().flatten();
         let mut readers: Vec<_> =
             readers.map(|(group, lag)| Reader { group: group.clone(), lag: *lag }).collect();
         readers.sort_by_key(|reader| -reader.lag);
+
         let newest = partitions_of(topic)
             .filter_map(|key| Some(self.newest.get(&key)?.as_ref().ok()?.timestamp));
         let is_compacted =
             setting("cleanup.policy").is_some_and(|policy| policy.contains("compact"));
         let expires = setting("cleanup.policy").is_none_or(|policy| policy.contains("delete"));
+
         TopicStats {
             name: name.to_owned(),
             records: partitions_of(topic).map(records).sum(),
@@ -193,11 +196,13 @@ pub(super) async fn many(
 
 pub(super) async fn one(call: Call, Path(name): Path<String>) -> Result<Json<Topic>> {
     use AclOperation::{Alter, AlterConfigs, Delete, DescribeConfigs, Read, Write};
+
     let topic = call.kafka.topic(&name).await?;
     let (figures, tiers) = tokio::join!(
         BrokerTopicStats::of(&call, std::slice::from_ref(&topic)),
         tiers(&call, &topic)
     );
+
     let partitions =
         topic.partitions.iter().zip(partitions_of(&topic)).map(|(it, key)| Partition {
             partition: it.partition_index,

@@ -98,6 +98,7 @@ pub(super) async fn empty(
         }
         partitions.retain(|it| chosen.contains(&it.partition.0));
     }
+
     // In DeleteRecords, offset -1 means the high watermark.
     let work = async move |admin: &Admin| {
         all(admin.delete_records(partitions.into_iter().map(|it| (it, -1)).collect()).await)

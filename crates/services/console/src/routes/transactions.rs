@@ -28,10 +28,12 @@ pub(super) async fn describe(call: &Call, filter: TransactionFilter) -> Result<V
             listed.into_iter().take(MAX_TRANSACTIONS).map(|it| it.transactional_id).collect();
         Ok(admin.describe_transactions(&ids).await)
     };
+
     // Skip transactional ids that cannot be described, because one can expire between
     // ListTransactions and DescribeTransactions.
     let described =
         call.kafka.run(work).await?.into_iter().filter_map(|(id, it)| Some((id, it.ok()?)));
+
     let transactions = described.map(|(transactional_id, it)| {
         use TransactionState::{Ongoing, PrepareAbort, PrepareCommit};
         let partitions = it
@@ -51,6 +53,7 @@ pub(super) async fn describe(call: &Call, filter: TransactionFilter) -> Result<V
             partitions: partitions.collect(),
         }
     });
+
     let mut transactions: Vec<_> = transactions.collect();
     transactions
         .sort_by_cached_key(|it| (it.started.unwrap_or(i64::MAX), it.transactional_id.clone()));
@@ -77,6 +80,7 @@ pub(super) async fn abort(call: Call, Json(request): Json<AbortTransaction>) -> 
 pub(super) async fn producers(call: Call, Path(name): Path<String>) -> Result<Json<Vec<Producer>>> {
     let topic = call.kafka.topic(&name).await?;
     call.kafka.require(&topic, AclOperation::Read)?;
+
     let led: Vec<_> = topic
         .partitions
         .iter()
@@ -86,6 +90,7 @@ pub(super) async fn producers(call: Call, Path(name): Path<String>) -> Result<Js
     let mut described =
         call.kafka.run(async move |admin: &Admin| Ok(admin.describe_producers(&led).await)).await?;
     described.sort_by_key(|(key, _)| key.partition);
+
     let mut producers = BTreeMap::new();
     for (key, states) in described {
         for state in states? {
@@ -109,6 +114,7 @@ pub(super) async fn producers(call: Call, Path(name): Path<String>) -> Result<Js
             producer.open_transactions.extend((open.start_offset.0 >= 0).then_some(open));
         }
     }
+
     if !producers.is_empty() {
         let filter = TransactionFilter {
             producer_ids: producers.keys().copied().collect(),
@@ -125,6 +131,7 @@ pub(super) async fn producers(call: Call, Path(name): Path<String>) -> Result<Js
                 .and_modify(|it| it.transactional_id = Some(listed.transactional_id));
         }
     }
+
     let mut producers: Vec<_> = producers.into_values().collect();
     producers.sort_by_key(|it| std::cmp::Reverse(it.last_write));
     Ok(Json(producers))

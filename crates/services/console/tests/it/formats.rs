@@ -175,6 +175,7 @@ fn a_download_and_a_copy_restore_every_byte() {
         headers: vec![("h".to_owned(), None)],
         ..Record::default()
     }]));
+
     let download = world.get("/topics/t/download?format=jsonl&start=oldest");
     assert_eq!(download.header("content-disposition"), "attachment; filename=\"t.jsonl\"");
     assert!(
@@ -182,6 +183,7 @@ fn a_download_and_a_copy_restore_every_byte() {
         "{}",
         download.text()
     );
+
     let imported = world
         .raw(
             "POST /api/topics/imported/import",
@@ -190,9 +192,11 @@ fn a_download_and_a_copy_restore_every_byte() {
         )
         .ok();
     assert_eq!((&imported["format"], &imported["written"]), (&json!("download"), &json!(9)));
+
     let ids: Vec<_> =
         (0..9).map(|offset| json!({"partition": 0, "offset": offset.to_string()})).collect();
     world.send("POST /topics/copied/copy", json!({"source_topic": "t", "records": ids})).ok();
+
     for offset in 0..9 {
         let parts = |topic: &str| {
             let mut record = world.get(&format!("/topics/{topic}/records/0/{offset}")).ok();
@@ -204,6 +208,7 @@ fn a_download_and_a_copy_restore_every_byte() {
         );
         assert_eq!((parts("imported"), parts("copied")), (parts("t"), parts("t")));
     }
+
     world.raw("POST /api/topics/copied/import", "", b"{\"a\":1}\n{").error(400, "Line 2");
     assert_eq!(world.get("/topics/copied").ok()["stats"]["records"], 9);
     world.raw("POST /api/topics/absent/import", "", b"a").error(404, "no topic absent");

@@ -36,6 +36,7 @@ fn lag_is_in_records_and_in_time_and_markers_are_no_lag() {
     world.produce(
         [600_000, 300_000, 0].map(|age| Record::new("t", "a").with_timestamp(now_ms() - age)),
     );
+
     block_on(async {
         let mut producer = SharedProducer::builder(world.broker.bootstrap_servers())
             .build_transactional("tx")
@@ -48,6 +49,7 @@ fn lag_is_in_records_and_in_time_and_markers_are_no_lag() {
     wait_for("the marker is written", || {
         (world.get("/topics/t").ok()["stats"]["records"] == 5).then_some(())
     });
+
     commit(&world, 1);
     let summary = world.get("/groups").ok()[0].take();
     assert_eq!(
@@ -60,9 +62,11 @@ fn lag_is_in_records_and_in_time_and_markers_are_no_lag() {
         json!([{"group": ID, "lag": 4}])
     );
     assert_eq!(world.scan("t", &format!("start=group:{}", encoded(ID))).offsets(), [1, 2, 3]);
+
     commit(&world, 4);
     assert_eq!(world.get("/topics/t/groups").ok()[0]["summary"]["lag"], 0);
     assert_eq!(group(&world)["rebalances"], Value::Null);
+
     world.send(&format!("DELETE /group?id={}", encoded(ID)), Value::Null).ok();
     world.get(&format!("/group?id={}", encoded(ID))).error(404, "no group");
 }
@@ -95,6 +99,7 @@ fn a_reset_has_a_preview_and_an_undo() {
     world
         .produce((0..10).map(|n| Record::new("t", "a").with_partition(0).with_timestamp(base + n)));
     commit(&world, 6);
+
     let preview = |request: Value| {
         world.send(&format!("POST /group/reset-preview?id={}", encoded(ID)), request).ok()
     };
@@ -112,6 +117,7 @@ fn a_reset_has_a_preview_and_an_undo() {
             .map(|it| it["committed"].clone())
             .collect::<Vec<_>>()
     };
+
     for (target, reads_again, skips) in [
         (json!({"type": "start"}), 6, 0),
         (json!({"type": "end"}), 0, 4),
@@ -128,9 +134,11 @@ fn a_reset_has_a_preview_and_an_undo() {
         );
     }
     assert_eq!(committed(), ["6"]);
+
     let plan = preview(json!({"target": {"type": "start"}, "topic": "t"}));
     let undo = apply(&plan).ok();
     assert_eq!(committed(), ["0", "0"]);
+
     apply(&plan).error(409, "changed meanwhile");
     apply(&undo).ok();
     assert_eq!(committed(), ["6"]);
@@ -199,6 +207,7 @@ fn a_streams_group_has_members_and_lag_and_can_be_reset() {
         .set("group.streams.assignment.interval.ms", "0");
     let world = World::new(broker, &[]);
     world.produce((0..5).map(|_| Record::new("t", "a")));
+
     let admin = SharedAdmin::builder(world.broker.bootstrap_servers()).build().unwrap();
     let heartbeat = |member_epoch| {
         let source = Subtopology {
@@ -224,6 +233,7 @@ fn a_streams_group_has_members_and_lag_and_can_be_reset() {
             async move |admin: &Admin| admin.call(&Target::Group(ID.to_owned()), &request).await;
         block_on(admin.run(work)).unwrap().unwrap()
     };
+
     let epoch = wait_for("the member has its task", || {
         let response = heartbeat(0);
         response
@@ -231,6 +241,7 @@ fn a_streams_group_has_members_and_lag_and_can_be_reset() {
             .is_some_and(|tasks| !tasks.is_empty())
             .then_some(response.member_epoch)
     });
+
     let offsets =
         vec![(TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) }, 3.into())];
     let work =
@@ -238,6 +249,7 @@ fn a_streams_group_has_members_and_lag_and_can_be_reset() {
     block_on(admin.run(work)).unwrap().unwrap().remove(0).1.unwrap();
     assert_eq!(listed(&world), json!(["streams", 1, 2, null]));
     assert_eq!(group(&world)["partitions"][0]["member"], "m");
+
     heartbeat(-1);
     reset_undo_and_delete(&world, "streams", 5, 2);
 }

@@ -68,6 +68,7 @@ fn invalid_requests_name_their_cause() {
     ] {
         assert_eq!(world.get(&format!("/topics/t/{query}")).error(400, cause)["kind"], "invalid");
     }
+
     world.produce([Record::new("t", "a")]);
     for extreme in [i64::MIN, i64::MAX] {
         world.scan("t", &format!("start=time:{extreme}&from={extreme}&to={extreme}"));
@@ -76,6 +77,7 @@ fn invalid_requests_name_their_cause() {
         world.get(&format!("/history?range_ms={extreme}")).ok();
         world.get(&format!("/topics/t/records/0/{extreme}")).error(404, "no record");
     }
+
     let long = "x".repeat(40_000);
     for path in [
         format!("/topics/{long}/records"),

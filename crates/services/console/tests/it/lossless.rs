@@ -40,6 +40,7 @@ fn each_search_equals_a_full_scan() {
     let base = now_ms() - 1_000;
     let records = random_records(&mut Random::new(0), base);
     world.produce(records.clone());
+
     for seed in seeds(30) {
         let mut random = Random::new(seed);
         let from = base + random.below(80) as i64;
@@ -50,6 +51,7 @@ fn each_search_equals_a_full_scan() {
             ("newest", "backward", false),
             ("newest", "backward", true),
         ]);
+
         let mut expected = Vec::new();
         for partition in 0..4 {
             let log: Vec<_> = records.iter().filter(|it| it.partition == Some(partition)).collect();
@@ -63,6 +65,7 @@ fn each_search_equals_a_full_scan() {
                 expected.extend(is_match.then_some((i64::from(partition), offset as i64)));
             }
         }
+
         let filter = key.map(|key| format!("key:{}", char::from(key))).unwrap_or_default();
         let query = format!(
             "direction={direction}&latest={latest}&from={from}&to={to}&filter={filter}&limit=7"
@@ -128,6 +131,7 @@ fn csv_is_imported_and_shown_with_the_schema_of_the_topics_context() {
 #[test]
 fn an_edit_in_the_form_or_in_a_redrive_changes_only_its_field() {
     let world = World::new(TestBroker::builder().topic("t", 1).topic("dlq", 1), &[]);
+
     let event = |name| {
         json!({
             "type": "record",
@@ -152,6 +156,7 @@ fn an_edit_in_the_form_or_in_a_redrive_changes_only_its_field() {
         "syntax = 'proto3'; message Placed { string memo = 1; } message Refunded { string memo = \
          1; }",
     );
+
     // Test values: a `Debit` record, a Protobuf `Refunded` with an unknown field, and a MessagePack
     // map with an integer key and a binary value.
     let values = |memo: u8| {
@@ -165,6 +170,7 @@ fn an_edit_in_the_form_or_in_a_redrive_changes_only_its_field() {
         values(b'X')
             .map(|value| Record::new("dlq", value).with_header("__connect.errors.topic", "t")),
     );
+
     let value_at = |topic: &str, offset: usize| {
         world.get(&format!("/topics/{topic}/records/0/{offset}")).ok()["value"].take()
     };
@@ -179,6 +185,7 @@ fn an_edit_in_the_form_or_in_a_redrive_changes_only_its_field() {
         });
         world.send("POST /topics/t/records", json!({"key": {"type": "null"}, "value": input})).ok();
     }
+
     world.send("POST /topics/dlq/redrive", json!({"edits": ["value.memo=Y"]})).ok();
     for (offset, expected) in values(b'Y').iter().cycle().take(5).enumerate() {
         assert_eq!(

@@ -19,6 +19,7 @@ fn pages_in_either_direction_have_every_record_once_in_the_order_of_time() {
     for seed in seeds(2) {
         let world = World::new(TestBroker::builder().topic("t", 64), &[]);
         let mut random = Random::new(seed);
+
         let mut expected = Vec::new();
         let mut next = [0; 3];
         let base = now_ms() - 10_000;
@@ -34,12 +35,14 @@ fn pages_in_either_direction_have_every_record_once_in_the_order_of_time() {
             };
             world.produce_with(codec, (0..300).map(record).collect::<Vec<_>>());
         }
+
         let limit = 100 + random.below(400);
         assert_eq!(
             world.scan_all("t", "oldest", &format!("limit={limit}")).positions(),
             expected,
             "seed {seed}"
         );
+
         let from_time = world.scan("t", &format!("start=time:{}&limit=3", base + 401));
         assert_eq!(from_time.positions(), expected[400..403]);
         let before = format!(
@@ -47,6 +50,7 @@ fn pages_in_either_direction_have_every_record_once_in_the_order_of_time() {
             from_time.0[0]["cursor"].as_str().unwrap()
         );
         assert_eq!(world.scan("t", &before).positions(), [expected[399], expected[398]]);
+
         let range = world.scan("t", &format!("start=oldest&from={}&to={}", base + 11, base + 21));
         assert_eq!(
             (range.positions(), &range.0[0]["total"]),
@@ -56,8 +60,10 @@ fn pages_in_either_direction_have_every_record_once_in_the_order_of_time() {
             world.scan("t", "start=offset:7&partitions=2&limit=2").positions(),
             [(2, 7), (2, 8)]
         );
+
         let timeline = world.get("/topics/t/timeline?buckets=9").ok();
         assert_eq!(timeline, json!({"from": base + 1, "bucket_ms": 100, "counts": vec![100; 9]}));
+
         expected.reverse();
         let backward = world.scan_all("t", "newest", &format!("direction=backward&limit={limit}"));
         assert_eq!(backward.positions(), expected, "seed {seed}");
@@ -137,10 +143,12 @@ fn a_compacted_topic_shows_its_gaps_and_its_latest_values() {
         "min.cleanable.dirty.ratio": "0.001"
     });
     world.send("POST /topics", json!({"name": "t", "partitions": 64, "settings": settings})).ok();
+
     let old = now_ms() - 3_600_000;
     let record = |key: &str, size: usize| {
         Record::new("t", vec![b'v'; size]).with_key(key).with_partition(0).with_timestamp(old)
     };
+
     // Write more than two chunks of records just before the compaction gap, so that a backward scan
     // must shrink its fetch window after crossing the gap.
     world.produce(
@@ -154,6 +162,7 @@ fn a_compacted_topic_shows_its_gaps_and_its_latest_values() {
         (world.scan("t", "start=offset:800&limit=1").offsets() == [5_799]).then_some(())
     });
     world.produce([now(record("k1", 3)), Record { value: None, ..now(record("k2", 0)) }]);
+
     let expected: Vec<i64> = (0..800).chain(5_799..5_803).collect();
     let forward = world.scan_all("t", "oldest", "limit=500");
     let mut backward = world.scan_all("t", "newest", "direction=backward&limit=500");
@@ -165,9 +174,11 @@ fn a_compacted_topic_shows_its_gaps_and_its_latest_values() {
             [&json!({"type": "gap", "partition": 0, "first_offset": "800", "count": 4_999})]
         );
     }
+
     let latest =
         world.scan_all("t", "newest", "direction=backward&latest=true&limit=300").offsets();
     assert_eq!(latest, [5_801, 5_800, 5_799].into_iter().chain((3..800).rev()).collect::<Vec<_>>());
+
     world.get("/topics/t/records/0/900").error(404, "compacted");
     world.send("POST /topics/t/empty", json!({})).error(400, "cleanup.policy");
 }

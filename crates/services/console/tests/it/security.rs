@@ -57,6 +57,7 @@ fn only_the_page_and_the_sign_in_are_open() {
         (&world.get("/session").ok()["sign_in_required"], &world.get("/session").ok()["user"]),
         (&json!(true), &Value::Null)
     );
+
     for path in ["/topics", "/registry/subjects", "/saved", "/session/../topics"] {
         let refusal = world.get(path);
         refusal.error(401, "unauthenticated");
@@ -68,6 +69,7 @@ fn only_the_page_and_the_sign_in_are_open() {
     world
         .send("POST /session", json!({"user": "eve", "password": "a"}))
         .error(401, "invalid user name or password");
+
     sign_in(&mut world, "admin", "a");
     world.get("/topics").ok();
     assert_eq!(
@@ -78,6 +80,7 @@ fn only_the_page_and_the_sign_in_are_open() {
     world
         .raw("POST /api/topics", "Origin: http://localhost:3000\r\n", br#"{"name":"t"}"#)
         .error(403, "origin");
+
     world.send("DELETE /session", Value::Null).ok();
     world.get("/topics").error(401, "unauthenticated");
 }

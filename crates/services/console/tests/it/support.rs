@@ -108,6 +108,7 @@ impl World {
             .set("offsets.topic.num.partitions", "1")
             .set("transaction.state.log.num.partitions", "1");
         let broker = broker.start().unwrap();
+
         let mut options = Options::new(broker.bootstrap_servers())
             .set("headwater.services.listener", "127.0.0.1:0")
             .set("headwater.services.dir", directory.to_str().unwrap())
@@ -118,6 +119,7 @@ impl World {
                 .map(|(name, value)| (format!("headwater.console.{name}"), (*value).to_owned())),
         );
         adjust(&mut options);
+
         let mut world = Self {
             host: None,
             options,

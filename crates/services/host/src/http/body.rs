@@ -42,6 +42,7 @@ impl BodyReader {
         if body.size_hint().lower() > self.max_bytes as u64 {
             return Err(too_large());
         }
+
         let mut bytes = Vec::new();
         let mut reservation = Reservation::None;
         while let Some(frame) = body.frame().await {
@@ -52,6 +53,7 @@ impl BodyReader {
                 )
             };
             let Ok(data) = frame.map_err(incomplete)?.into_data() else { continue };
+
             let length = u32::try_from(data.len())
                 .ok()
                 .filter(|_| bytes.len() + data.len() <= self.max_bytes);
@@ -69,6 +71,7 @@ impl BodyReader {
             }
             bytes.extend_from_slice(&data);
         }
+
         Ok((bytes.into(), reservation))
     }
 }

@@ -87,13 +87,16 @@ async fn metrics(
     headers: HeaderMap,
 ) -> impl IntoResponse {
     const FAILED: &str = "headwater_services_task_failed";
+
     let authorization = caller.may(AclOperation::Describe, Resource::Cluster);
     let (authorized, report) =
         tokio::join!(tokio::time::timeout(AUTHORIZATION_TIMEOUT, authorization), common.report());
     let sees_all = matches!(authorized, Ok(Ok(true)));
+
     let accept = headers.get(header::ACCEPT).and_then(|accept| accept.to_str().ok());
     let format = Format::of_accept(accept.unwrap_or_default());
     let mut text = Text::new(format);
+
     text.single(
         "headwater_services_tasks",
         Kind::Gauge,
@@ -108,6 +111,7 @@ async fn metrics(
     for task in common.tasks.failed() {
         text.sample(FAILED, &[("task", &task)], true);
     }
+
     common.metrics.write(&mut text);
     reports::write_metrics(&report, sees_all, &mut text);
     if sees_all {
@@ -119,6 +123,7 @@ async fn metrics(
         "1 if this response omits the metrics that need DESCRIBE on the cluster.",
         !sees_all,
     );
+
     text.finish();
     ([(header::CONTENT_TYPE, format.content_type())], text.take())
 }

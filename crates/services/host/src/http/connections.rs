@@ -151,6 +151,7 @@ impl Server {
         let connection =
             Connection { client: stream.peer_addr()?.ip().to_canonical(), is_loopback, is_excess };
         let stream = &mut WriteTimeout::new(stream, self.idle_timeout)?;
+
         let Some(tls) = &self.tls else {
             let mut first = [0; HTTP2_PREFACE.len()];
             let peek = timeout(self.head_timeout(connection), stream.peek(&mut first));
@@ -161,6 +162,7 @@ impl Server {
                 _ => self.serve_http(stream, routes, connection).await,
             };
         };
+
         let handshake = async {
             let mut first = [0];
             if stream.peek(&mut first).await? == 1 && first != [TLS_HANDSHAKE] {
@@ -195,6 +197,7 @@ impl Server {
         // Each open response holds a clone of this flag, so its reference count shows whether the
         // connection is idle.
         let was_used = Arc::new(AtomicBool::new(false));
+
         let service = service_fn(|request: Request<Incoming>| {
             let server = Arc::clone(self);
             let routes = Arc::clone(routes);
@@ -210,6 +213,7 @@ impl Server {
                 Ok::<_, Infallible>(response.map(|body| Body::new(body.map_frame(note_use))))
             }
         });
+
         let mut served = pin!(
             http2::Builder::new(TokioExecutor::new())
                 .timer(TokioTimer::new())
@@ -218,6 +222,7 @@ impl Server {
                 .max_header_list_size(MAX_HEAD_BYTES as u32)
                 .serve_connection(TokioIo::new(stream), service)
         );
+
         let period = self.head_timeout(connection);
         while let Some(outcome) =
             self.stopping.run_until_cancelled(timeout(period, served.as_mut())).await
@@ -231,6 +236,7 @@ impl Server {
                 break;
             }
         }
+
         served.as_mut().graceful_shutdown();
         timeout(SETUP_TIMEOUT, served).await?.map_err(io::Error::other)
     }

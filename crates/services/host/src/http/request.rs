@@ -92,6 +92,7 @@ impl Handler {
         let uri = request.uri().clone();
         let accept = request.headers().get(header::ACCEPT).and_then(|accept| accept.to_str().ok());
         let (mount, prefix) = routes.find(uri.path(), accept.unwrap_or_default());
+
         let deadline = start + self.timeout;
         let outcome = async {
             let is_health = Arc::ptr_eq(mount, &routes.host) && uri.path() == HEALTH;
@@ -105,10 +106,12 @@ impl Handler {
                 None => response,
             })
         };
+
         let response = outcome.await.unwrap_or_else(HttpError::into_response);
         let mut response = render_error(mount, response).await;
         let service = mount.service.name;
         let status = response.status();
+
         let headers = response.headers_mut();
         headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
         if status == StatusCode::UNAUTHORIZED {
@@ -118,6 +121,7 @@ impl Handler {
             };
             headers.insert(header::WWW_AUTHENTICATE, HeaderValue::from_static(challenge));
         }
+
         self.common.metrics.record(service, status, start.elapsed());
         tracing::debug!(service, %method, path = uri.path(), status = status.as_u16(), "request");
         response
@@ -134,6 +138,7 @@ impl Handler {
         deadline: Instant,
     ) -> Result<(Request, Reservation), HttpError> {
         let (mut parts, body) = request.into_parts();
+
         if connection.is_excess {
             let message = "Too many connections are open (headwater.services.max.connections).";
             return Err(HttpError::new(StatusCode::SERVICE_UNAVAILABLE, message));
@@ -145,6 +150,7 @@ impl Handler {
         if is_health && self.common.authenticator.is_some() {
             return Ok((Request::from_parts(parts, Body::empty()), None));
         }
+
         let is_open = mount.service.open_paths.is_some_and(|is_open| is_open(parts.uri.path()));
         let is_small = body.size_hint().upper().is_some_and(|bytes| bytes <= MAX_OPEN_BODY_BYTES);
         let auditor =
@@ -155,6 +161,7 @@ impl Handler {
             Err(_) if is_open && is_small => {}
             Err(error) => return Err(error),
         }
+
         let media_type = guards::media_type(&parts.headers);
         guards::check_media_type(
             &parts.method,
@@ -162,10 +169,12 @@ impl Handler {
             !body.is_end_stream(),
             mount.service.media_types,
         )?;
+
         let late =
             |_| self.timed_out(StatusCode::REQUEST_TIMEOUT, "The request body did not arrive");
         let (bytes, reservation) =
             timeout_at(deadline, self.bodies.read(body)).await.map_err(late)??;
+
         // Check JSON nesting for all bodies except text and uploads, because services also parse
         // JSON sent as `application/octet-stream` or without a type.
         if !media_type.starts_with("text/") && !(mount.service.is_upload)(parts.uri.path()) {
@@ -186,6 +195,7 @@ impl Handler {
         let Some(authenticator) = &self.common.authenticator else {
             return Ok(Caller::anonymous(mount.clients.clone()));
         };
+
         let Parts { headers, extensions, .. } = parts;
         let sessions = &self.common.sessions;
         let header = headers.get(header::AUTHORIZATION);
@@ -199,11 +209,13 @@ impl Handler {
         else {
             return authenticator.authenticate(None).await;
         };
+
         let late = |_| {
             self.timed_out(StatusCode::SERVICE_UNAVAILABLE, "No broker checked the credentials")
         };
         let outcome =
             timeout_at(deadline, credentials.authenticate(&self.common)).await.map_err(late)?;
+
         let event = |outcome| Event::new(Category::Authentication, outcome, "Authenticate");
         match &outcome {
             // Audit a successful authentication only without a session, because a session was
@@ -219,6 +231,7 @@ impl Handler {
             }
             _ => {}
         }
+
         let (caller, authorization) = outcome?;
         headers.insert(header::AUTHORIZATION, authorization);
         extensions.insert(credentials);
@@ -238,6 +251,7 @@ impl Handler {
             let message = "Too many requests are in progress (headwater.services.max.connections).";
             HttpError::new(StatusCode::SERVICE_UNAVAILABLE, message)
         })?;
+
         let caller = request.extensions().get::<Caller>();
         let audited = caller.and_then(|caller| AuditedRequest::begin(&request, caller.name()));
         let response = mount.router.clone().oneshot(request);
@@ -249,6 +263,7 @@ impl Handler {
             }
             outcome
         });
+
         // Apply the deadline outside the handler's task too, so that it holds even if the handler
         // never yields.
         match timeout_at(deadline, task).await {

@@ -159,10 +159,12 @@ impl Grant {
         if !is_due() {
             return;
         }
+
         let mut refresh_token = Arc::clone(&self.refresh_token).lock_owned().await;
         if !is_due() {
             return;
         }
+
         // The refresh runs in its own task, so that a cancelled request does not lose the new
         // refresh token.
         let grant = Arc::clone(self);
@@ -183,6 +185,7 @@ impl Grant {
                 }
             }
         });
+
         // Ignore a join error of the token refresh task, which occurs only at shutdown.
         let _ = task.await;
     }

@@ -145,6 +145,7 @@ impl Provider {
             .header(header::ACCEPT, "application/json")
             .header(header::USER_AGENT, "headwater");
         let request = request.body(Bytes::from(body)).map_err(|error| failed(purpose, error))?;
+
         let response = self.http.stream(request).await.map_err(|error| failed(purpose, error))?;
         let status = response.status();
         let body =
@@ -152,10 +153,12 @@ impl Provider {
         let body = body
             .map_err(|error| failed(purpose, error))?
             .map_err(|error| failed(purpose, error))?;
+
         if status.is_success() {
             return serde_json::from_slice(&body)
                 .map_err(|_| failed(purpose, "the response is not the expected JSON"));
         }
+
         // Report only the OAuth error code, because the error description can echo the request.
         match serde_json::from_slice::<Value>(&body).unwrap_or_default()["error"].as_str() {
             Some(code) if matches!(status.as_u16(), 400 | 401 | 403) => Err(unauthorized(format!(

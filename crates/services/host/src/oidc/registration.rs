@@ -40,6 +40,7 @@ impl Registration {
                  --secure`."
             )));
         }
+
         let required = |name: &str| {
             optional(name)
                 .ok_or_else(|| StartError::config(format!("Single sign-on needs {PREFIX}{name}.")))
@@ -54,6 +55,7 @@ impl Registration {
                 ))),
             }
         };
+
         let (console_url, console_host) = url("console.url")?;
         let scopes = settings.list("oidc.scopes").iter().flat_map(|it| it.split_whitespace());
         Ok(Some(Self {

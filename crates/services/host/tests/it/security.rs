@@ -38,6 +38,7 @@ fn secured() -> (TestBroker, Options) {
         .set("super.users", "User:admin;User:ANONYMOUS")
         .start()
         .unwrap();
+
     let mut options = options(broker.bootstrap_servers());
     let login = format!("{PLAIN};");
     options.client.extend(properties([
@@ -45,6 +46,7 @@ fn secured() -> (TestBroker, Options) {
         ("sasl.mechanism", "PLAIN"),
         ("sasl.jaas.config", &login),
     ]));
+
     let acl = AclCreation {
         resource_type: 2,
         resource_name: "orders".to_owned(),
@@ -62,6 +64,7 @@ fn secured() -> (TestBroker, Options) {
         Ok::<_, Error>(())
     })
     .unwrap();
+
     (broker, options)
 }
 
@@ -83,12 +86,14 @@ fn the_broker_checks_credentials_and_its_acls_decide() {
     let (_broker, options) = secured();
     let host = Host::open(&[&ECHO], &options).unwrap();
     let get = |path: &str, header: &str| send(host.url(), &format!("GET {path}"), &[header], "");
+
     for path in ["/", "/metrics", "/echo/me", "/subjects/a", "/missing"] {
         let reply = get_from(&host, path);
         reply.assert(401, "Authentication is required");
         assert!(reply.head.contains("www-authenticate: Basic"), "{reply:?}");
     }
     get_from(&host, "/health").assert(200, "healthy");
+
     let (alice, admin) = (basic("alice:a:b"), basic("admin:root"));
     for header in [&alice, &bearer(4_102_444_800)] {
         assert_eq!(get("/echo/me", header).body, "alice");
@@ -99,6 +104,7 @@ fn the_broker_checks_credentials_and_its_acls_decide() {
     }
     get("/echo/write/bills", &admin).assert(200, "");
     get("/echo/alter", &admin).assert(200, "");
+
     for wrong in [
         basic("alice:root"),
         basic("admin:"),

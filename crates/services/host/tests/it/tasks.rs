@@ -97,22 +97,26 @@ fn stored_work_resumes_only_if_its_topic_exists() {
         };
         Router::new().route("/topics", get(topics))
     });
+
     let broker = TestBroker::builder().topic("present", 1).start().unwrap();
     let parent = headwater_testkit::TempDir::new("host");
     let directory = parent.join("data.services");
     let options = options(broker.bootstrap_servers())
         .set("headwater.services.dir", directory.to_str().unwrap());
     let host = Host::open(&[&STORED], &options).unwrap();
+
     wait_until("all tasks ended", || {
         get_from(&host, "/metrics").body.contains("headwater_services_tasks 0")
     });
     get_from(&host, "/health").assert(200, "healthy");
     assert_eq!(get_from(&host, "/stored/topics").body, "1");
+
     let resumed = RESUMED.lock().unwrap();
     assert!(
         resumed.len() == 1 && resumed[0].is_dir() && resumed[0].ends_with("stored"),
         "{resumed:?}"
     );
+
     headwater_host::delete_state(&directory).unwrap();
     assert!(!directory.exists());
 }

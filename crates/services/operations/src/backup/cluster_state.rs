@@ -138,6 +138,7 @@ pub(crate) async fn restore_group_settings(
                 .into_iter()
                 .try_for_each(|(_, outcome)| outcome)
         };
+
         let mut missing = Vec::new();
         for (name, value) in saved {
             match present.get(name) {
@@ -147,6 +148,7 @@ pub(crate) async fn restore_group_settings(
                 Some(_) => {}
             }
         }
+
         if missing.is_empty() || alter(missing.clone()).await.is_ok() {
             continue;
         }
@@ -158,6 +160,7 @@ pub(crate) async fn restore_group_settings(
             }
         }
     }
+
     Ok(omissions)
 }
 
@@ -172,6 +175,7 @@ pub(crate) async fn restore_quotas(admin: &Admin, quotas: &[Quota]) -> Result<Ve
             quota.values.iter().map(|(name, value)| (name.clone(), Some(*value))).collect(),
         )
     };
+
     let mut omissions = Vec::new();
     for quotas in quotas.chunks(ENTRIES_PER_REQUEST) {
         for (entity, outcome) in

@@ -119,11 +119,13 @@ impl Run<'_> {
         waiting.retain(|job| !job.offsets.is_empty());
         let total: u64 = waiting.iter().map(Job::remaining).sum();
         let mut done = 0;
+
         let Self { runtime, admin, .. } = *self;
         let fetch = async |job: Job, topic_id| {
             let log = PartitionLog { runtime, admin, name: &job.name, topic_id };
             (log.fetch(job.offsets.start, job.last_epoch, isolation).await, job)
         };
+
         let mut active = FuturesUnordered::new();
         loop {
             while active.len() < PARTITIONS_AT_ONCE
@@ -132,6 +134,7 @@ impl Run<'_> {
                 let topic_id = self.partitions[&job.name];
                 active.push(fetch(job, topic_id));
             }
+
             let Some((fetched, mut job)) = active.next().await else { return Ok(()) };
             let before = job.remaining();
             let outcome = match fetched {
@@ -148,6 +151,7 @@ impl Run<'_> {
                     job.offsets.end = job.offsets.start;
                 }
             }
+
             done += before - job.remaining();
             observer.progress("offsets", done, total);
             if job.offsets.is_empty() {
@@ -155,6 +159,7 @@ impl Run<'_> {
             } else {
                 waiting.push(job);
             }
+
             let now_ms = runtime.now().as_millis();
             if now_ms > self.saved_at_ms + SAVE_INTERVAL_MS {
                 self.directory.save_progress(&self.manifest)?;

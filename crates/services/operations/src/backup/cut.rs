@@ -118,6 +118,7 @@ impl Search<'_> {
             self.list_offsets(self.partitions.clone(), IsolationLevel::ReadCommitted).await;
         let mut transactions = self.all_transactions().await;
         let mut groups = self.all_groups().await;
+
         let deadline = self.runtime.now() + SEARCH_TIMEOUT;
         let mut active_ids = BTreeSet::new();
         let mut active_groups = BTreeSet::new();
@@ -133,11 +134,13 @@ impl Search<'_> {
                      commits for a user with ALTER on the cluster."
                 ));
             }
+
             let Some(mut cut) = self.attempt(&active_ids, &active_groups).await else {
                 pause.begin_if_due().await;
                 self.runtime.sleep(RETRY_INTERVAL).await;
                 continue;
             };
+
             // Re-read all transactions to find producers that were not known to be active. If the
             // backup has paused transaction commits, the pause is still in effect, so those
             // producers cannot commit before this read.
@@ -158,6 +161,7 @@ impl Search<'_> {
                     continue;
                 }
             }
+
             pause.end().await;
             groups.append(&mut cut.groups);
             let stable_offsets = std::mem::take(&mut self.stable_offsets);
@@ -272,9 +276,11 @@ impl Search<'_> {
                 }
             }
         }
+
         if last_writes.is_empty() || self.doubt.is_some() {
             return Transactions::new();
         }
+
         let mut listed =
             self.admin.list_transactions(&TransactionFilter::default()).await.unwrap_or_else(
                 |error| {
@@ -283,6 +289,7 @@ impl Search<'_> {
                 },
             );
         listed.retain(|it| last_writes.remove(&it.producer_id).is_some());
+
         let idle_before_ms = self.runtime.wall_clock_ms() - IDLE_PRODUCER_MS;
         if let Some((id, _)) = last_writes.iter().find(|(_, last_ms)| **last_ms > idle_before_ms) {
             self.doubt.get_or_insert(format!(

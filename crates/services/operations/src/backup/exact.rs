@@ -43,6 +43,7 @@ impl ExactRestore<'_> {
     ) -> Result<Replayed> {
         let marks = Vec::from_iter(topics.iter().map(|topic| (topic.name.clone(), topic.uuid())));
         exact::mark(self.runtime, self.admin, &marks).await?;
+
         let total = topics.iter().map(|topic| topic.records()).sum();
         let records = Cell::new(0);
         let observer = RefCell::new(observer);
@@ -50,6 +51,7 @@ impl ExactRestore<'_> {
             records.set(records.get() + count);
             observer.borrow_mut().progress("records", records.get(), total);
         };
+
         // Read and hash backup files on a thread pool, so that appends to other partitions continue
         // meanwhile.
         let readers = self.runtime.io_pool("restore", PARTITIONS_AT_ONCE, PARTITIONS_AT_ONCE);
@@ -58,6 +60,7 @@ impl ExactRestore<'_> {
         let open = async |directory: PathBuf, file: RecordFile| {
             readers.run(move || RecordReader::open(&directory, &file)).await
         };
+
         let partitions = topics
             .iter()
             .flat_map(|topic| (0..topic.partitions.len()).map(move |index| (*topic, index)));
@@ -74,6 +77,7 @@ impl ExactRestore<'_> {
         });
         let extents: BTreeMap<_, _> =
             fills.buffer_unordered(PARTITIONS_AT_ONCE).try_collect().await?;
+
         let mut replayed = Replayed { records: records.get(), ..Replayed::default() };
         for topic in topics {
             let mut ends = Vec::new();
@@ -92,6 +96,7 @@ impl ExactRestore<'_> {
                 exact::origins(&topic.settings).of_copy(topic.uuid(), &ends),
             ));
         }
+
         Ok(replayed)
     }
 
@@ -109,6 +114,7 @@ impl ExactRestore<'_> {
         if present > 0 {
             check_present(log, directory, stored, present).await?;
         }
+
         // Start at the oldest backed-up record. It may precede the saved log start offset, because
         // a backup keeps records that retention has since deleted.
         let start =
@@ -116,6 +122,7 @@ impl ExactRestore<'_> {
         let mut end = stored.next_offset.unwrap_or(start).max(start);
         let mut buffer = CopyBuffer::starting_at(present);
         buffer.skip_to(start);
+
         'files: for file in stored.all_files() {
             let mut reader = open(directory.to_owned(), file.clone()).await?;
             while let Some(copied) = reader.copy_batch(&mut buffer, self.until_ms)? {
@@ -130,9 +137,11 @@ impl ExactRestore<'_> {
                 }
             }
         }
+
         if present > end {
             return Err(foreign_records(log.name));
         }
+
         buffer.skip_to(end);
         log.append_copied(&mut buffer).await?;
         if start > 0 {

@@ -75,6 +75,7 @@ impl Selection {
         let is_partial = !options.topics.is_empty();
         let selected =
             BTreeMap::from_iter(topics.iter().map(|topic| (&topic.name, topic.selector())));
+
         let mut notes = Vec::new();
         for topic in &manifest.topics {
             let kind = match selected.get(&topic.name) {
@@ -89,6 +90,7 @@ impl Selection {
                 topic.selector()
             ));
         }
+
         if topics.is_empty() && !notes.is_empty() {
             return Err(Error::Refused(format!(
                 "The backup has only deleted topics.\n{}",
@@ -100,6 +102,7 @@ impl Selection {
                 topics.iter().filter_map(|topic| point_in_time_note(manifest, topic, until_ms)),
             );
         }
+
         Ok(Self {
             topics: topics.into_iter().cloned().collect(),
             is_partial,
@@ -168,6 +171,7 @@ impl Selection {
 
     pub(super) fn plan(&self, manifest: &Manifest, brokers: usize) -> RestorePlan {
         let mut notes = self.notes.clone();
+
         let thinner =
             self.topics.iter().filter(|topic| topic.replication_factor > brokers).count() as u64;
         if thinner > 0 {
@@ -182,11 +186,13 @@ impl Selection {
                 .iter()
                 .map(|name| format!("An earlier run has completed {name}, so it is not changed.")),
         );
+
         // A backup in format version 1 has no `last_seen_ms`. Tell the user which data that format
         // does not include.
         if manifest.topics.iter().all(|it| it.last_seen_ms == 0) {
             notes.push(OMITTED_BY_FORMAT_1.to_owned());
         }
+
         let older = self.topics.iter().filter(|it| {
             it.missing_since_ms.is_none() && (1..manifest.time_ms).contains(&it.last_seen_ms)
         });
@@ -198,6 +204,7 @@ impl Selection {
                 older.join(", ")
             ));
         }
+
         notes.extend(self.topics.iter().flat_map(Topic::gaps));
         notes.extend(
             self.renumbering_cause
@@ -215,6 +222,7 @@ impl Selection {
                 .iter()
                 .map(|failure| format!("The last run of the backup reported: {failure}")),
         );
+
         let row = |topic: &Topic| TopicRestore {
             name: topic.name.clone(),
             partitions: topic.partitions.len(),
@@ -291,12 +299,14 @@ fn select<'a>(manifest: &'a Manifest, options: &RestoreOptions) -> Result<Vec<&'
             chosen.insert(&topic.name, topic);
         }
     }
+
     if options.topics.is_empty() {
         return Ok(chosen
             .into_values()
             .filter(|topic| topic.missing_since_ms.is_none_or(|ms| until_ms < ms))
             .collect());
     }
+
     let mut named = BTreeMap::new();
     for name in &options.topics {
         let topic = chosen
@@ -355,6 +365,7 @@ mod tests {
                 ..Topic::default()
             }
         };
+
         let topics = vec![
             topic("a", "old", 10, Some(300)),
             topic("b", "gone", 10, Some(300)),
@@ -373,6 +384,7 @@ mod tests {
                 .map(|it| it.id.as_str())
                 .collect::<Vec<_>>()
         };
+
         assert_eq!(ids(&[], None), ["new"]);
         assert_eq!(ids(&[], Some(250)), ["new", "gone"]);
         assert_eq!(ids(&[], Some(150)), ["old", "gone"]);

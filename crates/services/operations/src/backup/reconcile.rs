@@ -21,9 +21,11 @@ impl Run<'_> {
         for (name, start) in self.list_offsets(OffsetSpec::Earliest).await {
             self.stored(&name).start_offset = start;
         }
+
         // Check whether the cluster's logs were truncated before repairing damaged backup files.
         // The check needs the leader epoch of the last backed-up record, which a repair discards.
         self.follow_truncations().await?;
+
         for name in Vec::from_iter(self.partitions.keys().cloned()) {
             let directory = self.directory_of(&name)?;
             let stored = self.stored(&name);
@@ -39,6 +41,7 @@ impl Run<'_> {
                      incomplete."
                 ));
             }
+
             if self.stored(&name).may_lack_tombstones {
                 self.keep_version(&name.topic);
                 let stored = self.stored(&name);
@@ -58,6 +61,7 @@ impl Run<'_> {
                 ));
             }
         }
+
         Ok(())
     }
 
@@ -73,9 +77,11 @@ impl Run<'_> {
                 (name, LogPosition { topic_id, offset, leader_epoch })
             }));
         }
+
         if positions.is_empty() {
             return Ok(());
         }
+
         let consumer = consumer(self.runtime, self.client)?;
         for (name, check) in consumer.check_positions(positions).await {
             match check {
@@ -171,6 +177,7 @@ impl Run<'_> {
             let tombstone_lifetime_ms = self.topic(&name).tombstone_lifetime_ms();
             let now_ms = self.runtime.wall_clock_ms();
             let stored = self.stored(&name);
+
             let verified = Verified {
                 offset: stored.next_offset.unwrap_or(stored.start_offset),
                 time_ms,
@@ -184,10 +191,12 @@ impl Run<'_> {
                 previous.tombstone_lifetime_ms.into_iter().chain(tombstone_lifetime_ms).min();
             let may_have_expired = has_earlier_records
                 && lifetime_ms.is_some_and(|ms| now_ms - previous.time_ms >= ms);
+
             // Compaction can have removed a record that the backup needs only if newer records were
             // written after the backup's end offset.
             let may_be_replaced = lifetime_ms.is_some() && end_now > stored.end_offset;
             let copied = previous.offset.max(stored.start_offset)..stored.end_offset;
+
             if may_have_expired || may_be_replaced {
                 match self.scan(&name).is_contiguous(copied).await {
                     Ok(true) => {}
@@ -208,6 +217,7 @@ impl Run<'_> {
             }
             self.stored(&name).verified = Some(verified);
         }
+
         doubts
     }
 

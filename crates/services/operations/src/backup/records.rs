@@ -119,6 +119,7 @@ impl RecordWriter {
         let mut bytes = Vec::new();
         write_without_producer(batch, offsets, &mut bytes).map_err(invalid)?;
         let Ok(batch) = BatchView::parse(&bytes) else { return Ok(None) };
+
         let is_packed = batch.codec() == Some(Codec::None)
             && batch.timestamp_type() == TimestampType::CreateTime;
         let mut decoder = Decoder::default();
@@ -127,6 +128,7 @@ impl RecordWriter {
         } else {
             Vec::new()
         };
+
         let file = match &mut self.file {
             Some(file) => file,
             None => {
@@ -140,6 +142,7 @@ impl RecordWriter {
                 self.file.insert(OpenFile::create(&self.directory, entry)?)
             }
         };
+
         if is_packed {
             records.iter().try_for_each(|record| file.write(&self.packer.push(record)))?;
         } else {
@@ -236,6 +239,7 @@ impl RecordReader {
         let Some(batch) = advance(&self.path, &self.bytes, &mut self.position)? else {
             return Ok(None);
         };
+
         let invalid = |error| damaged(&self.path, error);
         let is_packed =
             batch.codec() == Some(PACKING.codec) && batch.leader_epoch == LeaderEpoch::NONE;
@@ -248,6 +252,7 @@ impl RecordReader {
                 is_last: false,
             }));
         }
+
         let mut records = self.decoder.records(&batch).map_err(invalid)?;
         let later = records
             .iter()
@@ -255,6 +260,7 @@ impl RecordReader {
             .map(|it| it.offset.0);
         let end_offset = later.unwrap_or(end_offset.min(self.end_offset));
         records.retain(|record| record.offset.0 < end_offset);
+
         if is_packed {
             let mut batcher = Batcher {
                 compression: Compression::of(self.unpacked_codec),
@@ -271,6 +277,7 @@ impl RecordReader {
         } else {
             buffer.push(&batch, end_offset).map_err(invalid)?;
         }
+
         Ok(Some(CopiedBatch {
             records: records.len() as u64,
             end_offset,

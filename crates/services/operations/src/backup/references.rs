@@ -111,6 +111,7 @@ impl<'a> References<'a> {
         else {
             return Ok(Vec::new());
         };
+
         let mut copy = LedgerCopy::default();
         for (index, stored) in ledger.partitions.iter().enumerate() {
             for file in stored.all_files() {
@@ -125,6 +126,7 @@ impl<'a> References<'a> {
                 )?;
             }
         }
+
         let mut records = Vec::new();
         for topic in self.topics {
             let mut letters = Vec::new();

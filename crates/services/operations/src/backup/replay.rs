@@ -128,6 +128,7 @@ impl<'a> Replayer<'a> {
                     groups,
                     translated: Vec::new(),
                 };
+
                 let before = replayed.records;
                 let mut progress = |count| observer.progress("records", before + count, total);
                 self.replay_partition(
@@ -137,12 +138,14 @@ impl<'a> Replayer<'a> {
                     &mut progress,
                 )
                 .await?;
+
                 // Fail if the target has more records than the backup. The topic that tracks resent
                 // dead letters is exempt, because an interrupted restore may have appended
                 // translated entries to it.
                 if cursor.next < target.end && topic.name != LEDGER_TOPIC {
                     return Err(foreign_records(&cursor.name));
                 }
+
                 cursor.pass(i64::MAX);
                 replayed.records += (cursor.next - target.base).cast_unsigned();
                 replayed.renumbered.extend(cursor.is_renumbered.then(|| topic.name.clone()));
@@ -151,6 +154,7 @@ impl<'a> Replayer<'a> {
                 }
             }
         }
+
         self.await_deliveries(0).await
     }
 
@@ -195,6 +199,7 @@ impl<'a> Replayer<'a> {
         cursor: &mut Cursor,
     ) -> Result<ControlFlow<()>> {
         let count = records.iter().take_while(|record| record.timestamp <= self.until_ms).count();
+
         let mut missing = Vec::new();
         for record in &records[..count] {
             cursor.pass(record.offset.0);
@@ -206,6 +211,7 @@ impl<'a> Replayer<'a> {
                 missing.push((record, self.references.origin(record)?));
             }
         }
+
         if !missing.is_empty() {
             let topic = cursor.name.topic.as_str();
             let partition = Some(cursor.name.partition.0);
@@ -223,10 +229,12 @@ impl<'a> Replayer<'a> {
                     timestamp,
                 }
             });
+
             let delivery = self.producer.enqueue_all(&sent.collect::<Vec<_>>()).await?;
             self.in_flight.push_back((cursor.name.clone(), cursor.next - 1, delivery));
             self.await_deliveries(BATCHES_IN_FLIGHT).await?;
         }
+
         Ok(if count < records.len() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
     }
 

@@ -146,6 +146,7 @@ impl<'a> Restore<'a> {
         let groups = selection
             .is_partial
             .then(|| replayed.commits.keys().map(|group| group.id.clone()).collect());
+
         // Commit group offsets before restoring topic settings, which may enable compaction. If the
         // commit fails because a group has members, a rerun compares the restored records with the
         // backup, so they must not have been compacted.
@@ -153,6 +154,7 @@ impl<'a> Restore<'a> {
         omissions.extend(
             settings::restore(admin, &Vec::from_iter(selection.unfinished().cloned())).await?,
         );
+
         // Restore group settings after topic settings, because a group's dead-letter topic must
         // already accept dead letters.
         omissions
@@ -161,6 +163,7 @@ impl<'a> Restore<'a> {
         if !selection.is_partial {
             omissions.extend(cluster_state::restore_quotas(admin, &manifest.quotas).await?);
         }
+
         // Restore the ACLs, and only then delete the group offsets that mark the restore as
         // unfinished, so that a failed restore can be resumed. The restored ACLs may deny this user
         // that deletion.
@@ -171,6 +174,7 @@ impl<'a> Restore<'a> {
                  not deleted: {error}"
             ));
         }
+
         omissions.extend(selection.renumbering_cause.is_none().then(|| REUSED_OFFSETS.to_owned()));
         omissions.extend(renumbering_note(&replayed.renumbered));
         if topics.iter().any(|topic| SERVICE_TOPICS.contains(&topic.name.as_str())) {
@@ -180,6 +184,7 @@ impl<'a> Restore<'a> {
                     .to_owned(),
             );
         }
+
         plan.restored_records = Some(replayed.records);
         Ok(())
     }
@@ -198,6 +203,7 @@ impl<'a> Restore<'a> {
         if let Some(obstacle) = exact::obstacle(&self.admin, &names).await? {
             return Ok(Some(obstacle));
         }
+
         let settings =
             TopicSettings::of_readable(&self.admin, &names, Some(&[TopicOrigins::SETTING])).await?;
         let is_copy = |it: &&Topic| {
@@ -206,6 +212,7 @@ impl<'a> Restore<'a> {
                 .is_some_and(|own| exact::origins(&own.values).nearest() == Some(it.uuid()))
         };
         let copies = BTreeSet::from_iter(topics.iter().filter(is_copy).map(|it| &it.name));
+
         // Skip the check that all brokers are running if an earlier run of this restore already
         // marked topics as offset-preserving copies. That run checked all brokers, and the resumed
         // restore must preserve offsets too.
@@ -215,10 +222,12 @@ impl<'a> Restore<'a> {
         {
             return Ok(Some(cause));
         }
+
         let partitions = names.iter().flat_map(|name| {
             partitions_of(name, existing.get(name).map_or(0, |it| it.partitions.len()))
         });
         let targets = self.targets(topics, &Vec::from_iter(partitions)).await?;
+
         // A partition was filled by an earlier run of this restore if it was empty when the restore
         // began and has records now.
         let is_filled =
@@ -230,6 +239,7 @@ impl<'a> Restore<'a> {
                 selection.promoted.insert(topic.name.clone());
             }
         }
+
         let used = targets
             .iter()
             .find(|(name, it)| it.base > 0 || (it.end > 0 && !copies.contains(&name.topic)));
@@ -252,6 +262,7 @@ impl<'a> Restore<'a> {
         let until_ms = self.options.until_ms.unwrap_or(i64::MAX);
         let new_ids = self.new_ids(topics).await?;
         let is_exact = selection.renumbering_cause.is_none();
+
         // Never restore the topic that tracks redriven dead letters as an exact copy, because its
         // record keys contain topic ids that must be replaced with the new ones.
         let (copies, renumbered): (Vec<_>, _) =
@@ -259,9 +270,11 @@ impl<'a> Restore<'a> {
         let mut replayed = ExactRestore { runtime, admin, directory, new_ids: &new_ids, until_ms }
             .run(&copies, observer)
             .await?;
+
         let references = References::new(directory, topics, targets, new_ids, until_ms, is_exact);
         let mut replayer = Replayer::new(runtime, self.client, directory, references, until_ms)?;
         replayer.replay(&renumbered, targets, &mut replayed, observer).await?;
+
         let ledger = self.ledger_records(&mut replayer.references).await.unwrap_or_else(|error| {
             omissions.push(format!(
                 "`redrive` may send dead letters again that it has sent before: {error}"
@@ -361,12 +374,14 @@ impl<'a> Restore<'a> {
         if partitions.is_empty() {
             return Ok(targets);
         }
+
         let starts =
             offsets(&self.admin, partitions, OffsetSpec::Earliest, IsolationLevel::ReadUncommitted)
                 .await?;
         let ends =
             offsets(&self.admin, partitions, OffsetSpec::Latest, IsolationLevel::ReadUncommitted)
                 .await?;
+
         let own = BTreeMap::from_iter(
             topics.iter().map(|topic| (&topic.name, self.mark(&topic.selector()))),
         );
@@ -384,6 +399,7 @@ impl<'a> Restore<'a> {
             };
             targets.insert(name, Target { base, end });
         }
+
         Ok(targets)
     }
 
@@ -412,6 +428,7 @@ impl<'a> Restore<'a> {
                 all(self.admin.create_topics(vec![topic], false).await?)?;
                 continue;
             };
+
             if present.partitions.len() < row.partitions {
                 let more =
                     NewPartitions { topic: row.name.clone(), total: count, assignments: None };
@@ -419,12 +436,14 @@ impl<'a> Restore<'a> {
             }
             settings::replace(&self.admin, &row.name, WHILE_FILLED).await?;
         }
+
         let partitions: Vec<_> =
             topics.iter().flat_map(|it| partitions_of(&it.name, it.partitions.len())).collect();
         let targets = self.targets(topics, &partitions).await?;
         for topic in selection.unfinished() {
             settings::enable_tiering(&self.admin, topic).await?;
         }
+
         let mut marks = Vec::new();
         for topic in topics {
             for name in partitions_of(&topic.name, topic.partitions.len()) {

@@ -55,6 +55,7 @@ pub async fn backup(
 ) -> Result<BackupReport> {
     let admin = Admin::from_properties(runtime, client)?;
     let cluster_id = admin.describe_cluster(false).await?.cluster_id;
+
     let directory = BackupDirectory::for_writing(root)?;
     let mut manifest = directory
         .latest()?
@@ -67,6 +68,7 @@ pub async fn backup(
             manifest.cluster_id
         )));
     }
+
     manifest.time_ms = runtime.wall_clock_ms();
     let mut run = Run {
         runtime,
@@ -84,6 +86,7 @@ pub async fn backup(
         added_records: 0,
         saved_at_ms: runtime.now().as_millis(),
     };
+
     let mut earlier_files = BTreeSet::new();
     for round in 1..=MAX_ROUNDS {
         earlier_files.extend(directory.files(&run.manifest.topics)?.into_keys());
@@ -97,12 +100,14 @@ pub async fn backup(
                 root.display()
             ));
         }
+
         let doubts = run.round(&listing, &mut earlier_files, observer).await?;
         if doubts.is_empty() {
             break;
         }
         run.failures.extend(doubts);
     }
+
     let unread = cluster_state::save(&admin, &mut run.manifest).await;
     // Unreadable cluster state fails only a full backup. A user who backs up selected topics may
     // lack cluster permissions.
@@ -111,6 +116,7 @@ pub async fn backup(
     } else {
         run.notes.extend(unread)
     }
+
     admin.close();
     run.commit(earlier_files)
 }
@@ -181,6 +187,7 @@ impl Run<'_> {
     ) -> Result<Vec<String>> {
         self.reconcile().await?;
         self.find_unreadable().await;
+
         let time_ms = self.runtime.wall_clock_ms();
         let cut = cut::take(
             self.runtime,
@@ -191,11 +198,13 @@ impl Run<'_> {
         .await;
         self.partitions.retain(|name, _| cut.end_offsets.contains_key(name));
         let has_all_partitions = self.list_topics().await?.has_same_partitions(listing);
+
         self.store_group_offsets(&cut);
         let with_tails = self.partitions_with_tails();
         self.copy(&cut, observer).await?;
         earlier_files.extend(self.directory.files(&self.manifest.topics)?.into_keys());
         self.roll_back_failed(with_tails);
+
         let mut doubts = self.check_compaction(time_ms).await;
         doubts.extend(self.check_purges());
         if !has_all_partitions {
@@ -264,6 +273,7 @@ impl Run<'_> {
             new_records: self.added_records.max(0).cast_unsigned(),
             ..BackupReport::default()
         };
+
         for (path, (partition, file)) in self.directory.files(&self.manifest.topics)? {
             earlier_files.remove(&path);
             if let Err(error) = check_length(&partition, file) {
@@ -274,6 +284,7 @@ impl Run<'_> {
             report.records += file.records;
             report.bytes += file.bytes;
         }
+
         for name in std::mem::take(&mut self.partitions).keys() {
             let stored = self.stored(name);
             if let Some(offset) = stored.next_offset.filter(|_| !stored.tail.is_empty()) {
@@ -283,11 +294,14 @@ impl Run<'_> {
                 ));
             }
         }
+
         report.notes = self.notes.into_iter().collect();
         report.losses =
             std::mem::take(&mut self.manifest.unreported).union(&self.failures).cloned().collect();
+
         self.manifest.failures = self.failures;
         self.directory.commit(&self.manifest)?;
+
         for path in earlier_files {
             match std::fs::remove_file(&path) {
                 Err(error) if error.kind() == ErrorKind::NotFound => {}

@@ -54,9 +54,11 @@ pub(crate) async fn restore(admin: &Admin, topics: &[Topic]) -> Result<Vec<Strin
             .filter(|(name, _)| !is_copy_setting(name))
             .chain(inherited)
             .map(|(name, value)| (name.as_str(), value.as_str()));
+
         if replace(admin, &topic.name, saved.clone()).await.is_ok() {
             continue;
         }
+
         // Validate each setting separately to find the rejected ones. For example, Apache Kafka
         // rejects Headwater-specific settings.
         let mut accepted = Vec::new();
@@ -78,6 +80,7 @@ pub(crate) async fn restore(admin: &Admin, topics: &[Topic]) -> Result<Vec<Strin
         }
         replace(admin, &topic.name, accepted).await?;
     }
+
     Ok(omissions)
 }
 
@@ -130,11 +133,13 @@ pub(crate) async fn replace<'s>(
         .await?
         .remove(topic)
         .unwrap_or_default();
+
     let enables_tiering = |it: &AlterConfig| {
         it.name == REMOTE_STORAGE
             && it.value.as_ref().is_some_and(|it| it.eq_ignore_ascii_case("true"))
     };
     let keeps_tiering = present.is_tiered() && !changes.iter().any(enables_tiering);
+
     // Also delete the temporary restore settings that the broker did not report, because its
     // metadata may be stale.
     for name in present.overridden.into_iter().chain(WHILE_FILLED.map(|(name, _)| name.to_owned()))
@@ -148,6 +153,7 @@ pub(crate) async fn replace<'s>(
             !it.name.starts_with("remote.") && !it.name.starts_with("local.retention.")
         });
     }
+
     let resource = ConfigResource::new(ResourceType::Topic, topic);
     match admin.incremental_alter_configs(vec![(resource, changes)], false).await.pop() {
         Some((_, Err(error))) => Err(Error::about(format!("the settings of {topic}"), &error)),

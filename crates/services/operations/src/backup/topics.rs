@@ -101,12 +101,14 @@ async fn add_protected(admin: &Admin, names: &mut BTreeSet<String>) -> Result<Ve
             )]);
         }
     };
+
     let mut messages = Vec::new();
     for entry in entries {
         let Some(prefix) = entry.strip_suffix('*') else {
             names.insert(entry);
             continue;
         };
+
         // Test for DESCRIBE permission on the protected prefix by describing it as a topic name: a
         // prefixed ACL that matches it also matches every topic with that prefix.
         let described = admin.describe_topics(&[prefix.to_owned()]).await?;
@@ -145,6 +147,7 @@ impl Run<'_> {
                 "There is no topic {name} that can be backed up. `headwater topics` lists them."
             )));
         }
+
         let listed = names.clone();
         // Also describe previously backed-up topics by name. A listing omits unauthorized topics,
         // which would then appear to be deleted.
@@ -158,6 +161,7 @@ impl Run<'_> {
         names.extend(
             SERVICE_TOPICS.into_iter().chain([SCHEMAS_TOPIC, LEDGER_TOPIC]).map(str::to_owned),
         );
+
         let unlisted = if self.only.is_empty() {
             add_protected(self.admin, &mut names).await?
         } else {
@@ -165,6 +169,7 @@ impl Run<'_> {
         };
         let mut listing = Listing { unlisted, ..Listing::default() };
         names.retain(|name| self.is_wanted(name));
+
         let restoring = being_restored(self.admin).await?;
         for (name, described) in self.admin.describe_topics(&Vec::from_iter(names)).await? {
             match described {
@@ -201,8 +206,10 @@ impl Run<'_> {
         );
         self.failures.extend(listing.unlisted.iter().cloned());
         self.find_current(listing);
+
         let names = Vec::from_iter(listing.topics.keys().cloned());
         let settings = TopicSettings::of_readable(self.admin, &names, None).await?;
+
         self.partitions.clear();
         for (name, description) in &listing.topics {
             let topics = &mut self.manifest.topics;
@@ -224,6 +231,7 @@ impl Run<'_> {
                 description.partitions.len().max(topic.partitions.len()),
                 Partition::default,
             );
+
             match settings.get(name) {
                 Some(settings) => settings::save(settings, topic),
                 None => self.failures.extend([format!(
@@ -240,6 +248,7 @@ impl Run<'_> {
                 }
             }
         }
+
         Ok(())
     }
 

@@ -127,6 +127,7 @@ fn transfer_surplus(layout: &mut Layout<'_>, mean: Mean, from: i32, to: i32) -> 
     };
     let mut outgoing = surplus(from, to);
     let mut returning = surplus(to, from);
+
     let mut has_changed = false;
     while is_due(layout, mean, from, to)
         && let Some((out, back)) =
@@ -147,6 +148,7 @@ fn transfer_surplus(layout: &mut Layout<'_>, mean: Mean, from: i32, to: i32) -> 
         }
         has_changed = true;
     }
+
     has_changed
 }
 
@@ -183,6 +185,7 @@ fn best_step(
     let (surplus, deficit) = (mean.surplus(from), mean.surplus(to));
     let replicas = surplus.0.min(-deficit.0).max(1.0);
     let bytes = surplus.1.min(-deficit.1).max(0.0);
+
     let best = |steps: &mut dyn Iterator<Item = (Replica, Option<Replica>)>| {
         let gain = |(out, back): &(Replica, Option<Replica>)| {
             let change =
@@ -192,6 +195,7 @@ fn best_step(
         let paying = steps.filter(|step| gain(step) > MIN_GAIN / mean.replicas.max(1.0));
         paying.max_by(|a, b| gain(a).total_cmp(&gain(b)))
     };
+
     // First try moving a replica whose size is closest to the byte imbalance divided by the replica
     // count imbalance, because such moves even out both.
     let fitting = best(&mut nearest(outgoing, bytes / replicas).map(|out| (out, None)));
@@ -207,6 +211,7 @@ fn best_step(
         });
         best(&mut smallest.chain(largest))
     };
+
     if allows_single_move { fitting.or_else(single).or_else(exchange) } else { exchange() }
 }
 

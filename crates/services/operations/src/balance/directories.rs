@@ -21,18 +21,21 @@ pub(super) fn even_out(broker: i32, directories: &[LogDirectory]) -> Vec<Directo
             .zip(&shares)
             .all(|(bytes, share)| bytes.abs() <= TOLERANCE * share.max(MIN_BYTE_SCALE))
     };
+
     let replicas = open
         .iter()
         .enumerate()
         .flat_map(|(from, it)| it.replicas.iter().map(move |replica| (from, replica)));
     let mut replicas: Vec<_> = replicas.filter(|(_, (_, bytes))| **bytes > 0).collect();
     replicas.sort_by_key(|(_, (_, bytes))| Reverse(**bytes));
+
     let mut moves = Vec::new();
     for (from, (partition, &bytes)) in replicas {
         if is_even(&surplus) {
             break;
         }
         let to = (0..open.len()).min_by(|a, b| surplus[*a].total_cmp(&surplus[*b])).unwrap_or(from);
+
         // Move a replica only if neither log directory ends up further from its target size.
         let gap = surplus[from].min(-surplus[to]);
         if (bytes as f64) < 2.0 * gap
@@ -48,5 +51,6 @@ pub(super) fn even_out(broker: i32, directories: &[LogDirectory]) -> Vec<Directo
             });
         }
     }
+
     moves
 }

@@ -71,6 +71,7 @@ pub async fn execute_with(
     if let Some(cause) = stall::cause(&inventory, &earlier) {
         return Err(stalled(&cause));
     }
+
     if !earlier.is_empty() {
         let count = earlier.len() as u64;
         mover
@@ -81,10 +82,12 @@ pub async fn execute_with(
         mover.set_rates(&inventory.view.brokers(), Some(throttle)).await?;
         mover.wait_for_reassignments(0, count).await?;
     }
+
     let inventory = mover.settled_inventory().await?;
     let plan = planner(&inventory)?;
     let brokers = inventory.view.brokers();
     show(&plan, mover.observer);
+
     if plan.copies().0 > 0 {
         let copied = plan.reassignments.iter().filter(|it| it.added().next().is_some());
         let copied: BTreeSet<_> = copied.map(|it| &it.partition).collect();
@@ -97,6 +100,7 @@ pub async fn execute_with(
         mover.reassign(moves).await?;
         mover.wait_for_reassignments(done + moves.len() as u64, total).await?;
     }
+
     let inventory = mover.settled_inventory().await?;
     let within =
         inventory.directories.iter().flat_map(|(id, all)| super::directories::even_out(*id, all));
@@ -105,6 +109,7 @@ pub async fn execute_with(
         mover.set_rates(&brokers, Some(throttle)).await?;
         mover.move_within_brokers(&within).await?;
     }
+
     mover.remove_throttles(&inventory.view).await?;
     mover.elect_preferred_leaders().await?;
     Inventory::of(admin).await
@@ -197,6 +202,7 @@ impl Mover<'_> {
     async fn wait_for_reassignments(&mut self, begun: u64, total: u64) -> Result<()> {
         let mut checked_at = self.runtime.now();
         let mut stalled_since = None;
+
         loop {
             let moves = self.admin.list_partition_reassignments(None).await?;
             if self.runtime.now().since(checked_at) >= STALL_CHECK_INTERVAL {
@@ -220,12 +226,14 @@ impl Mover<'_> {
                     (Some(_), Some(_)) => {}
                 }
             }
+
             let left = moves.len() as u64;
             self.observer.progress(
                 "partitions",
                 begun.max(left).min(total).saturating_sub(left),
                 total,
             );
+
             // Waits after the last reassignment too, because brokers learn of its completion a
             // moment after the controller.
             self.runtime.sleep(POLL_INTERVAL).await;

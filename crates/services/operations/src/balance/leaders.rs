@@ -15,8 +15,10 @@ pub(super) fn even_out(layout: &mut Layout<'_>) {
             *of_topic.entry((partition.topic, *leader)).or_default() += 1;
         }
     }
+
     let mut order: Vec<usize> = (0..layout.partitions.len()).collect();
     order.sort_by_key(|index| std::cmp::Reverse(layout.partitions[*index].bytes));
+
     for least_difference in [2, 1, i64::MIN] {
         let mut has_changed = true;
         while std::mem::take(&mut has_changed) {
@@ -24,6 +26,7 @@ pub(super) fn even_out(layout: &mut Layout<'_>) {
                 let topic = layout.partitions[index].topic;
                 let replicas = &layout.partitions[index].replicas;
                 let Some(&leader) = replicas.first() else { continue };
+
                 let led = |id: i32| of_topic.get(&(topic, id)).copied().unwrap_or(0);
                 let is_better = |id: &i32| {
                     layout.load(*id).leaders + 2 <= layout.load(leader).leaders
@@ -33,6 +36,7 @@ pub(super) fn even_out(layout: &mut Layout<'_>) {
                 let Some(successor) = better.min_by_key(|id| layout.load(*id).leaders) else {
                     continue;
                 };
+
                 let others = replicas.iter().copied().filter(|id| *id != successor);
                 layout.assign(index, std::iter::once(successor).chain(others).collect());
                 *of_topic.entry((topic, leader)).or_default() -= 1;

@@ -116,12 +116,14 @@ impl Plan {
                 nodes(&down)
             )));
         }
+
         let mut layout = Layout::of(inventory);
         let mut plan = Self::default();
         for id in view.brokers() {
             let before = Load { leaders: 0, ..layout.load(id) };
             plan.loads.insert(id, (before, Load::default()));
         }
+
         racks::spread(&mut layout);
         topics::spread(&mut layout);
         brokers::even_out(&mut layout);
@@ -131,6 +133,7 @@ impl Plan {
             brokers::even_out(&mut layout);
         }
         leaders::even_out(&mut layout);
+
         for (before, after) in view.partitions.iter().zip(&layout.partitions) {
             plan.loads.entry(before.leader).and_modify(|(load, _)| load.leaders += 1);
             let partition = before.name.clone();
@@ -146,6 +149,7 @@ impl Plan {
                 plan.elections.push(partition);
             }
         }
+
         plan.loads.iter_mut().for_each(|(id, (_, after))| *after = layout.load(*id));
         for (id, directories) in &inventory.directories {
             if plan.reassignments.iter().all(|it| it.from.contains(id) == it.to.contains(id)) {

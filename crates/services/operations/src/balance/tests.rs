@@ -153,8 +153,10 @@ fn random_clusters_become_even_with_little_more_than_the_least_copying() {
             .collect();
         let partitions = dealt(old as i32, sizes);
         let racks = "-".repeat(old + new);
+
         let plan = Plan::of(&inventory(&racks, &partitions)).expect("a plan");
         assert_even(&plan);
+
         let least: u64 = plan
             .loads
             .values()
@@ -165,6 +167,7 @@ fn random_clusters_become_even_with_little_more_than_the_least_copying() {
             "seed {seed}: {:?} for {least}",
             plan.copies()
         );
+
         let moved = after(&plan, &partitions);
         assert!(
             moved.iter().all(|(_, replicas)| replicas.iter().collect::<BTreeSet<_>>().len() == 3)
@@ -203,8 +206,10 @@ fn every_topic_is_spread_over_all_brokers() {
             .flat_map(|_| vec![(10 + random.below(1 + seed % 3 * 20)) * MIB; count])
             .collect();
         let partitions = dealt(3, sizes);
+
         let plan = Plan::of(&with_topics(racks, &partitions, count)).expect("a plan");
         assert_even(&plan);
+
         let moved = after(&plan, &partitions);
         for topic in moved.chunks(count) {
             let counts: Vec<_> = plan
@@ -217,6 +222,7 @@ fn every_topic_is_spread_over_all_brokers() {
                 "seed {seed}: {counts:?}"
             );
         }
+
         assert_eq!(
             Plan::of(&with_topics(racks, &moved, count)).expect("a plan").copies(),
             (0, 0),

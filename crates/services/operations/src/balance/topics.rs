@@ -47,6 +47,7 @@ impl TopicSpread<'_> {
         let mean_count =
             order.iter().map(|(count, _)| count).sum::<usize>() as f64 / order.len() as f64;
         let mean_bytes = self.bytes.values().sum::<u64>() as f64 / order.len() as f64;
+
         for &(most, from) in order.iter().rev() {
             // Compute the ideal size of a replica to move: one that brings the source broker to the
             // mean in both bytes and replica count, so that no reverse move is needed.
@@ -56,6 +57,7 @@ impl TopicSpread<'_> {
                 if self.blocked.contains(&(from, to)) {
                     continue;
                 }
+
                 let held = &layout.brokers[&from].held[self.topic];
                 let may_move = |replica: &&Replica| layout.may_move(replica.1, from, to);
                 let nearest = [

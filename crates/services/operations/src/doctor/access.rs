@@ -66,6 +66,7 @@ pub(super) fn exposed_state(facts: &Facts) -> Vec<Finding> {
     let Some(access) = &facts.access else { return Vec::new() };
     let is_protected =
         |topic: &str| access.protected_topics.iter().all(|list| is_listed(list, topic));
+
     let mut topics = Vec::new();
     let mut principals = BTreeSet::new();
     for (topic, _) in
@@ -77,6 +78,7 @@ pub(super) fn exposed_state(facts: &Facts) -> Vec<Finding> {
         topics.extend((!found.is_empty()).then_some(topic));
         principals.extend(found);
     }
+
     let principals = Vec::from_iter(principals);
     let options = |option: &str, names: &[&str]| {
         Vec::from_iter(names.iter().map(|it| format!("{option} {}", word(it)))).join(" ")
@@ -86,6 +88,7 @@ pub(super) fn exposed_state(facts: &Facts) -> Vec<Finding> {
         options("--deny-principal", &principals),
         options("--topic", &topics)
     );
+
     let finding = (!topics.is_empty()).then(|| Finding {
         check: "exposed-service-state",
         title: "An ACL on all topics exposes the state of the services".to_owned(),

@@ -69,12 +69,14 @@ fn filling_disk(facts: &Facts, broker: i32, directory: &LogDirectory) -> Option<
     if !is_full(DISK_WARNING_DAYS) {
         return None;
     }
+
     let mut early = 0.0;
     let mut days = DISK_WARNING_DAYS;
     for _ in 0..24 {
         let middle = f64::midpoint(early, days);
         *(if is_full(middle) { &mut days } else { &mut early }) = middle;
     }
+
     let topics = replicas.chunk_by(|a, b| a.topic == b.topic);
     let topics = topics
         .map(|all| (all[0].topic, all.len(), all.iter().map(|it| it.after(days)).sum::<f64>()));
@@ -90,6 +92,7 @@ fn filling_disk(facts: &Facts, broker: i32, directory: &LogDirectory) -> Option<
         true => ("local.retention.bytes", "Its older records stay in remote storage"),
         false => ("retention.bytes", "This deletes its oldest records at the limit"),
     };
+
     Some(Finding {
         check: "disk-full",
         title: format!("The disk of broker {broker} will be full in {}", duration(days * 86_400.0)),
@@ -121,6 +124,7 @@ pub(super) fn imbalance(facts: &Facts) -> Vec<Finding> {
         return Vec::new();
     }
     let Ok(plan) = Plan::of(&facts.inventory) else { return Vec::new() };
+
     let parts: [fn(&Load) -> u64; 3] = [|it| it.replicas, |it| it.bytes, |it| it.leaders];
     let change = |(before, after): &(Load, Load)| {
         let large = parts
@@ -133,6 +137,7 @@ pub(super) fn imbalance(facts: &Facts) -> Vec<Finding> {
             .fold(0.0, f64::max)
     };
     let worst = plan.loads.iter().max_by(|a, b| change(a.1).total_cmp(&change(b.1)));
+
     let shown = |load: &Load| {
         format!(
             "{}, {} and {}",
@@ -174,6 +179,7 @@ pub(super) fn hot_partitions(facts: &Facts) -> Vec<Finding> {
                 own * (all.len() as u64 - 1) >= HOT_FACTOR * (total - own)
             };
             let (own, total) = sum(|log| log.records);
+
             // Require skew in new records too: after partitions are added, the old ones are larger
             // without getting more traffic.
             (total >= MIN_HOT_RECORDS && is_hot((own, total)) && is_hot(sum(|log| log.new_records)))

@@ -43,6 +43,7 @@ pub(super) fn hanging_transactions(facts: &Facts) -> Vec<Finding> {
                 ),
             ),
         };
+
         (age_ms > limit_ms).then(|| Finding {
             check: "hanging-transaction",
             title: format!(
@@ -70,6 +71,7 @@ pub(super) fn growing_lag(facts: &Facts) -> Vec<Finding> {
     let groups = facts.groups.iter().filter(|it| {
         facts.interval_ms >= MIN_LAG_INTERVAL_MS && is_falling_behind(it.produced, it.consumed)
     });
+
     let findings = groups.map(|group| Finding {
         check: "growing-lag",
         title: format!("The lag of group {} grows", group.id),

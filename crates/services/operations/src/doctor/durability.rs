@@ -129,6 +129,7 @@ pub(super) fn replication_factor(facts: &Facts) -> Vec<Finding> {
 
 pub(super) fn min_in_sync(facts: &Facts) -> Vec<Finding> {
     let (mut findings, mut inherited) = (Vec::new(), Vec::new());
+
     for (topic, partitions) in facts.topics().filter(|(_, all)| replicas(all) >= REPLICAS) {
         let Some(settings) = facts.settings.get(topic) else { continue };
         let needed = settings.min_in_sync();
@@ -144,6 +145,7 @@ pub(super) fn min_in_sync(facts: &Facts) -> Vec<Finding> {
             }
             _ => continue,
         };
+
         findings.push(Finding {
             check: "min-insync-replicas",
             title: format!("{topic} has {replicas} replicas and min.insync.replicas={needed}"),
@@ -159,6 +161,7 @@ pub(super) fn min_in_sync(facts: &Facts) -> Vec<Finding> {
             ),
         });
     }
+
     findings.extend((!inherited.is_empty()).then(|| Finding {
         check: "min-insync-replicas",
         title: format!(

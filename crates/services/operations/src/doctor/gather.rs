@@ -86,14 +86,17 @@ impl Examination {
             silent_brokers(admin, &Vec::from_iter(inventory.directories.keys().copied())).await;
         inventory.directories.retain(|id, _| !silent.contains(id));
         unknown.extend(Unknown::list(silent, Vec::new()));
+
         let reader = Reader::new(admin, &inventory);
         let (now_ms, second) = (clock(), reader.snapshot().await?);
         let local_starts =
             reader.offsets(OffsetSpec::EarliestLocal, IsolationLevel::ReadUncommitted).await;
         let logs = reader.logs(&inventory, &first, &second, &local_starts, now_ms).await;
+
         let brokers = Vec::from_iter(inventory.directories.keys().copied());
         let tiers = TierReport::of(admin, &brokers).await?;
         unknown.extend(tiers.unknown());
+
         let mut up = inventory.directories.keys().filter_map(|id| inventory.view.members.get(id));
         let any_broker = up.find_map(|member| Some(member.broker.as_ref()?.to_string()));
         Ok(Facts {
@@ -165,6 +168,7 @@ impl<'a> Reader<'a> {
     async fn snapshot(&self) -> Result<OffsetSnapshot> {
         let mut commits = BTreeMap::new();
         let mut shares = BTreeMap::new();
+
         let groups = if self.all_brokers_respond {
             self.admin.list_groups(&[], &[]).await?
         } else {
@@ -192,6 +196,7 @@ impl<'a> Reader<'a> {
                 commits.insert(group.group_id, offsets.collect());
             }
         }
+
         Ok(OffsetSnapshot {
             commits,
             shares,
@@ -210,6 +215,7 @@ impl<'a> Reader<'a> {
         let sizes = inventory.sizes();
         let mut logs = BTreeMap::new();
         let mut fully_local = Reader { partitions: Vec::new(), ..*self };
+
         for (name, start) in
             self.offsets(OffsetSpec::Earliest, IsolationLevel::ReadUncommitted).await
         {
@@ -224,6 +230,7 @@ impl<'a> Reader<'a> {
                 Log { bytes, records: distance(start, end), new_records, records_per_day: 0.0 },
             );
         }
+
         let since_yesterday = fully_local
             .listed(OffsetSpec::Timestamp(now_ms - DAY_MS), IsolationLevel::ReadUncommitted);
         for (name, offset, timestamp) in since_yesterday.await {
@@ -239,6 +246,7 @@ impl<'a> Reader<'a> {
                 log.records_per_day = records as f64 * DAY_MS as f64 / span_ms as f64;
             }
         }
+
         logs
     }
 
@@ -255,11 +263,13 @@ impl<'a> Reader<'a> {
             .filter(|(name, log)| log.records > 0 && ids.contains_key(&name.topic))
             .collect();
         largest.sort_by_key(|(_, log)| Reverse(log.bytes));
+
         let mut samples = BTreeMap::new();
         for (name, log) in largest {
             if samples.len() == SAMPLED_TOPICS || samples.contains_key(&name.topic) {
                 continue;
             }
+
             let fetch_offset = ends[name] - SAMPLED_RECORDS.min(log.records.cast_signed());
             let fetch_offset = fetch_offset.max(local_starts.get(name).copied().unwrap_or(0));
             let partition = FetchPartition {
@@ -278,6 +288,7 @@ impl<'a> Reader<'a> {
                 topics: vec![topic],
                 ..FetchRequest::default()
             };
+
             let response = self
                 .admin
                 .call(&Target::Leader(name.topic.clone(), name.partition.0), &request)
@@ -289,6 +300,7 @@ impl<'a> Reader<'a> {
             };
             samples.insert(name.topic.clone(), sample);
         }
+
         Ok(samples)
     }
 
@@ -298,6 +310,7 @@ impl<'a> Reader<'a> {
         let mut described: BTreeMap<_, _> = described
             .filter_map(|(id, it)| Some((id, ConsumerGroupDescription::from(it.ok()?))))
             .collect();
+
         let mut groups = Vec::new();
         for (id, commits) in &second.commits {
             let mut group = Group { id: id.clone(), ..Group::default() };
@@ -312,6 +325,7 @@ impl<'a> Reader<'a> {
                 (group.members, group.idle_members, group.topics) =
                     (members.len(), idle.count(), Vec::from_iter(topics));
             }
+
             for (name, &committed) in commits {
                 let committed_before = first.commits.get(id).and_then(|commits| commits.get(name));
                 let (Some(&end), Some(&end_before), Some(&before)) =
@@ -325,6 +339,7 @@ impl<'a> Reader<'a> {
             }
             groups.push(group);
         }
+
         groups
     }
 
@@ -364,6 +379,7 @@ impl<'a> Reader<'a> {
         if stable.is_empty() || !self.all_brokers_respond {
             return Ok(Vec::new());
         }
+
         let states = vec![
             TransactionState::Ongoing,
             TransactionState::PrepareCommit,
@@ -377,6 +393,7 @@ impl<'a> Reader<'a> {
         let known = self.admin.describe_transactions(&ids).await.into_iter();
         let known: BTreeMap<_, _> =
             known.filter_map(|(id, it)| it.ok().map(|it| (it.producer_id, (id, it)))).collect();
+
         let mut open = Vec::new();
         for (partition, producers) in
             self.admin.describe_producers(&Vec::from_iter(stable.into_keys())).await
@@ -416,6 +433,7 @@ async fn access(admin: &Admin, inventory: &Inventory) -> Result<Option<Access>> 
         Err(error) if error.is(ErrorCode::SecurityDisabled) => return Ok(None),
         described => Access { topic_acls: described?, ..Access::default() },
     };
+
     let names = vec![PROTECTED_TOPICS.to_owned(), STRICT_SUBJECTS.to_owned()];
     let wanted = inventory.directories.keys().map(|id| {
         (ConfigResource::new(ResourceType::Broker, &id.to_string()), Some(names.clone()))
@@ -431,6 +449,7 @@ async fn access(admin: &Admin, inventory: &Inventory) -> Result<Option<Access>> 
         access.has_lenient_subjects |=
             value(STRICT_SUBJECTS).is_some_and(|it| it.trim().eq_ignore_ascii_case("false"));
     }
+
     Ok(Some(access))
 }
 

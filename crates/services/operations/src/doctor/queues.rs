@@ -39,6 +39,7 @@ pub(super) fn stalled_share_groups(facts: &Facts) -> Vec<Finding> {
         .share_groups
         .iter()
         .filter(|it| facts.interval_ms >= MIN_LAG_INTERVAL_MS && !it.has_delivery_times);
+
     let findings = groups.filter_map(|group| {
         // A share partition counts as stalled only if its lag also grows, because one record in
         // retry back-off holds the start offset while later records are consumed. Require growth by
@@ -49,6 +50,7 @@ pub(super) fn stalled_share_groups(facts: &Facts) -> Vec<Finding> {
                 && after.lag >= before.lag + facts.log(name).new_records / 2
         });
         let (partition, [_, worst]) = stalled.max_by_key(|(_, [_, after])| after.lag)?;
+
         let members =
             group.members.map(|count| format!(" It has {}.", things(count as u64, "member")));
         let advice = match (group.members, &group.dead_letter_topic) {
@@ -61,6 +63,7 @@ pub(super) fn stalled_share_groups(facts: &Facts) -> Vec<Finding> {
             ),
             (_, None) => "Check that its consumers acknowledge records.".to_owned(),
         };
+
         Some(Finding {
             check: "stalled-share-group",
             title: format!("Share group {} makes no progress", group.id),

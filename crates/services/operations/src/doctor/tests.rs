@@ -32,6 +32,7 @@ fn healthy() -> Facts {
         ..LogDirectory::default()
     };
     let topics = vec!["t".to_owned()];
+
     let mut facts = Facts {
         bootstrap_servers: "host:9092".to_owned(),
         now_ms: 1_000 * DAY_MS,
@@ -65,6 +66,7 @@ fn healthy() -> Facts {
         }],
         ..Facts::default()
     };
+
     set(&mut facts, "min.insync.replicas", 2);
     set(&mut facts, "retention.ms", 7 * DAY_MS);
     facts
@@ -232,6 +234,7 @@ fn share_groups() {
 fn access_to_the_state_of_the_services() {
     use AclOperation::{All, Describe, Read};
     use AclPermissionType::{Allow, Deny};
+
     let checks = |acls: &[(AclPermissionType, AclOperation, &str)],
                   protected: &[&str],
                   has_lenient_subjects| {
@@ -255,6 +258,7 @@ fn access_to_the_state_of_the_services() {
         facts.inventory.view.partitions[0].name = partition("_schemas", 0);
         Vec::from_iter(examine(&facts).iter().map(|it| it.check)).join(" ")
     };
+
     assert_eq!(checks(&[(Allow, Read, "*")], &["_schemas", ""], false), "exposed-service-state");
     assert_eq!(
         checks(&[(Allow, All, "*"), (Deny, Read, "_schemas")], &[""], false),

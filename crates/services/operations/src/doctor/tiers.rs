@@ -29,6 +29,7 @@ pub(super) fn problems(facts: &Facts) -> Vec<Finding> {
             }
             _ => "Check the object store and the brokers' credentials.",
         };
+
         Finding {
             check: "tiered-storage",
             title: format!("Tiered storage: {}", problem.summary()),
@@ -78,6 +79,7 @@ pub(super) fn fragile_metadata(facts: &Facts) -> Vec<Finding> {
     let Some((_, partitions)) = facts.topics().find(|(name, _)| *name == METADATA_TOPIC) else {
         return Vec::new();
     };
+
     let finding = |title: String, advice: &str, command| Finding {
         check: "remote-log-metadata",
         title: format!("{METADATA_TOPIC} has {title}"),
@@ -88,6 +90,7 @@ pub(super) fn fragile_metadata(facts: &Facts) -> Vec<Finding> {
         advice: advice.to_owned(),
         command,
     };
+
     let mut findings = Vec::new();
     let tiered = facts
         .topics()
@@ -103,6 +106,7 @@ pub(super) fn fragile_metadata(facts: &Facts) -> Vec<Finding> {
             facts.command("headwater topics", &format!("replicate {wanted} {METADATA_TOPIC}")),
         ));
     }
+
     let Some(settings) = facts.settings.get(METADATA_TOPIC) else { return findings };
     for (name, safe) in [
         ("retention.ms", "-1"),

@@ -50,6 +50,7 @@ impl PartitionLog<'_> {
     async fn append_chunk(&self, Chunk { mut offsets, bytes }: Chunk) -> Result<()> {
         let mut request = request(self.name, self.topic_id, bytes);
         let deadline = self.runtime.now() + RETRY_TIMEOUT;
+
         loop {
             match self
                 .admin
@@ -63,12 +64,14 @@ impl PartitionLog<'_> {
                 outcome => return Ok(outcome?),
             }
             self.runtime.sleep(RETRY_INTERVAL).await;
+
             // Read the end offset before retrying, because an earlier append may have been
             // committed in full, or in part after a failover.
             let end = self.list_offset(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
             if end == offsets.end {
                 return Ok(());
             }
+
             if end > offsets.start
                 && let Records::Bytes(bytes) = &mut request.topic_data[0].partition_data[0].records
             {

@@ -50,6 +50,7 @@ fn change(name: &str, value: Option<String>) -> AlterConfig {
 /// cluster. Returns the reason if not. The topics need not exist.
 pub(crate) async fn obstacle(admin: &Admin, topics: &[String]) -> Result<Option<String>> {
     let Some(first) = topics.first() else { return Ok(None) };
+
     let trial = (
         ConfigResource::new(ResourceType::Topic, first),
         vec![change(MARK, Some(true.to_string()))],
@@ -65,6 +66,7 @@ pub(crate) async fn obstacle(admin: &Admin, topics: &[String]) -> Result<Option<
         }
         _ => {}
     }
+
     let probe = append::request(&partition(first, -1), Uuid::ZERO, Vec::new());
     for broker in admin.describe_cluster(false).await?.brokers {
         let outcome = append::outcome(admin.call(&Target::Node(broker.broker_id), &probe).await?);
@@ -72,6 +74,7 @@ pub(crate) async fn obstacle(admin: &Admin, topics: &[String]) -> Result<Option<
             return Ok(Some(format!("broker {} does not support exact copies", broker.broker_id)));
         }
     }
+
     // Test the ALTER permission with a validate-only CreatePartitions request, which the broker
     // authorizes before any other check.
     let trials = topics.iter().map(|topic| NewPartitions {
@@ -137,6 +140,7 @@ async fn set_marks(
         for (topic, outcome) in admin.incremental_alter_configs(changes.collect(), false).await {
             outcome.map_err(|error| Error::about(format!("{MARK} of {}", topic.name), &error))?;
         }
+
         let resources = topics.iter().map(|(name, _)| DescribeConfigsResource {
             resource_type: ResourceType::Topic as i8,
             resource_name: name.clone(),
@@ -146,6 +150,7 @@ async fn set_marks(
             resources: resources.collect(),
             ..DescribeConfigsRequest::default()
         };
+
         let deadline = runtime.now() + RETRY_TIMEOUT;
         while let Some(broker) = lagging_broker(admin, &request, is_marked).await? {
             if runtime.now() > deadline {

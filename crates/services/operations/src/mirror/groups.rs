@@ -102,6 +102,7 @@ impl Mirror<'_> {
                 omitted.push(group.id);
                 continue;
             }
+
             let mut offsets = match group.offsets(admin, ends).await {
                 Err(Error::Client(error)) if !error.retriable() => {
                     return Err(Error::about(
@@ -116,6 +117,7 @@ impl Mirror<'_> {
             });
             selected.insert(group, GroupState { has_members, offsets });
         }
+
         Ok((selected, omitted))
     }
 

@@ -153,6 +153,7 @@ impl<'a> Mirror<'a> {
         // Stop the mirror only on a repeated error, because an outage or a topic deletion during a
         // mirroring pass can cause any error once.
         let mut tolerates_error = false;
+
         loop {
             let pass = async {
                 let is_due = runtime.now() >= refresh_at;
@@ -160,6 +161,7 @@ impl<'a> Mirror<'a> {
                     self.update_topics().await?;
                 }
                 self.copy_records().await;
+
                 let is_settled = self.status().is_settled;
                 if is_due || (is_settled && !has_settled) {
                     self.store_checkpoints().await?;
@@ -169,6 +171,7 @@ impl<'a> Mirror<'a> {
                 has_settled |= is_settled;
                 Ok(())
             };
+
             match pass.await {
                 Err(Error::Client(error)) if error.retriable() => {
                     self.outages.extend([error.to_string()])
@@ -179,6 +182,7 @@ impl<'a> Mirror<'a> {
                 Err(error) => return Err(error),
                 Ok(()) => tolerates_error = true,
             }
+
             let status = self.status();
             if report(&status).is_break() {
                 return Ok(status);
@@ -201,6 +205,7 @@ impl<'a> Mirror<'a> {
             is_settled: self.outages.is_empty(),
             ..MirrorStatus::default()
         };
+
         status.failures.extend(self.schemas.as_ref().and_then(|it| it.failure.clone()));
         status
             .notes
@@ -213,6 +218,7 @@ impl<'a> Mirror<'a> {
                  source, and its groups are not set. --verify compares the records."
             )
         }));
+
         for (name, mirrored) in &self.partitions {
             status.total += mirrored.source.end - mirrored.source.start;
             status.lag += mirrored.lag();

@@ -43,6 +43,7 @@ impl Mirror<'_> {
         let running =
             self.partitions.keys().filter(|name| self.topics[&name.topic].failure.is_none());
         let mut listed = BTreeMap::from_iter(running.map(|name| (name.clone(), [0; 5])));
+
         // List the target's offsets before the source's, and lower offsets before higher ones. Even
         // while the logs grow, the results are then consistent: start <= last stable <= end, and
         // the target's end offset never exceeds the source's.
@@ -70,6 +71,7 @@ impl Mirror<'_> {
                 }
             }
         }
+
         for (name, mirrored) in &mut self.partitions {
             mirrored.is_listed = false;
             let (Some([copy_start, mut copy_end, start, stable_offset, end]), Some(topic)) =
@@ -77,6 +79,7 @@ impl Mirror<'_> {
             else {
                 continue;
             };
+
             if topic.is_promoted {
                 copy_end = topic
                     .origins
@@ -89,6 +92,7 @@ impl Mirror<'_> {
                     ));
                 }
             }
+
             let checkpoint = mirrored.checkpoint.filter(|_| mirrored.copy.end == copy_end);
             *mirrored = Mirrored {
                 source: start..end,
@@ -169,6 +173,7 @@ impl Mirrored {
                 loaded
             }
         };
+
         if self.copy.start > self.source.start {
             let start = self.copy.start;
             return Err(Error::Refused(format!(
@@ -176,6 +181,7 @@ impl Mirrored {
                  has."
             )));
         }
+
         if self.copy.end < self.source.start {
             checkpoint = checkpoint.in_epoch(-1, self.copy.end);
             checkpoint::store(copy.admin, &[(copy.name.clone(), checkpoint.at(self.copy.end))])
@@ -186,17 +192,20 @@ impl Mirrored {
             copy.start_at(self.source.start).await?;
             self.copy.start = self.source.start;
         }
+
         for _ in 0..FETCHES_PER_PASS {
             if self.copy.end >= self.stable_offset {
                 break;
             }
             let fetched = source.fetch(self.copy.end, checkpoint.epoch, ReadCommitted).await?;
+
             // Mark the copy for verification if the mirror has lagged for longer than the tombstone
             // retention: the source may have removed a tombstone for a key that the target still
             // has.
             let behind_ms = source.runtime.wall_clock_ms() - checkpoint.caught_up_ms;
             let may_lack_tombstones =
                 !self.copy.is_empty() && tombstone_lifetime_ms.is_some_and(|ms| behind_ms >= ms);
+
             for batches in
                 fetched.batches()?.chunk_by(|a, b| a.batch.leader_epoch == b.batch.leader_epoch)
             {
@@ -211,6 +220,7 @@ impl Mirrored {
                 self.append(copy, batches, last.next_offset().0).await?;
             }
         }
+
         if self.copy.end >= self.stable_offset {
             checkpoint.caught_up_ms = listed_ms;
         }

@@ -139,6 +139,7 @@ impl Registry {
         let mut key: Key = serde_json::from_slice(key_bytes)?;
         key.subject.take_if(|subject| subject.is_empty());
         let value = value.map(serde_json::from_slice).transpose()?.map(Value::Object);
+
         match (key.keytype.as_str(), value) {
             // Apply a subject deletion to the in-memory entries. Copying the deletion record to the
             // target registry would also delete schema versions that are registered only there.
@@ -170,6 +171,7 @@ impl Registry {
                     }));
             }
         }
+
         Ok(())
     }
 }
@@ -219,6 +221,7 @@ impl SchemaMerge {
         let schemas = target.entries.iter().filter(|(key, _)| key.is_schema());
         let by_id =
             BTreeMap::from_iter(schemas.map(|(key, entry)| ((key.scope().0, entry.id()), entry)));
+
         let invalid = target
             .invalid_offset
             .map(|offset| format!("offset {offset} of the target is not a registry's record"));
@@ -253,6 +256,7 @@ impl SchemaMerge {
                 ));
             }
         }
+
         conflicts
     }
 

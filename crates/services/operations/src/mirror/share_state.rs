@@ -96,6 +96,7 @@ impl SharePartition<'_> {
             .pop()
             .ok_or_else(no_data)?
             .1?;
+
         let batches = source.state_batches.iter().map(|it| write::StateBatch {
             first_offset: it.first_offset.max(start_offset),
             last_offset: it.last_offset.min(end.offset - 1),
@@ -106,8 +107,10 @@ impl SharePartition<'_> {
         if state_batches.is_empty() {
             return Ok(());
         }
+
         let finished = state_batches.iter().filter(|it| FINISHED.contains(&it.delivery_state));
         let finished: i64 = finished.map(|it| it.last_offset - it.first_offset + 1).sum();
+
         // Read the share state first, because a read makes the share coordinator store the current
         // leader epoch. A partition leader discards share state beyond the end offset of the stored
         // epoch.
@@ -121,6 +124,7 @@ impl SharePartition<'_> {
             state_batches,
         }];
         let topics = vec![write::WriteStateData { topic_id, partitions }];
+
         let response = self
             .call(&write::WriteShareGroupStateRequest { group_id: self.group.to_owned(), topics })
             .await?;

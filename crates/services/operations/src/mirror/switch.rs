@@ -76,9 +76,11 @@ impl Mirror<'_> {
         let end_offsets =
             self.partitions.iter().map(|(name, it)| (name.clone(), it.source.end)).collect();
         let mut plan = SwitchPlan { end_offsets, ..SwitchPlan::default() };
+
         self.clusters.runtime.sleep(QUIET_TIME).await;
         self.list_offsets().await;
         let groups = self.read_groups().await?;
+
         plan.blockers = self.blockers(&plan, &groups);
         plan.topics = self
             .topics
@@ -90,6 +92,7 @@ impl Mirror<'_> {
         let status = self.status();
         plan.lag = status.lag;
         plan.notes = status.notes;
+
         for group in &groups {
             if let Some((name, _)) = self.share_backlog(group).first() {
                 let id = &group.group.id;
@@ -105,6 +108,7 @@ impl Mirror<'_> {
                     }
                 }
             }
+
             let topics =
                 Vec::from_iter(BTreeSet::from_iter(group.ahead().map(|name| name.topic.as_str())));
             if !topics.is_empty() {
@@ -116,6 +120,7 @@ impl Mirror<'_> {
                 ));
             }
         }
+
         self.plan_cluster_state(&mut plan).await;
         Ok(plan)
     }
@@ -146,6 +151,7 @@ impl Mirror<'_> {
         let SwitchPlan { state, notes, groups, .. } = plan;
         notes.extend(cluster_state::save(&self.clusters.source, state).await);
         notes.insert("Users, delegation tokens and broker settings are not copied.".to_owned());
+
         state.group_settings.retain(|id, _| {
             (self.options.has_group)(id) && (!self.options.is_partial || groups.contains(id))
         });
@@ -163,12 +169,14 @@ impl Mirror<'_> {
                     _ => false,
                 }
             });
+
             let acls = things((count - state.acls.len()) as u64, "other ACL");
             let quotas = things(std::mem::take(&mut state.quotas).len() as u64, "quota");
             notes.insert(format!(
                 "Not copied, because only some topics are selected: {acls} and {quotas}."
             ));
         }
+
         plan.acls =
             state.acls.iter().map(|acl| AclBinding::from(acl.clone()).to_string()).collect();
         plan.quotas = state.quotas.len();
@@ -180,6 +188,7 @@ impl Mirror<'_> {
         if status.topics == 0 {
             blockers.insert("No topic of the source matches.".to_owned());
         }
+
         for (name, mirrored) in
             self.partitions.iter().filter(|(name, _)| self.topics[&name.topic].failure.is_none())
         {
@@ -195,6 +204,7 @@ impl Mirror<'_> {
                 ));
             }
         }
+
         for MirroredGroup { group, source, target } in groups {
             for (cluster, _) in
                 [("source", source), ("target", target)].iter().filter(|(_, it)| it.has_members)

@@ -84,9 +84,11 @@ fn durability_notes(
 ) -> Vec<String> {
     let replicas =
         |topic: &TopicDescription| topic.partitions.iter().map(|it| it.replicas.len()).min();
+
     let mut differences = BTreeMap::<String, Vec<&str>>::new();
     for (name, (source, settings)) in sources {
         let Some((target, target_settings)) = targets.get(name) else { continue };
+
         // Compare `min.insync.replicas` only if it is inherited from the brokers, because a
         // topic-level value is copied.
         let inherited =
@@ -106,6 +108,7 @@ fn durability_notes(
             }
         }
     }
+
     differences
         .into_iter()
         .map(|(difference, names)| format!("{difference} for {}.", names.join(", ")))
@@ -148,10 +151,12 @@ impl Mirror<'_> {
                 _ => None,
             };
         let durability = durability_notes(&sources, &targets);
+
         self.topics.retain(|name, _| sources.contains_key(name));
         // Drop the partitions of vanished source topics now, so that none is left without an entry
         // in `topics` if a request below fails.
         self.partitions.retain(|name, _| sources.contains_key(&name.topic));
+
         let mut schema_topic_ids = None;
         for (name, source) in sources {
             let mut topic = self.compare(&name, source, targets.remove(&name)).await?;
@@ -161,6 +166,7 @@ impl Mirror<'_> {
                 self.partitions.retain(|it, _| it.topic != name);
                 continue;
             }
+
             let identity = |it: &MirroredTopic| (it.source_id, it.copy_id, it.is_promoted);
             let known = self
                 .topics
@@ -181,11 +187,13 @@ impl Mirror<'_> {
             }
             self.topics.insert(name, topic);
         }
+
         self.partitions.retain(|name, _| {
             self.topics
                 .get(&name.topic)
                 .is_some_and(|it| (name.partition.0 as usize) < it.partition_count)
         });
+
         targets.retain(|_, (_, settings)| settings.as_ref().is_some_and(TopicSettings::is_marked));
         self.notes = targets
             .keys()
@@ -197,6 +205,7 @@ impl Mirror<'_> {
             omitted.sort();
             self.notes.insert(format!("These topics are not mirrored: {}.", omitted.join(", ")));
         }
+
         match schema_topic_ids {
             Some(ids) => self.schemas.get_or_insert_default().refresh(&self.clusters, ids).await?,
             None => self.schemas = None,
@@ -221,6 +230,7 @@ impl Mirror<'_> {
             Some(settings) => settings::save(&settings, &mut topic.saved),
             None => topic.stop("the user lacks DESCRIBE_CONFIGS in the source."),
         }
+
         let Some((target, settings)) = target else { return Ok(topic) };
         // Detect the same cluster by topic id, not by cluster id: many clusters are formatted with
         // the id from an example.
@@ -234,6 +244,7 @@ impl Mirror<'_> {
             topic.stop("the user lacks DESCRIBE_CONFIGS in the target.");
             return Ok(topic);
         };
+
         topic.target_partition_count = target.partitions.len();
         topic.origins = exact::origins(&settings.values);
         if topic.origins.nearest() == Some(source.id) {
@@ -262,6 +273,7 @@ impl Mirror<'_> {
                 ));
             }
         }
+
         if topic.failure.is_none()
             && !topic.is_promoted
             && topic.target_partition_count > topic.partition_count
@@ -300,11 +312,13 @@ impl Mirror<'_> {
         if names.is_empty() {
             return Ok(());
         }
+
         if let Some(obstacle) = exact::obstacle(target, &names).await? {
             return Err(Error::Refused(format!(
                 "The target cannot keep the source's offsets: {obstacle}."
             )));
         }
+
         let mut created = Vec::new();
         let mut refused = BTreeMap::new();
         let stopped_broker = exact::stopped_broker(target).await?;
@@ -322,8 +336,10 @@ impl Mirror<'_> {
                 }
             }
         }
+
         exact::mark(runtime, target, &created).await?;
         self.read_topics().await?;
+
         for (name, cause) in refused {
             if let Some(topic) = self.topics.get_mut(&name) {
                 topic.stop(&format!("the target cannot create {cause}"));

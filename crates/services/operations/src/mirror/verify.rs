@@ -29,6 +29,7 @@ impl Mirror<'_> {
     pub async fn verify(&mut self, allows_lag: bool) -> Result<Comparison> {
         self.read_topics().await?;
         self.list_offsets().await;
+
         let status = self.status();
         let mut comparison = Comparison {
             results: Vec::from_iter(self.schemas.as_ref().and_then(SchemaMerge::note)),
@@ -37,6 +38,7 @@ impl Mirror<'_> {
         if status.topics == 0 {
             comparison.failures.push("No topic of the source matches.".to_owned());
         }
+
         for (name, mirrored) in &self.partitions {
             let topic = &self.topics[&name.topic];
             if topic.failure.is_some() {
@@ -57,6 +59,7 @@ impl Mirror<'_> {
                 self.compare_records(name, &mut comparison).await;
             }
         }
+
         Ok(comparison)
     }
 

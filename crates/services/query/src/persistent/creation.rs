@@ -54,12 +54,14 @@ pub(crate) async fn complete(
                  persistent queries read them. DROP … DELETE TOPIC removes them."
             ));
         }
+
         let id = admin.describe_topic(topic).await?.id.to_string();
         query.topics.insert(
             topic.clone(),
             TopicState { id, end_offsets: ranges.iter().map(|range| range.end).collect() },
         );
     }
+
     if let Some(retention_ms) = longer_topic_retention_ms(server, query).await? {
         query.plan.extend_window_retention(retention_ms);
     }
@@ -81,6 +83,7 @@ pub(crate) async fn longer_topic_retention_ms(
     else {
         return Ok(None);
     };
+
     let configs = match server.context.clients().admin()?.topic_config(&sink.topic).await {
         Err(error)
             if error.is(ErrorCode::TopicAuthorizationFailed)
@@ -90,6 +93,7 @@ pub(crate) async fn longer_topic_retention_ms(
         }
         configs => configs?,
     };
+
     let config = |name| {
         configs
             .iter()

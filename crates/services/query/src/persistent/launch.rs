@@ -111,15 +111,18 @@ async fn write_limits(
             .and_then(|it| it.value.as_deref())
             .unwrap_or_default()
     };
+
     let request_bytes =
         number(properties, "producer.max.request.size").unwrap_or(INTERNAL_TOPIC_BYTES);
     let usable =
         |topic_bytes: usize| topic_bytes.min(request_bytes).saturating_sub(RECORD_OVERHEAD_BYTES);
+
     // Older queries (plan format 1, recognized by their lack of watermarks) do not override the
     // record size and timestamp limits of their internal topics, so the broker's defaults apply.
     let has_own_limits = query.plan.uses_watermarks();
     let takes_any_time = has_own_limits
         && (query.plan.sink.is_none() || config("message.timestamp.type") == "LogAppendTime");
+
     Ok(WriteLimits {
         sink_bytes: usable(config("max.message.bytes").parse().unwrap_or(DEFAULT_MESSAGE_BYTES)),
         internal_bytes: usable(if has_own_limits {
@@ -180,14 +183,17 @@ pub(super) async fn start(
              kafka-consumer-groups --reset-offsets, or DROP the query and create it again."
         )));
     }
+
     let properties = properties::effective(context.settings(), &query.properties);
     let limits = write_limits(server, query, &properties).await?;
+
     let host = QueryHost::new(server, &query.id, context.own_authorization());
     let built = tokio::task::block_in_place(|| query.plan.build(&group, &host.as_host(), limits))
         .map_err(QueryError::temporary)?;
     host.look_up_schemas_in_background();
     host.followed_topics
         .get_or_init(|| query.plan.sources().iter().map(|it| it.topic.clone()).collect());
+
     let instance = built
         .topology
         .connect_with(&context.clients().config().map_err(Failure::from)?)
@@ -201,11 +207,13 @@ pub(super) async fn start(
             dead_letter_topic(&query.properties)
                 .map_or(BadRecords::Skip, |topic| BadRecords::DeadLetter(topic.to_owned())),
         );
+
     let policy = Policy::of(&properties);
     // Fail the query on a key in the wrong partition unless its error policy is to skip, because
     // all later results for that key would be wrong. For compatibility, queries stored in the older
     // plan format 1 only report such keys.
     let fails_if_misplaced = query.plan.uses_watermarks() && !matches!(policy, Policy::Skip);
+
     let pool = server.pool().await?.clone();
     let server = Arc::clone(server);
     let application = application.to_owned();
@@ -220,5 +228,6 @@ pub(super) async fn start(
         server.persistent.note_bad_record(&application, record, decision);
         decision
     };
+
     Ok((instance.on_unusable_record(on_unusable).start_in(&pool).await?, built.table))
 }

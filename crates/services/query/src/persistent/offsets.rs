@@ -71,6 +71,7 @@ pub(super) async fn find_lost(
 ) -> Result<Option<TopicPartition>> {
     let admin = server.context.clients().admin()?;
     let committed = committed(server, application).await?;
+
     for source in query.plan.sources() {
         let Some(original) = query.topics.get(&source.topic) else {
             // For a query stored in plan format 1, report missing offsets without failing: it has
@@ -84,12 +85,14 @@ pub(super) async fn find_lost(
             }
             continue;
         };
+
         let mut missing = partitions(&admin, &source.topic).await?;
         missing.truncate(original.end_offsets.len());
         missing.retain(|partition| !committed.contains_key(partition));
         if missing.is_empty() {
             continue;
         }
+
         if admin.describe_topic(&source.topic).await?.id.to_string() == original.id {
             return Ok(missing.pop());
         }
@@ -104,6 +107,7 @@ pub(super) async fn find_lost(
             )
             .await?;
     }
+
     Ok(None)
 }
 

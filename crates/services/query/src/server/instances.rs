@@ -68,6 +68,7 @@ impl Instances {
         const SKIPPED: &str = "headwater_sql_query_skipped_records_total";
         const PROCESSED: &str = "headwater_sql_query_processed_records_total";
         const FAILED: &str = "headwater_sql_query_failed";
+
         let instances = lock(&self.0).clone();
         text.family(
             PROCESSED,
@@ -79,6 +80,7 @@ impl Instances {
         {
             text.sample(PROCESSED, &[("query", query)], running.metrics().processed_records);
         }
+
         text.family(
             SKIPPED,
             Kind::Counter,
@@ -89,6 +91,7 @@ impl Instances {
                 text.sample(SKIPPED, &[("query", query), ("cause", cause.name())], *count);
             }
         }
+
         text.family(
             FAILED,
             Kind::Gauge,

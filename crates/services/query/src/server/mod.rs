@@ -70,6 +70,7 @@ impl Server {
             service_id,
             context,
         });
+
         let resumed = Arc::clone(&server);
         let measured = Arc::downgrade(&server);
         let resume = async move |stop: headwater_host::CancellationToken| {
@@ -85,6 +86,7 @@ impl Server {
             true => server.context.resume_if_topic_exists(&server.name("catalog"), resume),
             false => server.context.spawn("resume", resume),
         }
+
         server.context.add_metrics(move |text| {
             measured.upgrade().iter().for_each(|server| server.write_metrics(text))
         });

@@ -86,6 +86,7 @@ impl TransientQueries {
                 ),
             )
         };
+
         let slot = match kind {
             QueryKind::Lookup => None,
             QueryKind::Push => {
@@ -105,6 +106,7 @@ impl TransientQueries {
                 })?)
             }
         };
+
         let user = call.caller.name().to_owned();
         let cancel = CancellationToken::new();
         let description = Description {
@@ -115,6 +117,7 @@ impl TransientQueries {
             cancel: cancel.clone(),
         };
         lock(&self.queries).insert(id.to_owned(), description);
+
         Ok(Registration {
             id: id.to_owned(),
             cancel,

@@ -45,6 +45,7 @@ impl Connection {
             request = request.header(header::AUTHORIZATION, authorization);
         }
         let request = request.body(Bytes::from(body)).map_err(|error| unreachable(url, error))?;
+
         let response = self.http.stream(request).await.map_err(|error| unreachable(url, error))?;
         let status = response.status();
         if status.is_success()
@@ -55,6 +56,7 @@ impl Connection {
         {
             return Ok(response.into_body());
         }
+
         let document = self.document::<Value>(response.into_body()).await.unwrap_or_default();
         Err(match error_message(&document) {
             Some(message) if status.is_client_error() && !matches!(status.as_u16(), 404 | 405) => {

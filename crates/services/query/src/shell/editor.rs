@@ -89,6 +89,7 @@ fn candidates(names: &Names, text: &str, position: usize) -> (usize, Vec<String>
     let before = text[..position]
         .trim_end_matches(|it: char| it.is_alphanumeric() || it == '_' || it == '`');
     let word = &text[before.len()..position];
+
     let upper = text.to_uppercase();
     let sources = names.sources.iter().map(|source| &source.name);
     let named = names.sources.iter().filter(|source| upper.contains(&source.name.to_uppercase()));
@@ -110,6 +111,7 @@ fn candidates(names: &Names, text: &str, position: usize) -> (usize, Vec<String>
                 .chain(&names.functions)
                 .collect(),
         };
+
     let start = word.trim_start_matches('`').to_uppercase();
     let is_lower = word.chars().any(char::is_lowercase);
     let mut found: Vec<String> = all
@@ -128,6 +130,7 @@ fn candidates(names: &Names, text: &str, position: usize) -> (usize, Vec<String>
             }
         })
         .collect();
+
     found.sort();
     found.dedup();
     (before.len(), found)

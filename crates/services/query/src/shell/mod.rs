@@ -117,11 +117,13 @@ fn report(ScriptExit(outcome, message): ScriptExit) -> Outcome {
 impl Session<'_> {
     fn interact(&mut self, runtime: &tokio::runtime::Runtime) -> Result<Outcome, ScriptExit> {
         let names = runtime.block_on(self.connection.names())?;
+
         let no_terminal =
             |error| ScriptExit(Outcome::Failed, format!("Cannot use the terminal: {error}"));
         let history = self.shell.history_file.as_deref();
         let mut editor = editor::open(names, history).map_err(no_terminal)?;
         writeln!(io::stdout(), "Connected to {}\n{GREETING}", self.shell.url)?;
+
         loop {
             let text = match editor.readline("sql> ") {
                 Ok(text) => text,
@@ -130,6 +132,7 @@ impl Session<'_> {
                 Err(error) => return Err(no_terminal(error)),
             };
             editor::remember(&mut editor, &text, history);
+
             let script = match editor::local_command(&text) {
                 Some(editor::LocalCommand::Exit) => return Ok(Outcome::Succeeded),
                 Some(editor::LocalCommand::Help) => {
@@ -144,6 +147,7 @@ impl Session<'_> {
                 Ok(script) => _ = runtime.block_on(self.execute(&script)),
                 Err(error) => eprintln!("{error}"),
             }
+
             let names = runtime.block_on(async {
                 tokio::time::timeout(Duration::from_secs(2), self.connection.names()).await
             });
@@ -170,6 +174,7 @@ impl Session<'_> {
     async fn follow(&mut self, script: &str, output: &mut Output) -> Result<(), ScriptExit> {
         script.clone_into(&mut self.request.sql);
         let mut lines = self.connection.script(&self.request).await?;
+
         loop {
             let line = match output.has_live_rows() {
                 true => tokio::time::timeout(LIVE_DELAY, lines.next()).await,
@@ -179,6 +184,7 @@ impl Session<'_> {
                 output.flush()?;
                 continue;
             };
+
             let unexpected = |error| {
                 ScriptExit(
                     Outcome::Unreachable,
@@ -190,6 +196,7 @@ impl Session<'_> {
                 output.row(serde_json::from_slice(&line).map_err(unexpected)?, false)?;
                 continue;
             }
+
             match serde_json::from_slice(&line).map_err(unexpected)? {
                 ScriptEvent::Message(message) => output.message(&message)?,
                 ScriptEvent::Header { columns, live } => output.begin(columns, live)?,

@@ -98,6 +98,7 @@ impl Output {
             self.erase_progress();
         }
         (self.rows, self.has_unflushed_rows) = (self.rows + 1, true);
+
         let texts = cells.iter().map(|cell| text_of(cell));
         match self.format {
             Format::Csv => writeln!(self.out, "{}", csv_line(texts)),
@@ -117,6 +118,7 @@ impl Output {
                 let null = if is_deleted { "<deleted>" } else { "null" };
                 let cells: Vec<_> =
                     texts.map(|text| printable(text.as_deref().unwrap_or(null))).collect();
+
                 let Some(layout) = &self.layout else {
                     self.waiting.push(cells);
                     let is_enough =
@@ -126,6 +128,7 @@ impl Output {
                 self.out.write_all(layout.lines(&cells).as_bytes())
             }
         }?;
+
         // Flush each row of a live result: the caller flushes only after a pause, which a steady
         // stream of rows never has.
         if self.is_live { self.out.flush() } else { Ok(()) }

@@ -63,8 +63,10 @@ pub(super) async fn topic(
                 it.partitions, it.replicas
             ),
         };
+
         pause(deadline, message).await?;
     }
+
     Ok(Entity::AssertTopic { topic_name: topic.to_owned(), exists })
 }
 
@@ -78,6 +80,7 @@ pub(super) async fn schema(
     let absent = || {
         Failure::statement("There is no Schema Registry. Set headwater.sql.schema.registry.url.")
     };
+
     let (urls, authorization) =
         registry_access(&call.server, call.authorization.clone()).ok_or_else(absent)?;
     let base = urls.split(',').next().unwrap_or_default().trim().trim_end_matches('/');
@@ -85,6 +88,7 @@ pub(super) async fn schema(
         Some(id) => format!("{base}/schemas/ids/{id}/subjects"),
         None => format!("{base}/subjects/{}/versions", path_segment(subject.unwrap_or_default())),
     };
+
     let deadline = deadline(timeout_ms);
     loop {
         let is_found = match call.send_as(authorization.as_ref(), Method::GET, &url, None).await? {
@@ -99,6 +103,7 @@ pub(super) async fn schema(
                 ));
             }
         };
+
         if is_found == exists {
             return Ok(Entity::AssertSchema { subject: subject.map(str::to_owned), id, exists });
         }

@@ -79,6 +79,7 @@ impl Execution<'_> {
         self.call.require_writable()?;
         let log = self.call.server.catalog().await?;
         let turn = log.turn.lock().await;
+
         for _ in 0..MAX_ATTEMPTS {
             let state = log.complete().await?;
             self.create_processing_log_if_read(&state).await?;
@@ -91,10 +92,12 @@ impl Execution<'_> {
                     unreachable!("`run` takes these statements")
                 }
             };
+
             let mut after = state.catalog.clone();
             after.apply(&prepared.command)?;
             let may_hide = self.authorize_name(&state, &prepared.command).await?;
             self.authorize(&state, &after, &prepared).await?;
+
             self.prepare(&state, &after, &prepared).await?;
             if let Some(query) =
                 prepared.command.query_mut().filter(|it| state.catalog.query(&it.id).is_none())
@@ -107,6 +110,7 @@ impl Execution<'_> {
                 )
                 .await?;
             }
+
             let entry = Entry {
                 sequence: state.sequence(),
                 nonce: random(),
@@ -128,6 +132,7 @@ impl Execution<'_> {
             if !log.append(&entry).await? {
                 continue;
             }
+
             drop(turn);
             tracing::info!(
                 user = entry.user,
@@ -137,6 +142,7 @@ impl Execution<'_> {
             if let Some(topic) = &prepared.delete_topic {
                 self.delete_topic(topic, &state, &after).await?;
             }
+
             let query_id = Some(prepared.command.query().map(|it| it.id.clone()));
             return Ok(Entity::CurrentStatus {
                 command_id: entry.command_id,
@@ -144,6 +150,7 @@ impl Execution<'_> {
                 command_sequence_number: entry.sequence,
             });
         }
+
         Err(Failure::unavailable("Other servers keep changing the catalog. Try again."))
     }
 
@@ -174,6 +181,7 @@ impl Execution<'_> {
     async fn authorize(&self, state: &State, after: &Catalog, prepared: &Prepared) -> Result<()> {
         let mut needed: Vec<(AclOperation, &str)> = Vec::new();
         needed.extend(prepared.delete_topic.as_deref().map(|topic| (AclOperation::Delete, topic)));
+
         // Also check the caller's permissions for the queries that RESUME or OR REPLACE would
         // restart after a failure, even if the statement does not change the catalog.
         let restarted = after.queries().filter(|query| match &prepared.command.change {
@@ -187,6 +195,7 @@ impl Execution<'_> {
         let mut affected: Vec<&PersistentQuery> = restarted.collect();
         affected.extend(differing(&state.catalog, after));
         affected.extend(differing(after, &state.catalog));
+
         for query in affected {
             needed.extend(
                 dead_letter_topic(&query.properties).map(|topic| (AclOperation::Write, topic)),
@@ -208,9 +217,11 @@ impl Execution<'_> {
                 .filter(|it| state.catalog.source(&it.name) != Some(it))
                 .map(|it| (AclOperation::Describe, it.topic.as_str())),
         );
+
         for (operation, topic) in needed {
             self.call.require(operation, topic).await?;
         }
+
         let count = after.queries().count();
         let limit = self.call.server.context.settings().size("query.persistent.active.limit");
         if count > limit && count > state.catalog.queries().count() {
@@ -228,10 +239,12 @@ impl Execution<'_> {
         if let Some(query) = prepared.command.query() {
             check_dead_letter_topic(self.call, query).await?;
         }
+
         for (subject, schema) in &prepared.schemas {
             tokio::task::block_in_place(|| self.host.register_schema(subject, schema))
                 .map_err(|error| Failure::statement(error.message))?;
         }
+
         if let Some(topic) = &prepared.create_topic {
             let configs = topic
                 .configs
@@ -261,6 +274,7 @@ impl Execution<'_> {
             }
             await_topic(&admin, &topic.name).await;
         }
+
         for query in differing(after, &state.catalog) {
             if state.catalog.query(&query.id).is_none() {
                 persistent::commit_start_offsets(
@@ -287,6 +301,7 @@ impl Execution<'_> {
                 tokio::time::sleep(SETTLE_INTERVAL).await;
             }
         }
+
         match self.call.caller.clients().admin()?.delete_topic(topic).await {
             Err(error) if !error.is(ErrorCode::UnknownTopicOrPartition) => {
                 return Err(Failure::unavailable(format!(
@@ -295,6 +310,7 @@ impl Execution<'_> {
             }
             _ => {}
         }
+
         let Some((urls, authorization)) =
             registry_access(&self.call.server, self.call.authorization.clone())
         else {
@@ -306,6 +322,7 @@ impl Execution<'_> {
         else {
             return Ok(());
         };
+
         for (part, format) in [("key", &source.key_format), ("value", &source.value_format)] {
             if ["AVRO", "PROTOBUF", "JSON_SR"].contains(&format.format.name()) {
                 let url = format!("{url}/subjects/{}-{part}", path_segment(topic));

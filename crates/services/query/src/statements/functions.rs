@@ -31,6 +31,7 @@ pub(super) fn describe(name: &Name) -> Result<Entity> {
     let hint = || suggestion(&name.text, functions::all().map(|function| function.name));
     let function = functions::find(&name.text)
         .ok_or_else(|| unknown(name, format!("There is no function {}.{}", name.text, hint())))?;
+
     let overload = |signature: &&'static str| {
         let (parameters, result) =
             signature.trim_start_matches('(').rsplit_once(") ").unwrap_or_default();
@@ -45,6 +46,7 @@ pub(super) fn describe(name: &Name) -> Result<Entity> {
             description: "",
             is_variadic: ty.ends_with("..."),
         };
+
         let arguments: Vec<_> = parameters
             .split(is_separator)
             .filter_map(|it| it.trim().split_once(' '))
@@ -56,6 +58,7 @@ pub(super) fn describe(name: &Name) -> Result<Entity> {
             description: format!("{}{signature}", function.name),
         }
     };
+
     let (expression, result) = function.example;
     Ok(Entity::DescribeFunction(FunctionDescription {
         name: function.name,

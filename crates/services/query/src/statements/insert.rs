@@ -60,6 +60,7 @@ pub(crate) async fn objects(
         .catalog
         .source(&name)
         .ok_or_else(|| Failure::statement(format!("There is no stream {name}.")))?;
+
     let writer =
         writer(call, &QueryHost::new(&call.server, "inserts", call.authorization.clone()), source)
             .await?;
@@ -67,6 +68,7 @@ pub(crate) async fn objects(
         source.columns.iter().map(|column| Field::new(&column.name, column.ty.clone())).collect(),
     );
     let producer = call.producer().await?;
+
     let mut deliveries = Vec::new();
     let mut refusal = None;
     let convert = |object: &RawValue| {
@@ -82,6 +84,7 @@ pub(crate) async fn objects(
             None => record(&writer, source, row, None),
         }
     };
+
     for object in objects {
         match convert(object) {
             Ok(record) => deliveries.push(producer.enqueue(record).await?),
@@ -91,6 +94,7 @@ pub(crate) async fn objects(
             }
         }
     }
+
     let error = |seq: usize, it: Failure| InsertAck {
         error_code: Some(it.code),
         message: Some(it.message),
@@ -103,5 +107,6 @@ pub(crate) async fn objects(
         acks.push(delivery.await.map_or_else(|cause| error(seq, cause.into()), |_| ok(seq)));
     }
     acks.extend(refusal.map(|failure| error(acks.len(), failure)));
+
     Ok(acks)
 }

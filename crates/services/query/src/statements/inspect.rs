@@ -74,6 +74,7 @@ fn running(call: &Call, state: &State, query: &PersistentQuery) -> RunningQuery 
         .get(&application)
         .and_then(|instance| instance.error)
         .filter(|_| !query.paused);
+
     RunningQuery {
         id: query.id.clone(),
         statement: query.statement.clone(),
@@ -321,6 +322,7 @@ async fn source_description(
             .unwrap_or_default(),
         false => Vec::new(),
     };
+
     let queries = visible_queries(state, visible);
     let summaries = |of: Vec<&PersistentQuery>| -> Vec<QuerySummary> {
         of.into_iter()
@@ -328,6 +330,7 @@ async fn source_description(
             .map(|it| query_summary(it, &running(call, state, it)))
             .collect()
     };
+
     Ok(SourceDescription {
         kind: kind_name(source.kind),
         name: source.name.clone(),
@@ -445,6 +448,7 @@ pub(crate) async fn names(call: &Call) -> Result<Names> {
     let state = call.state().await?;
     let visible = call.visible_topics(&state).await?;
     let topics = call.caller.clients().admin()?.list_topics().await?;
+
     let source = |it: &Source| SourceNames {
         name: spelled(&it.name, false),
         columns: it.columns.iter().map(|it| spelled(&it.name, false)).collect(),

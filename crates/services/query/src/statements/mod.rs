@@ -109,6 +109,7 @@ pub(crate) async fn execute(
 ) -> Result<Executed<StatementResult>> {
     let text = substitute(text, &session.variables)?;
     let located = |failure: Failure| failure.located(&text, lines_before);
+
     let state = call.state().await?;
     let statement = tokio::task::block_in_place(|| parse(&text, &state.catalog))
         .map_err(|error| located(error.into()))?;
@@ -126,6 +127,7 @@ pub(crate) async fn execute(
         }
         _ => {}
     }
+
     let host = QueryHost::new(
         &call.server,
         &format!("transient_{:016x}", random()),
@@ -138,9 +140,11 @@ pub(crate) async fn execute(
         properties: session.properties.clone(),
         host,
     };
+
     let outcome = execution.run(&state, session).await;
     audit::record(&call.caller, &statement, &outcome);
     let executed = outcome.map_err(located)?;
+
     session.warnings.extend(execution.host.take_warnings());
     let entity = match executed {
         Executed::Entity(entity) => entity,
@@ -153,6 +157,7 @@ pub(crate) async fn execute(
         }
         Executed::Nothing => return Ok(Executed::Nothing),
     };
+
     let warnings = session.warnings.drain(..).map(|message| Warning { message }).collect();
     Ok(Executed::Entity(StatementResult {
         entity,
@@ -280,6 +285,7 @@ impl Execution<'_> {
             }
             _ => self.change().await?,
         };
+
         Ok(Executed::Entity(entity))
     }
 
@@ -309,6 +315,7 @@ impl Execution<'_> {
             }
             Ok(planned) => planned,
         };
+
         match planned {
             Planned::Select(select) => {
                 let properties =

@@ -158,6 +158,7 @@ fn connector(output: &mut Output, description: &ConnectorDescription) {
 
 pub(crate) fn present(result: &StatementResult, output: &mut Output) {
     result.warnings.iter().for_each(|warning| message(output, warning.message.clone()));
+
     match &result.entity {
         Entity::Streams { streams: all } | Entity::Tables { tables: all } => sources(output, all),
         Entity::SourceDescription { source_description } => source(output, source_description),

@@ -54,6 +54,7 @@ impl Read {
             if let Some(records) = table.find(call, input).await {
                 return Ok(Read::Found(records));
             }
+
             // Scan the table's state store only if it has all rows. A SOURCE table's store lags its
             // topic, and a table created with version 1 of the query plan format can have rows that
             // are only in its topic.
@@ -75,6 +76,7 @@ impl Read {
                 return Ok(Read::Store(Box::new(scan)));
             }
         }
+
         let is_stopped = query.is_some_and(|it| {
             it.paused
                 || call
@@ -95,6 +97,7 @@ impl Read {
                 source.name
             ));
         }
+
         let keys = input
             .bounds
             .keys
@@ -102,6 +105,7 @@ impl Read {
             .filter(|_| source.kind == SourceKind::Table)
             .map_or(0, Vec::len);
         call.server.lookups.scanned.fetch_add(keys as u64, Ordering::Relaxed);
+
         let ranges = offsets::of_source(call, state, source).await?;
         Ok(Read::Topic(
             offsets::narrowed(&call.caller.clients().admin()?, ranges, &input.bounds).await?,
@@ -210,6 +214,7 @@ impl History {
             };
             run.feed(input, partition, record)
         };
+
         match &self.reads[input] {
             Read::Found(records) => block_in_place(|| {
                 records.iter().try_for_each(|(partition, it)| feed_row(*partition, it))
@@ -232,12 +237,14 @@ impl History {
                 let mut decoder =
                     ParallelDecoder::new(run.decoder().expect("the run has asked for this input"));
                 let mut has_more = true;
+
                 while has_more && !run.is_done() {
                     match scan.next().await? {
                         Some(records) => decoder.push(records),
                         None => has_more = false,
                     }
                     scan.report_gap(response.host)?;
+
                     while (decoder.is_due() || !has_more)
                         && !run.is_done()
                         && let Some(mut records) = decoder.pop().await?
@@ -252,6 +259,7 @@ impl History {
                 }
             }
         }
+
         Ok(())
     }
 }

@@ -74,6 +74,7 @@ impl Query {
         for input in &select.inputs {
             call.require(AclOperation::Read, &input.source.topic).await?;
         }
+
         lock(&host.diagnostics).policy = Policy::of(properties);
         let (work, kind) = if select.is_push {
             (
@@ -93,6 +94,7 @@ impl Query {
             };
             (Work::History(Box::new(History { select, reads, survey })), kind)
         };
+
         let registration = call
             .server
             .transient
@@ -151,6 +153,7 @@ impl Query {
                 }
             }
         };
+
         let ending = tokio::select! {
             ending = rows => ending?,
             () = closed => return Err(Failure::unavailable("The client has left.")),
@@ -164,6 +167,7 @@ impl Query {
                 false => return Err(Failure::statement("The query was terminated.")),
             },
         };
+
         output.warn(host.take_warnings());
         output.is_incomplete = host.skipped_records.load(std::sync::atomic::Ordering::Relaxed) > 0;
         output.end_result(ending);
@@ -201,6 +205,7 @@ async fn print(
         ("PARTITION", Type::Integer),
     ];
     output.header(id, &columns.map(|(name, ty)| Field::new(name, ty)), &[], true).await;
+
     let mut scan = Scan::open(call, ranges, true).await?;
     let schemas = host.as_host();
     let mut seen = 0_u64;
@@ -209,6 +214,7 @@ async fn print(
     {
         scan.report_gap(host)?;
         output.warn_while_live(|| host.take_warnings());
+
         let mut rows = Vec::new();
         block_in_place(|| {
             for record in records {
@@ -235,5 +241,6 @@ async fn print(
         });
         output.rows(rows).await;
     }
+
     Ok("Limit Reached")
 }

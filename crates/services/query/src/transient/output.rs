@@ -206,6 +206,7 @@ impl Output {
         (self.columns, self.is_live) = (columns.to_vec(), is_live);
         let (names, types): (Vec<_>, Vec<_>) =
             columns.iter().map(|it| (it.name.clone(), it.ty.to_string())).unzip();
+
         match self.layout {
             Layout::Objects { .. } => {
                 let column = |(index, it): (usize, &Field)| {
@@ -236,6 +237,7 @@ impl Output {
                 self.json(&ScriptEvent::Header { columns, live: is_live });
             }
         }
+
         self.flush().await;
     }
 
@@ -250,6 +252,7 @@ impl Output {
                 (_, true) => continue,
                 (_, false) => ("[", "]"),
             };
+
             let is_text = self.layout == Layout::Text;
             self.item(|out, columns| {
                 let cells = row.values.iter().zip(columns);
@@ -259,6 +262,7 @@ impl Output {
                     });
                     return out.extend(cells.collect::<Vec<_>>().join(", ").bytes());
                 }
+
                 out.extend(before.bytes());
                 for (index, (value, column)) in cells.enumerate() {
                     out.extend((index > 0).then_some(b','));
@@ -266,6 +270,7 @@ impl Output {
                 }
                 out.extend(after.bytes());
             });
+
             // Flush each row of a `/query-stream` push query separately, because some clients treat
             // each chunk as one row.
             if self.buffer.len() >= PIECE_BYTES
@@ -274,6 +279,7 @@ impl Output {
                 self.flush().await;
             }
         }
+
         if self.last_write.elapsed() > KEEP_ALIVE_INTERVAL
             && matches!(self.layout, Layout::Script | Layout::Objects { is_delimited: false })
         {

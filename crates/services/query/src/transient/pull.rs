@@ -142,6 +142,7 @@ impl Table {
         keys.sort();
         keys.dedup();
         let (from_ms, to_ms) = input.bounds.window_start.clone().into_inner();
+
         let mut found = Vec::new();
         for key in &keys {
             let key = tokio::task::block_in_place(|| self.store.key(key)).ok()?;
@@ -153,6 +154,7 @@ impl Table {
                     .ok()
                     .filter(|all| all.len() * keys.len() <= MAX_SEARCHES)?,
             };
+
             let before = found.len();
             let mut counter = &call.server.lookups.local;
             for location in locations {
@@ -170,6 +172,7 @@ impl Table {
                         from_wire(forward(call, &location, STORE_PATH, to_sorted(&lookup)).await?)?
                     }
                 };
+
                 if found.len() > before && !records.is_empty() {
                     return None;
                 }
@@ -177,6 +180,7 @@ impl Table {
             }
             counter.fetch_add(1, Ordering::Relaxed);
         }
+
         Some(found)
     }
 

@@ -45,6 +45,7 @@ impl Push {
     ) -> Result<Push> {
         host.followed_topics
             .get_or_init(|| select.inputs.iter().map(|it| it.source.topic.clone()).collect());
+
         let reset = properties.get(OFFSET_RESET).map(String::as_str);
         let mut preloaded = Vec::new();
         let mut followed = Vec::new();
@@ -79,12 +80,14 @@ impl Push {
             }
             followed.append(&mut ranges);
         }
+
         select.cache_bytes = properties
             .get("ksql.streams.statestore.cache.max.bytes")
             .and_then(|it| it.parse().ok())
             .unwrap_or(0);
         let max_bytes = call.server.context.settings().size("query.max.bytes");
         let run = block_in_place(|| Run::new(&select, &host.as_host(), max_bytes))?;
+
         let idle_ms: Option<u64> =
             properties.get("ksql.streams.watermark.idle.timeout.ms").and_then(|it| it.parse().ok());
         let idle_timeout =
@@ -119,10 +122,12 @@ impl Push {
                 .position(|input| input.source.topic == record.topic())
                 .expect("only inputs are scanned")
         };
+
         let mut flush_at = Instant::now() + FLUSH_INTERVAL;
         let mut warn_at = Instant::now();
         while !run.is_done() && scan.fill().await? {
             scan.report_gap(host)?;
+
             // Merge the records by time, then by input index. The inputs on the right of a join
             // have lower indexes, so at equal times a table update is processed before the stream
             // record that looks it up.
@@ -135,6 +140,7 @@ impl Push {
             })? {
                 output.rows(rows).await;
             }
+
             if scan.has_caught_up() || Instant::now() >= flush_at {
                 block_in_place(|| run.flush())?;
                 flush_at = Instant::now() + FLUSH_INTERVAL;

@@ -122,6 +122,7 @@ impl Scan {
         let ranges = ranges.into_iter().filter(|range| follows || range.start < range.end);
         let parts: BTreeMap<_, _> =
             ranges.map(|range| (range.partition.clone(), Part::new(range))).collect();
+
         let builder = call.caller.clients().config()?.consumer().client_id("headwater-sql");
         let builder =
             builder.isolation(IsolationLevel::ReadCommitted).start_at(ResetPolicy::Earliest);
@@ -132,11 +133,13 @@ impl Scan {
             .set("fetch.max.bytes", 4 << 20)
             .set("fetch.max.wait.ms", if follows { 250 } else { 20 })
             .build()?;
+
         consumer.report_discontinuities().await?;
         consumer.assign(parts.keys().cloned().collect()).await?;
         for (partition, part) in &parts {
             consumer.seek(partition, part.position).await?;
         }
+
         Ok(Scan {
             consumer,
             admin: call.caller.clients().admin()?,
@@ -285,12 +288,14 @@ impl Scan {
                 if has_enough { &mut paused } else { &mut resumed }.push(partition.clone());
             }
         }
+
         if !paused.is_empty() {
             self.consumer.pause(&paused).await?;
         }
         if !resumed.is_empty() {
             self.consumer.resume(&resumed).await?;
         }
+
         let began = Instant::now();
         let read_before = self.offsets_read();
         let polled = match self.consumer.poll_batch(timeout).await {
@@ -300,6 +305,7 @@ impl Scan {
                 return self.resume_after(&discontinuity).await;
             }
         };
+
         for (partition, records) in polled.into_partitions() {
             let Some(part) = self.parts.get_mut(&partition) else { continue };
             for record in records {
@@ -315,6 +321,7 @@ impl Scan {
                 .entry(partition)
                 .and_modify(|part| part.position = part.position.max(position.offset));
         }
+
         self.stalled = if self.follows || self.offsets_read() > read_before {
             Duration::ZERO
         } else {
@@ -341,6 +348,7 @@ impl Scan {
         };
         let mut heads: BinaryHeap<_> =
             parts.iter().enumerate().filter_map(|(index, part)| head(index, part)).collect();
+
         let mut is_blocked = parts.iter().any(|part| part.blocks());
         let mut has_empty_part = parts.iter().any(|part| part.queue.is_empty());
         self.is_waiting = false;
@@ -348,6 +356,7 @@ impl Scan {
             Vec::with_capacity(POLL_RECORDS.min(parts.iter().map(|part| part.queue.len()).sum()));
         let until_bytes = self.buffered_bytes.saturating_sub(MAX_MERGED_BYTES);
         let mut first = heads.pop();
+
         while (!is_blocked || self.buffered_bytes > MAX_BUFFERED_BYTES)
             && records.len() < POLL_RECORDS
             && self.buffered_bytes > until_bytes
@@ -364,6 +373,7 @@ impl Scan {
             let Some((record, bytes)) = parts[index].queue.pop_front() else { break };
             self.buffered_bytes -= bytes;
             records.push(record);
+
             is_blocked |= parts[index].blocks();
             has_empty_part |= parts[index].queue.is_empty();
             first = head(index, parts[index]);
@@ -374,6 +384,7 @@ impl Scan {
                 first = heads.pop();
             }
         }
+
         records
     }
 }
@@ -386,11 +397,13 @@ pub(crate) async fn sample(call: &Call, topic: &str, count: usize) -> Result<Vec
     let mut whole = offsets::ranges(&call.caller.clients().admin()?, topic).await?;
     whole.retain(|range| range.start < range.end);
     whole.truncate(SAMPLED_PARTITIONS);
+
     let each = count.div_ceil(whole.len().max(1)) as i64;
     let ends: Vec<_> = whole
         .iter()
         .map(|range| Range { start: range.start.max(range.end - each), ..range.clone() })
         .collect();
+
     let mut sampled = Vec::new();
     let local_ends = offsets::local_parts(&call.caller.clients().admin()?, &ends).await;
     for ranges in local_ends.into_iter().chain([ends, whole]) {
@@ -413,6 +426,7 @@ pub(crate) async fn sample(call: &Call, topic: &str, count: usize) -> Result<Vec
                 }
             }
         }
+
         if !sampled.is_empty() {
             break;
         }
@@ -428,11 +442,13 @@ pub(crate) async fn key_placement(call: &Call, topic: &str) -> Result<KeyPlaceme
     if !call.caller.may(AclOperation::Read, headwater_host::Resource::Topic(topic)).await? {
         return Ok(KeyPlacement::Unknown);
     }
+
     let mut whole = offsets::ranges(&call.caller.clients().admin()?, topic).await?;
     let count = whole.len() as i32;
     if count == 1 {
         return Ok(KeyPlacement::Murmur2);
     }
+
     whole.retain(|range| range.start < range.end);
     whole.truncate(SAMPLED_PARTITIONS);
     let oldest = whole
@@ -443,6 +459,7 @@ pub(crate) async fn key_placement(call: &Call, topic: &str) -> Result<KeyPlaceme
         .iter()
         .map(|it| Range { start: it.start.max(it.end - PLACEMENT_OFFSETS), ..it.clone() })
         .collect();
+
     let mut keys = BTreeSet::new();
     for ranges in [oldest, newest] {
         let mut scan = Scan::open(call, ranges, false).await?;
@@ -459,5 +476,6 @@ pub(crate) async fn key_placement(call: &Call, topic: &str) -> Result<KeyPlaceme
             }
         }
     }
+
     Ok(if keys.len() < MIN_PLACEMENT_KEYS { KeyPlacement::Unknown } else { KeyPlacement::Murmur2 })
 }

@@ -55,6 +55,7 @@ impl Survey {
         let mut room = call.server.context.settings().size("query.max.bytes");
         let total = length(&ranges);
         let mut types = TypeSurvey::default();
+
         let mut scan = Scan::open(call, ranges, false).await?;
         while let Some(records) = scan.next().await? {
             let values: Vec<_> = block_in_place(|| {
@@ -79,6 +80,7 @@ impl Survey {
                     headers: Vec::new(),
                 });
             }
+
             if let Some(output) = &mut output {
                 output.progress(scan.offsets_read(), total);
                 output.rows(Vec::new()).await;
@@ -125,6 +127,7 @@ impl Survey {
         {
             return Err(failure);
         }
+
         let deadline = tokio::time::Instant::now() + REFUSAL_TIMEOUT;
         loop {
             let (planned, sampled) = self.plan(call, host);
@@ -133,6 +136,7 @@ impl Survey {
             else {
                 return planned;
             };
+
             let Ok(_registration) = call
                 .server
                 .transient

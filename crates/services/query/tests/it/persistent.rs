@@ -125,6 +125,7 @@ fn windows_avro_and_a_replaced_query() {
              WINDOW TUMBLING (SIZE 1 MINUTE) WHERE {filter} GROUP BY item;"
         )
     };
+
     client.run(&format!("{ORDERS} {}", minutes("count > 0")));
     let first = recent_ms();
     let second = first + 60_000;
@@ -133,6 +134,7 @@ fn windows_avro_and_a_replaced_query() {
         || client.rows("SELECT WINDOWSTART, n FROM minutes WHERE item = 'tea';"),
         format!("[{first},2] [{second},1]"),
     );
+
     client.run(&minutes("count > -5"));
     eventually(
         || {
@@ -148,6 +150,7 @@ fn windows_avro_and_a_replaced_query() {
         "[2]",
         "the state was kept"
     );
+
     client.run(
         "ASSERT SCHEMA SUBJECT 'MINUTES-value'; DROP TABLE minutes DELETE TOPIC; ASSERT NOT EXISTS \
          SCHEMA SUBJECT 'MINUTES-value';",

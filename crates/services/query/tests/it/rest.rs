@@ -68,6 +68,7 @@ fn a_failure_names_its_statement_and_its_place() {
     let server =
         Server::open(&options(&broker).set("headwater.sql.query.persistent.active.limit", "0"));
     let client = server.client();
+
     let failed = client
         .post(
             "/ksql",
@@ -87,6 +88,7 @@ fn a_failure_names_its_statement_and_its_place() {
         (&failed["error_code"], failed["entities"].as_array().unwrap().len()),
         (&json!(40001), 1)
     );
+
     assert_eq!(client.post("/ksql", "SELECT * FROM orders;").json()["error_code"], 40002);
     assert_eq!(client.send("POST", "/ksql", "{".to_owned()).json()["error_code"], 40000);
     for (path, field) in [
@@ -104,6 +106,7 @@ fn a_failure_names_its_statement_and_its_place() {
             "{path}"
         );
     }
+
     client.refused(
         "CREATE STREAM a AS SELECT * FROM orders;",
         40001,
@@ -116,6 +119,7 @@ fn a_failure_names_its_statement_and_its_place() {
         "PARTITIONS=4",
     );
     client.refused("SHOW CONNECTORS;", 40001, "connect.url");
+
     let read_only = server.client().with("x-headwater-read-only", "true");
     read_only.refused("INSERT INTO orders VALUES ('tea', 1);", 40300, "read-only");
     read_only.refused("DROP STREAM orders;", 40300, "read-only");

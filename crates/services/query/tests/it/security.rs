@@ -27,6 +27,7 @@ fn secured() -> (TestBroker, Options) {
         .set("super.users", "User:admin;User:ANONYMOUS")
         .start()
         .unwrap();
+
     let mut options = options(&broker).set("headwater.services.basic.mechanisms", "PLAIN");
     let jaas = format!("{PLAIN};");
     options.client.extend(properties([
@@ -34,6 +35,7 @@ fn secured() -> (TestBroker, Options) {
         ("sasl.mechanism", "PLAIN"),
         ("sasl.jaas.config", &jaas),
     ]));
+
     let rights = [
         ("ann", Read, "orders"),
         ("bob", Read, "orders"),
@@ -59,6 +61,7 @@ fn secured() -> (TestBroker, Options) {
         Ok::<_, Error>(())
     })
     .unwrap();
+
     (broker, options)
 }
 

@@ -35,6 +35,7 @@ fn a_query_continues_while_another_on_its_thread_waits_for_the_registry() {
         "{ORDERS} {COUNT} CREATE SOURCE STREAM a (v INT) WITH (kafka_topic='avro', value_format='AVRO');
          CREATE STREAM waits WITH (value_format='JSON') AS SELECT * FROM a;"
     ));
+
     // Switch to the unresponsive registry only now, because the CREATE statements needed a working
     // one.
     let Fixture { server, broker } = it;
@@ -43,12 +44,15 @@ fn a_query_continues_while_another_on_its_thread_waits_for_the_registry() {
         .set(ONE_THREAD.0, ONE_THREAD.1)
         .set("headwater.sql.schema.registry.url", &url);
     let it = Fixture { server: Server::open(&options), broker };
+
     it.produce([order("a", 1)]);
     it.await_rows("SELECT n FROM counts WHERE item = 'a';", "[1]");
+
     it.produce([Record::new("avro", vec![0, 0, 0, 0, 1, 2])]);
     let (mut request, _) = wait_for("a request for the schema", || registry.accept().ok());
     it.produce([order("a", 1)]);
     it.await_rows("SELECT n FROM counts WHERE item = 'a';", "[2]");
+
     request.set_nonblocking(true).unwrap();
     assert_eq!(
         request.read_to_end(&mut Vec::new()).unwrap_err().kind(),

@@ -93,18 +93,21 @@ fn a_scan_has_the_windows_that_an_existing_topic_keeps_and_warns_if_its_retentio
         )
         .unwrap()
     };
+
     keep_days("s", 60);
     keep_days("T", 60);
     it.produce([30, 0].map(|days| Record {
         timestamp: Some(recent_ms() - days * DAY_MS),
         ..record("s", 0, json!({"v": days})).with_key("a")
     }));
+
     it.run(
         "SET 'ksql.source.partitioner' = 'murmur2';
          CREATE STREAM s (k STRING KEY, v INT) WITH (kafka_topic='s', value_format='JSON');
          CREATE TABLE t AS SELECT k, MAX(v) v FROM s WINDOW TUMBLING (SIZE 1 HOUR) GROUP BY k;",
     );
     it.await_rows("SELECT v FROM t;", "[30] [0]");
+
     let warns = || {
         it.server
             .client()

@@ -89,6 +89,7 @@ impl Input<'_> {
 
     fn value(&mut self, node: &Node) -> Result<Value> {
         self.0.enter().map_err(undecodable)?;
+
         let schema = &node.schema;
         let value = match &node.layout {
             Layout::Null => Value::Null,
@@ -119,6 +120,7 @@ impl Input<'_> {
                 }
             },
         };
+
         self.0.leave();
         Ok(value)
     }

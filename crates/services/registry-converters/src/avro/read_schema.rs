@@ -98,6 +98,7 @@ impl<'a> Mapper<'a> {
         name: Option<&str>,
     ) -> Result<(SchemaBuilder, Layout)> {
         let scalar = |schema_type| (SchemaBuilder::new(schema_type), Layout::Scalar);
+
         Ok(match (shape, text(json, "logicalType").or(text(json, "connect.type"))) {
             (AvroShape::Null, _) => (SchemaBuilder::new(SchemaType::String), Layout::Null),
             (AvroShape::Boolean, _) => scalar(SchemaType::Boolean),
@@ -148,6 +149,7 @@ impl<'a> Mapper<'a> {
                     builder = builder.field(field.name, node.schema.clone());
                     nodes.push(node);
                 }
+
                 (builder, Layout::Record(nodes))
             }
             (AvroShape::Union(_), _) => unreachable!("`node` maps unions"),
@@ -225,6 +227,7 @@ fn default_value(json: &Value, schema: &Schema) -> Option<Value> {
             None
         })
     };
+
     let value = match (schema.schema_type(), json) {
         (_, Value::Null) => Value::Null,
         (SchemaType::Float32, _) => Value::Float32(float()? as f32),

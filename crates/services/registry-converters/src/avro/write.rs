@@ -64,6 +64,7 @@ impl Types<'_> {
                 ConnectError::data("The schema of an array or map has no schema for its items")
             })
         };
+
         let object = match (schema.schema_type(), schema.logical()) {
             (_, Some(Logical::Decimal { scale })) => {
                 let precision =
@@ -99,6 +100,7 @@ impl Types<'_> {
                 (name, false) => return Ok(name.into()),
             },
         };
+
         let logical_type = schema.logical().map(|logical| match logical {
             Logical::Decimal { .. } => "decimal",
             Logical::Date => "date",
@@ -238,6 +240,7 @@ pub(super) fn write_value(
     if schema.is_optional() {
         write_long(out, (value.is_null() != is_null_first(schema)).into());
     }
+
     let nested = || schema.value_schema().expect("schema_text has checked it");
     match value {
         Value::Decimal(decimal) => write_bytes(out, &unscaled(decimal, schema)?),
@@ -298,6 +301,7 @@ fn write_anything(out: &mut Vec<u8>, value: &Value) -> Result<()> {
             )));
         }
     };
+
     out.extend(std::iter::repeat_n(0, field));
     write_long(out, 1);
     match value {
@@ -307,6 +311,7 @@ fn write_anything(out: &mut Vec<u8>, value: &Value) -> Result<()> {
         })?,
         scalar => write_scalar(out, scalar),
     }
+
     out.extend(std::iter::repeat_n(0, ANYTHING_FIELDS - 1 - field));
     Ok(())
 }

@@ -63,6 +63,7 @@ pub(super) fn read_slowly(text: &str, schema: &Schema, options: json::Options) -
     let invalid = |error: serde_json::Error| {
         ConnectError::data(format!("Invalid JSON: {error}")).with_source(error)
     };
+
     let member = |members: &Members<'_>, name: &str, schema| {
         read_slowly(members.get(name).unwrap_or("null"), schema, options).map_err(in_field(name))
     };
@@ -72,6 +73,7 @@ pub(super) fn read_slowly(text: &str, schema: &Schema, options: json::Options) -
         })
     };
     let items = || serde_json::from_str::<Vec<&RawValue>>(text).map_err(invalid);
+
     match (schema.schema_type(), schema.key_schema(), schema.value_schema(), text.bytes().next()) {
         _ if text == "null" => json::read(text, Some(schema), options),
         _ if schema.name() == Some(JSON_TEXT) && schema.version().is_none() => {

@@ -89,6 +89,7 @@ impl<'a> Mapper<'a> {
             if one.as_str().is_some() { vec![one] } else { items(Some(one)).iter().collect() }
         });
         let symbols = items(json.get("enum"));
+
         let is_optional = is_optional
             || branches.iter().chain(types.iter().copied()).any(is_null)
             || symbols.contains(&Value::Null);
@@ -96,6 +97,7 @@ impl<'a> Mapper<'a> {
         let types: Vec<&str> =
             types.iter().filter_map(|name| name.as_str()).filter(|name| *name != "null").collect();
         let has_properties = json.get("properties").is_some();
+
         let builder = match (
             &types[..],
             &branches[..],
@@ -126,12 +128,14 @@ impl<'a> Mapper<'a> {
             }
             _ => self.typed("object", located)?,
         };
+
         let shape = builder.clone().build();
         let builder = builder
             .name_if(shape.name().or(text(json, "title")))
             .optional_if(is_optional || shape.is_optional());
         let builder = text(json, "description").into_iter().fold(builder, SchemaBuilder::doc);
         let schema = document::read_connect_metadata(builder, json).try_build()?;
+
         let default = json.get("default").and_then(|default| {
             read_slowly(&document::print(default).ok()?, &schema, self.options.json).ok()
         });
@@ -164,6 +168,7 @@ impl<'a> Mapper<'a> {
                 .filter(|subschema| matches!(subschema, Value::Map(_)))
                 .map(|subschema| located.at(subschema))
         };
+
         Ok(match (name, subschema("items"), subschema("additionalProperties")) {
             ("integer", ..) => SchemaBuilder::new(declared.unwrap_or(SchemaType::Int64)),
             ("number", ..) => SchemaBuilder::new(declared.unwrap_or(SchemaType::Float64)),

@@ -34,6 +34,7 @@ fn required(schema: &Schema, options: &Options) -> Result<Object> {
     };
     let is_numeric =
         options.json.numeric_decimals && matches!(schema.logical(), Some(Logical::Decimal { .. }));
+
     let object = match schema.schema_type() {
         SchemaType::Int8 | SchemaType::Int16 | SchemaType::Int32 | SchemaType::Int64 => {
             typed("integer")
@@ -72,6 +73,7 @@ fn required(schema: &Schema, options: &Options) -> Result<Object> {
                 .with("additionalProperties", (!options.allows_other_properties).then_some(false))
         }
     };
+
     let default =
         schema.default_value().map(|default| as_json(default, schema, options)).transpose()?;
     Ok(object

@@ -132,6 +132,7 @@ fn field(slot: &Slot, occurrences: &[Occurrence<'_>]) -> Result<Value> {
                     items.push(value(&slot.node, &[untagged(item)])?);
                 }
             }
+
             Ok(items.into())
         }
     }
@@ -148,6 +149,7 @@ fn scalar(field_type: &ProtobufType, schema: &Schema, raw: Raw<'_>) -> Result<Va
         ProtobufType::Varint { is_signed: false, is_64_bits: false } => (raw.bits as u32).into(),
         _ => raw.bits as i64,
     };
+
     Ok(match (schema.schema_type(), field_type) {
         (SchemaType::Int8, _) => {
             Value::Int8((number as i32).try_into().map_err(|_| out_of_range(schema))?)

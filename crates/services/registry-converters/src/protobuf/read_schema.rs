@@ -85,10 +85,12 @@ impl Mapper<'_> {
     fn message(&mut self, message: &ProtobufMessage, is_optional: bool) -> Result<Node> {
         let is_entry = message.full_name == "map entry";
         self.expansion.enter(if is_entry { "" } else { &message.full_name })?;
+
         let mut groups: BTreeMap<_, Vec<&ProtobufField>> = BTreeMap::new();
         for field in &message.fields {
             groups.entry((field.oneof.is_none(), field.oneof.as_ref())).or_default().push(field);
         }
+
         let (mut fields, mut slots) = (Vec::new(), Vec::new());
         for ((_, oneof), group) in groups {
             let nested = oneof.filter(|_| !self.options.flattens_oneofs);
@@ -107,6 +109,7 @@ impl Mapper<'_> {
                 });
                 members.push(Field { name: field.name.as_str().into(), schema });
             }
+
             match nested {
                 Some((index, name)) => {
                     let schema = SchemaBuilder::structure()
@@ -127,6 +130,7 @@ impl Mapper<'_> {
                 None => fields.extend(members),
             }
         }
+
         self.expansion.leave();
         slots.sort_by_key(|slot| slot.number);
         let name = if self.options.uses_full_names {
@@ -154,6 +158,7 @@ impl Mapper<'_> {
         } else {
             None
         };
+
         let is_entry = |message: &ProtobufMessage| {
             let names: Vec<_> = message
                 .fields
@@ -165,6 +170,7 @@ impl Mapper<'_> {
                 && message.fields.len() == 2
                 && names == ["key", "value"]
         };
+
         let label = match field.label {
             ProtobufLabel::Repeated if message.is_some_and(is_entry) => ProtobufLabel::Map,
             ProtobufLabel::Optional if is_in_entry && message.is_none() => ProtobufLabel::Implicit,
@@ -172,6 +178,7 @@ impl Mapper<'_> {
         };
         let keeps_nulls = self.options.labels_optional || self.options.wraps_optional;
         let node = self.single(field, label != ProtobufLabel::Implicit || !keeps_nulls)?;
+
         let schema = match (label, node.schema.fields()) {
             (ProtobufLabel::Map, [key, value]) => {
                 SchemaBuilder::map(key.schema.clone(), value.schema.clone()).optional().build()
@@ -189,6 +196,7 @@ impl Mapper<'_> {
         let parameter = |name: &str| {
             field.parameters.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
         };
+
         let schema_type = match field.field_type {
             ProtobufType::Varint { is_signed: true, is_64_bits: false }
             | ProtobufType::Fixed { is_signed: true, is_64_bits: false }
@@ -237,6 +245,7 @@ impl Mapper<'_> {
                 });
             }
         };
+
         Ok(Node {
             schema: Schema::primitive(schema_type, is_optional),
             layout: Layout::Scalar(field.field_type.clone()),

@@ -73,11 +73,13 @@ impl File<'_> {
         let mut text = format!("message {name} {{\n");
         let mut nested = Nested::new();
         let mut seen = BTreeSet::new();
+
         for (number, field) in (1..).zip(fields) {
             let name = names::identifier(&field.name, self.options.scrubs_names)?;
             if !seen.insert(name.clone()) {
                 return Err(ConnectError::data(format!("Two fields have the name {name}")));
             }
+
             let (label, item) = match field.schema.schema_type() {
                 SchemaType::Array => {
                     ("repeated ", field.schema.value_schema().unwrap_or(&field.schema))
@@ -101,6 +103,7 @@ impl File<'_> {
                 field_meta(item)
             );
         }
+
         for (name, fields) in nested {
             text += &self.message(&name, &fields)?;
         }
@@ -140,6 +143,7 @@ impl File<'_> {
                 schema.key_schema().zip(schema.value_schema()),
             ),
         };
+
         let declared = match fields {
             Some((keys, values)) => {
                 let field = |name: &str, schema: &Schema| Field {
@@ -151,6 +155,7 @@ impl File<'_> {
             None if name == field_name => (format!("{name}Message"), schema.fields().to_vec()),
             None => (name, schema.fields().to_vec()),
         };
+
         match nested.iter().find(|(name, _)| *name == declared.0) {
             Some((name, fields)) if *fields != declared.1 => {
                 return Err(ConnectError::data(format!(
@@ -221,6 +226,7 @@ fn write_field(
 ) -> Result<()> {
     let missing =
         || ConnectError::data("The schema of an array or map has no schema for its items");
+
     match checked(value, schema, options)? {
         Value::Null => Ok(()),
         Value::Array(values) => {
@@ -288,6 +294,7 @@ fn write_single(
             .for_each(|(number, part)| write_scalar(out, number, &Value::Int64(*part), false));
         Ok(())
     };
+
     match value {
         Value::Decimal(decimal) => write_delimited(out, number, |out| {
             write_scalar(out, 1, &unscaled(decimal, schema)?.into(), false);

@@ -71,6 +71,7 @@ fn avro() {
         registry.convert("order", schema, record, &[]).unwrap(),
         r#"{"from":{"city":"A"},"to":{"city":"B"},"state":"PAID","next":null,"price":-1.50,"either":{"int":null,"Place":{"city":"C"}},"micros":5,"counts":[[1,2.5]]}"#
     );
+
     let list = SchemaText::new(
         SchemaType::Avro,
         r#"{"type":"record","name":"List","fields":[{"name":"next","type":["null","List"]}]}"#,
@@ -156,6 +157,7 @@ fn json_schema() {
             .replace("io.confluent.connect.json.OneOf.", ""),
         r#"{"id":1,"price":2.0,"to":{"city":"A"},"note":null,"state":"NEW","free":"{\"x\":[1]}","either":{"field.0":null,"field.1":"5"},"counts":{"a":1}}"#
     );
+
     let tree = SchemaText::new(
         SchemaType::Json,
         r##"{"type":"object","properties":{"child":{"$ref":"#"}}}"##,

@@ -79,6 +79,7 @@ fn each_format_writes_a_change_event_and_reads_it_back() {
         ("optional", "Protobuf", &[("optional.for.nullables", "true")]),
         ("wrappers", "Protobuf", &[("wrapper.for.nullables", "true")]),
     ];
+
     for (topic, class, settings) in cases {
         let converter = &mut registry.converter(class, settings);
         let bytes = write(converter, topic, &event).unwrap();
@@ -87,6 +88,7 @@ fn each_format_writes_a_change_event_and_reads_it_back() {
             registry.latest(&format!("{topic}-value")),
             registry.decode(&bytes)
         );
+
         let read_back = read(converter, &bytes).unwrap();
         // By default, Protobuf cannot tell null from the empty string.
         assert_eq!(
@@ -97,6 +99,7 @@ fn each_format_writes_a_change_event_and_reads_it_back() {
             )
         );
         assert!(class == "Protobuf" || read_back == event, "{read_back:?}");
+
         for seed in seeds(100) {
             let random = &mut Random::new(seed);
             let mut damaged = bytes.clone();
@@ -108,6 +111,7 @@ fn each_format_writes_a_change_event_and_reads_it_back() {
                 "{topic}, seed {seed}"
             );
         }
+
         for key in [
             SchemaAndValue::string("k"),
             SchemaAndValue::new(Schema::required(SchemaType::Bytes), vec![1_u8, 2]),
@@ -118,6 +122,7 @@ fn each_format_writes_a_change_event_and_reads_it_back() {
             assert_eq!(read(converter, &bytes).unwrap().value, key.value, "{topic}");
         }
     }
+
     headwater_testkit::script::compare(
         concat!(env!("CARGO_MANIFEST_DIR"), "/testdata/change-event.txt").as_ref(),
         &report,

@@ -49,12 +49,14 @@ impl FromRequest<Arc<Instance>> for Call {
                 format!("The registry responds with {}.", RESPONSE_TYPES.join(", ")),
             )
         })?;
+
         let caller = Caller::from_request_parts(&mut parts, &()).await?;
         let Path(path) = Path::<Pairs>::from_request_parts(&mut parts, &())
             .await
             .map_err(|error| invalid(error.body_text()))?;
         let Query(query) =
             Query::<Pairs>::try_from_uri(&parts.uri).map_err(|error| invalid(error.body_text()))?;
+
         // No size limit is needed here, because the service host has already read the body within
         // its own limits.
         let body = to_bytes(body, usize::MAX).await.map_err(|error| invalid(error.to_string()))?;

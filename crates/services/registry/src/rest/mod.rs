@@ -31,6 +31,7 @@ type Reply = Result<Response, Failure>;
 pub(crate) fn router(instance: Arc<Instance>) -> Router {
     let config = || get(config::get_config).put(config::put_config).delete(config::delete_config);
     let mode = || get(config::get_mode).put(config::put_mode).delete(config::delete_mode);
+
     let routes: [(&str, MethodRouter<Arc<Instance>>); _] = [
         ("/subjects", get(subjects::list)),
         ("/subjects/{subject}", post(subjects::lookup).delete(subjects::delete)),
@@ -63,6 +64,7 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
         ("/v1/metadata/id", get(root::cluster_id)),
         ("/v1/metadata/version", get(root::version)),
     ];
+
     let mut router = Router::new()
         .route("/", get(root::index).post(root::index))
         .route("/contexts", get(root::contexts))

@@ -85,11 +85,13 @@ pub(super) async fn register(call: Call) -> Reply {
     let (request, state): (SchemaRequest, _) = (call.body()?, call.latest().await?);
     let subject = state.resolve_alias(call.scope());
     call.require_references(&state, &subject, &request.references).await?;
+
     // Require ALTER on the cluster to import with an explicit schema id, because all subjects of a
     // context share the ids.
     if request.id.is_some_and(|id| id >= 0) {
         call.require_cluster_alter().await?;
     }
+
     let normalize = call.flag("normalize");
     let target = subject.clone();
     let decide = move |state: &Registry| state.register(&target, &request, normalize);
@@ -97,10 +99,12 @@ pub(super) async fn register(call: Call) -> Reply {
         let entry = call.formatted(&call.instance.store().await?.snapshot(), entry).await?;
         call.json(&SchemaVersion { subject: None, ..SchemaVersion::from(&entry) })
     };
+
     let Err(denial) = call.require_change(Change::Register, &subject).await else {
         call.require_context(&state, &subject).await?;
         return call.write(state, decide, respond).await;
     };
+
     // Require only read permission if the registration changes nothing, because serializers
     // re-register their schemas and imports at each start.
     let snapshot = Arc::clone(&state);

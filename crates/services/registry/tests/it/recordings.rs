@@ -75,11 +75,13 @@ fn is_excepted(path: &str) -> bool {
 fn responses_and_records_equal_the_recordings() {
     let broker = TestBroker::start().unwrap();
     let registry = Instance::open(&options(broker.bootstrap_servers()));
+
     for (line, exchange) in exchanges().iter().enumerate() {
         let path = exchange["path"].as_str().unwrap();
         if is_excepted(path) {
             continue;
         }
+
         let reply = replay(&registry, exchange);
         let context = format!("line {}: {exchange}\n{reply:?}", line + 1);
         let (mut found, mut expected) = (comparable(&reply.body), comparable(&exchange["answer"]));
@@ -91,6 +93,7 @@ fn responses_and_records_equal_the_recordings() {
         if let Some(text) = expected.as_str() {
             expected = serde_json::from_str(text).unwrap_or(expected);
         }
+
         assert_eq!(
             (json!(reply.status), found),
             (exchange["status"].clone(), expected),
@@ -110,6 +113,7 @@ fn responses_and_records_equal_the_recordings() {
             );
         }
     }
+
     // Exclude `_schemas` records that differ from Confluent's on purpose: our leader writes one
     // NOOP instead of two, and preserves the highest schema id when its last version is deleted.
     let is_compared = |(key, _): &(String, _)| {
@@ -136,6 +140,7 @@ fn confluents_topic_is_taken_over() {
         ),
     ]);
     topic(broker.bootstrap_servers(), entries);
+
     let registry = Instance::open(&options(broker.bootstrap_servers()));
     for path in [
         "/subjects/i/versions",
@@ -149,6 +154,7 @@ fn confluents_topic_is_taken_over() {
             .unwrap();
         assert_eq!(comparable(&registry.get(path).ok()), comparable(&exchange["answer"]), "{path}");
     }
+
     assert_eq!(
         registry
             .get("/associations/resources/-/orders?resourceType=topic&associationType=value")

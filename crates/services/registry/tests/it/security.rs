@@ -33,6 +33,7 @@ fn secured() -> (TestBroker, Options) {
         .set("super.users", "User:admin;User:ANONYMOUS")
         .start()
         .unwrap();
+
     let mut options = options(broker.bootstrap_servers());
     let jaas = format!("{PLAIN};");
     options.client.extend(properties([
@@ -40,6 +41,7 @@ fn secured() -> (TestBroker, Options) {
         ("sasl.mechanism", "PLAIN"),
         ("sasl.jaas.config", &jaas),
     ]));
+
     let creations = [("User:writer", AclOperation::Write), ("User:reader", AclOperation::Read)]
         .map(|(principal, operation)| AclCreation {
             resource_type: 2,
@@ -59,6 +61,7 @@ fn secured() -> (TestBroker, Options) {
         Ok::<_, Error>(())
     })
     .unwrap();
+
     (broker, options)
 }
 

@@ -84,11 +84,13 @@ pub(super) async fn create(
     let mut name = format!("rest-consumer-{:016x}", RandomState::new().hash_one(&group));
     let mut format = Format::Binary;
     let mut timeout = call.proxy.context.settings().millis("consumer.request.timeout.ms");
+
     let builder =
         call.caller.clients().config()?.consumer().client_id("headwater-rest").group(&group);
     // Default to `read_committed`, because Connect and SQL write in transactions by default.
     let mut builder =
         builder.set("isolation.level", "read_committed").set("fetch.max.bytes", FETCH_MAX_BYTES);
+
     for (setting, value) in settings.iter().filter(|(_, value)| !value.is_null()) {
         let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
         let invalid = || {
@@ -111,9 +113,11 @@ pub(super) async fn create(
             _ => return Err(invalid()),
         }
     }
+
     let mut consumer =
         builder.build().map_err(|error| ErrorKind::InvalidConsumerConfig.with(error))?;
     consumer.report_discontinuities().await?;
+
     let base_uri = call.url(&["consumers", &group, "instances", &name]);
     call.proxy.instances.insert(
         instance_id(&call, (group, name.clone())),

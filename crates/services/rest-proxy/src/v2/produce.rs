@@ -99,12 +99,14 @@ async fn produce(call: &Call, topic: &str, partition: Option<i32>, body: &[u8]) 
     let format = format_of(call)?;
     let request: ProduceRequest = serde_json::from_slice(body)?;
     check_record_count(request.records.len())?;
+
     let keys =
         serializer(call, topic, format, Part::Key, request.key_schema_id, request.key_schema)
             .await?;
     let values =
         serializer(call, topic, format, Part::Value, request.value_schema_id, request.value_schema)
             .await?;
+
     let mut records = Vec::with_capacity(request.records.len());
     for (index, new) in request.records.iter().enumerate() {
         let mut record = Record {
@@ -117,6 +119,7 @@ async fn produce(call: &Call, topic: &str, partition: Option<i32>, body: &[u8]) 
             .map_err(|error| error.kind.with(format!("records[{index}]: {}", error.message)))?;
         records.push(Ok(record));
     }
+
     let offsets =
         Vec::from_iter(call.produce(topic, records).await?.into_iter().map(RecordResult::from));
     // As in Confluent's REST Proxy, a record's error changes the HTTP status only if it is an
@@ -127,6 +130,7 @@ async fn produce(call: &Call, topic: &str, partition: Option<i32>, body: &[u8]) 
         .find(|kind| matches!(kind, ErrorKind::Authentication | ErrorKind::Authorization));
     let [key_schema_id, value_schema_id] =
         [keys, values].map(|it| it.schema.map(|schema| schema.schema_id));
+
     Ok((
         denial.map_or(StatusCode::OK, ErrorKind::status),
         Json(ProduceResponse { offsets, key_schema_id, value_schema_id }),
@@ -167,6 +171,7 @@ async fn serializer(
             SchemaChoice::Text(SchemaText::new(schema_type, text))
         }
     };
+
     let serializer =
         Serializer::with_schema(&call.registry()?, part, topic_subject(topic, part), choice)
             .await?;

@@ -62,6 +62,7 @@ pub(super) async fn fetch(
             ErrorKind::BadRequest.with("HEAD would consume records without returning them.")
         );
     }
+
     let mut instance = lock(&call, path).await?;
     let media_type = instance.format.media_type();
     let accepted = Format::in_header(call.header(header::ACCEPT).unwrap_or_default());
@@ -74,6 +75,7 @@ pub(super) async fn fetch(
         return Err(ErrorKind::IllegalState
             .with("The consumer instance has neither a subscription nor assigned partitions."));
     }
+
     let deserializer = match instance.format {
         Format::Binary => Deserializer::Binary,
         Format::Json => Deserializer::Json,
@@ -88,6 +90,7 @@ pub(super) async fn fetch(
         .timeout
         .and_then(|ms| u64::try_from(ms).ok())
         .map_or(instance.default_timeout, Duration::from_millis);
+
     let records = instance.poll(timeout.min(MAX_TIMEOUT)).await?;
     let mut fetched = Vec::new();
     let mut bytes = 0;
@@ -119,6 +122,7 @@ pub(super) async fn fetch(
             Err(_) => break,
         }
     }
+
     instance.set_undelivered(&records[fetched.len()..]);
     Ok(([(header::CONTENT_TYPE, media_type)], Json(fetched)).into_response())
 }

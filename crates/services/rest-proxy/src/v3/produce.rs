@@ -166,6 +166,7 @@ async fn produce<'a>(
     requests: Vec<Result<NewRecord>>,
 ) -> Result<Vec<Result<Written<'a>>>> {
     check_cluster(call, cluster_id).await?;
+
     let mut converter = Converter { call, topic, serializers: HashMap::new() };
     let mut records = Vec::new();
     let mut all_parts = Vec::new();
@@ -174,6 +175,7 @@ async fn produce<'a>(
         records.push(async { converter.record(request?, &mut parts).await }.await);
         all_parts.push(parts);
     }
+
     let results =
         call.produce(topic, records).await?.into_iter().zip(all_parts).map(|(result, parts)| {
             result.map(|it| Written {
@@ -240,6 +242,7 @@ impl Converter<'_> {
         else {
             return Ok(None);
         };
+
         let key = (
             part == Part::Key,
             Data {
@@ -259,6 +262,7 @@ impl Converter<'_> {
                 self.serializers.entry(key).or_insert(found).clone()?
             }
         };
+
         Ok(Some(WrittenData { size: serializer.write(Some(&json), record)?, serializer }))
     }
 
@@ -282,6 +286,7 @@ impl Converter<'_> {
                 ));
             }
         };
+
         let subject = match (&data.subject, data.subject_name_strategy.unwrap_or(Strategy::Topic)) {
             (Some(subject), _) => subject.clone(),
             (None, Strategy::Topic) => topic_subject(self.topic, part),
@@ -290,6 +295,7 @@ impl Converter<'_> {
                 format!("{}-{}", self.topic, self.record_name(part, &choice).await?)
             }
         };
+
         let serializer =
             Serializer::with_schema(&self.call.registry()?, part, subject, choice).await?;
         if data.format.is_some_and(|format| format != serializer.format) {

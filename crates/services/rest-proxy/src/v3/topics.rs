@@ -112,6 +112,7 @@ pub(super) async fn create(
         assignments: request.replicas_assignments.into_iter().collect(),
         configs: request.configs.into_iter().map(|it| (it.name, it.value)).collect(),
     };
+
     let validate_only = request.validate_only;
     let mut results = call
         .admin()?
@@ -121,6 +122,7 @@ pub(super) async fn create(
         .pop()
         .ok_or_else(|| ErrorKind::Kafka.with("The broker's response has no topic."))?;
     let created = created?;
+
     // CreateTopics omits the partition count and replication factor for a caller without
     // DESCRIBE_CONFIGS, so they may be unknown here.
     let topic = Topic {

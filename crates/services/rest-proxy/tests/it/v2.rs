@@ -44,6 +44,7 @@ fn records_with_a_schema_round_trip() {
         let proxy = Proxy::start(&[]);
         let good = json!({"value": value});
         proxy.fails("POST /topics/t", format, json!({"records": [good]}), 42202);
+
         let id = &proxy.send(
             "POST /topics/t",
             format,
@@ -56,6 +57,7 @@ fn records_with_a_schema_round_trip() {
             json!({"value_schema_id": id, "records": [good]}),
             200,
         );
+
         let bad = json!({"value_schema_id": id, "records": [good, {"value": {"a": "x"}}]});
         assert!(proxy.fails("POST /topics/t", format, bad, 42203).starts_with("records[1]"));
         assert_eq!(
@@ -194,6 +196,7 @@ fn metadata_is_listed_and_invalid_requests_write_nothing() {
         "replicas": [{"broker": id, "leader": true, "in_sync": true}]
     }]);
     assert_eq!(proxy.get("/topics/t")["partitions"], partitions);
+
     let one = || json!({"records": [{"value": "abcd"}]});
     proxy.fails(
         "POST /topics/missing",
@@ -205,6 +208,7 @@ fn metadata_is_listed_and_invalid_requests_write_nothing() {
     proxy.fails("POST /topics/t", "", one(), 415);
     proxy.fails("POST /topics/t", "json", json!({"records": [{"key": 1, "valeu": 1}]}), 422);
     proxy.fails("POST /topics/t", "json", json!({"records": vec![json!({}); 50_001]}), 413);
+
     let partly = proxy.send(
         "POST /topics/t",
         "json",

@@ -142,6 +142,7 @@ impl Builder {
         if self.authorization.is_some() {
             return Ok(self.authorization.clone());
         }
+
         for (name, supported) in [
             ("basic.auth.credentials.source", &["URL", "USER_INFO", "SASL_INHERIT"][..]),
             ("bearer.auth.credentials.source", &["STATIC_TOKEN"]),
@@ -153,6 +154,7 @@ impl Builder {
                 )));
             }
         }
+
         if self.text("basic.auth.credentials.source") == Some("SASL_INHERIT") {
             let module = self.text("sasl.jaas.config").and_then(|text| jaas::parse(text).ok());
             let user_info = module.and_then(|it| {
@@ -165,6 +167,7 @@ impl Builder {
             };
             return Ok(Some(constant(basic(user_info.ok_or_else(missing)?.as_bytes()))));
         }
+
         match (self.text("basic.auth.user.info"), self.text("bearer.auth.token")) {
             (Some(_), Some(_)) => Err(Error::Config(
                 "Set only one of basic.auth.user.info and bearer.auth.token.".to_owned(),

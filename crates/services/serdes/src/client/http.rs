@@ -79,6 +79,7 @@ impl Http {
     ) -> Result<Bytes> {
         let permit =
             Arc::clone(threads).acquire_owned().await.expect("the semaphore is never closed");
+
         let (mut sender, receiver) = oneshot::channel();
         let http = Arc::clone(self);
         let work = move || {
@@ -96,6 +97,7 @@ impl Http {
             // cancelled.
             runtime.shutdown_background();
         };
+
         let _detached = std::thread::Builder::new().name("registry-client".to_owned()).spawn(work);
         let no_thread =
             |_| Error::Unavailable("The thread for a schema registry request failed.".to_owned());
@@ -106,11 +108,13 @@ impl Http {
         let mut delays = Delays::new(self.retry_wait, MAX_RETRY_WAIT.max(self.retry_wait))
             .with_jitter(RandomState::new().hash_one(()));
         let mut problems = Vec::new();
+
         for round in 0..=self.max_retries {
             if round > 0 {
                 tokio::time::sleep(delays.next_delay()).await;
                 problems.clear();
             }
+
             let first = self.preferred.load(Ordering::Relaxed);
             for index in (first..self.endpoints.len()).chain(0..first) {
                 let endpoint = &self.endpoints[index];
@@ -129,6 +133,7 @@ impl Http {
                 }
             }
         }
+
         Err(Error::Unavailable(format!(
             "The {} is not available at {}",
             self.api.name,

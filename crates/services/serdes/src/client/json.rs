@@ -38,6 +38,7 @@ impl JsonClient {
         let path = segments
             .iter()
             .fold(String::new(), |path, segment| format!("{path}/{}", path_segment(segment)));
+
         let response = self
             .http
             .send(
@@ -50,6 +51,7 @@ impl JsonClient {
         if response.is_empty() {
             return Ok(Value::Null);
         }
+
         let name = self.http.api.name;
         serde_json::from_slice(&response).map_err(|error| {
             Error::Unavailable(format!(

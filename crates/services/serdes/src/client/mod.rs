@@ -184,6 +184,7 @@ impl RegistryClient {
     pub async fn latest_versions(&self, prefix: &str) -> Result<Vec<SubjectVersion>> {
         // Fetch in pages, because Confluent's registry limits a listing to 1,000 schemas.
         const PAGE: usize = 1000;
+
         let filter = if prefix.is_empty() {
             String::new()
         } else {
@@ -199,6 +200,7 @@ impl RegistryClient {
                 .into_iter()
                 .map(SchemaBody::subject_version);
             let page = page.collect::<Result<Vec<_>>>()?;
+
             // Stop if the first page is returned again, which means that the registry does not
             // support paging.
             if page.first() == all.first() {

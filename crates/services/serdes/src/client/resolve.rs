@@ -140,6 +140,7 @@ impl RegistryClient {
             Fetch(Reference),
             Add(String, String),
         }
+
         let mut steps: Vec<Step> =
             references.iter().rev().map(|it| Step::Fetch(qualified(owner, it))).collect();
         let mut seen = HashSet::new();
@@ -157,6 +158,7 @@ impl RegistryClient {
                     let mut body: SchemaBody = self.get(path).await?;
                     let owner = body.subject.take().unwrap_or(subject);
                     let schema = body.text()?;
+
                     bytes += schema.text.len();
                     if seen.len() > MAX_REFERENCES
                         || schema.references.len() > MAX_REFERENCES
@@ -167,6 +169,7 @@ impl RegistryClient {
                              {MAX_TOTAL_BYTES} bytes in them."
                         )));
                     }
+
                     steps.push(Step::Add(name, schema.text));
                     steps.extend(
                         schema.references.iter().rev().map(|it| Step::Fetch(qualified(&owner, it))),
@@ -175,6 +178,7 @@ impl RegistryClient {
                 Step::Fetch(_) => {}
             }
         }
+
         Ok(dependencies)
     }
 }

@@ -302,6 +302,7 @@ impl<M: Mapping> Serde<M> {
                     .to_owned(),
             )
             })?;
+
         let mut codec = self.own.codec.clone();
         let mut converts = false;
         let mut expires = None;
@@ -330,6 +331,7 @@ impl<M: Mapping> Serde<M> {
                     .registration
             }
         };
+
         Ok(Writer {
             encoder: Encoder::new(codec, registration, field.part, placement)?,
             converts,

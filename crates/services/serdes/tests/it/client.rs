@@ -48,6 +48,7 @@ fn json_is_encoded_and_decoded_in_all_formats_with_references() {
             r#"syntax = "proto3"; import "a/item.proto"; message Order { Item item = 1; }"#,
         ),
     ];
+
     block_on(async {
         let (writer, reader) = (cluster.client(), cluster.client());
         for (format, (name, item), order) in cases {
@@ -61,6 +62,7 @@ fn json_is_encoded_and_decoded_in_all_formats_with_references() {
                 registration
             );
             let schema = writer.resolve(order).await.unwrap();
+
             // Reuse the headers, to check that the prefix encoder removes the schema id header that
             // the header encoder added.
             let mut headers = Vec::new();
@@ -74,6 +76,7 @@ fn json_is_encoded_and_decoded_in_all_formats_with_references() {
                 .unwrap();
                 let error = encoder.encode(r#"{"item":{"count":"x"}}"#, &mut headers).unwrap_err();
                 assert!(error.to_string().contains("item.count"), "{error}");
+
                 let key = encoder.encode(r#"{"item": {"count": 3}}"#, &mut headers).unwrap();
                 assert_eq!(headers.len(), header_count);
                 let decoded = reader.decode(Part::Key, &key, &headers).await.unwrap();
@@ -83,9 +86,11 @@ fn json_is_encoded_and_decoded_in_all_formats_with_references() {
                 );
             }
         }
+
         assert_eq!(reader.latest_versions("").await.unwrap().len(), 6);
         let unknown = reader.decode(Part::Value, &[0, 0, 0, 0, 99], &[]).await.unwrap_err();
         assert!(unknown.is_not_found() && unknown.is_bad_data(), "{unknown}");
+
         let other = SchemaText::new(SchemaType::Avro, r#""int""#);
         assert!(reader.check("AVRO", &other, false).await.unwrap()[0].contains("TYPE_MISMATCH"));
         assert!(reader.register("AVRO", &other, false).await.unwrap_err().is_incompatible());

@@ -40,15 +40,18 @@ fn avro_records_are_resolved_through_an_evolution_and_a_refusal() {
     let new = AvroSerde::<NewOrder>::new(&client).unwrap();
     let lookup = old.clone().schema_selection(SchemaSelection::Lookup);
     assert!(lookup.serialize("orders", &tea()).unwrap_err().0.contains("40401"));
+
     let first = old.serialize("orders", &tea()).unwrap();
     assert_eq!(first, b"\0\0\0\0\x01\x06tea\x04");
     assert_eq!(lookup.serialize("orders", &tea()).unwrap(), first);
+
     // Deserialize twice, so that the second call takes the fast path for the type's own schema.
     // Later records with another schema id must not take it.
     assert_eq!([(); 2].map(|()| old.deserialize("orders", &first)), [Ok(tea()), Ok(tea())]);
     assert!(old.deserialize("orders", &[b"\0\0\0\0\x63", &first[5..]].concat()).is_err());
     assert_eq!(old.serialize("returns", &tea()).unwrap(), first);
     block_on(client.version("returns-value", Version::Latest)).unwrap();
+
     let evolved = NewOrder { note: None, count: 2, item: "tea".to_owned() };
     assert_eq!(new.deserialize("orders", &first).as_ref(), Ok(&evolved));
     let second = new.serialize("orders", &evolved).unwrap();
@@ -62,6 +65,7 @@ fn avro_records_are_resolved_through_an_evolution_and_a_refusal() {
         old.schema_selection(SchemaSelection::Latest).serialize("orders", &tea()).unwrap(),
         second
     );
+
     let refused =
         AvroSerde::<String>::new(&client).unwrap().serialize("orders", &String::new()).unwrap_err();
     assert!(refused.0.contains("TYPE_MISMATCH"), "{refused}");
@@ -94,6 +98,7 @@ fn json_with_each_strategy_and_the_guid_in_a_header() {
     let client = cluster.client();
     let field = Field::new("orders", Part::Key);
     let serde = JsonSerde::<Order>::new(&client).unwrap().id_placement(IdPlacement::Header);
+
     block_on(async {
         for strategy in [
             SubjectNameStrategy::Topic,
@@ -108,12 +113,14 @@ fn json_with_each_strategy_and_the_guid_in_a_header() {
                 (&br#"{"item":"tea","count":2}"#[..], "__key_schema_id")
             );
             assert_eq!(serde.decode(field, &key, &headers).await, Ok(tea()));
+
             let avro =
                 AvroSerde::<Order>::new(&client).unwrap().decode(field, &key, &headers).await;
             assert!(
                 matches!(avro, Err(FormatError::Unfit(why)) if why.0.contains("is JSON, not AVRO"))
             );
         }
+
         assert_eq!(client.subjects().await.unwrap(), ["Order", "orders-Order", "orders-key"]);
         let invalid = serde.encode(field, &Order { count: 0, ..tea() }, &mut Vec::new()).await;
         assert!(matches!(invalid, Err(FormatError::Unfit(why)) if why.0.contains("'count'")));

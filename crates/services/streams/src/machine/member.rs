@@ -286,6 +286,7 @@ impl Member {
         if !matches!(self.phase, Phase::Joining | Phase::Joined { .. }) {
             return;
         }
+
         let code = ErrorCode::from_code(response.error_code);
         if code.is_error() {
             return self.on_error(
@@ -293,17 +294,20 @@ impl Member {
                 &headwater_client::Error::api(code, response.error_message.clone()),
             );
         }
+
         if self.phase == Phase::Joining {
             self.polled_ms = now_ms;
         }
         self.phase = Phase::Joined { epoch: response.member_epoch };
         self.failures = 0;
         self.lease_end_ms = self.heartbeat_sent_ms + self.lease_ms;
+
         let interval_ms =
             u64::try_from(response.heartbeat_interval_ms).unwrap_or(0).min(self.lease_ms / 2);
         self.due_ms = self.due_ms.min(now_ms + interval_ms.max(1));
         self.endpoint_epoch = response.endpoint_information_epoch;
         self.offsets.interval_ms = u64::try_from(response.task_offset_interval_ms).unwrap_or(0);
+
         let lists = [&response.active_tasks, &response.standby_tasks, &response.warmup_tasks];
         if lists.iter().any(|list| list.is_some()) {
             let pairs = lists

@@ -45,6 +45,7 @@ impl Backlog {
         let mut origins = Vec::with_capacity(batch.len());
         let mut failures = BTreeMap::new();
         let mut partition = Partition { topic: "".into(), index: 0 };
+
         for (origin, consumed) in Vec::from_iter(batch.records()).iter().enumerate() {
             if *partition.topic != *consumed.topic {
                 partition.topic = consumed.topic.into();
@@ -69,6 +70,7 @@ impl Backlog {
                 }
             }
         }
+
         Ok(Self { batch, records, origins, failures, next_record: 0, next_consumed: 0 })
     }
 

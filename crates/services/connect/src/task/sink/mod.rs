@@ -46,6 +46,7 @@ pub(super) async fn run(
 ) -> Result<()> {
     let task = attempt.task;
     let pipeline = Pipeline::new(&task.worker.config, attempt.connector)?;
+
     let start = async {
         sleep_until(throttle.next_put).await;
         // The sink starts before the consumer, so the task stays out of the group while the
@@ -53,9 +54,11 @@ pub(super) async fn run(
         let sink = connector.start(&attempt.properties, task.status.context.clone()).await?;
         Ok::<_, ConnectError>((sink, Outputs::open(attempt).await?, subscribe(attempt).await?))
     };
+
     let Some(started) = task.unless_stopped(start).await else { return Ok(()) };
     let (sink, outputs, consumer) = started?;
     attempt.note_start();
+
     let mut running = Running {
         attempt,
         throttle,
@@ -75,11 +78,13 @@ pub(super) async fn run(
     let outcome = running.consume_until_stopped().await;
     running.throttle.buffered_at_failure =
         running.throttle.buffered_at_failure.max(running.progress.buffered());
+
     // Commit unless the task failed permanently before writing anything: as in Kafka, a task that
     // fails on its first record commits no offsets.
     if running.has_written || outcome.as_ref().err().is_none_or(ConnectError::is_retriable) {
         running.commit().await;
     }
+
     stop_in_time(running.sink.stop()).await;
     // Ignore an error while closing: if the consumer cannot leave the group, its session expires
     // instead.
@@ -90,6 +95,7 @@ pub(super) async fn run(
 async fn subscribe(attempt: &Attempt<'_>) -> Result<SharedConsumer> {
     let worker = &attempt.task.worker;
     let config = &attempt.connector.sink;
+
     let mut settings =
         ClientSettings::new(&worker.base, &worker.config, attempt.connector, "consumer")?;
     settings.set_default("client.id", format!("connector-consumer-{}", attempt.task.id));
@@ -104,6 +110,7 @@ async fn subscribe(attempt: &Attempt<'_>) -> Result<SharedConsumer> {
             settings.set_default(name, worker.config.settings.integer(name));
         }
     }
+
     let builder = settings
         .base
         .consumer()
@@ -112,6 +119,7 @@ async fn subscribe(attempt: &Attempt<'_>) -> Result<SharedConsumer> {
         .commit_by_hand();
     let mut consumer = builder.build().map_err(connect_error)?;
     consumer.report_discontinuities().await.map_err(connect_error)?;
+
     let subscribed = match &config.topics_regex {
         Some(pattern) => {
             let translated = java::full_match_regex(pattern)?;
@@ -156,6 +164,7 @@ impl Running<'_, '_> {
     async fn consume_until_stopped(&mut self) -> Result<()> {
         let interval = self.attempt.task.worker.config.commit_interval();
         let mut next_commit = Instant::now() + interval;
+
         loop {
             let command = self.attempt.apply_command();
             match command {
@@ -163,6 +172,7 @@ impl Running<'_, '_> {
                 Command::Run if Instant::now() >= self.throttle.next_put => self.put().await?,
                 _ => {}
             }
+
             if self.backlogs.is_empty() && !self.discontinued.is_empty() {
                 let partitions = std::mem::take(&mut self.discontinued);
                 self.release(&partitions).await?;
@@ -172,6 +182,7 @@ impl Running<'_, '_> {
                 self.commit().await;
                 next_commit = Instant::now() + interval;
             }
+
             self.attempt.observe_connector()?;
             match self.poll(command).await? {
                 ConsumerEvent::Records(batch) if !batch.is_empty() => self.receive(batch).await?,
@@ -245,12 +256,14 @@ impl Running<'_, '_> {
                  continue."
             )));
         }
+
         let Discontinuity { partition, kind, position, resume_at, .. } = discontinuity.clone();
         let context = &task.status.context;
         if kind == DiscontinuityKind::RecordsDeleted {
             context.add_to_gauge("missed_offsets", resume_at.offset - position.offset);
         }
         self.discontinued.push(partition.clone());
+
         // Apply `auto.offset.reset` to a position beyond the log end, which usually comes from an
         // offset that a user has set.
         if kind == DiscontinuityKind::BeyondEnd {
@@ -261,6 +274,7 @@ impl Running<'_, '_> {
                 .await
                 .map_err(connect_error);
         }
+
         context.warn_of_gap(format!(
             "{discontinuity}. The task continues at offset {}.",
             resume_at.offset

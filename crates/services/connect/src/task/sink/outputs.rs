@@ -46,6 +46,7 @@ impl Outputs {
         failure: &StageError,
     ) -> Result<()> {
         let Some(topic) = &attempt.connector.sink.dead_letter_topic else { return Ok(()) };
+
         let original = consumed.to_owned();
         let mut record = Record {
             topic: topic.to_owned(),
@@ -55,6 +56,7 @@ impl Outputs {
             headers: original.headers,
             timestamp: Some(original.timestamp).filter(|timestamp| *timestamp >= 0),
         };
+
         if attempt.connector.sink.adds_context_headers {
             let exception = failure.error.java_class();
             let message = attempt.connector.secrets.scrub(failure.error.message());
@@ -73,6 +75,7 @@ impl Outputs {
                 record = record.with_header(&format!("__connect.errors.{name}"), value);
             }
         }
+
         self.send(attempt, "dead-letter queue", record).await
     }
 
@@ -90,6 +93,7 @@ impl Outputs {
             create_topic(attempt, &topic.name, topic.partitions, |brokers| replicas.min(brokers))
                 .await?;
         }
+
         let mut record = Record {
             topic: topic.name.clone(),
             key: consumed.key().map(Vec::from),
@@ -103,6 +107,7 @@ impl Outputs {
         for (name, value) in &report.headers {
             record = record.with_header(name, value.as_str());
         }
+
         if topic.is_for_errors {
             record.value = Some(
                 attempt.connector.secrets.scrub(&String::from_utf8_lossy(&report.value)).into(),
@@ -112,6 +117,7 @@ impl Outputs {
                 .headers
                 .extend(payload.map(|value| ("payload".to_owned(), Some(value.to_vec()))));
         }
+
         self.send(attempt, "reporter topic", record).await
     }
 

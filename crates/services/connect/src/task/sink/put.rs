@@ -120,9 +120,11 @@ impl Running<'_, '_> {
         });
         let mut put =
             PutContext::new(self.attempt.is_tolerant()).with_budget(BUDGET).with_host(host);
+
         if records.is_empty() {
             return (put, Ok(Durable::Unchanged));
         }
+
         let started = Instant::now();
         let mut writing = self.sink.put(records, &mut put);
         let outcome = loop {
@@ -136,6 +138,7 @@ impl Running<'_, '_> {
             }
         };
         drop(writing);
+
         self.throttle.next_put = put.retry_at().unwrap_or(started);
         if outcome.is_ok() && !put.is_deferred() && put.acknowledged() == 0 {
             self.throttle.note_put(records.len(), started.elapsed());
@@ -156,6 +159,7 @@ impl Running<'_, '_> {
         for (index, record) in put.reporter_records() {
             reports.entry(*index).or_default().push(record);
         }
+
         let mut verdict = Ok(());
         let mut settled = 0;
         for DequeuedRecord { consumed, index, failure } in &mut taken {
@@ -172,7 +176,9 @@ impl Running<'_, '_> {
             }
             settled += 1;
         }
+
         self.outputs.flush().await?;
+
         let is_same_run =
             |DequeuedRecord { consumed: left, .. }: &DequeuedRecord<'_>,
              DequeuedRecord { consumed: right, .. }: &DequeuedRecord<'_>| {
@@ -183,6 +189,7 @@ impl Running<'_, '_> {
             self.progress.note_processed(&run[run.len() - 1].consumed);
         }
         self.note_durable(durable);
+
         verdict
     }
 

@@ -154,10 +154,12 @@ impl Comparison {
         let report = report.clone();
         on_disk(move || {
             self.runs.add(self.entries)?;
+
             let mut tally = ComparisonResults { names: self.names, ..ComparisonResults::default() };
             let mut entries =
                 self.runs.merge::<Entry>()?.take_while(|_| !report.is_closed()).peekable();
             let mut state = KeyState::default();
+
             while let Some(entry) = entries.next().transpose()? {
                 let truncation = entry.position.zip(self.truncations.get(&entry.destination));
                 if !truncation.is_some_and(|(position, truncation)| {
@@ -172,6 +174,7 @@ impl Comparison {
                     tally.add(entry.destination, entry.key, &mem::take(&mut state), destination);
                 }
             }
+
             report.send_modify(|report| tally.publish(report, self.invalid_records));
             Ok(tally.keys)
         })
@@ -226,6 +229,7 @@ impl ComparisonResults {
         let counts = self.counts.entry(name).or_default();
         let mut omit = |omission| *self.omissions.entry((name, omission)).or_default() += 1;
         let mut columns = Vec::new();
+
         let kind = match (&state.row, &state.replayed, destination) {
             (None, None, _) => None,
             (Some(_), None, Destination::Topic) | (None, Some(_), Destination::Table) => {
@@ -247,18 +251,21 @@ impl ComparisonResults {
                 (!columns.is_empty()).then_some(Kind::Different)
             }
         };
+
         if let Some(omission) =
             state.ambiguity.or((state.is_recent && kind.is_some()).then_some(Omission::Recent))
         {
             counts.not_compared += 1;
             return omit(omission);
         }
+
         match kind {
             None => counts.equal += u64::from(state.row.is_some()),
             Some(Kind::Missing) => counts.missing += 1,
             Some(Kind::Extra) => counts.extra += 1,
             Some(Kind::Different) => counts.different += 1,
         }
+
         let Some(kind) = kind else { return };
         let name = &self.names[name];
         if self.listed.len() < MAX_LISTED
@@ -360,6 +367,7 @@ mod tests {
         {
             comparison.add_row(row(key, Some(1))).await?;
         }
+
         let write = |key, value| Effect::Write(row(key, Some(value)));
         let effects = [
             write("truncated", 1),
@@ -374,6 +382,7 @@ mod tests {
             write("extra", 1),
             write("moved", 1),
         ];
+
         let first = RecordPosition { partition: 0, offset: 0, timestamp_ms: 0, is_recent: false };
         for (offset, effect) in (0..).zip(effects) {
             comparison.add_record(effect, RecordPosition { offset, ..first }).await?;
@@ -382,8 +391,10 @@ mod tests {
             .add_record(write("recent", 2), RecordPosition { offset: 99, is_recent: true, ..first })
             .await?;
         comparison.add_record(write("moved", 2), RecordPosition { partition: 1, ..first }).await?;
+
         let (sender, report) = watch::channel(Report::default());
         assert_eq!(comparison.finish(Destination::Topic, &sender).await?.len(), 4);
+
         let report = report.borrow();
         assert_eq!(
             report.destinations["t"],

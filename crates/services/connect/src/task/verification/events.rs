@@ -46,6 +46,7 @@ impl Events {
             pipeline: Pipeline::new(&job.worker.config, &job.connector)?,
             topics: BTreeMap::new(),
         };
+
         let mut incomplete = BTreeSet::new();
         for table in tables {
             let name = table.name.clone();
@@ -58,6 +59,7 @@ impl Events {
                 Ok(None) => Err(ConnectError::data("a transform drops its events")),
                 Err(error) => Err(error),
             };
+
             match added {
                 Err(error) if error.kind() == ErrorKind::Data => {
                     job.note(&format!(
@@ -69,6 +71,7 @@ impl Events {
                 other => other?,
             }
         }
+
         for topic in incomplete {
             if events.topics.remove(&topic).is_some() {
                 job.note(&format!("{topic} was not compared, because one of its tables was not."));
@@ -83,6 +86,7 @@ impl Events {
         {
             return Err(ConnectError::data(obstacle));
         }
+
         let fields = table
             .blank
             .value
@@ -99,6 +103,7 @@ impl Events {
                     "its records have none of its columns after the transforms and the converter",
                 )
             })?;
+
         let placeholders = match table.placeholders.clone() {
             Some(record) => unless_invalid(self.pipeline.read_back(record).await)?.flatten(),
             None => None,
@@ -116,6 +121,7 @@ impl Events {
                 "another table has records of another form in its topic",
             ));
         }
+
         for field in fields {
             let Some(blank) = row.get(&field.name) else {
                 job.note(&format!(
@@ -130,6 +136,7 @@ impl Events {
                 .columns
                 .insert(Arc::clone(&field.name), marker.filter(|it| *it != blank).cloned());
         }
+
         topic.origins.extend(origin(blank, path).map(|names| names.map(str::to_owned)));
         topic.tables.push(table);
         Ok(())

@@ -45,6 +45,7 @@ impl<'a> Repair<'a> {
         task_position: &Fields,
     ) -> Result<()> {
         self.job.begin("reading the differing rows");
+
         let properties = self.job.connector.properties();
         let topics: BTreeSet<_> = keys.iter().map(|(topic, _)| topic).collect();
         let names: Vec<_> = topics
@@ -52,6 +53,7 @@ impl<'a> Repair<'a> {
             .flat_map(|topic| &self.events.topics[topic].tables)
             .map(|table| table.name.clone())
             .collect();
+
         let (sender, mut batches) = mpsc::channel(1);
         let scan = tables.scan(properties, context, &names, task_position, sender);
         tokio::try_join!(scan, async {
@@ -67,10 +69,12 @@ impl<'a> Repair<'a> {
             }
             Ok(())
         })?;
+
         let reads = self.encoded.records.len();
         // List the tables again, so that delete events have a current log position, and none are
         // written for a renamed or dropped table.
         self.plan_deletes(keys, tables.list(properties, context).await?).await?;
+
         // Emit the delete events before the snapshot read events that restore missing rows.
         // Otherwise inserting a missing row in a downstream database could violate a unique
         // constraint because of a stale row.
@@ -145,17 +149,21 @@ impl<'a> Repair<'a> {
                 MAX_BYTES >> 20
             ));
         }
+
         let planned = self.planned.len();
         // Drop the repairs of keys that have newer records in the topic. This is repeated while the
         // source task is paused; doing it now keeps that pause short.
         self.discard_changed().await?;
+
         let barrier = self.job.reach_barrier().await?;
         self.job.begin("writing the repairs");
         self.discard_changed().await?;
+
         let kept: BTreeSet<_> = self.planned.values().collect();
         self.encoded.records.retain(|record| kept.contains(&record.index));
         barrier.release(self.encoded).await?;
         tracing::info!(keys = kept.len(), "wrote repairs");
+
         if kept.len() < planned {
             self.job.note(&format!(
                 "Keys that changed before their repair: {}. Verify again.",

@@ -66,11 +66,13 @@ async fn topics(job: &Job) -> Result<Vec<String>> {
 /// committed offsets.
 async fn await_commits(job: &Job, ends: &Offsets) -> Result<Offsets> {
     job.begin("waiting for the tasks to catch up");
+
     let admin = job.worker.connector_admin(&job.connector)?;
     let settings =
         ClientSettings::new(&job.worker.base, &job.worker.config, &job.connector, "consumer")?;
     let mut least_lag = i64::MAX;
     let mut stalled_checks = 0;
+
     loop {
         let committed = admin
             .last_committed_offsets(&settings.overrides["group.id"])
@@ -85,6 +87,7 @@ async fn await_commits(job: &Job, ends: &Offsets) -> Result<Offsets> {
         if lag == 0 {
             return Ok(committed);
         }
+
         stalled_checks = if lag < least_lag { 0 } else { stalled_checks + 1 };
         least_lag = least_lag.min(lag);
         if stalled_checks == MAX_STALLED_CHECKS {
@@ -92,6 +95,7 @@ async fn await_commits(job: &Job, ends: &Offsets) -> Result<Offsets> {
                 "The sink has a lag of {lag} and makes no progress. See its status, and try again."
             )));
         }
+
         sleep(COMMIT_CHECK_INTERVAL).await;
     }
 }
@@ -107,6 +111,7 @@ async fn read(
 ) -> Result<()> {
     job.begin("reading the topics");
     reader.extend().await?;
+
     while let Some(batch) = reader.next().await? {
         let mut records = Vec::new();
         let mut positions = Vec::new();
@@ -125,6 +130,7 @@ async fn read(
                 None => comparison.add_record(Effect::Invalid, position).await?,
             }
         }
+
         for (effect, position) in tables.effects(&records).await?.into_iter().zip(positions) {
             comparison.add_record(effect, position).await?;
         }

@@ -43,6 +43,7 @@ impl<'a> TopicReader<'a> {
             &job.connector,
             "verification",
         )?;
+
         // Disable offset resets, so that the verification fails if retention deletes records before
         // they are read.
         settings.overrides.insert("auto.offset.reset".to_owned(), "none".to_owned());
@@ -50,6 +51,7 @@ impl<'a> TopicReader<'a> {
         if matches!(job.connector.plugin, Plugin::Source(_)) {
             settings.overrides.insert("isolation.level".to_owned(), "read_committed".to_owned());
         }
+
         let consumer = settings
             .base
             .consumer()
@@ -81,11 +83,13 @@ impl<'a> TopicReader<'a> {
                 partition: PartitionIndex(index),
             }));
         }
+
         self.ends = list_offsets(&self.admin, &partitions, OffsetSpec::Latest).await?;
         partitions.retain(|partition| !self.numbers.contains_key(partition));
         if partitions.is_empty() {
             return Ok(());
         }
+
         let mut positions = list_offsets(&self.admin, &partitions, OffsetSpec::Earliest).await?;
         for (partition, start) in positions.iter().filter(|(_, start)| **start > 0) {
             self.job.note(&format!(
@@ -100,6 +104,7 @@ impl<'a> TopicReader<'a> {
             );
         }
         self.numbers.extend(partitions.into_iter().zip(self.numbers.len()..));
+
         // Assign and seek in one call, so that the consumer never has a partition without a
         // position.
         let assign = self.consumer.run(async move |consumer| {

@@ -100,6 +100,7 @@ impl Plan {
             Schema::Ref { name } => return named.get(name).cloned(),
             _ => return None,
         };
+
         named.extend(schema.name().map(|name| (name, plan.clone())));
         Some(plan)
     }
