@@ -180,7 +180,7 @@ fn translate(file: Properties, mode: Mode) -> Result<Options> {
         ("status.storage.partitions", "5"),
         ("scheduled.rebalance.max.delay.ms", "300000"),
     ]);
-    listen(&mut file, &mut settings)?;
+    translate_listener(&mut file, &mut settings)?;
     let client = file.extract_if(.., |key, _| is_client_setting(key)).collect();
     settings.extend(file.into_iter().map(|(key, value)| {
         (key.strip_prefix("headwater.connect.").unwrap_or(&key).to_owned(), value)
@@ -208,7 +208,7 @@ pub(crate) fn is_client_setting(key: &str) -> bool {
 
 /// Translates `listeners` into the service host's settings. The default is the loopback address,
 /// whereas Kafka listens on every interface.
-fn listen(file: &mut Properties, settings: &mut Properties) -> Result<()> {
+fn translate_listener(file: &mut Properties, settings: &mut Properties) -> Result<()> {
     let mut set = |name: &str, value: &str| {
         settings.insert(format!("headwater.services.{name}"), value.to_owned())
     };

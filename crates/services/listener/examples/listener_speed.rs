@@ -71,7 +71,7 @@ async fn poll_loop(servers: &str, topic: &str, counter: &Counter) -> Result<()> 
 }
 
 /// Prints the records a second.
-async fn rate(servers: &str, topic: &str, total: u64, way: &str) -> Result<()> {
+async fn measure_throughput(servers: &str, topic: &str, total: u64, way: &str) -> Result<()> {
     let counter = Arc::new(Counter { total, ..Counter::default() });
     let listener = Listener::new(servers, &new_group(), [topic]);
     let shared = Arc::clone(&counter);
@@ -112,7 +112,7 @@ async fn rate(servers: &str, topic: &str, total: u64, way: &str) -> Result<()> {
 
 /// Prints the median, the 99th percentile and the maximum of the milliseconds from a send to its
 /// handler.
-async fn delay(servers: &str, topic: &str, seconds: u64, way: &str) -> Result<()> {
+async fn measure_latency(servers: &str, topic: &str, seconds: u64, way: &str) -> Result<()> {
     let started = Instant::now();
     let delays = Arc::new(Mutex::new(Vec::new()));
     let listener = Listener::new(servers, &new_group(), [topic]);
@@ -171,10 +171,10 @@ async fn delay(servers: &str, topic: &str, seconds: u64, way: &str) -> Result<()
 async fn main() -> Result<()> {
     match &std::env::args().skip(1).collect::<Vec<_>>()[..] {
         [servers, what, topic, count, way] if what == "rate" => {
-            rate(servers, topic, count.parse()?, way).await
+            measure_throughput(servers, topic, count.parse()?, way).await
         }
         [servers, what, topic, seconds, way] if what == "delay" => {
-            delay(servers, topic, seconds.parse()?, way).await
+            measure_latency(servers, topic, seconds.parse()?, way).await
         }
         _ => Err("usage: listener_speed SERVERS rate|delay TOPIC COUNT WAY".into()),
     }

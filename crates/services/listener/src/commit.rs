@@ -92,7 +92,7 @@ impl Committer {
             }
             Committer::Transactional(_) if offsets.is_empty() => Ok(()),
             Committer::Transactional(producer) => {
-                transact(producer, consumer, partitions, offsets).await
+                commit_in_transaction(producer, consumer, partitions, offsets).await
             }
         }
     }
@@ -122,7 +122,7 @@ async fn produce(producer: &SharedProducer, partitions: &Partitions) -> Result<(
 
 /// Produces the handlers' output and commits `offsets` in one transaction. Output of later records
 /// is kept for a later transaction, because a crash would reprocess them.
-async fn transact(
+async fn commit_in_transaction(
     producer: &mut SharedTransactionalProducer,
     consumer: &SharedConsumer,
     partitions: &mut Partitions,

@@ -37,7 +37,7 @@ pub(crate) async fn run(
                 continue;
             }
 
-            match sweep(&server, &pending).await {
+            match clean_up_queries(&server, &pending).await {
                 Ok(remaining) => pending = remaining,
                 Err(failure) => tracing::warn!(
                     error = failure.message,
@@ -70,7 +70,7 @@ pub(crate) async fn delete_group(server: &Server, application: &str) -> Result<b
 
 /// Deletes the groups, internal topics and local state of terminated queries. Returns the queries
 /// that were skipped because they are still running.
-async fn sweep(server: &Server, applications: &[String]) -> Result<Vec<String>> {
+async fn clean_up_queries(server: &Server, applications: &[String]) -> Result<Vec<String>> {
     let admin = server.context.clients().admin()?;
     let groups: BTreeSet<String> =
         admin.list_groups().await?.into_iter().map(|group| group.id).collect();

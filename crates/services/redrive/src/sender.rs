@@ -119,7 +119,7 @@ impl Sender {
 
         while let Some(part) = parts.pop() {
             self.limit_rate(part.len()).await?;
-            match (self.transact(part, ledger).await.map_err(not_sent)?, part) {
+            match (self.send_in_transaction(part, ledger).await.map_err(not_sent)?, part) {
                 (None, _) => {
                     (report.sent, self.consecutive_rejections) =
                         (report.sent + part.len() as u64, 0)
@@ -156,7 +156,7 @@ impl Sender {
 
     /// Resends dead letters and records them as resent in the ledger topic, in one transaction. If
     /// a rejected record aborts the transaction, returns that record's error.
-    async fn transact(
+    async fn send_in_transaction(
         &mut self,
         records: &[Outgoing],
         ledger: &mut Ledger,

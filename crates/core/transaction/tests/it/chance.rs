@@ -19,13 +19,13 @@ impl Random {
     }
 }
 
-fn newer(one: ProducerIdAndEpoch, other: ProducerIdAndEpoch) -> bool {
+fn is_newer(one: ProducerIdAndEpoch, other: ProducerIdAndEpoch) -> bool {
     (one.id, one.epoch) > (other.id, other.epoch)
 }
 
 /// Runs the randomized test for one seed: two clients share a transactional id, with restarts,
 /// failed appends and delayed markers.
-fn play(seed: u64, version: i16) -> usize {
+fn run_random_requests(seed: u64, version: i16) -> usize {
     let mut random = Random(seed);
     let mut world = World::new(version);
     let mut clients: [Option<ProducerIdAndEpoch>; 2] = [None, None];
@@ -50,7 +50,7 @@ fn play(seed: u64, version: i16) -> usize {
                 };
                 if let Some(Ok(producer)) = world.ask_with_id(make) {
                     assert!(
-                        !newer(newest, producer),
+                        !is_newer(newest, producer),
                         "seed {seed}: {producer:?} behind {newest:?}"
                     );
                     newest = producer;
@@ -129,7 +129,7 @@ fn play(seed: u64, version: i16) -> usize {
         assert!(!is_prepared || on_its_way, "seed {seed}: prepared, and no markers on their way");
 
         newest = known.map_or(newest, |known| {
-            if newer(known.producer, newest) { known.producer } else { newest }
+            if is_newer(known.producer, newest) { known.producer } else { newest }
         });
     }
 
@@ -140,7 +140,7 @@ fn play(seed: u64, version: i16) -> usize {
 fn one_producer_at_a_time_and_one_outcome() {
     let rounds = headwater_testkit::seed_count(100);
     for version in [0, 1, 2] {
-        let committed: usize = (0..rounds).map(|seed| play(seed, version)).sum();
+        let committed: usize = (0..rounds).map(|seed| run_random_requests(seed, version)).sum();
         assert!(committed as u64 > rounds * 3, "too little happened: {committed}");
     }
 }

@@ -69,7 +69,7 @@ impl Player {
             other => panic!("cannot read {other:?}"),
         }
 
-        self.news()
+        self.take_effects()
     }
 
     fn client(&mut self, id: &str, verb: &str, words: &[&str]) -> String {
@@ -158,11 +158,11 @@ impl Player {
             format!("{} {}", it.state.name(), show_producer(it.producer))
         });
         let mut lines = vec![format!("{said} → {state}")];
-        lines.extend(self.news());
+        lines.extend(self.take_effects());
         lines
     }
 
-    fn news(&mut self) -> Vec<String> {
+    fn take_effects(&mut self) -> Vec<String> {
         let effects = std::mem::take(&mut self.world.effects);
         let mut lines: Vec<String> = effects.iter().map(show_effect).collect();
         for effect in effects {
@@ -174,7 +174,7 @@ impl Player {
                     producer,
                     new_producer_id,
                 });
-                lines.extend(self.news());
+                lines.extend(self.take_effects());
             }
         }
         lines

@@ -45,7 +45,7 @@ fn add(world: &mut World, asking: ProducerIdAndEpoch, version: i16) -> String {
 }
 
 /// A coordinator whose transactional id is in `state`, or unknown for `None`.
-fn reach(state: Option<TransactionState>, version: i16) -> World {
+fn world_in_state(state: Option<TransactionState>, version: i16) -> World {
     use TransactionState::{
         CompleteAbort, CompleteCommit, Empty, Ongoing, PrepareAbort, PrepareCommit,
     };
@@ -89,7 +89,7 @@ fn table(version: i16) -> String {
     let mut table = String::new();
     let states = [None, Some(0), Some(1), Some(2), Some(3), Some(4), Some(5)];
     for state in states.map(|id| id.and_then(TransactionState::from_id)) {
-        let world = reach(state, version);
+        let world = world_in_state(state, version);
         let known = world.shard.get(ID).map_or(producer(1_000, 1), |it| it.producer);
         let _ = writeln!(
             table,

@@ -61,7 +61,7 @@ impl<'a> Membership<'a> {
         loop {
             let event = tokio::select! {
                 event = self.member.next() => event,
-                () = outdated(self.worker, &self.plan), if self.watches_plan => {
+                () = wait_until_outdated(self.worker, &self.plan), if self.watches_plan => {
                     self.watches_plan = false;
                     self.member.rejoin();
                     continue;
@@ -70,9 +70,11 @@ impl<'a> Membership<'a> {
 
             self.watches_plan = false;
             match event {
-                Ok(GroupEvent::Elected { generation, members }) => self.lead(&generation, members),
+                Ok(GroupEvent::Elected { generation, members }) => {
+                    self.assign_tasks(&generation, members)
+                }
                 Ok(GroupEvent::Assigned { generation, assignment }) => {
-                    self.accept(&generation, &assignment).await
+                    self.apply_assignment(&generation, &assignment).await
                 }
                 // Do nothing when a rebalance starts: the worker's tasks keep running during it.
                 Ok(GroupEvent::Rebalancing) => {}
@@ -83,7 +85,7 @@ impl<'a> Membership<'a> {
                     );
                     self.publish(Assignment::default()).await;
                 }
-                Err(error) => self.refused(&error).await,
+                Err(error) => self.handle_group_error(&error).await,
             }
         }
     }
@@ -95,7 +97,7 @@ impl<'a> Membership<'a> {
         }
     }
 
-    fn lead(&self, generation: &Generation, members: Vec<MemberMetadata>) {
+    fn assign_tasks(&self, generation: &Generation, members: Vec<MemberMetadata>) {
         let decode = |it: MemberMetadata| {
             (it.member_id, serde_json::from_slice(&it.metadata).unwrap_or_default())
         };
@@ -113,7 +115,7 @@ impl<'a> Membership<'a> {
         self.member.assign(generation, plan.members.into_keys().map(|id| (id, bytes.clone())));
     }
 
-    async fn accept(&mut self, generation: &Generation, plan: &[u8]) {
+    async fn apply_assignment(&mut self, generation: &Generation, plan: &[u8]) {
         self.plan = serde_json::from_slice(plan).unwrap_or_default();
         let tasks = self
             .plan
@@ -167,7 +169,7 @@ impl<'a> Membership<'a> {
             .expect("the list has one protocol");
     }
 
-    async fn refused(&mut self, error: &Error) {
+    async fn handle_group_error(&mut self, error: &Error) {
         let group = self.worker.config.text("group.id");
         let message = match error.is(ErrorCode::InconsistentGroupProtocol) {
             true => mixed_group_message(group),
@@ -209,7 +211,7 @@ impl<'a> Membership<'a> {
 
 /// Completes when the task assignment needs a rebalance: the set of tasks has changed, or a
 /// departed worker has not returned by its deadline.
-async fn outdated(worker: &Worker, plan: &Plan) {
+async fn wait_until_outdated(worker: &Worker, plan: &Plan) {
     let planned = plan.all_tasks();
     let mut configs = worker.configs.table.state.subscribe();
     let first_deadline_ms = plan.absent.iter().map(|(_, until_ms)| *until_ms).min();

@@ -180,7 +180,7 @@ async fn store(
     // As in Kafka, respond with the new configuration's tasks only in standalone mode, and
     // otherwise with the previous tasks.
     let with_tasks = match instance.config.mode {
-        Mode::Standalone => configured(&worker, name).await,
+        Mode::Standalone => wait_for_task_configs(&worker, name).await,
         _ => previous.clone(),
     };
     let stored = StoredConnector {
@@ -198,7 +198,7 @@ async fn store(
 
 /// Waits briefly for the connector's task configurations, then returns the stored connector with or
 /// without them.
-async fn configured(worker: &Worker, name: &str) -> Option<StoredConnector> {
+async fn wait_for_task_configs(worker: &Worker, name: &str) -> Option<StoredConnector> {
     let mut configs = worker.configs.table.state.subscribe();
     let is_pending = |it: &StoredConnector| {
         it.target == TargetState::Started && (it.applied_config != it.config || it.tasks.is_empty())

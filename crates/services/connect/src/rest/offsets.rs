@@ -62,12 +62,14 @@ pub(super) async fn get(instance: State, Path(name): Path<String>) -> Result<Jso
                         kafka_topic: key.topic,
                     }),
                 };
-                committed(&admin, &group).await?.into_iter().map(entry).collect()
+                committed_offsets(&admin, &group).await?.into_iter().map(entry).collect()
             }
         })
     };
 
-    Ok(Json(OffsetList { offsets: read.await.map_err(|error| scrubbed(&connector, &error))? }))
+    Ok(Json(OffsetList {
+        offsets: read.await.map_err(|error| scrubbed_error(&connector, &error))?,
+    }))
 }
 
 pub(super) async fn alter(
@@ -126,7 +128,7 @@ async fn modify(
     };
 
     let verb = if changes.is_some() { "altered" } else { "reset" };
-    let message = match outcome.map_err(|error| scrubbed(&connector, &error))? {
+    let message = match outcome.map_err(|error| scrubbed_error(&connector, &error))? {
         true => format!("The offsets for this connector have been {verb} successfully"),
         false => format!(
             "The Connect framework-managed offsets for this connector have been {verb} \
@@ -306,7 +308,7 @@ pub(super) async fn lag(worker: &Worker, stored: &StoredConnector) -> Option<i64
                 .collect::<Option<BTreeMap<_, _>>>()
         };
 
-        let next = committed(&admin, &group).await.ok()?;
+        let next = committed_offsets(&admin, &group).await.ok()?;
         let starts = list(OffsetSpec::Earliest).await?;
         let ends = list(OffsetSpec::Latest).await?;
         Some(
@@ -329,7 +331,7 @@ fn sink_group(
     Ok((worker.connector_admin(connector)?, group.unwrap_or_default()))
 }
 
-async fn committed(
+async fn committed_offsets(
     admin: &SharedAdmin,
     group: &str,
 ) -> Result<BTreeMap<TopicPartition, i64>, ConnectError> {
@@ -341,6 +343,6 @@ fn server_error(error: ConnectError) -> HttpError {
     HttpError::new(StatusCode::INTERNAL_SERVER_ERROR, error.message())
 }
 
-fn scrubbed(connector: &ConnectorConfig, error: &ConnectError) -> HttpError {
+fn scrubbed_error(connector: &ConnectorConfig, error: &ConnectError) -> HttpError {
     HttpError::new(StatusCode::INTERNAL_SERVER_ERROR, connector.secrets.scrub(error.message()))
 }

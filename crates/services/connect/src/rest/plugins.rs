@@ -70,7 +70,7 @@ pub(super) async fn definition(
         .or_else(|| transforms::find(&name).map(|plugin| (plugin.config_def)()))
         .or_else(|| predicates::find(&name).map(|plugin| (plugin.config_def)()))
         .ok_or_else(|| not_found(format!("Unknown plugin {name}.")))?;
-    Ok(Json(listed(&definition).map(|setting| describe(&definition, setting)).collect()))
+    Ok(Json(listed_settings(&definition).map(|setting| describe(&definition, setting)).collect()))
 }
 
 pub(super) async fn validate(
@@ -93,7 +93,7 @@ pub(super) async fn validate(
     let mut unlisted: Vec<_> = problems
         .iter()
         .map(|it| it.setting.as_str())
-        .filter(|name| listed(definition).all(|it| it.name != *name))
+        .filter(|name| listed_settings(definition).all(|it| it.name != *name))
         .collect();
     unlisted.sort_unstable();
     unlisted.dedup();
@@ -104,10 +104,10 @@ pub(super) async fn validate(
     let configs = unlisted
         .into_iter()
         .map(|name| entry(name, None))
-        .chain(listed(definition).map(|it| entry(&it.name, Some(it))));
+        .chain(listed_settings(definition).map(|it| entry(&it.name, Some(it))));
 
     let mut groups = Vec::new();
-    for group in listed(definition).filter_map(|setting| setting.group.as_ref()) {
+    for group in listed_settings(definition).filter_map(|setting| setting.group.as_ref()) {
         groups.extend((!groups.contains(&group)).then_some(group));
     }
 
@@ -136,7 +136,7 @@ pub(super) async fn validation(
 }
 
 /// The supported settings of a plugin, excluding name patterns, as listed for configuration forms.
-fn listed(definition: &ConfigDef) -> impl Iterator<Item = &Setting> {
+fn listed_settings(definition: &ConfigDef) -> impl Iterator<Item = &Setting> {
     definition
         .settings()
         .iter()
@@ -144,7 +144,7 @@ fn listed(definition: &ConfigDef) -> impl Iterator<Item = &Setting> {
 }
 
 fn describe(definition: &ConfigDef, setting: &Setting) -> SettingDefinition {
-    let position = listed(definition)
+    let position = listed_settings(definition)
         .filter(|it| it.group == setting.group)
         .position(|it| it.name == setting.name);
     let order = setting.group.as_ref().and(position).map_or(-1, |position| position as i64 + 1);

@@ -50,7 +50,7 @@ pub fn with<T>(connector: &str, access: impl FnOnce(&mut System) -> T) -> T {
     access(&mut system(connector).lock().unwrap())
 }
 
-fn reach(properties: &Properties) -> Result<()> {
+fn check_reachable(properties: &Properties) -> Result<()> {
     let (is_down, panics) = with(&properties["name"], |system| (system.is_down, system.panics));
     assert!(!panics, "a planted bug");
     let password = properties.get("pin").map_or("", String::as_str);
@@ -142,7 +142,7 @@ impl SourceTask for NumbersTask {
             return Ok(SourceBatch::default());
         }
 
-        reach(&self.properties)?;
+        check_reachable(&self.properties)?;
         let (available, is_open, oversized) = with(self.context.connector_name(), |it| {
             (it.available, it.is_in_transaction, it.oversized)
         });
@@ -269,7 +269,7 @@ impl SinkTask for MemoryTask {
                 text => self.buffer.push(text),
             }
         }
-        reach(&self.properties)?;
+        check_reachable(&self.properties)?;
         with(&self.properties["name"], |system| system.buffered = self.buffer.len());
         Ok(Durable::Unchanged)
     }

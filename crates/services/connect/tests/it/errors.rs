@@ -56,7 +56,7 @@ fn bad_records_go_to_the_dead_letter_queue_and_an_outage_is_retried() {
 }
 
 #[test]
-fn a_task_fails_alone_with_a_sentence_and_restarts() {
+fn a_failed_task_reports_its_cause_and_restarts_without_affecting_others() {
     let broker = broker();
     let worker = Worker::open(&options(&broker));
 

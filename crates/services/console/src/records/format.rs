@@ -174,14 +174,16 @@ impl Decoder {
             Some(Format::Msgpack) => msgpack(data),
             Some(Format::Integer) => integer(data),
             Some(Format::Avro | Format::Protobuf | Format::JsonSchema) => {
-                self.by_schema(self.subject(part, stored), header, data)
+                self.decode_with_schema(self.subject(part, stored), header, data)
             }
             _ if self.topic == group_records::TOPIC => {
                 group_records::to_json(part, stored.key.unwrap_or_default(), data)
                     .map(|json| Decoded::new(Format::GroupRecord, json.to_string()))
                     .map_err(FormatError::GroupRecord)
             }
-            _ if header.is_some() => self.by_schema(self.subject(part, stored), header, data),
+            _ if header.is_some() => {
+                self.decode_with_schema(self.subject(part, stored), header, data)
+            }
             // Fall back to format detection unless the data has a valid schema id prefix. Exclude
             // id 0: ids begin at 1, and a serialized integer can look like that prefix.
             _ if data[0] > 1
@@ -189,7 +191,7 @@ impl Decoder {
             {
                 return detected();
             }
-            _ => match self.by_schema(self.subject(part, stored), None, data) {
+            _ => match self.decode_with_schema(self.subject(part, stored), None, data) {
                 Err(_) if data[0] == 1 || part == Part::Key && data.len() == 8 => {
                     return detected();
                 }
@@ -206,7 +208,7 @@ impl Decoder {
         )
     }
 
-    fn by_schema(
+    fn decode_with_schema(
         &mut self,
         subject: String,
         header: Option<&[u8]>,

@@ -64,7 +64,7 @@ impl Loader {
 
     /// Adjusts the next fetch size from the last fetch's compression ratio, so that the
     /// decompressed records use at most half of the loader's memory limit.
-    fn adapt(&mut self, fetched_bytes: usize, memory: usize) {
+    fn adapt_fetch_size(&mut self, fetched_bytes: usize, memory: usize) {
         let fitting =
             fetched_bytes.saturating_mul(self.max_bytes / 2) / memory.max(fetched_bytes).max(1);
         self.fetch_bytes = (self.fetch_bytes * GROWTH).min(fitting).max(1);
@@ -79,7 +79,7 @@ impl Loader {
         self.unread.start = span
             .as_ref()
             .map_or(self.unread.end, |span| span.offsets.end.max(self.unread.start + 1));
-        self.adapt(span.map_or(0, |span| span.bytes), chunk.memory());
+        self.adapt_fetch_size(span.map_or(0, |span| span.bytes), chunk.memory());
         if chunk.trim(self.max_bytes, false)
             && let Some(last) = chunk.entries.back()
         {
@@ -128,7 +128,7 @@ impl Loader {
         if chunk.entries.is_empty() {
             self.window = self.window.saturating_mul(2);
         } else {
-            self.adapt(fetched_bytes, chunk.memory());
+            self.adapt_fetch_size(fetched_bytes, chunk.memory());
             let fitting = (end - start) as f64 * self.fetch_bytes as f64 / fetched_bytes as f64;
             self.window =
                 (fitting as i64).clamp(1, (end - start).saturating_mul(2 * GROWTH as i64));

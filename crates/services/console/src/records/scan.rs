@@ -349,7 +349,7 @@ impl<'a> Scan<'a> {
         }
 
         let (is_match, is_undecodable) =
-            apply(&selection.filter, decoder, partition, &entry, stored);
+            apply_filter(&selection.filter, decoder, partition, &entry, stored);
         progress.undecodable += u64::from(is_undecodable);
         if !is_match {
             return ControlFlow::Continue(());
@@ -368,7 +368,7 @@ fn count(progress: &mut Progress, entry: &Entry) {
 
 /// Applies a filter to a record. Returns two flags: whether the record matches, and whether
 /// decoding or filter evaluation failed.
-fn apply(
+fn apply_filter(
     filter: &Filter,
     decoder: &mut Decoder,
     partition: i32,

@@ -50,7 +50,7 @@ fn acl(permission: &str, operation: &str, name: &str, pattern_type: &str) -> Val
 }
 
 #[test]
-fn only_the_page_and_the_sign_in_are_open() {
+fn only_the_page_and_the_sign_in_need_no_authentication() {
     let mut world = secured();
     assert_eq!(world.raw("GET /topics", "", b"").status, 200);
     assert_eq!(

@@ -17,7 +17,7 @@ const CERTIFICATES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../shell/bro
 
 /// Starts a SASL broker on which the user alice may write to topics that begin with `orders`. Also
 /// returns the options for a service host that connects to it.
-fn secured() -> (TestBroker, Options) {
+fn start_secured_broker() -> (TestBroker, Options) {
     let bearer = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;";
     let broker = TestBroker::builder()
         .set("listeners", "SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
@@ -83,7 +83,7 @@ fn bearer(expiry_s: u64) -> String {
 
 #[test]
 fn the_broker_checks_credentials_and_its_acls_decide() {
-    let (_broker, options) = secured();
+    let (_broker, options) = start_secured_broker();
     let host = Host::open(&[&ECHO], &options).unwrap();
     let get = |path: &str, header: &str| send(host.url(), &format!("GET {path}"), &[header], "");
 
@@ -118,7 +118,7 @@ fn the_broker_checks_credentials_and_its_acls_decide() {
 
 #[test]
 fn without_a_broker_only_cached_credentials_pass() {
-    let (broker, options) = secured();
+    let (broker, options) = start_secured_broker();
     let cached = Host::open(
         &[&ECHO],
         &options.clone().set("headwater.services.authentication.cache.ms", "600000"),

@@ -135,7 +135,7 @@ impl Search<'_> {
                 ));
             }
 
-            let Some(mut cut) = self.attempt(&active_ids, &active_groups).await else {
+            let Some(mut cut) = self.try_take_cut(&active_ids, &active_groups).await else {
                 pause.begin_if_due().await;
                 self.runtime.sleep(RETRY_INTERVAL).await;
                 continue;
@@ -171,7 +171,11 @@ impl Search<'_> {
 
     /// Tries once to read a consistent set of offsets; `None` if one of the transactional producers
     /// may have committed meanwhile.
-    async fn attempt(&mut self, ids: &BTreeSet<String>, groups: &BTreeSet<Group>) -> Option<Cut> {
+    async fn try_take_cut(
+        &mut self,
+        ids: &BTreeSet<String>,
+        groups: &BTreeSet<Group>,
+    ) -> Option<Cut> {
         let ids = Vec::from_iter(ids.iter().cloned());
         let before = self.transactions(&ids).await;
         if is_committing(&before) && self.doubt.is_none() {

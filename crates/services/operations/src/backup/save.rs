@@ -101,7 +101,7 @@ pub async fn backup(
             ));
         }
 
-        let doubts = run.round(&listing, &mut earlier_files, observer).await?;
+        let doubts = run.run_round(&listing, &mut earlier_files, observer).await?;
         if doubts.is_empty() {
             break;
         }
@@ -179,7 +179,7 @@ impl Run<'_> {
 
     /// Runs one backup pass: reads a consistent set of offsets, and copies the records up to them.
     /// Returns the reasons, if any, why another pass is needed.
-    async fn round(
+    async fn run_round(
         &mut self,
         listing: &Listing,
         earlier_files: &mut BTreeSet<PathBuf>,

@@ -30,7 +30,10 @@ fn inventory(racks: &str, partitions: &[(u64, Vec<i32>)]) -> Inventory {
 
 /// Builds test partitions of the given sizes, each with three replicas assigned round-robin to the
 /// first `brokers` brokers.
-fn dealt(brokers: i32, sizes: impl IntoIterator<Item = u64>) -> Vec<(u64, Vec<i32>)> {
+fn round_robin_partitions(
+    brokers: i32,
+    sizes: impl IntoIterator<Item = u64>,
+) -> Vec<(u64, Vec<i32>)> {
     (0..)
         .zip(sizes)
         .map(|(index, bytes)| (bytes, (0..3).map(|at| (index + at) % brokers + 1).collect()))
@@ -65,7 +68,7 @@ fn assert_even(plan: &Plan) {
 #[test]
 fn a_fourth_broker_gets_a_quarter_and_nothing_else_is_copied() {
     // Fifty empty internal partitions, and a topic with twelve partitions of 100 MiB.
-    let partitions = dealt(3, [0; 50].into_iter().chain([100 * MIB; 12]));
+    let partitions = round_robin_partitions(3, [0; 50].into_iter().chain([100 * MIB; 12]));
     let plan = Plan::of(&inventory("----", &partitions)).expect("a plan");
     assert_even(&plan);
     assert!(plan.reassignments.iter().all(|it| it.added().all(|id| id == 4)));
@@ -97,7 +100,8 @@ fn replicas_in_one_rack_are_spread_and_stay_so() {
 
 #[test]
 fn a_new_broker_in_one_of_three_racks_relieves_its_own_rack() {
-    let plan = Plan::of(&inventory("abca", &dealt(3, [10 * MIB; 40]))).expect("a plan");
+    let plan =
+        Plan::of(&inventory("abca", &round_robin_partitions(3, [10 * MIB; 40]))).expect("a plan");
     let replicas: Vec<_> = plan.loads.values().map(|(_, it)| it.replicas).collect();
     assert!(matches!(replicas[..], [19..=21, 40, 40, 19..=21]), "{replicas:?}");
     assert!(plan.loads.values().all(|(_, it)| (9..=11).contains(&it.leaders)), "{:?}", plan.loads);
@@ -112,7 +116,7 @@ fn leaders_are_evened_out_without_copies() {
 
 #[test]
 fn a_cordoned_broker_gets_nothing_and_a_full_or_stopped_one_is_named() {
-    let mut cluster = inventory("----", &dealt(3, [10 * MIB; 12]));
+    let mut cluster = inventory("----", &round_robin_partitions(3, [10 * MIB; 12]));
     let refusal = |cluster: &Inventory| Plan::of(cluster).expect_err("a refusal").to_string();
     cluster.directories.insert(4, vec![LogDirectory::default()]);
     assert!(Plan::of(&cluster).expect("a plan").is_empty());
@@ -151,7 +155,7 @@ fn random_clusters_become_even_with_little_more_than_the_least_copying() {
         let sizes: Vec<_> = (0..random.between(300, 600))
             .map(|_| random.below(4).pow(3) * random.below(MIB))
             .collect();
-        let partitions = dealt(old as i32, sizes);
+        let partitions = round_robin_partitions(old as i32, sizes);
         let racks = "-".repeat(old + new);
 
         let plan = Plan::of(&inventory(&racks, &partitions)).expect("a plan");
@@ -205,7 +209,7 @@ fn every_topic_is_spread_over_all_brokers() {
         let sizes: Vec<_> = (0..topics)
             .flat_map(|_| vec![(10 + random.below(1 + seed % 3 * 20)) * MIB; count])
             .collect();
-        let partitions = dealt(3, sizes);
+        let partitions = round_robin_partitions(3, sizes);
 
         let plan = Plan::of(&with_topics(racks, &partitions, count)).expect("a plan");
         assert_even(&plan);
@@ -235,7 +239,7 @@ fn every_topic_is_spread_over_all_brokers() {
 fn a_file_system_counts_once_and_without_its_reserve() {
     let fits = |disks: &[(u64, u64)]| {
         // Balancing this cluster moves 90 MiB to the empty fourth broker.
-        let mut cluster = inventory("----", &dealt(3, [10 * MIB; 12]));
+        let mut cluster = inventory("----", &round_robin_partitions(3, [10 * MIB; 12]));
         let directories = disks.iter().map(|(total, free)| LogDirectory {
             total_bytes: Some(total * MIB),
             usable_bytes: Some(free * MIB),

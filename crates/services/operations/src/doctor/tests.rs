@@ -15,7 +15,7 @@ const DAY_MS: i64 = 86_400_000;
 
 /// Builds the diagnostic input for a healthy test cluster: three brokers, and a busy topic that has
 /// reached its retention limit.
-fn healthy() -> Facts {
+fn healthy_facts() -> Facts {
     let replicas: [&[i32]; 3] = [&[1, 2, 3], &[2, 3, 1], &[3, 1, 2]];
     let view = View::sample("vvv", &replicas.repeat(4));
     let log = Log {
@@ -94,7 +94,7 @@ fn transaction(id: Option<&str>, age_ms: i64) -> OpenTransaction {
 /// returns that finding's title and suggested command.
 #[track_caller]
 fn found(check: &str, change: impl FnOnce(&mut Facts)) -> (String, String) {
-    let mut facts = healthy();
+    let mut facts = healthy_facts();
     change(&mut facts);
     let findings = examine(&facts);
     assert_eq!(findings.iter().map(|it| it.check).collect::<Vec<_>>(), [check], "{findings:#?}");
@@ -103,7 +103,7 @@ fn found(check: &str, change: impl FnOnce(&mut Facts)) -> (String, String) {
 
 #[test]
 fn a_healthy_cluster_has_no_finding() {
-    assert_eq!(examine(&healthy()), []);
+    assert_eq!(examine(&healthy_facts()), []);
 }
 
 #[test]
@@ -137,7 +137,7 @@ fn durability() {
 
 #[test]
 fn a_disk_fills_only_if_retention_allows_it() {
-    let mut facts = healthy();
+    let mut facts = healthy_facts();
     set(&mut facts, "retention.ms", 8 * DAY_MS);
     assert_eq!(examine(&facts), [], "12 GiB more fit");
     set(&mut facts, "retention.ms", 30 * DAY_MS);
@@ -164,7 +164,7 @@ fn distribution() {
             .and_modify(|log| (log.records, log.new_records) = (70_000_000, new_records));
     };
     assert_eq!(found("hot-partition", |facts| grow(facts, 9_000)).0, "t-5 is a hot partition");
-    let mut formerly_hot = healthy();
+    let mut formerly_hot = healthy_facts();
     grow(&mut formerly_hot, 1_000);
     assert_eq!(examine(&formerly_hot), []);
     found("too-many-partitions", |facts| {
@@ -218,7 +218,7 @@ fn share_groups() {
     assert_eq!(
         examine(&Facts {
             share_groups: vec![group(8, 10_000), group(7, 9_001), timers],
-            ..healthy()
+            ..healthy_facts()
         }),
         []
     );
@@ -231,7 +231,7 @@ fn share_groups() {
 }
 
 #[test]
-fn access_to_the_state_of_the_services() {
+fn exposed_service_state_and_lenient_subject_rights_are_reported() {
     use AclOperation::{All, Describe, Read};
     use AclPermissionType::{Allow, Deny};
 
@@ -254,7 +254,7 @@ fn access_to_the_state_of_the_services() {
         let protected_topics = protected.iter().map(ToString::to_string).collect();
         let access =
             Access { topic_acls: topic_acls.collect(), protected_topics, has_lenient_subjects };
-        let mut facts = Facts { access: Some(access), ..healthy() };
+        let mut facts = Facts { access: Some(access), ..healthy_facts() };
         facts.inventory.view.partitions[0].name = partition("_schemas", 0);
         Vec::from_iter(examine(&facts).iter().map(|it| it.check)).join(" ")
     };
@@ -281,7 +281,7 @@ fn only_local_retention_counts_for_the_disk_of_a_tiered_topic() {
         set(facts, "retention.ms", -1);
         set(facts, "local.retention.ms", local_ms);
     };
-    let mut facts = healthy();
+    let mut facts = healthy_facts();
     keep_forever(&mut facts, -2);
     let findings = examine(&facts);
     assert_eq!(
@@ -298,7 +298,7 @@ fn only_local_retention_counts_for_the_disk_of_a_tiered_topic() {
 
 #[test]
 fn a_tiered_topic_that_inherits_compaction_is_reported() {
-    let mut facts = healthy();
+    let mut facts = healthy_facts();
     let settings = facts.settings.entry("t".to_owned()).or_default();
     settings.values.insert("cleanup.policy".to_owned(), "compact,delete".to_owned());
     let is_reported =
@@ -311,7 +311,7 @@ fn a_tiered_topic_that_inherits_compaction_is_reported() {
 #[test]
 fn tiered_storage() {
     found("tiered-storage", |facts| facts.tiers.problems.push(TierProblem::default()));
-    let mut facts = healthy();
+    let mut facts = healthy_facts();
     tier(&mut facts);
     let topic = "__remote_log_metadata";
     facts.inventory.view.partitions[0].name = partition(topic, 0);

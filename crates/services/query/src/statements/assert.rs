@@ -25,7 +25,7 @@ fn deadline(timeout_ms: Option<i64>) -> Instant {
 }
 
 /// Pauses before the next attempt, or fails with the `message` after the deadline.
-async fn pause(deadline: Instant, message: String) -> Result<()> {
+async fn wait_before_retry(deadline: Instant, message: String) -> Result<()> {
     if Instant::now() >= deadline {
         return Err(Failure::new(ASSERTION_FAILED, message));
     }
@@ -64,7 +64,7 @@ pub(super) async fn topic(
             ),
         };
 
-        pause(deadline, message).await?;
+        wait_before_retry(deadline, message).await?;
     }
 
     Ok(Entity::AssertTopic { topic_name: topic.to_owned(), exists })
@@ -107,7 +107,7 @@ pub(super) async fn schema(
         if is_found == exists {
             return Ok(Entity::AssertSchema { subject: subject.map(str::to_owned), id, exists });
         }
-        pause(
+        wait_before_retry(
             deadline,
             if is_found { "The schema exists." } else { "The schema does not exist." }.to_owned(),
         )

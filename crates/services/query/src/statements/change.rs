@@ -50,7 +50,7 @@ fn command_id(statement: &Statement) -> String {
 }
 
 /// The persistent queries in `catalog` that are missing from `other` or differ there.
-fn differing<'a>(catalog: &'a Catalog, other: &Catalog) -> Vec<&'a PersistentQuery> {
+fn differing_queries<'a>(catalog: &'a Catalog, other: &Catalog) -> Vec<&'a PersistentQuery> {
     catalog.queries().filter(|query| other.query(&query.id) != Some(query)).collect()
 }
 
@@ -193,8 +193,8 @@ impl Execution<'_> {
             _ => prepared.command.query().is_some_and(|it| it.id == query.id),
         });
         let mut affected: Vec<&PersistentQuery> = restarted.collect();
-        affected.extend(differing(&state.catalog, after));
-        affected.extend(differing(after, &state.catalog));
+        affected.extend(differing_queries(&state.catalog, after));
+        affected.extend(differing_queries(after, &state.catalog));
 
         for query in affected {
             needed.extend(
@@ -275,7 +275,7 @@ impl Execution<'_> {
             await_topic(&admin, &topic.name).await;
         }
 
-        for query in differing(after, &state.catalog) {
+        for query in differing_queries(after, &state.catalog) {
             if state.catalog.query(&query.id).is_none() {
                 persistent::commit_start_offsets(
                     &self.call.server,
@@ -294,7 +294,7 @@ impl Execution<'_> {
         // Wait for the terminated queries to stop, because a running one could auto-create the
         // deleted topic again.
         let deadline = Instant::now() + SETTLE_TIMEOUT;
-        for query in differing(&state.catalog, after) {
+        for query in differing_queries(&state.catalog, after) {
             while !cleanup::delete_group(&self.call.server, &state.application(&query.id)).await?
                 && Instant::now() < deadline
             {

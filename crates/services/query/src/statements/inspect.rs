@@ -66,7 +66,7 @@ fn visible_queries<'a>(state: &'a State, visible: &BTreeSet<String>) -> Vec<&'a 
         .collect()
 }
 
-fn running(call: &Call, state: &State, query: &PersistentQuery) -> RunningQuery {
+fn describe_running_query(call: &Call, state: &State, query: &PersistentQuery) -> RunningQuery {
     let application = state.application(&query.id);
     let error = call
         .server
@@ -112,7 +112,11 @@ async fn with_lag(call: &Call, state: &State, queries: &[&PersistentQuery]) -> V
         .await;
         let (lag, skipped_records) =
             progress.ok().and_then(Result::ok).map(|it| (it.lag, it.skipped_records)).unzip();
-        all.push(RunningQuery { lag, skipped_records, ..running(call, state, query) });
+        all.push(RunningQuery {
+            lag,
+            skipped_records,
+            ..describe_running_query(call, state, query)
+        });
     }
     all
 }
@@ -327,7 +331,7 @@ async fn source_description(
     let summaries = |of: Vec<&PersistentQuery>| -> Vec<QuerySummary> {
         of.into_iter()
             .filter(|it| queries.contains(it))
-            .map(|it| query_summary(it, &running(call, state, it)))
+            .map(|it| query_summary(it, &describe_running_query(call, state, it)))
             .collect()
     };
 

@@ -105,15 +105,20 @@ impl Push {
         output.header(&host.query_id, &self.select.columns, &self.select.key_columns, true).await;
         if !self.preloaded.is_empty() {
             let scan = Scan::open(call, std::mem::take(&mut self.preloaded), false).await?;
-            self.pump(scan, host, output).await?;
+            self.process_scan(scan, host, output).await?;
         }
         let mut scan = Scan::open(call, std::mem::take(&mut self.followed), true).await?;
         scan.topics.extend(self.select.inputs.iter().map(|input| input.source.topic.clone()));
         scan.idle_timeout = self.idle_timeout;
-        self.pump(scan, host, output).await
+        self.process_scan(scan, host, output).await
     }
 
-    async fn pump(&mut self, mut scan: Scan, host: &QueryHost, output: &mut Output) -> Result<()> {
+    async fn process_scan(
+        &mut self,
+        mut scan: Scan,
+        host: &QueryHost,
+        output: &mut Output,
+    ) -> Result<()> {
         let Push { select, run, .. } = self;
         let input_of = |record: &SharedRecord| {
             select

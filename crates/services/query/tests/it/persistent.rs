@@ -115,7 +115,7 @@ fn two_servers_share_the_catalog_and_the_keys_and_one_takes_over() {
 }
 
 #[test]
-fn windows_avro_and_a_replaced_query() {
+fn a_replaced_windowed_avro_query_keeps_its_state() {
     let broker = broker().start().unwrap();
     let server = Server::open(&options(&broker));
     let client = server.client();

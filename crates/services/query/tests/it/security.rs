@@ -14,7 +14,7 @@ const PLAIN: &str = r#"org.apache.kafka.common.security.plain.PlainLoginModule r
 
 /// Starts a broker with SASL and ACLs: `ann` and `bob` may read `orders`, and `ann` has further
 /// permissions on topics that begin with `ANN`.
-fn secured() -> (TestBroker, Options) {
+fn start_secured_broker() -> (TestBroker, Options) {
     let users = format!(r#"{PLAIN} user_admin="admin" user_ann="ann" user_bob="bob";"#);
     let broker = broker()
         .set("listeners", "SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
@@ -67,7 +67,7 @@ fn secured() -> (TestBroker, Options) {
 
 #[test]
 fn a_statement_needs_its_users_rights_on_all_its_topics() {
-    let (_broker, options) = secured();
+    let (_broker, options) = start_secured_broker();
     let server = Server::open(&options);
     let [admin, ann, bob] = ["admin", "ann", "bob"].map(|name| server.user(name));
     assert_eq!(server.client().post("/ksql", "SHOW STREAMS;").status, 401);

@@ -78,10 +78,10 @@ impl<'a> Mapper<'a> {
     }
 
     pub fn schema(&mut self, located: Located<'a>, is_optional: bool) -> Result<Schema> {
-        self.enter(located, |mapper, located| mapper.resolved(located, is_optional))
+        self.enter(located, |mapper, located| mapper.convert_resolved(located, is_optional))
     }
 
-    fn resolved(&mut self, located: Located<'a>, is_optional: bool) -> Result<Schema> {
+    fn convert_resolved(&mut self, located: Located<'a>, is_optional: bool) -> Result<Schema> {
         let json = located.json;
         let is_null = |json: &Value| json.as_str().or(text(json, "type")) == Some("null");
         let branches = items(json.get("oneOf").or(json.get("anyOf")));
@@ -116,17 +116,17 @@ impl<'a> Mapper<'a> {
             ([_, _, ..], ..) => {
                 let schemas = types
                     .iter()
-                    .map(|name| self.typed(name, located)?.optional().try_build())
+                    .map(|name| self.convert_type(name, located)?.optional().try_build())
                     .collect::<Result<_>>()?;
                 self.one_of(schemas)
             }
-            ([name], ..) => self.typed(name, located)?,
+            ([name], ..) => self.convert_type(name, located)?,
             _ if !symbols.is_empty()
                 && symbols.iter().all(|symbol| symbol.is_null() || symbol.as_str().is_some()) =>
             {
                 SchemaBuilder::new(SchemaType::String)
             }
-            _ => self.typed("object", located)?,
+            _ => self.convert_type("object", located)?,
         };
 
         let shape = builder.clone().build();
@@ -157,7 +157,7 @@ impl<'a> Mapper<'a> {
         SchemaBuilder::new(SchemaType::String).name(JSON_TEXT).optional()
     }
 
-    fn typed(&mut self, name: &str, located: Located<'a>) -> Result<SchemaBuilder> {
+    fn convert_type(&mut self, name: &str, located: Located<'a>) -> Result<SchemaBuilder> {
         let json = located.json;
         let connect_type = text(json, "connect.type");
         let declared = SchemaType::PRIMITIVES

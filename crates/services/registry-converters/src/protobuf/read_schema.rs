@@ -76,7 +76,7 @@ impl Mapper<'_> {
     ) -> Result<Node> {
         let inner =
             ProtobufField { parameters: outer.parameters.clone(), ..message.fields[0].clone() };
-        let node = self.single(&inner, is_optional)?;
+        let node = self.convert_field_type(&inner, is_optional)?;
         Ok(Node { schema: node.schema.clone(), layout: Layout::Wrapper(Box::new(node)) })
     }
 
@@ -177,7 +177,8 @@ impl Mapper<'_> {
             label => label,
         };
         let keeps_nulls = self.options.labels_optional || self.options.wraps_optional;
-        let node = self.single(field, label != ProtobufLabel::Implicit || !keeps_nulls)?;
+        let node =
+            self.convert_field_type(field, label != ProtobufLabel::Implicit || !keeps_nulls)?;
 
         let schema = match (label, node.schema.fields()) {
             (ProtobufLabel::Map, [key, value]) => {
@@ -191,7 +192,7 @@ impl Mapper<'_> {
         Ok((schema, label, node))
     }
 
-    fn single(&mut self, field: &ProtobufField, is_optional: bool) -> Result<Node> {
+    fn convert_field_type(&mut self, field: &ProtobufField, is_optional: bool) -> Result<Node> {
         self.expansion.count_type()?;
         let parameter = |name: &str| {
             field.parameters.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())

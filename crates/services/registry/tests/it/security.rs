@@ -18,7 +18,7 @@ const READER: &str = "cmVhZGVyOnI=";
 
 /// Starts a test broker with SASL and ACLs. The user `writer` may write the topics with the prefix
 /// `orders`, and the user `reader` may read them.
-fn secured() -> (TestBroker, Options) {
+fn start_secured_broker() -> (TestBroker, Options) {
     let broker = TestBroker::builder()
         .set("listeners", "SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
         .set("listener.security.protocol.map", "SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT")
@@ -67,7 +67,7 @@ fn secured() -> (TestBroker, Options) {
 
 #[test]
 fn the_acls_of_a_subjects_topic_decide() {
-    let (_broker, options) = secured();
+    let (_broker, options) = start_secured_broker();
     let leader = Instance::open(&options);
     let follower = Instance::open(&options.set("headwater.registry.leader.eligibility", "false"));
     let send = |instance: &Instance, user: &str, line: &str, body: &Value| {

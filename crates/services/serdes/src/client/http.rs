@@ -89,7 +89,7 @@ impl Http {
             let Ok(runtime) = runtime else { return };
             runtime.block_on(async {
                 tokio::select! {
-                    outcome = http.with_retries(&method, &path, body.into()) => drop(sender.send(outcome)),
+                    outcome = http.send_with_retries(&method, &path, body.into()) => drop(sender.send(outcome)),
                     () = sender.closed() => {}
                 }
             });
@@ -104,7 +104,7 @@ impl Http {
         receiver.await.map_err(no_thread)?
     }
 
-    async fn with_retries(&self, method: &Method, path: &str, body: Bytes) -> Result<Bytes> {
+    async fn send_with_retries(&self, method: &Method, path: &str, body: Bytes) -> Result<Bytes> {
         let mut delays = Delays::new(self.retry_wait, MAX_RETRY_WAIT.max(self.retry_wait))
             .with_jitter(RandomState::new().hash_one(()));
         let mut problems = Vec::new();
@@ -118,7 +118,7 @@ impl Http {
             let first = self.preferred.load(Ordering::Relaxed);
             for index in (first..self.endpoints.len()).chain(0..first) {
                 let endpoint = &self.endpoints[index];
-                let response = self.attempt(endpoint, method, path, body.clone()).await;
+                let response = self.send_once(endpoint, method, path, body.clone()).await;
                 match response
                     .map_err(|error| Error::Unavailable(error.to_string()))
                     .and_then(|it| outcome(endpoint, it))
@@ -141,7 +141,7 @@ impl Http {
         )))
     }
 
-    async fn attempt(
+    async fn send_once(
         &self,
         endpoint: &Endpoint,
         method: &Method,
