@@ -199,7 +199,7 @@ pub(crate) fn unauthorized(message: impl Into<String>) -> HttpError {
 /// The 503 for credentials that no broker could check. The cause is only logged, because it would
 /// reveal broker addresses to an unauthenticated caller.
 fn unavailable(error: &headwater_client::Error) -> HttpError {
-    tracing::warn!(error = format!("{error:#}"), "cannot check credentials at a broker");
+    tracing::warn!(error = format!("{error:#}"), "cannot verify credentials with a broker");
     HttpError::new(
         StatusCode::SERVICE_UNAVAILABLE,
         "No broker is available to check the credentials.",

@@ -195,7 +195,7 @@ impl Drop for Host {
         let Some(runtime) = self.runtime.take() else { return };
         runtime.spawn(async move {
             if tokio::time::timeout(limit / 2, server.stop()).await.is_err() {
-                tracing::warn!("requests are still in progress at the shutdown");
+                tracing::warn!("shutting down while requests are still in progress");
             }
             tasks.stop().await;
             let _ = stopped.send(());
@@ -286,7 +286,7 @@ async fn resume_existing(
             Ok(response) => break response.topics,
             Err(error) => tracing::warn!(
                 error = format!("{error:#}"),
-                "cannot look for the services' stored work; retrying"
+                "cannot check whether the services' state topics exist; retrying"
             ),
         }
         tokio::time::sleep(RESUME_BACKOFF).await;
@@ -299,7 +299,7 @@ async fn resume_existing(
             Some(code) if code == ErrorCode::TopicAuthorizationFailed.code() => {
                 tracing::warn!(
                     topic = work.topic,
-                    "the services' principal may not describe a topic; its work is not resumed"
+                    "cannot resume a service: its principal lacks DESCRIBE on its state topic"
                 );
             }
             Some(code) if code != ErrorCode::UnknownTopicOrPartition.code() => {

@@ -29,7 +29,7 @@ impl Listeners {
         let main = match bind(host, config.listener.port) {
             Err(error) if is_default => {
                 tracing::info!(
-                    %error, "the services take a free port in place of their default port"
+                    %error, "cannot bind the services' default port; using a free port"
                 );
                 bind(host, 0)
             }
@@ -37,7 +37,7 @@ impl Listeners {
         };
         let usual = usual_ports(config).map(|(index, port)| match bind(host, port) {
             Err(error) if config.services[index].0.is_usual_port_optional => {
-                tracing::warn!(%error, "a service takes a free port in place of its usual port");
+                tracing::warn!(%error, "cannot bind a service's usual port; using a free port");
                 bind(host, 0)
             }
             outcome => outcome,

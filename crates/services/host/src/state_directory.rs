@@ -19,7 +19,7 @@ pub(crate) fn open(directory: &Path, cluster_id: &str) -> io::Result<PathBuf> {
         if entry.file_name() != *name && entry.file_type()?.is_dir() {
             tracing::warn!(
                 directory = %entry.path().display(),
-                "deleting the services' state of another cluster"
+                "deleting service state that belongs to another cluster"
             );
             fs::remove_dir_all(entry.path())?;
         }

@@ -130,7 +130,7 @@ impl<H: Handler> Worker<'_, H> {
                     return Ok(Err(self.context.policy.classify(failure)));
                 }
                 Err(CallError::Unavailable(error)) => {
-                    tracing::warn!(%error, "cannot deserialize a record now; retrying")
+                    tracing::warn!(%error, "cannot deserialize a record yet; retrying")
                 }
             }
 

@@ -20,7 +20,7 @@ const DYNAMIC_GROUP_CONFIG: i8 = 8;
 pub(crate) async fn shorten(server: &Server, application: &str) {
     if let Err(error) = change(server, application, AlterOperation::Set).await {
         tracing::info!(
-            query = application, %error, "a query's group keeps the brokers' session timeout"
+            query = application, %error, "cannot shorten the session timeout of a query's group"
         );
     }
 }

@@ -110,7 +110,7 @@ impl LiveStatus {
         let cause = live.secrets.scrub(&cause);
         let _span = self.subject.span().entered();
         tracing::error!(
-            subject = %self.subject, cause, "failed; it stays so until it is restarted"
+            subject = %self.subject, cause, "a connector or task has failed and needs a restart"
         );
         (live.state, live.trace, live.retrying) = (RunState::Failed, Some(cause), None);
         self.changed.notify_one();

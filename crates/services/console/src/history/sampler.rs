@@ -78,7 +78,7 @@ impl Sampler {
                 Some(None) => {
                     tracing::warn!(
                         file = %path.display(),
-                        "the console's history is unreadable and starts anew"
+                        "cannot read the console's history; starting with an empty one"
                     )
                 }
                 None => {}

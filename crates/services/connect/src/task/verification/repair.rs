@@ -162,7 +162,7 @@ impl<'a> Repair<'a> {
         let kept: BTreeSet<_> = self.planned.values().collect();
         self.encoded.records.retain(|record| kept.contains(&record.index));
         barrier.release(self.encoded).await?;
-        tracing::info!(keys = kept.len(), "wrote repairs");
+        tracing::info!(keys = kept.len(), "wrote the repair records");
 
         if kept.len() < planned {
             self.job.note(&format!(
