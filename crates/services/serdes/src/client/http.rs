@@ -89,7 +89,9 @@ impl Http {
             let Ok(runtime) = runtime else { return };
             runtime.block_on(async {
                 tokio::select! {
-                    outcome = http.send_with_retries(&method, &path, body.into()) => drop(sender.send(outcome)),
+                    outcome = http.send_with_retries(&method, &path, body.into()) => {
+                        drop(sender.send(outcome));
+                    }
                     () = sender.closed() => {}
                 }
             });
