@@ -107,10 +107,12 @@ impl Host {
             LoadedFiles::load(config, listeners.port())?;
         let uses_https =
             config.encrypts() || relying_party.as_ref().is_some_and(RelyingParty::is_encrypted);
+
         let runtime =
             new_runtime().map_err(|error| StartError::io("the services' threads", error))?;
         let handle = runtime.handle().clone();
         let _entered = handle.enter();
+
         let common = Arc::new(Common {
             tasks: Tasks::new(handle.clone()),
             stopping: tokio_util::sync::CancellationToken::new(),
@@ -140,6 +142,7 @@ impl Host {
         if let Some(audit) = common.audit.clone() {
             audit.start(&common.metrics, &common.tasks, Clients::new(&base, "audit"));
         }
+
         let server = Server::new(&config.host, Handler::new(config, Arc::clone(&common)), tls);
         common.metrics.add_collector(Box::new(server.collector()));
         let host = Self {
@@ -149,11 +152,13 @@ impl Host {
             shutdown_timeout: config.host.millis("shutdown.timeout.ms"),
             url: listeners.url(config),
         };
+
         for (socket, routes) in
             listeners.sockets.into_iter().zip(start_services(config, &base, &common))
         {
             host.server.listen(socket, routes).map_err(|error| StartError::io(&host.url, error))?;
         }
+
         let stored_work = common.stored_work.lock().unwrap_or_else(PoisonError::into_inner).take();
         if let Some(stored_work) = stored_work.filter(|work| !work.is_empty()) {
             let token = host.tasks.token();
@@ -168,6 +173,7 @@ impl Host {
                 Ok(())
             });
         }
+
         Ok(host)
     }
 
@@ -189,7 +195,7 @@ impl Drop for Host {
         let Some(runtime) = self.runtime.take() else { return };
         runtime.spawn(async move {
             if tokio::time::timeout(limit / 2, server.stop()).await.is_err() {
-                tracing::warn!("requests are still in progress at the shutdown");
+                tracing::warn!("shutting down while requests are still in progress");
             }
             tasks.stop().await;
             let _ = stopped.send(());
@@ -280,11 +286,12 @@ async fn resume_existing(
             Ok(response) => break response.topics,
             Err(error) => tracing::warn!(
                 error = format!("{error:#}"),
-                "cannot look for the services' stored work; retrying"
+                "cannot check whether the services' state topics exist; retrying"
             ),
         }
         tokio::time::sleep(RESUME_BACKOFF).await;
     };
+
     let mut remaining = Vec::new();
     for work in stored_work {
         let topic = topics.iter().find(|topic| topic.name.as_ref() == Some(&work.topic));
@@ -292,7 +299,7 @@ async fn resume_existing(
             Some(code) if code == ErrorCode::TopicAuthorizationFailed.code() => {
                 tracing::warn!(
                     topic = work.topic,
-                    "the services' principal may not describe a topic; its work is not resumed"
+                    "cannot resume a service: its principal lacks DESCRIBE on its state topic"
                 );
             }
             Some(code) if code != ErrorCode::UnknownTopicOrPartition.code() => {
