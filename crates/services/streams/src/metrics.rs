@@ -64,6 +64,7 @@ impl Metrics {
     pub fn to_prometheus(&self, application_id: &str) -> String {
         let mut text = Text::new(Format::Plain);
         let application = ("application_id", application_id);
+
         for (name, help, value) in [
             (
                 "processed_records",
@@ -87,6 +88,7 @@ impl Metrics {
             text.family(&name, Kind::Counter, help);
             text.sample(&name, &[application], value);
         }
+
         let states = [
             (TaskState::Restoring, "restoring"),
             (TaskState::Running, "running"),
@@ -97,6 +99,7 @@ impl Metrics {
             let count = self.tasks.iter().filter(|task| task.state == state).count();
             text.sample("headwater_streams_tasks", &[application, ("state", label)], count);
         }
+
         text.family(
             "headwater_streams_task_lag",
             Kind::Gauge,
@@ -107,6 +110,7 @@ impl Metrics {
         {
             text.sample("headwater_streams_task_lag", &[application, ("task_id", &task)], lag);
         }
+
         text.finish();
         text.take()
     }

@@ -54,6 +54,7 @@ impl RestoringStore {
                 store.checkpoint.topic_id = topic.id;
             }
         }
+
         let changelog = |partition: TopicPartition| {
             let range = &ranges[&partition];
             store.checkpoint.offsets.entry(partition.partition.0).or_insert(range.start);
@@ -106,6 +107,7 @@ impl RestoringStore {
                     }
                 },
             )?;
+
             for record in batch.records.records() {
                 let Some(key) = record.key() else { continue };
                 let headers = record.owned_headers();
@@ -123,6 +125,7 @@ impl RestoringStore {
                         .context(format_args!("cannot restore offset {offset} of {partition}"))
                 })?;
             }
+
             count += batch.records.len();
             changelog.latest_end = changelog.latest_end.max(batch.end_offset.unwrap_or(0));
             if let Some(position) = batch.position {
@@ -130,6 +133,7 @@ impl RestoringStore {
             }
             self.store.commit()?;
         }
+
         Ok(count)
     }
 }

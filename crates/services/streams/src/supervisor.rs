@@ -37,6 +37,7 @@ pub(crate) async fn prepare(
     state: Option<State>,
 ) -> Result<Prepared> {
     let (listener, endpoint) = server::listen(&runtime, &config.queries).await?;
+
     let clients = &config.clients;
     let admin = clients.base.local_admin(
         &runtime,
@@ -50,6 +51,7 @@ pub(crate) async fn prepare(
     let checked = checked.await;
     admin.close();
     let session_timeout_ms = checked?;
+
     let process_id = Uuid::from_random(runtime.random_u64(), runtime.random_u64());
     let state = match (state, &config.state_dir) {
         (Some(state), _) => state,
@@ -70,6 +72,7 @@ pub(crate) async fn prepare(
         }
         (None, None) => State::in_memory(process_id),
     };
+
     let instance = Instance::new(runtime, topology, config, state, endpoint, session_timeout_ms);
     Ok(Prepared { instance: Arc::new(instance), listener })
 }
@@ -110,6 +113,7 @@ async fn check_topics(
     if let BadRecords::DeadLetter(topic) = &config.bad_records {
         sinks.push(topic.clone());
     }
+
     for topic in missing_topics(admin, sinks).await? {
         let overrides = [("max.block.ms".to_owned(), AUTO_CREATE_TIMEOUT_MS.to_string())].into();
         let producer = config.clients.base.local_producer(runtime, &overrides)?;
@@ -120,6 +124,7 @@ async fn check_topics(
             return Err(Error::new(ErrorKind::Topology, message));
         }
     }
+
     let globals = topology.global_stores().iter().filter_map(|spec| spec.changelog.as_ref());
     let mut sources: Vec<String> =
         subtopologies.iter().flat_map(|it| &it.source_topics).chain(globals).cloned().collect();
@@ -241,9 +246,11 @@ pub(crate) async fn run(Prepared { instance, listener }: Prepared) {
         spawn_background(&instance, "streams-purge", housekeeping::purge_repartition_topics),
         spawn_background(&instance, "streams-cleanup", housekeeping::clean_up_state),
     ];
+
     for index in 0..instance.config.threads {
         let member = async move |instance: &Arc<Instance>| heartbeat::run(instance, index).await;
         parts.push(spawn(&instance, runtime.control_core(), "streams-heartbeat", member));
+
         let thread = async move |instance: &Arc<Instance>| thread::run(instance, index).await;
         let thread_has_ended =
             spawn(&instance, instance.thread_core(index), "streams-thread", thread);
@@ -258,12 +265,14 @@ pub(crate) async fn run(Prepared { instance, listener }: Prepared) {
             },
         ));
     }
+
     match listener {
         Some(listener) => {
             drop(select2(instance.stopping(), server::accept(&instance, listener)).await)
         }
         None => instance.stopping().await,
     }
+
     let all_have_ended = async {
         for part in parts {
             let _ = part.await;

@@ -205,6 +205,7 @@ impl AclAuthorizer {
             // before the ACLs are known.
             return false;
         }
+
         let rule = node.rules.authorize_protecting(
             &node.protected,
             &image.acls,
@@ -212,6 +213,7 @@ impl AclAuthorizer {
             operation,
             resource,
         );
+
         if is_told && !rule.allows() {
             node.refused(client, operation, resource, rule);
             if let Some(audit) = &self.audit {
@@ -222,6 +224,7 @@ impl AclAuthorizer {
                 audit.record(event.detail(rule.to_string()));
             }
         }
+
         rule.allows()
     }
 }
@@ -278,9 +281,11 @@ impl NodeRules {
             _ => rule.to_string(),
         };
         let why = || (cause(), advice::command(rule, client.principal, operation, resource));
+
         let now_ms = self.runtime.wall_clock_ms();
         let mut refusals = self.refusals.lock().unwrap_or_else(PoisonError::into_inner);
         let Some((count, refusal)) = refusals.note(now_ms, denied_access, why) else { return };
+
         if let Some(unlogged) = self.lines.admit(self.runtime.now()) {
             // Escape control characters in the logged names, because clients choose them.
             tracing::warn!(

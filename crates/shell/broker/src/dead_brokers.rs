@@ -75,6 +75,7 @@ async fn watch(server: Arc<SharedServer>, registration: Arc<BrokerRegistration>)
     let (runtime, connections) = (&server.runtime, &server.broker_connections);
     let address =
         repeat(runtime, REACH_AGAIN_MS, async || reach(&server, &registration).await).await;
+
     let mut statuses = server.quorum.statuses();
     while statuses.wait_for(|status| status.is_active).await.is_ok() {
         connections.until((broker, epoch), false).await;
@@ -91,6 +92,7 @@ async fn watch(server: Arc<SharedServer>, registration: Arc<BrokerRegistration>)
             Either3::First(Ok(_)) | Either3::Second(()) => continue,
             Either3::Third(()) => {}
         }
+
         match server.quorum.submit(FenceDeadBroker { broker, epoch }).await {
             Ok(true) => {
                 return tracing::info!(

@@ -230,6 +230,7 @@ impl Admission {
             if is_up_to_date {
                 self.installed.catch_up().await?;
             }
+
             let job = Job {
                 runtime: runtime.clone(),
                 validator: Arc::clone(&self.installed.validator),
@@ -239,6 +240,7 @@ impl Admission {
             };
             let verdict;
             (verdict, batch) = threads.run(move || (job.run(&mut batch), batch)).await;
+
             match verdict {
                 Verdict::Valid => return Ok(batch),
                 Verdict::Unregistered(_) if !is_up_to_date => is_up_to_date = true,
@@ -314,6 +316,7 @@ fn verdict(
             message.truncate(message.floor_char_boundary(MAX_MESSAGE_BYTES));
             errors.push(RecordError { batch_index, message });
         }
+
         let must_stop = batch_index % 4 == 3 && is_late();
         if must_stop && errors.is_empty() {
             // Return a retriable error, because the time limit can also expire while the broker
@@ -326,6 +329,7 @@ fn verdict(
             break;
         }
     }
+
     let Some(first) = errors.first() else { return Some(Verdict::Valid) };
     let message = format!(
         "Schema validation refused record {} of the batch. {}",

@@ -49,11 +49,13 @@ async fn run(
     );
     let mut follower = Follower { broker, installed, topic_id: None, next_offset: Offset(0) };
     let mut last_outcome = Ok(());
+
     loop {
         replies.extend(std::iter::from_fn(|| requests.try_recv().ok()));
         let outcome = follower.catch_up(&sender).await;
         let topic = follower.installed.validator.schemas_topic();
         let outcome = outcome.map_err(|cause| CatchUpError { topic: topic.to_owned(), cause });
+
         match &outcome {
             Ok(()) => follower.installed.is_loaded.store(true, Ordering::Release),
             Err(cause) if last_outcome.is_ok() => {
@@ -64,11 +66,13 @@ async fn run(
             }
             Err(_) => {}
         }
+
         for reply in replies.drain(..) {
             // Ignore a failure to send the result: the producer's connection may have closed.
             let _ = reply.send(outcome.clone());
         }
         last_outcome = outcome;
+
         replies.extend(runtime.timeout(REFRESH_INTERVAL, requests.recv()).await.ok().flatten());
     }
 }
@@ -118,6 +122,7 @@ fn apply(validator: &dyn RecordValidator, from: Offset, bytes: &[u8]) -> Result<
     let mut space = Vec::new();
     let mut next = from;
     let damaged = |cause| ReadError::Corrupt { from, cause };
+
     for batch in batches(bytes) {
         let batch = match batch {
             Ok(batch) => batch,
@@ -125,6 +130,7 @@ fn apply(validator: &dyn RecordValidator, from: Offset, bytes: &[u8]) -> Result<
             Err(error) => return Err(damaged(error.into())),
         };
         batch.verify_crc().map_err(|error| damaged(error.into()))?;
+
         if !batch.is_control() {
             for record in batch
                 .records(&mut scratch, &mut space, MAX_BATCH_BYTES)
@@ -141,5 +147,6 @@ fn apply(validator: &dyn RecordValidator, from: Offset, bytes: &[u8]) -> Result<
         }
         next = next.max(batch.last_offset() + 1);
     }
+
     if next > from { Ok(next) } else { Err(ReadError::NoRecords(from)) }
 }

@@ -116,6 +116,7 @@ impl SharedServer {
         let audit = AuditLog::new(&runtime, config.file());
         let authorizer = Authorizer::of_node(config.file(), audit.clone(), &runtime, &quorum);
         let started = (runtime.now(), runtime.wall_clock_ms());
+
         Arc::new(Self {
             metrics: Metrics::new(runtime.cores(), names, started),
             runtime,

@@ -65,10 +65,12 @@ pub(crate) async fn run(server: Arc<SharedServer>) {
     if server.config.file().is_set("broker.session.timeout.ms") {
         return;
     }
+
     let mut images = server.quorum.images();
     let mut statuses = server.quorum.statuses();
     let has_work = |image: &Arc<Image>| watched(&server, image).next().is_some();
     let mut former_leader = None;
+
     while images.wait_for(has_work).await.is_ok() {
         if let Some(leader) = statuses.get().leader_id.filter(|leader| *leader != server.node_id) {
             former_leader = Some(leader);
@@ -78,6 +80,7 @@ pub(crate) async fn run(server: Arc<SharedServer>) {
             server.heartbeat_ages.reset();
             continue;
         }
+
         server.runtime.sleep(CHECK_INTERVAL).await;
         let image = server.image();
         if statuses.get().is_active {

@@ -23,14 +23,17 @@ async fn read(
         ]),
     )?;
     consumer.subscribe(&[topic])?;
+
     loop {
         let batch = consumer.poll(Duration::from_secs(5)).await?;
         if batch.is_empty() {
             return consumer.close().await;
         }
+
         for record in batch.records() {
             println!("{}-{} {}", record.topic, record.partition, record.offset());
         }
+
         // Commit only after processing. A rebalance before the commit redelivers the records to
         // another member.
         if let Err(error) = consumer.commit().await {

@@ -23,17 +23,20 @@ async fn read(
         ]),
     )?;
     consumer.subscribe(&[topic])?;
+
     loop {
         let batch = consumer.poll(Duration::from_secs(5)).await?;
         if batch.is_empty() {
             return consumer.close().await;
         }
+
         // Commit first, so that these records are never redelivered. If the commit fails, skip
         // them.
         if let Err(error) = consumer.commit().await {
             println!("not committed, so not worked on: {error}");
             continue;
         }
+
         for record in batch.records() {
             println!("{}-{} {}", record.topic, record.partition, record.offset());
         }

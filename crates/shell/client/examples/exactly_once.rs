@@ -28,6 +28,7 @@ impl Copy {
             ]),
         )
         .await?;
+
         let consumer = Consumer::from_properties(
             runtime,
             &properties([
@@ -42,12 +43,14 @@ impl Copy {
             ]),
         )?;
         consumer.subscribe(&[&self.from])?;
+
         loop {
             let batch = consumer.poll(Duration::from_secs(5)).await?;
             if batch.is_empty() {
                 producer.close().await;
                 return consumer.close().await;
             }
+
             let transaction = producer.begin().await?;
             for record in batch.records() {
                 let text =
@@ -55,6 +58,7 @@ impl Copy {
                 // The commit waits for the delivery.
                 drop(transaction.enqueue(Record::new(&self.to, text)).await?);
             }
+
             transaction.send_offsets(&consumer.group_metadata()?, consumer.positions()).await?;
             transaction.commit().await?;
             println!("committed");

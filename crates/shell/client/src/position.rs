@@ -84,6 +84,7 @@ impl LogBounds {
     pub(crate) fn check(&self, partition: &TopicPartition, position: LogPosition) -> PositionCheck {
         let start =
             LogPosition { topic_id: self.topic_id, offset: self.start_offset, leader_epoch: -1 };
+
         // Ignore leader epochs if this topic is a restored or mirrored copy of the position's
         // topic, because their epochs are unrelated.
         let (leader_epoch, shared_end) = match self.origin_end {
@@ -107,6 +108,7 @@ impl LogBounds {
                     ..position
                 });
             };
+
         PositionCheck::Invalid(Discontinuity {
             partition: partition.clone(),
             kind,
@@ -120,6 +122,7 @@ impl fmt::Display for Discontinuity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Discontinuity { partition, kind, position, resume_at } = self;
         let offset = position.offset;
+
         match kind {
             DiscontinuityKind::TopicRecreated => write!(
                 f,
@@ -160,6 +163,7 @@ mod tests {
     #[test]
     fn a_position_is_valid_only_inside_the_same_log() {
         let partition = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) };
+
         // Each case has the position's topic id and offset, the end offset of its leader epoch, and
         // the expected result.
         for (id, offset, epoch_end, expected) in [
@@ -182,6 +186,7 @@ mod tests {
                 origin_end: None,
             };
             let position = LogPosition { topic_id: Uuid(id), offset, leader_epoch: 2 };
+
             let found = match log.check(&partition, position) {
                 PositionCheck::Valid(_) => None,
                 PositionCheck::Invalid(it) => Some((it.kind, it.resume_at.offset)),

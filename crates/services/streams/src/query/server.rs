@@ -28,6 +28,7 @@ pub(crate) async fn listen(
     config: &QueryConfig,
 ) -> Result<(Option<Listener>, Option<Endpoint>)> {
     let Some(endpoint) = &config.listener else { return Ok((None, config.advertised.clone())) };
+
     let refused = |reason: &str| {
         Error::new(
             ErrorKind::Config,
@@ -39,6 +40,7 @@ pub(crate) async fn listen(
         .await
         .map_err(|error| refused(&error.to_string()))?;
     let address = *addresses.first().ok_or_else(|| refused("the host has no address"))?;
+
     if !address.ip().is_loopback() && config.secret.is_empty() {
         return Err(refused(
             "other machines could read all stores; set query.secret to the same value on all \
@@ -50,6 +52,7 @@ pub(crate) async fn listen(
             "set application.server to an address that the other instances can reach",
         ));
     }
+
     let listener = runtime
         .listen(address, ListenOptions::default())
         .await

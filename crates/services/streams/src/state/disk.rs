@@ -210,6 +210,7 @@ impl Disk {
                 .filter_block_partitioning_policy(partitioned())
                 .index_block_partitioning_policy(partitioned())
         })?;
+
         let invalid = || OpenError::Unreadable("its list of stores is invalid".to_owned());
         let mut found = Vec::new();
         let mut numbers = Numbers::default();
@@ -221,8 +222,10 @@ impl Disk {
             let number = entry.key()?[GARBAGE.len()..].try_into().map_err(|_| invalid())?;
             numbers.garbage.insert(u32::from_be_bytes(number));
         }
+
         let used = found.iter().map(|store| store.number).chain(numbers.garbage.iter().copied());
         numbers.highest = used.max().unwrap_or(0);
+
         Ok((
             Arc::new(Disk {
                 database: Arc::clone(database),

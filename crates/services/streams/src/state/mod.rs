@@ -144,9 +144,11 @@ impl State {
                 Disk::open(&Database::open(&path, cache_bytes)?, "state")
             })?,
         };
+
         tracing::info!(
             path = %directory.path.display(), stores = found.len(), "opened the state directory"
         );
+
         let slot = |it: disk::ExistingStore| {
             (
                 it.id.clone(),

@@ -66,12 +66,14 @@ fn compare_with_model(state: &State, seed: u64) {
     let mut random = headwater_runtime::Random::new(seed);
     let mut store = acquire(state, &name);
     let (mut model, mut committed) = (MemoryStore::default(), MemoryStore::default());
+
     for step in 0..400_u32 {
         let mut key =
             || (0..=random.below(2)).map(|_| random.pick(&[0, 1, 2, 3, 255])).collect::<Vec<u8>>();
         let (a, b) = (key(), key());
         let from = a.clone().min(b.clone());
         let to = a.clone().max(b);
+
         match random.below(20) {
             0..10 => [&mut store as &mut dyn Store, &mut model]
                 .map(|it| it.put(&a, &step.to_be_bytes()).unwrap()),
@@ -85,7 +87,9 @@ fn compare_with_model(state: &State, seed: u64) {
                 [(), model.clone_from(&committed)]
             }
         };
+
         assert_eq!(store.get(&to).unwrap(), model.get(&to).unwrap(), "seed {seed}");
+
         let to = Some(&*to).filter(|_| !random.chance(4));
         let limit = 1 + random.below(12) as usize;
         for order in [Order::Ascending, Order::Descending] {
@@ -203,16 +207,19 @@ fn applications_in_a_shared_database_have_their_own_stores() {
     };
     let read =
         |state: State| acquire(&state, "s").get(b"k").unwrap().unwrap_or_default().into_owned();
+
     write(directory.open(1), b"from its own database");
     let database = SharedDatabase::new(&directory.0);
     for application in ["kept", "deleted"] {
         write(open(&database, application).unwrap(), application.as_bytes());
     }
+
     let running = open(&database, "deleted").unwrap();
     assert!(database.delete("deleted").is_err() && open(&database, "deleted").is_err());
     drop(running);
     database.delete("deleted").unwrap();
     drop(database);
+
     // Reopen the database twice: the second open replays its journal into keyspaces that the first
     // open has created.
     for _ in 0..2 {
@@ -266,6 +273,7 @@ fn a_stored_shared_database_opens() {
             std::fs::create_dir_all(directory.0.join(line)).unwrap();
         }
     }
+
     let database = SharedDatabase::new(&directory.0);
     for (query, row) in [("1-CTAS_A_0", [2_u8, 4, 2]), ("2-CTAS_B_1", [2, 3, 14])] {
         let application = format!("_headwater-sql-x-{query}");
@@ -281,6 +289,7 @@ fn a_stored_shared_database_opens() {
             .acquire(&StoreId { name: "aggregate-1".to_owned(), partition: 0 }, false)
             .unwrap()
             .unwrap();
+
         let value = [&0x01a2_bd33_8c73_i64.to_be_bytes()[..], &row].concat();
         assert_eq!(all(&store), [[b"\0tea".to_vec(), value]]);
         assert_eq!(store.checkpoint.offsets[&0], 2);

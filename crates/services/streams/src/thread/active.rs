@@ -105,18 +105,22 @@ impl ActiveTask {
             max_idle_ms: config.max_idle_ms,
             ..Default::default()
         };
+
         let subtopology = &instance.topology.subtopologies()[id.subtopology];
         for (store, index) in stores.iter_mut().zip(&subtopology.stores) {
             store.enable_filter(&instance.topology.stores()[*index])?;
             store.set_status(StoreStatus::Active);
         }
+
         let stores = stores.into_iter().map(|store| Box::new(store) as Box<dyn Store>).collect();
         let mut task = guarded(id, || {
             Task::new(&instance.topology, id.subtopology, id.partition, stores, task_config)
         })?;
+
         let repartition_topics = &subtopology.repartition_source_topics;
         let awaits_first_commit =
             store_count > 0 && inputs.iter().all(|input| input.committed.is_none());
+
         let input = |(index, TaskInput { partition, exists, committed, info, partition_count })| {
             if let Some(CommittedOffset { offset, metadata, .. }) = &committed {
                 task.resume(index, *offset, metadata);
@@ -124,6 +128,7 @@ impl ActiveTask {
             if !exists {
                 task.set_position(index, 0, Some(0));
             }
+
             let is_repartition =
                 repartition_topics.iter().any(|topic| topic.name == partition.topic);
             let hashed_partitions =
@@ -141,6 +146,7 @@ impl ActiveTask {
             }
         };
         let inputs = inputs.into_iter().enumerate().map(input).collect();
+
         for spec in
             instance.topology.watermarks().iter().filter(|spec| spec.subtopology == id.subtopology)
         {
@@ -149,6 +155,7 @@ impl ActiveTask {
         if config.listeners.unusable.is_some() {
             task.report_unusable(matches!(config.bad_records, BadRecords::DeadLetter(_)));
         }
+
         Ok(ActiveTask {
             id,
             must_recommit: true,
@@ -261,10 +268,12 @@ impl ActiveTask {
             } else if input.continues_in.is_some() {
                 continue;
             }
+
             if input.is_paused && buffered == 0 {
                 consumer.resume(std::slice::from_ref(&input.partition))?;
                 input.is_paused = false;
             }
+
             let room = if self.task.buffered_bytes(index) < BUFFERED_BYTES {
                 limit.saturating_sub(buffered)
             } else {
@@ -277,10 +286,12 @@ impl ActiveTask {
                 batch => batch?,
             };
             let Some(position) = batch.position else { continue };
+
             let first_offset =
                 || batch.records.records().next().map_or(position, |record| record.offset());
             input.committed.get_or_insert_with(|| first_offset().into());
             input.lag = batch.end_offset.map(|end| (end - position).max(0));
+
             guarded(self.id, || {
                 for record in batch.records.records() {
                     if let Some(count) = input.hashed_partitions {
@@ -290,6 +301,7 @@ impl ActiveTask {
                             count,
                         ));
                     }
+
                     let key = record.key();
                     let value = record.value();
                     let headers = record.owned_headers();
@@ -297,10 +309,12 @@ impl ActiveTask {
                     let timestamp = record.timestamp();
                     self.task.add(index, InputRecord { offset, timestamp, key, value, headers });
                 }
+
                 self.task.set_position(index, position, batch.end_offset);
                 Ok(())
             })?;
         }
+
         Ok(None)
     }
 
@@ -331,8 +345,10 @@ impl ActiveTask {
         if !self.has_offsets() || self.awaits_first_commit {
             return Ok(false);
         }
+
         self.handle_unusable(instance, output).await?;
         self.has_run = true;
+
         let mut has_consumed = false;
         let began = instance.runtime.now();
         // Check the clock after 1 record, then 2, 4 and so on, so that slow user code is noticed
@@ -363,6 +379,7 @@ impl ActiveTask {
                     return Err(Error::from(error).context(format_args!("task {}", self.id)));
                 }
             }
+
             has_consumed = true;
             step = MAX_STEP_RECORDS.min(step * 2);
             if self.task.output_bytes() >= TURN_OUTPUT_BYTES
@@ -371,9 +388,11 @@ impl ActiveTask {
                 break;
             }
         }
+
         if !has_consumed {
             self.pause_buffered_inputs(consumer)?;
         }
+
         guarded(self.id, || self.task.punctuate(environment))?;
         self.send_output(instance, output).await?;
         Ok(has_consumed)
@@ -400,6 +419,7 @@ impl ActiveTask {
                 self.failed_at = Some(Box::new(found.record));
                 break;
             }
+
             if let Some(first) = self.inputs.iter_mut().find(|input| input.exists) {
                 first.info.unusable_records += 1;
             }
@@ -411,6 +431,7 @@ impl ActiveTask {
                 unusable::send_dead_letter(topic, found, output, &mut self.deliveries).await?;
             }
         }
+
         Ok(())
     }
 

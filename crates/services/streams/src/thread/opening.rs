@@ -106,6 +106,7 @@ async fn look_up(instance: &Instance, admin: &Admin, tasks: &[(TaskId, Role)]) -
     let names =
         partitions.iter().chain(&changelogs).map(|partition| partition.topic.clone()).collect();
     let topics = lookup::topics(admin, names).await?;
+
     for &(id, role) in tasks.iter().filter(|(_, role)| *role == Role::Active) {
         if !inputs(instance, id, role).any(|partition| exists(&topics, &partition)) {
             return Err(Error::new(
@@ -114,6 +115,7 @@ async fn look_up(instance: &Instance, admin: &Admin, tasks: &[(TaskId, Role)]) -
             ));
         }
     }
+
     partitions.retain(|partition| exists(&topics, partition));
     let committed =
         lookup::committed_offsets(admin, instance.topology.application_id(), &partitions, true)
@@ -150,6 +152,7 @@ impl Offsets {
             topic_id: topic.id,
             ..CommitInfo::default()
         });
+
         let mut changelogs = Vec::new();
         for name in store_specs(instance, id).filter_map(|spec| spec.changelog.as_ref()) {
             let current = (hash(name), self.topics[name].id);
@@ -163,6 +166,7 @@ impl Offsets {
             }
             changelogs.push(current);
         }
+
         // Deleting a topic deletes its committed offsets, so read a recreated source topic from
         // offset 0.
         let is_source = instance.topology.subtopologies()[id.subtopology]
@@ -175,6 +179,7 @@ impl Offsets {
         if exists && is_source && is_recreated {
             committed.get_or_insert(0.into());
         }
+
         Ok(TaskInput {
             exists,
             committed,
@@ -297,9 +302,11 @@ impl Opening {
                 tasks.push((id, role, stores));
             }
         }
+
         if tasks.is_empty() {
             return Ok(());
         }
+
         let ids: Vec<_> = tasks.iter().map(|(id, role, _)| (*id, *role)).collect();
         let instance = Arc::clone(&self.instance);
         let admin = self.admin.clone();
@@ -312,6 +319,7 @@ impl Opening {
             );
             instance.threads[thread].wake_thread.notify_one();
         });
+
         self.lookup = Some(Lookup { tasks, result, _running: AbortOnDrop(running) });
         Ok(())
     }
@@ -321,6 +329,7 @@ impl Opening {
             return Ok(());
         };
         let offsets = result.map_err(|_| Error::stopped())??;
+
         let first_new = self.restoring.len();
         for (id, role, stores) in self.lookup.take().into_iter().flat_map(|lookup| lookup.tasks) {
             // Validate the task's input offsets before restoring its stores. If the changelog has
@@ -328,6 +337,7 @@ impl Opening {
             let inputs = inputs(&self.instance, id, role)
                 .map(|partition| offsets.input(&self.instance, id, partition));
             let inputs = inputs.collect::<Result<_>>()?;
+
             let restoring = |(spec, store): (&StoreSpec, BufferedStore)| {
                 let store = RestoringStore::new(
                     spec,
@@ -345,10 +355,12 @@ impl Opening {
                 .zip(stores)
                 .map(restoring)
                 .collect::<Result<_>>()?;
+
             let lag: i64 = stores.iter().map(RestoringStore::lag).sum();
             tracing::info!(task = %id, ?role, offsets_to_restore = lag, "opening a task");
             self.restoring.push(RestoringTask { id, role, stores, inputs });
         }
+
         self.assign_consumer();
         self.restoring[first_new..]
             .iter()

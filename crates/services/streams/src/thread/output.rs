@@ -33,6 +33,7 @@ impl ThreadProducer {
             &clients.producer,
             instance.client_id(&format!("StreamThread-{number}-producer")),
         );
+
         if !instance.config.exactly_once {
             let producer = clients.base.local_producer(&instance.runtime, &overrides)?;
             let instance = Arc::clone(instance);
@@ -49,6 +50,7 @@ impl ThreadProducer {
             });
             return Ok(ThreadProducer::AtLeastOnce(producer));
         }
+
         let id = format!(
             "{}-{}-{number}",
             instance.topology.application_id(),
@@ -116,10 +118,12 @@ impl Output<'_> {
         deliveries: &mut Deliveries,
     ) -> Result<()> {
         self.turn = self.turn.wrapping_add(1);
+
         let headers = records.iter().flat_map(|record| record.headers);
         let headers: Vec<Header<'_>> = headers
             .map(|(name, value)| Header { key: name.as_bytes(), value: value.as_deref() })
             .collect();
+
         let mut topics = Vec::<TopicRecords<'_>>::new();
         let mut later_headers = &headers[..];
         for record in records {
@@ -135,6 +139,7 @@ impl Output<'_> {
                     partitions: BTreeMap::new(),
                 });
             }
+
             let topic = &mut topics[index];
             let modulo =
                 |number: u32| (number % topic.partition_count.unsigned_abs()).cast_signed();
@@ -144,6 +149,7 @@ impl Output<'_> {
                 Partitioning::Modulo(number) => modulo(number),
                 Partitioning::Any => modulo(self.turn),
             };
+
             let headers;
             (headers, later_headers) = later_headers.split_at(record.headers.len());
             topic.partitions.entry(partition).or_default().push(RecordRef {
@@ -155,6 +161,7 @@ impl Output<'_> {
                 timestamp: Some(record.timestamp).filter(|timestamp| *timestamp >= 0),
             });
         }
+
         for topic in &topics {
             for records in topic.partitions.values() {
                 let delivery = match &self.sender {
@@ -168,6 +175,7 @@ impl Output<'_> {
                 deliveries.pending.push_back((delivery.map_err(failed)?, topic.first.changelog_of));
             }
         }
+
         Ok(())
     }
 

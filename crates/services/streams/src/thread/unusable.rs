@@ -78,6 +78,7 @@ pub(super) async fn send_dead_letter(
     deliveries: &mut Deliveries,
 ) -> Result<()> {
     let UnusableRecord { cause, mut record } = unusable;
+
     let exception = match cause {
         Cause::Unreadable => "org.apache.kafka.common.errors.SerializationException",
         _ => "org.apache.kafka.streams.errors.StreamsException",
@@ -93,6 +94,7 @@ pub(super) async fn send_dead_letter(
     record.headers.extend(
         details.map(|(name, text)| (format!("__streams.errors.{name}"), Some(text.into_bytes()))),
     );
+
     let dead_letter = OutputRecord {
         topic,
         topic_id: None,

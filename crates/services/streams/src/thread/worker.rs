@@ -81,10 +81,12 @@ impl Worker {
                 with_client_id(overrides, instance.client_id(&format!("{name}-{role}")));
             clients.base.local_consumer(&instance.runtime, &overrides)
         };
+
         let admin = instance.shared_admin(&format!("{name}-admin"))?;
         let restore_consumer = consumer(&clients.restore_consumer, "restore-consumer")?;
         let consumer = consumer(&clients.consumer, "consumer")?;
         consumer.report_discontinuities();
+
         Ok(Worker {
             instance: Arc::clone(instance),
             index,
@@ -168,9 +170,11 @@ impl Worker {
         let consumer = Rc::clone(&self.consumer);
         let restore_consumer = Rc::clone(&self.opening.consumer);
         let commit_at = runtime.now() + instance.config.commit_interval;
+
         while !self.must_pause()? {
             let fetched = consumer.next_fetch();
             let restore_fetched = restore_consumer.next_fetch();
+
             let has_progressed = self.restore()?
                 | self.run_turns(output, commit_at).await?
                 | self.watermarks.advance(&mut self.active)?;
@@ -179,11 +183,13 @@ impl Worker {
                 self.active.iter_mut().for_each(|task| task.must_recommit = true);
             }
             self.publish()?;
+
             let is_dormant = self.update_dormancy(has_progressed);
             let needs_commit = self.active.iter().any(ActiveTask::needs_commit);
             if self.must_commit_early() || (needs_commit && runtime.now() >= commit_at) {
                 break;
             }
+
             if has_progressed && let Some(placement) = &instance.config.placement {
                 placement.yield_turn(self.index).await;
             } else if has_progressed {
@@ -204,6 +210,7 @@ impl Worker {
                     .await;
             }
         }
+
         Ok(())
     }
 
@@ -310,10 +317,12 @@ impl Worker {
         if !self.global_tables_are_loaded() {
             return Ok(false);
         }
+
         let runtime = &self.instance.runtime;
         let global_stores = &as_read_stores(&self.globals)[..];
         let mut has_consumed = false;
         let mut turn_began = runtime.now();
+
         for _ in 0..self.active.len() {
             if let Some(placement) = &self.instance.config.placement
                 && runtime.now() - turn_began >= TURN_TIME
@@ -321,6 +330,7 @@ impl Worker {
                 placement.yield_turn(self.index).await;
                 turn_began = runtime.now();
             }
+
             if let Some(discontinuity) =
                 self.active[0].fill(&self.consumer, self.instance.config.buffered_records)?
             {
@@ -329,6 +339,7 @@ impl Worker {
                     .for_each(|task| task.resume_after(&self.consumer, &discontinuity));
                 return Ok(true);
             }
+
             let environment = Environment { now_ms: runtime.wall_clock_ms(), global_stores };
             has_consumed |= self.active[0]
                 .run_turn(&self.instance, &self.consumer, environment, output)
@@ -338,6 +349,7 @@ impl Worker {
                 break;
             }
         }
+
         Ok(has_consumed)
     }
 

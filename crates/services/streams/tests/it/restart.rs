@@ -89,6 +89,7 @@ async fn a_join_finds_the_records_on_disk_from_before_and_after_a_restart() {
         .map_values(|(a, b)| a + &b)
         .to(&text_topic("out"));
     let application = cluster.application(app.build().unwrap()).exactly_once().cache_bytes(0);
+
     // A window store segment spans 100 s. After the restart, key `c` goes into the existing segment
     // and key `d` into a new one.
     let runs: [&[_]; 2] = [
@@ -107,6 +108,7 @@ async fn a_join_finds_the_records_on_disk_from_before_and_after_a_restart() {
         }
         running.close().await.unwrap();
     }
+
     let joined: Vec<_> =
         cluster.read("out", 4).await.iter().map(|record| text(&record.value)).collect();
     assert_eq!(joined, ["aa", "bb", "cc", "dd"]);

@@ -79,6 +79,7 @@ impl World {
     fn new(seed: u64, guarantee: &str) -> World {
         let sim = Sim::new(seed);
         let mut random = Random::new(seed);
+
         let features = BTreeMap::from([("streams.version".to_owned(), 1)]);
         let roles =
             Roles { voters: vec![1, 2, 3], brokers: vec![1, 2, 3], static_voters: false, features };
@@ -91,6 +92,7 @@ impl World {
         };
         let brokers: Vec<Server> =
             (1..=3).map(|id| Server::member(&sim, &shape, &roles, id)).collect();
+
         let addresses =
             brokers.iter().map(|it| it.address().to_string()).collect::<Vec<_>>().join(",");
         let application = (topology().connect(&addresses))
@@ -103,15 +105,18 @@ impl World {
             .threads(random.pick(&[1, 2]))
             .cache_bytes(random.pick(&[0, 1 << 20]))
             .standby_replicas(random.pick(&[0, 1]));
+
         let machine = |index: u128| Machine {
             node: sim.add_node(&format!("instance{index}"), 3),
             state: SimulatedState::new(Uuid(100 + index)),
             running: Rc::default(),
         };
         let machines = (0..4).map(machine).collect();
+
         let node = sim.add_node("clients", 1);
         let clients = (node, sim.start(node, |_| async {}));
         let client_settings = properties([("bootstrap.servers", addresses.as_str())]);
+
         World {
             sim,
             random,
@@ -321,6 +326,7 @@ impl World {
         self.start_brokers();
         self.create_topics();
         (0..3).for_each(|index| self.start_instance(index));
+
         let stop_writing = self.start_writing();
         self.run_for(Duration::from_secs(6));
         (0..FAULTS).for_each(|_| self.inject_fault());
@@ -331,6 +337,7 @@ impl World {
                 self.inject_fault();
             }
         }
+
         stop_writing.set(true);
         self.until("the writer stops", || !stop_writing.get());
         assert!(
@@ -339,10 +346,12 @@ impl World {
             self.seed,
             self.written.get()
         );
+
         self.kill_instance(3);
         (0..3)
             .filter(|index| self.machines[*index].running.borrow().is_none())
             .for_each(|it| self.start_instance(it));
+
         // Wait for the tasks twice, with a pause in which the open transactions of dead instances
         // time out and stop hiding input.
         for _ in 0..2 {
@@ -460,6 +469,7 @@ fn an_instance_that_resumes_after_its_session_writes_no_outdated_counts() {
     world.create_topics();
     (0..2).for_each(|index| world.start_instance(index));
     let stop_writing = world.start_writing();
+
     let tasks_of = |index: usize| {
         let tasks = world.machines[index]
             .running
@@ -471,12 +481,15 @@ fn an_instance_that_resumes_after_its_session_writes_no_outdated_counts() {
     };
     world.until("both have tasks", || tasks_of(0) == 3 && tasks_of(1) == 3);
     world.run_for(seconds(3));
+
     world.sim.set_frozen(world.machines[0].node, true);
     world.until("the tasks move", || tasks_of(1) == 6);
     world.run_for(seconds(5));
+
     stop_writing.set(true);
     world.sim.set_frozen(world.machines[0].node, false);
     world.run_for(seconds(3));
+
     let mut latest = BTreeMap::new();
     for (word, count) in world.changelog() {
         let previous = latest.insert(word.clone(), count);

@@ -45,6 +45,7 @@ type Verdicts = BTreeMap<TopicPartition, ErrorCode>;
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let mut message: AddPartitionsToTxnRequest = request.decode(body)?;
     let version = request.version;
+
     if version < FROM_BROKERS {
         message.transactions = vec![AddPartitionsToTxnTransaction {
             transactional_id: message.v3_and_below_transactional_id,
@@ -59,10 +60,12 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             ..AddPartitionsToTxnResponse::default()
         }));
     }
+
     let refused: Vec<Option<Verdicts>> =
         message.transactions.iter().map(|transaction| refuse(request, transaction)).collect();
     let broker = Arc::clone(request.broker);
     let last_heard = request.peer.last_heard.clone();
+
     Ok(
         request.answerer.later(async move {
             let broker = &broker;
@@ -79,12 +82,14 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             };
             let mut results =
                 join_all(message.transactions.into_iter().zip(refused).map(result)).await;
+
             if version >= FROM_BROKERS {
                 return AddPartitionsToTxnResponse {
                     results_by_transaction: results,
                     ..AddPartitionsToTxnResponse::default()
                 };
             }
+
             last_heard.set(broker.runtime.wall_clock_ms());
             let only = results.pop().map(|result| result.topic_results).unwrap_or_default();
             AddPartitionsToTxnResponse {
@@ -147,9 +152,11 @@ async fn ask(
         epoch: ProducerEpoch(transaction.producer_epoch),
     };
     let all = |error: ErrorCode| partitions.iter().map(|it| (it.clone(), error)).collect();
+
     if transactional_id.is_empty() {
         return all(ErrorCode::InvalidRequest);
     }
+
     if transaction.verify_only {
         let operation =
             VerifyPartitions { transactional_id, producer, partitions: partitions.clone() };
@@ -158,6 +165,7 @@ async fn ask(
             Err(error) => all(error),
         };
     }
+
     let client_version = if version >= FROM_BROKERS { BROKERS_VERSION } else { 0 };
     let operation = AddPartitions {
         transactional_id,

@@ -26,6 +26,7 @@ pub const ROW: Row = Row { key: ApiKey::AlterConfigs, decides: ApiHandler::Contr
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: AlterConfigsRequest = request.decode(body)?;
     let controller = request.controller();
+
     let resource = |resource: AlterConfigsResource| {
         let keys = resource.configs.into_iter().map(|config| Key {
             name: config.name,
@@ -39,11 +40,14 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
         }
     };
     let asked: Vec<ResourceChange> = message.resources.into_iter().map(resource).collect();
+
     let validate_only = message.validate_only;
     let mode = AlterMode { validate_only, direct: request.peer.is_at_controller() };
     let prepared = prepare(request, AlterKind::Replacing, mode, &asked);
+
     Ok(request.answerer.later(async move {
         let decided = decide(&controller, &left(&asked, &prepared), mode).await;
+
         let response = |outcome: Outcome| AlterConfigsResourceResponse {
             error_code: outcome.error_code,
             error_message: outcome.error_message,

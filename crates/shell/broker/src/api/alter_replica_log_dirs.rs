@@ -29,6 +29,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: AlterReplicaLogDirsRequest = request.decode(body)?;
     let broker = Arc::clone(request.broker);
     let allowed = request.allows(AclOperation::Alter, Resource::Cluster);
+
     Ok(request.answerer.later(async move {
         // If a partition is listed twice, the last directory applies, as in Kafka.
         let mut wanted: BTreeMap<(String, i32), String> = BTreeMap::new();
@@ -39,6 +40,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 }
             }
         }
+
         let broker = &broker;
         let outcomes = wanted.iter().map(|((topic, index), path)| async move {
             match allowed {
@@ -47,6 +49,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             }
         });
         let outcomes = join_all(outcomes).await;
+
         let mut results: Vec<AlterReplicaLogDirTopicResult> = Vec::new();
         for (((topic_name, index), path), outcome) in wanted.into_iter().zip(outcomes) {
             // Log a failed move only for an authorized client; the authorizer has already logged a
@@ -55,6 +58,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 tracing::warn!(topic = %topic_name, partition = index, %path, code = code.name(),
                     "Unable to alter log dirs");
             }
+
             let partition = AlterReplicaLogDirPartitionResult {
                 partition_index: index,
                 error_code: outcome.err().unwrap_or(ErrorCode::None).code(),
@@ -67,6 +71,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 }),
             }
         }
+
         AlterReplicaLogDirsResponse { results, ..AlterReplicaLogDirsResponse::default() }
     }))
 }

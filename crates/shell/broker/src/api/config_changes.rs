@@ -147,6 +147,7 @@ fn examine(
     if names.len() < asked.keys.len() {
         return Err(invalid_request("Error due to duplicate config keys"));
     }
+
     let is_null = |key: &&Key| {
         key.value.is_none()
             && AlterConfigOp::from_code(key.operation) != Some(AlterConfigOp::Delete)
@@ -158,6 +159,7 @@ fn examine(
             nulls.join(", ")
         )));
     }
+
     match asked.kind {
         ResourceType::BROKER => {
             if !asked.name.is_empty() {
@@ -202,6 +204,7 @@ fn check_broker(
     let of_one = !asked.name.is_empty();
     let all = ConfigResource::cluster();
     let own = ConfigResource::broker(broker.node_id);
+
     let is_read_only =
         |name: &str| node::definition(name).is_some_and(|row| row.scope == Scope::ReadOnly);
     let held = |resource: &ConfigResource, of_one| {
@@ -213,6 +216,7 @@ fn check_broker(
         entries
     };
     let (held_all, held_own) = (held(&all, false), held(&own, true));
+
     let mut entries = match style {
         AlterKind::Replacing => Configs::new(),
         AlterKind::Incremental if of_one => held_own.clone(),
@@ -223,11 +227,13 @@ fn check_broker(
     {
         return Err(invalid_request(format!("Unknown operations type {}", unknown.operation)));
     }
+
     // A request sent directly to the controller may only shorten `cordoned.log.dirs`; the
     // controller checks that.
     let mut keys =
         asked.keys.iter().filter(|key| !(mode.direct && key.name == "cordoned.log.dirs"));
     keys.try_for_each(|key| operate(&mut entries, key))?;
+
     // Exempt the cluster-wide defaults that are stored at the first start from the read-only check,
     // if their values are valid. Unlike in Kafka, these settings can be changed as the cluster
     // grows.
@@ -235,6 +241,7 @@ fn check_broker(
         let valid = dynamic_entries(&entries, false);
         entries.retain(|name, _| !(is_read_only(name) && valid.contains_key(name)));
     }
+
     let change = BrokerChange {
         file: broker.config.file(),
         current: &broker.config.current(),
@@ -243,11 +250,13 @@ fn check_broker(
         other: if of_one { &held_all } else { &held_own },
     };
     check_broker_change(&change).map_err(|error| invalid_request(error.to_string()))?;
+
     // Skip the remaining checks for an unauthorized client, because their errors would reveal this
     // node's files. The controller rejects the request.
     if check_config(request.peer, AclOperation::AlterConfigs, asked.kind, &asked.name).is_err() {
         return Ok(());
     }
+
     let (all, own) = if of_one { (&held_all, &entries) } else { (&entries, &held_own) };
     let (next, _) = broker.config.file().with_dynamic(all, own);
     renewal::check(&broker.runtime, &broker.config.current(), &next)
@@ -265,6 +274,7 @@ fn operate(entries: &mut Configs, key: &Key) -> Result<(), ApiError> {
     let name = &key.name;
     let value = key.value.as_deref().unwrap_or_default();
     let operation = AlterConfigOp::from_code(key.operation);
+
     match operation {
         Some(AlterConfigOp::Append | AlterConfigOp::Subtract) => {}
         // Reject duplicates in `cordoned.log.dirs` only on SET, because values stored by earlier
@@ -283,6 +293,7 @@ fn operate(entries: &mut Configs, key: &Key) -> Result<(), ApiError> {
             return Ok(());
         }
     }
+
     let appends = operation == Some(AlterConfigOp::Append);
     let row: &Definition = node::definition(name)
         .ok_or_else(|| invalid_config(format!("Unknown config name: {name}")))?;
@@ -292,6 +303,7 @@ fn operate(entries: &mut Configs, key: &Key) -> Result<(), ApiError> {
             "Config value {what} is not allowed for config key: {name}"
         )));
     }
+
     let before = entries.get(name).cloned().unwrap_or_else(|| row.default_value().to_string());
     let mut list: Vec<&str> =
         before.split(',').filter(|entry| !appends || !entry.is_empty()).collect();
@@ -304,6 +316,7 @@ fn operate(entries: &mut Configs, key: &Key) -> Result<(), ApiError> {
             _ => {}
         }
     }
+
     let after = list.join(",");
     entries.insert(name.clone(), after);
     Ok(())
@@ -349,6 +362,7 @@ fn level(broker: &SharedServer, key: &Key) -> Result<Option<LogLevel>, ApiError>
             "{name} operation is not allowed for the BROKER_LOGGER resource"
         )))
     };
+
     match AlterConfigOp::from_code(key.operation) {
         Some(AlterConfigOp::Set) => {
             must_exist()?;

@@ -29,6 +29,7 @@ const HIDDEN_TOPIC: &str = "The group has topics that the client is not authoriz
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: ConsumerGroupDescribeRequest = request.decode(body)?;
     let broker = Arc::clone(request.broker);
+
     if !is_enabled(&broker) {
         let groups = message
             .group_ids
@@ -38,6 +39,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             ConsumerGroupDescribeResponse { groups: groups.collect(), ..Default::default() };
         return Ok(request.answerer.now(&answer));
     }
+
     let include_operations = message.include_authorized_operations;
     let (allowed, denied): (Vec<String>, Vec<String>) = message
         .group_ids
@@ -50,6 +52,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         denied.into_iter().map(|group| refused(group, ErrorCode::GroupAuthorizationFailed));
     let nameless = nameless.into_iter().map(|group| refused(group, ErrorCode::InvalidGroupId));
     let mut groups: Vec<DescribedGroup> = denied.chain(nameless).collect();
+
     let asked: Vec<_> = named
         .into_iter()
         .map(|group| {
@@ -57,6 +60,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             (group, answer)
         })
         .collect();
+
     let peer = Rc::clone(request.peer);
     Ok(request.answerer.later(async move {
         for (group_id, answer) in asked {
@@ -65,6 +69,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 Err(error) => groups.push(refused(group_id, error)),
             }
         }
+
         for group in groups.iter_mut().filter(|group| group.error_code == 0) {
             if has_hidden_topic(&peer, group) {
                 let hidden = refused(group.group_id.clone(), ErrorCode::TopicAuthorizationFailed);
@@ -74,6 +79,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                     peer.authorized_operations(Resource::Group(&group.group_id));
             }
         }
+
         ConsumerGroupDescribeResponse { groups, ..ConsumerGroupDescribeResponse::default() }
     }))
 }

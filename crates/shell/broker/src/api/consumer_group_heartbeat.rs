@@ -31,6 +31,7 @@ pub(super) fn is_enabled(broker: &Broker) -> bool {
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: ConsumerGroupHeartbeatRequest = request.decode(body)?;
+
     if !is_enabled(request.broker) {
         return Ok(request.answerer.now(&refused(ErrorCode::UnsupportedVersion, None)));
     }
@@ -41,10 +42,12 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if !request.peer.denied_topics(AclOperation::Describe, subscribed).is_empty() {
         return Ok(request.answerer.now(&refused(ErrorCode::TopicAuthorizationFailed, None)));
     }
+
     let groups = request.broker.config.groups();
     if let Err((error, why)) = check_heartbeat(&message, request.version, &groups.machine) {
         return Ok(request.answerer.now(&refused(error, Some(why))));
     }
+
     request
         .broker
         .groups
@@ -59,6 +62,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         .broker
         .groups
         .ask_confirmed(ConsumerGroupHeartbeat { request: message, caller }, None);
+
     Ok(request.answerer.later(async move {
         match asked.await {
             Ok(answer) => answer,

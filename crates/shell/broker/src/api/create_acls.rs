@@ -25,15 +25,18 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     if message.creations.iter().any(|creation| codes(creation).contains(&0)) {
         return Err(request.malformed("an ACL has an unknown element"));
     }
+
     let count = message.creations.len();
     if let Err(error) = check(request, &message) {
         return Ok(request.answerer.now(&response(vec![Err(error); count])));
     }
+
     let acls: Vec<AclBinding> = message.creations.into_iter().map(binding).collect();
     let checked: Vec<Result<(), ApiError>> = acls.iter().map(check_name).collect();
     let valid =
         acls.into_iter().zip(&checked).filter(|(_, result)| result.is_ok()).map(|(acl, _)| acl);
     let operation = CreateAcls(valid.collect());
+
     let controller = request.controller();
     Ok(request.answerer.later(async move {
         match controller.ask(operation, None).await {

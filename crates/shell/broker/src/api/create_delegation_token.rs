@@ -26,6 +26,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
         named.token_requester_principal_type = wanted.requester.kind.to_string();
         named.token_requester_principal_name = wanted.requester.name.to_string();
     }
+
     if let Err(error) = check(request, &wanted) {
         return Ok(request.answerer.now(&CreateDelegationTokenResponse {
             error_code: error.code(),
@@ -35,6 +36,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
             ..named
         }));
     }
+
     let controller = request.controller();
     Ok(request.answerer.later(async move {
         match controller.ask(wanted, None).await.unwrap_or_else(|error| Err(error.code)) {

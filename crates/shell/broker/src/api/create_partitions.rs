@@ -27,6 +27,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     let denied = take_denied(request, &mut message);
     let controller = request.controller();
     let OfClient { operation: message, client } = request.of_client(message, QUOTA_REFUSES_FROM);
+
     Ok(request.answerer.later(async move {
         let names: Vec<String> = message.topics.iter().map(|topic| topic.name.clone()).collect();
         let timeout_ms = message.timeout_ms;
@@ -38,6 +39,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
                 ..CreatePartitionsResponse::default()
             };
         }
+
         let operation = OfClient { operation: message, client };
         let mut answer = match controller.ask(operation, Some(timeout_ms)).await {
             Ok(answer) => answer,
@@ -53,6 +55,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
                 ..CreatePartitionsResponse::default()
             },
         };
+
         answer.results.extend(denied);
         answer
     }))

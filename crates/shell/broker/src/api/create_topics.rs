@@ -29,8 +29,10 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     let names = message.topics.iter().map(|topic| topic.name.as_str());
     let hidden = request.peer.denied_topics(AclOperation::DescribeConfigs, names);
     let denied = take_denied(request, &mut message);
+
     let controller = request.controller();
     let OfClient { operation: message, client } = request.of_client(message, QUOTA_REFUSES_FROM);
+
     Ok(request.answerer.later(async move {
         let names: Vec<String> = message.topics.iter().map(|topic| topic.name.clone()).collect();
         let timeout_ms = message.timeout_ms;
@@ -50,6 +52,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
                 ..CreateTopicsResponse::default()
             },
         };
+
         let created = answer.topics.iter_mut().filter(|topic| topic.error_code == 0);
         created.filter(|topic| hidden.contains(&topic.name)).for_each(hide_config);
         answer.topics.extend(denied);

@@ -61,13 +61,16 @@ struct Deletion {
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DeleteRecordsRequest = request.decode(body)?;
     let broker = Arc::clone(request.broker);
+
     let names = message.topics.iter().map(|topic| topic.name.as_str());
     let denied = request.peer.denied_topics(AclOperation::Delete, names);
     let mut partitions = message.topics.iter().flat_map(|topic| &topic.partitions);
     let may_accept_loss = partitions.any(|it| accepted_loss_end(it.offset).is_some())
         && request.allows(AclOperation::Alter, Resource::Cluster);
+
     let patience = Duration::from_millis(u64::try_from(message.timeout_ms).unwrap_or(0));
     let deadline = broker.runtime.now() + patience;
+
     Ok(request.answerer.later(async move {
         // If a partition is listed twice, the last offset applies, as in Kafka.
         let mut wanted: BTreeMap<(String, i32), Offset> = BTreeMap::new();
@@ -79,6 +82,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 );
             }
         }
+
         let mut outcomes = Outcomes::new();
         let mut deletions = Vec::new();
         for ((topic, index), offset) in wanted {
@@ -86,6 +90,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 outcomes.insert((topic, index), ErrorCode::TopicAuthorizationFailed.into());
                 continue;
             }
+
             if let Some(end) = accepted_loss_end(offset.0) {
                 let outcome = match may_accept_loss {
                     true => accept_loss(&broker, &topic, index, end).await,
@@ -94,11 +99,13 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 outcomes.insert((topic, index), outcome.unwrap_or_else(Outcome::from));
                 continue;
             }
+
             match delete(&broker, &topic, index, offset) {
                 Ok(deletion) => deletions.push(deletion),
                 Err(error) => drop(outcomes.insert((topic, index), error.into())),
             }
         }
+
         keep_starts(deletions.clone(), &mut outcomes).await;
         for deletion in deletions {
             let name = (deletion.partition.name.topic.clone(), deletion.partition.name.partition.0);
@@ -106,6 +113,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 outcome.insert(deletion.everywhere(&broker, deadline).await);
             }
         }
+
         answer(outcomes)
     }))
 }
@@ -166,6 +174,7 @@ async fn keep_starts(deletions: Vec<Deletion>, outcomes: &mut Outcomes) {
         let (here, elsewhere): (Vec<_>, Vec<_>) =
             moved.into_iter().partition(|it| Arc::ptr_eq(&it.directory(), &directory));
         moved = elsewhere;
+
         let disk = Arc::clone(&directory.disk);
         let of_job = Arc::clone(&directory);
         let partitions = here.clone();
@@ -179,6 +188,7 @@ async fn keep_starts(deletions: Vec<Deletion>, outcomes: &mut Outcomes) {
             directory.checkpoint_failed(&error, "a checkpoint of the log starts");
             ErrorCode::KafkaStorageError
         });
+
         for partition in here {
             if written.is_ok() && !Arc::ptr_eq(&partition.directory(), &directory) {
                 // The partition has moved to another log directory meanwhile, so checkpoint its log
@@ -186,6 +196,7 @@ async fn keep_starts(deletions: Vec<Deletion>, outcomes: &mut Outcomes) {
                 moved.push(partition);
                 continue;
             }
+
             // Return an error for a partition that was closed meanwhile: the checkpoint omits it,
             // so its deleted records may reappear.
             let kept = written.and_then(|()| partition.offsets(LeaderEpoch::NONE).map(drop));

@@ -32,6 +32,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
         operation: AclOperation::of(message.operation),
         permission_type: AclPermissionType::of(message.permission_type),
     };
+
     let codes = [
         message.resource_type_filter,
         message.pattern_type_filter,
@@ -41,6 +42,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     if codes.contains(&0) {
         return Err(request.malformed("the filter has an unknown element"));
     }
+
     let refused = |code: ErrorCode, message: Option<String>| DescribeAclsResponse {
         error_code: code.code(),
         error_message: message,
@@ -53,11 +55,13 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
         let message = Some("No Authorizer is configured on the broker".to_owned());
         return Ok(request.answerer.now(&refused(ErrorCode::SecurityDisabled, message)));
     }
+
     let image = request.server.image();
     let mut by_pattern: BTreeMap<&ResourcePattern, Vec<&AccessControlEntry>> = BTreeMap::new();
     for (_, acl) in image.acls.iter().filter(|(_, acl)| filter.matches(acl)) {
         by_pattern.entry(&acl.pattern).or_default().push(&acl.entry);
     }
+
     let resources =
         by_pattern.into_iter().map(|(pattern, entries)| resource(pattern, entries)).collect();
     Ok(request.answerer.now(&DescribeAclsResponse { resources, ..DescribeAclsResponse::default() }))

@@ -58,6 +58,7 @@ fn filter(components: &[ComponentData]) -> Result<BTreeMap<&str, Match<'_>>, Api
     for component in components {
         let kind = component.entity_type.as_str();
         let name = component.match_.as_deref();
+
         if kind.is_empty() {
             return Err(invalid("Invalid empty entity type.".to_owned()));
         }
@@ -72,6 +73,7 @@ fn filter(components: &[ComponentData]) -> Result<BTreeMap<&str, Match<'_>>, Api
                 format!("Unsupported entity type {kind}"),
             ));
         }
+
         let with_name = |what: &str| {
             invalid(format!(
                 "Request specified MATCH_TYPE_{what}, but also specified a match string."
@@ -91,11 +93,13 @@ fn filter(components: &[ComponentData]) -> Result<BTreeMap<&str, Match<'_>>, Api
         };
         filter.insert(kind, matches);
     }
+
     if filter.contains_key("ip") && filter.len() > 1 {
         let message = "Invalid entity filter component combination. IP filter component should not \
                        be used with user or clientId filter component.";
         return Err(invalid(message.to_owned()));
     }
+
     Ok(filter)
 }
 

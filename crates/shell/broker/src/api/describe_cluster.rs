@@ -24,6 +24,7 @@ const CONTROLLERS: i8 = 2;
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DescribeClusterRequest = request.decode(body)?;
+
     // Listing the controllers requires ALTER on the cluster.
     if request.peer.scope == Scope::Controller
         && let Err(error) = request.check_cluster(AclOperation::Alter)
@@ -34,6 +35,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
             ..DescribeClusterResponse::default()
         }));
     }
+
     let (here, this) = match request.peer.scope {
         Scope::Broker => (BROKERS, "BROKER"),
         Scope::Controller => (CONTROLLERS, "CONTROLLER"),
@@ -76,6 +78,7 @@ fn describe(
         Scope::Broker => brokers(&image, listener, message.include_fenced_brokers),
         Scope::Controller => controllers(&image, listener),
     };
+
     // Choose the controller id to report. A broker reports any live broker, because all of them
     // forward requests; a controller reports the quorum leader. An id outside the returned node
     // list would confuse the client.
@@ -95,6 +98,7 @@ fn describe(
             .filter(|id| alive(*id))
             .unwrap_or(-1),
     };
+
     DescribeClusterResponse {
         cluster_id: request.server.cluster_id.clone(),
         controller_id,

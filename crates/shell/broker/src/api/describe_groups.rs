@@ -24,6 +24,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let version = request.version;
     let broker = Arc::clone(request.broker);
     let include_operations = message.include_authorized_operations;
+
     let (allowed, denied): (Vec<_>, Vec<_>) = message
         .groups
         .into_iter()
@@ -35,6 +36,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             (group, answer)
         })
         .collect();
+
     let peer = Rc::clone(request.peer);
     Ok(request.answerer.later(async move {
         let refuse = |group| refused(group, ErrorCode::GroupAuthorizationFailed);
@@ -51,6 +53,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 Err(error) => groups.push(refused(group_id, error)),
             }
         }
+
         DescribeGroupsResponse { groups, ..DescribeGroupsResponse::default() }
     }))
 }

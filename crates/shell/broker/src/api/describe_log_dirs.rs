@@ -41,6 +41,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         let answer = DescribeLogDirsResponse { error_code, ..DescribeLogDirsResponse::default() };
         return Ok(request.answerer.now(&answer));
     }
+
     if message.topics.iter().flatten().any(|it| it.topic == REPORT_TOPIC) {
         let results =
             integrity_report::sections(request.broker, &partitions(request.broker, message.topics));
@@ -48,6 +49,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             .answerer
             .now(&DescribeLogDirsResponse { results, ..Default::default() }));
     }
+
     let broker = Arc::clone(request.broker);
     if message.topics.iter().flatten().any(|it| it.topic == TIER_TOPIC) {
         let wanted = partitions(&broker, message.topics.filter(|topics| topics.len() > 1));
@@ -57,10 +59,12 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             DescribeLogDirsResponse { results, ..DescribeLogDirsResponse::default() }
         }));
     }
+
     Ok(request.answerer.later(async move {
         let wanted = partitions(&broker, message.topics).into_iter();
         let wanted: Arc<Vec<_>> =
             Arc::new(wanted.map(|partition| ReplicaLocation::find(&broker, partition)).collect());
+
         let described = broker.data.all().map(|directory| {
             let of_job = Arc::clone(directory);
             let wanted = Arc::clone(&wanted);
@@ -70,6 +74,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         let mut results = join_all(described).await;
         results
             .extend(broker.data.unreadable().iter().map(|path| offline(absolute(&broker, path))));
+
         DescribeLogDirsResponse { results, ..DescribeLogDirsResponse::default() }
     }))
 }
@@ -129,6 +134,7 @@ fn describe(
     if directory.failure().is_some() {
         return offline(path);
     }
+
     let space = match broker.runtime.disk_space(Path::new(&directory.path)) {
         Ok(space) => space,
         Err(error) => {
@@ -143,10 +149,12 @@ fn describe(
             return offline(path);
         }
     };
+
     let mut topics: Vec<DescribeLogDirsTopic> = Vec::new();
     for ReplicaLocation { partition, holder, moving } in wanted {
         let here = Arc::ptr_eq(holder, directory).then(|| size(partition)).flatten();
         let current = here.map(|size| described(partition, size, 0, false));
+
         let future = moving.as_ref().filter(|moving| Arc::ptr_eq(&moving.target, directory));
         let future = future.and_then(|moving| {
             // If the move between log directories has just completed, report the future replica
@@ -157,6 +165,7 @@ fn describe(
             let lag = partition.extent().1 - end;
             Some(described(partition, i64::try_from(bytes).unwrap_or(i64::MAX), lag, true))
         });
+
         for described in [current, future].into_iter().flatten() {
             match topics.last_mut() {
                 Some(last) if last.name == partition.name.topic => last.partitions.push(described),
@@ -167,6 +176,7 @@ fn describe(
             }
         }
     }
+
     DescribeLogDirsResult {
         error_code: ErrorCode::None.code(),
         log_dir: path,

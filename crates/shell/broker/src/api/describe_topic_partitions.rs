@@ -68,6 +68,7 @@ fn describe(
     if all {
         names.extend(image.topics.iter_from(from_topic, true).map(|topic| &*topic.name));
     }
+
     let mut page = Page { image, peer, left: limit, topics: Vec::new(), next: None };
     let mut denied = Vec::new();
     for name in names.into_iter().filter(|name| *name >= from_topic) {
@@ -85,6 +86,7 @@ fn describe(
             denied.push(name);
             continue;
         }
+
         let first = if name == from_topic { from_partition } else { 0 };
         match image.topics.by_name(name) {
             Some(topic) => page.add(topic, first),
@@ -96,9 +98,11 @@ fn describe(
             break;
         }
     }
+
     if !all {
         page.topics.extend(denied.into_iter().map(unauthorized));
     }
+
     DescribeTopicPartitionsResponse {
         topics: page.topics,
         next_cursor: page.next,

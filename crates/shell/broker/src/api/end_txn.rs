@@ -33,6 +33,7 @@ const EPOCH_PER_TRANSACTION: (i16, i16) = (5, 2);
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: EndTxnRequest = request.decode(body)?;
     let version = request.version;
+
     let id = Resource::TransactionalId(&message.transactional_id);
     if !request.allows(AclOperation::Write, id) {
         return Ok(request.answerer.now(&response(Err(id.authorization_error()))));
@@ -40,11 +41,13 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if message.transactional_id.is_empty() {
         return Ok(request.answerer.now(&response(Err(ErrorCode::InvalidRequest))));
     }
+
     // While transaction commits are paused on this broker, return CONCURRENT_TRANSACTIONS, which
     // clients retry.
     if message.committed && request.broker.commit_pause.is_active(request.broker.runtime.now()) {
         return Ok(request.answerer.now(&response(Err(ErrorCode::ConcurrentTransactions))));
     }
+
     let producer = ProducerIdAndEpoch {
         id: ProducerId(message.producer_id),
         epoch: ProducerEpoch(message.producer_epoch),
@@ -62,6 +65,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         new_producer_id: None,
         sent_after_ms: last_heard.get(),
     };
+
     let broker = Arc::clone(request.broker);
     Ok(request.answerer.later(async move {
         let with_id = |new_producer_id| EndTransaction { new_producer_id, ..operation.clone() };

@@ -60,12 +60,14 @@ fn open(
         authorizer: request.peer.authorizer.for_forwarded(groups),
         ..Peer::clone(request.peer)
     };
+
     let (header, body) =
         RequestHeader::read(&mut request_data).map_err(|_| ErrorCode::UnsupportedVersion)?;
     let key = header.answerer.key;
     if !is_forwardable(key) {
         return Err(ErrorCode::InvalidRequest);
     }
+
     let server = Server::Controller(Arc::clone(request.server));
     // A malformed request is the client's fault, so keep the forwarding broker's connection open.
     let reply = dispatch(&server, &Rc::new(peer), header, body)

@@ -83,6 +83,7 @@ async fn find_all(
         }
         _ => false,
     };
+
     let found = keys.iter().zip(denials).map(|(key, denial)| async move {
         let unavailable =
             (ErrorCode::CoordinatorNotAvailable, ErrorCode::CoordinatorNotAvailable.message());
@@ -105,6 +106,7 @@ async fn find_all(
             (None, GROUP | TRANSACTION) => Err(unavailable),
             (None, _) => Err(refusal(version, key_type)),
         };
+
         let ((node_id, host, port), error, error_message) = match found {
             Ok(found) => (found, ErrorCode::None, None),
             Err((error, why)) => ((-1, String::new(), -1), error, Some(why.to_owned())),
@@ -118,6 +120,7 @@ async fn find_all(
             error_message,
         }
     });
+
     join_all(found).await
 }
 

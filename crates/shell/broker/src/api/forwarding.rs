@@ -39,6 +39,7 @@ pub(super) fn forward(
     if changes_loggers(answerer, body) {
         return Reply::Later(unreached);
     }
+
     let envelope = match envelope(peer, answerer, client_id, body) {
         Ok(envelope) => envelope,
         Err(error) => {
@@ -46,6 +47,7 @@ pub(super) fn forward(
             return Reply::Later(unreached);
         }
     };
+
     let controller = controller.clone();
     let server = Arc::clone(server);
     Reply::Later(Box::pin(async move {
@@ -102,16 +104,19 @@ fn envelope(
     )?;
     let mut request_data = request.into_bytes();
     request_data.extend_from_slice(body);
+
     let principal = DefaultPrincipalData {
         type_: peer.principal.kind.to_string(),
         name: peer.principal.name.to_string(),
         token_authenticated: peer.by_delegation_token,
     };
     let request_principal = forwarded_principal::encode(&principal, peer.authorizer.groups())?;
+
     let client_host_address = match peer.address.ip().to_canonical() {
         std::net::IpAddr::V4(address) => address.octets().to_vec(),
         std::net::IpAddr::V6(address) => address.octets().to_vec(),
     };
+
     Ok(EnvelopeRequest {
         request_data,
         request_principal: Some(request_principal),
@@ -165,6 +170,7 @@ mod tests {
         let body = body.into_bytes();
         let answerer =
             ResponseEncoder { key: ApiKey::DeleteTopics, version: 6, correlation_id: 4711 };
+
         let envelope = envelope(&peer, answerer, Some("me"), &body).expect("an envelope");
         assert_eq!(envelope.client_host_address, [10, 1, 2, 3]);
         // The principal must be encoded as by Kafka's `DefaultKafkaPrincipalBuilder.serialize`:
@@ -173,6 +179,7 @@ mod tests {
             envelope.request_principal.as_deref(),
             Some(b"\0\0\x05User\x0aANONYMOUS\0\0".as_slice())
         );
+
         let mut reader = Reader::new(&envelope.request_data);
         let ParsedHeader::Known { key, header } =
             read_request_header(&mut reader).expect("a header")

@@ -70,6 +70,7 @@ fn transactional(
         Ok(expected) => expected,
         Err(error) => return request.answerer.now(&refusal(error)),
     };
+
     let broker = Arc::clone(request.broker);
     let version = request.version;
     let timeout_ms = message.transaction_timeout_ms;

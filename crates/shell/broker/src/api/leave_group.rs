@@ -19,17 +19,20 @@ const MANY_FROM: i16 = 3;
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let mut message: LeaveGroupRequest = request.decode(body)?;
     let version = request.version;
+
     if !request.allows(AclOperation::Read, Resource::Group(&message.group_id)) {
         let error_code = ErrorCode::GroupAuthorizationFailed.code();
         return Ok(request
             .answerer
             .now(&LeaveGroupResponse { error_code, ..LeaveGroupResponse::default() }));
     }
+
     if version < MANY_FROM {
         let member_id = std::mem::take(&mut message.member_id);
         message.members = vec![MemberIdentity { member_id, ..MemberIdentity::default() }];
     }
     let asked = request.broker.groups.ask(message);
+
     Ok(request.answerer.later(async move {
         let mut answer = match asked.await {
             Ok(answer) => answer,
@@ -37,6 +40,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 LeaveGroupResponse { error_code: error.code(), ..LeaveGroupResponse::default() }
             }
         };
+
         if version < MANY_FROM {
             let of_member = answer.members.drain(..).next().map_or(0, |member| member.error_code);
             if answer.error_code == 0 {

@@ -47,12 +47,15 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: ListOffsetsRequest = request.decode(body)?;
     let broker = Arc::clone(request.broker);
     let version = request.version;
+
     if !(0..=1).contains(&message.isolation_level) {
         let refused = |_: &str, _: &_| Err(ErrorCode::UnknownServerError);
         return Ok(request.answerer.now(&answers(version, &message, refused)));
     }
+
     let names = message.topics.iter().map(|topic| topic.name.as_str());
     let denied = request.peer.denied_topics(AclOperation::Describe, names);
+
     Ok(request.answerer.later(async move {
         let bound = match message.isolation_level {
             // Give a follower the log end offset, including uncommitted records, because it
@@ -61,8 +64,10 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             1 => FetchBound::LastStable,
             _ => FetchBound::HighWatermark,
         };
+
         wait_for_syncs(&broker.runtime, &broker.partitions, &message, &denied).await;
         let tiered = look_up_tiered(&broker, &message, &denied).await;
+
         let io = searches_times(&message).then(|| broker.cold_reads.clone());
         let answer = move || {
             answers(version, &message, |topic, wanted| {
@@ -99,12 +104,14 @@ async fn look_up_tiered(
     let Some(remote) = &broker.remote else { return results };
     let timeout =
         u64::try_from(request.timeout_ms).ok().filter(|ms| *ms > 0).map(Duration::from_millis);
+
     for topic in request.topics.iter().filter(|topic| !denied.contains(&topic.name)) {
         for wanted in &topic.partitions {
             let partition = broker.partition(&topic.name, wanted.partition_index).ok();
             let Some(partition) = partition.filter(|it| it.settings().tier.is_enabled) else {
                 continue;
             };
+
             let query = match wanted.timestamp {
                 0.. => TimeQuery::From(wanted.timestamp),
                 MAX_TIMESTAMP => TimeQuery::Largest,
@@ -117,6 +124,7 @@ async fn look_up_tiered(
                     continue;
                 }
             };
+
             // Search each partition only once. A partition that the request lists twice gets an
             // error anyway.
             if results.insert(partition.id, Tiered::Searched(Ok(None))).is_none() {
@@ -129,6 +137,7 @@ async fn look_up_tiered(
             }
         }
     }
+
     results.extend(join_all(searches).await);
     results
 }
@@ -149,6 +158,7 @@ fn answers(
 ) -> ListOffsetsResponse {
     let mut places: BTreeMap<&str, (usize, BTreeMap<i32, usize>)> = BTreeMap::new();
     let mut topics: Vec<ListOffsetsTopicResponse> = Vec::new();
+
     for topic in &request.topics {
         let (place, partitions) = places.entry(&topic.name).or_insert_with(|| {
             topics.push(ListOffsetsTopicResponse {
@@ -171,6 +181,7 @@ fn answers(
             }
         }
     }
+
     ListOffsetsResponse { topics, ..ListOffsetsResponse::default() }
 }
 
@@ -192,9 +203,11 @@ async fn wait_for_syncs(
             }
         }
     }
+
     if tickets.is_empty() {
         return;
     }
+
     let all = async {
         for ticket in tickets {
             // Ignore a failed sync wait: if the partition has closed, the offset lookup reports the
@@ -251,6 +264,7 @@ fn find(
     };
     let at =
         |offset: Offset, leader_epoch| Ok(ListedOffset { offset, timestamp: -1, leader_epoch });
+
     // Use a retriable error until the high watermark reaches the start of the leader epoch. The
     // offset could otherwise be lower than one returned before a restart, which would rewind a
     // consumer.
@@ -266,6 +280,7 @@ fn find(
         _ => not_yet.map_or(Ok(ListedOffset::NOTHING), Err),
     };
     let with_epoch = |offset| at(offset, partition.epoch_for_offset(offset));
+
     match (wanted.timestamp, version, tiered) {
         (LATEST, ..) => not_yet.map_or_else(|| at(visible, partition.leader_epoch()), Err),
         (EARLIEST, ..) => with_epoch(offsets.log_start),
@@ -309,6 +324,7 @@ mod tests {
         let directory = sample::directory(&runtime, "data");
         let settings = sample::settings(&[]);
         drop(sample::log(&directory, &settings));
+
         let killed = OpenContext::unclean(Offset::ZERO, false, 1);
         let (log, _) =
             Log::open(Arc::clone(&directory.disk), "t-0", settings.log_config(), &killed)
@@ -317,6 +333,7 @@ mod tests {
         let id = TopicIdPartition { topic_id: Uuid(1), partition: PartitionIndex(0) };
         let partition = Partition::new(name, id, directory, log, settings);
         sample::lead(&partition, 1);
+
         let ask = |version, timestamp| {
             let wanted = ListOffsetsPartition { timestamp, ..ListOffsetsPartition::default() };
             let found = find(version, &partition, &wanted, FetchBound::HighWatermark, None);
@@ -327,11 +344,13 @@ mod tests {
             assert_eq!(ask(4, timestamp), Err(ErrorCode::LeaderNotAvailable));
         }
         assert_eq!(ask(5, EARLIEST), Ok((0, 0)));
+
         // A follower's ListOffsets request must return the log end offset, because the follower
         // truncates its log to the returned offset.
         let wanted = ListOffsetsPartition { timestamp: LATEST, ..ListOffsetsPartition::default() };
         let end = find(11, &partition, &wanted, FetchBound::LogEnd, None).map(|found| found.offset);
         assert_eq!(end, Ok(Offset(3)));
+
         partition.checkpoint().expect("synced");
         assert_eq!(ask(5, LATEST), Ok((3, 1)));
         assert_eq!(ask(5, 1), Ok((0, 0)));

@@ -29,6 +29,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         error_code: error.code(),
         ..Default::default()
     };
+
     if message.state_filters == [PAUSE_COMMITS_FILTER] {
         if !request.allows(AclOperation::Alter, Resource::Cluster) {
             return Ok(request.answerer.now(&refused(ErrorCode::ClusterAuthorizationFailed)));
@@ -36,12 +37,14 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         request.broker.commit_pause.set(request.broker.runtime.now(), message.duration_filter);
         return Ok(request.answerer.now(&ListTransactionsResponse::default()));
     }
+
     let pattern = match ListTransactions::pattern(
         message.transactional_id_pattern.as_deref().unwrap_or_default(),
     ) {
         Ok(pattern) => pattern,
         Err(error) => return Ok(request.answerer.now(&refused(error))),
     };
+
     let (known, unknown): (Vec<String>, Vec<String>) = message
         .state_filters
         .iter()
@@ -54,6 +57,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         duration_ms: message.duration_filter,
         pattern,
     };
+
     let broker = Arc::clone(request.broker);
     let peer = Rc::clone(request.peer);
     Ok(request.answerer.later(async move {
@@ -61,6 +65,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             Ok(listed) => listed,
             Err(error) => return refused(error),
         };
+
         let may_see = |it: &ListedTransaction| {
             peer.allows_silently(AclOperation::Describe, Resource::TransactionalId(&it.id))
         };

@@ -104,6 +104,7 @@ fn answer(
         topic_answer(topic, image, listener, version, topic_operations(&topic.name))
     };
     let creates = creates_topics(broker, version, message);
+
     let topics = match RequestedTopics::of(message, version) {
         RequestedTopics::All => {
             let may_see = |topic: &&Arc<TopicImage>| {
@@ -139,6 +140,7 @@ fn answer(
             .collect(),
         RequestedTopics::Invalid => return invalid(message),
     };
+
     MetadataResponse {
         brokers: brokers(image, listener),
         cluster_id: Some(broker.cluster_id.clone()),
@@ -287,6 +289,7 @@ fn partition_answer(
     let (replica_nodes, isr_nodes) = (listed(&partition.replicas), listed(&partition.isr));
     let all_listed =
         replica_nodes.len() == partition.replicas.len() && isr_nodes.len() == partition.isr.len();
+
     let (error, leader) = match leader_error(partition, image, listener) {
         ErrorCode::None if all_listed => (ErrorCode::None, partition.leader),
         ErrorCode::None => (ErrorCode::ReplicaNotAvailable, partition.leader),
@@ -295,6 +298,7 @@ fn partition_answer(
         }
         error => (error, NodeId::NONE),
     };
+
     MetadataResponsePartition {
         error_code: error.code(),
         partition_index,

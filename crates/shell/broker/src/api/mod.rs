@@ -400,6 +400,7 @@ pub fn dispatch(
     let RequestHeader { answerer, client_id } = header;
     let ResponseEncoder { key, version, .. } = answerer;
     let name = key.row().name;
+
     let Some(row) = ROWS.iter().find(|row| row.key == key && row.serves(peer.scope)) else {
         return Err(Close(format!("{name} is not served on listener {}", peer.listener)));
     };
@@ -410,6 +411,7 @@ pub fn dispatch(
         }
         return Err(Close(format!("{name} v{version} is not served, only v{min} to v{max}")));
     }
+
     let shared = server.shared();
     let audited = audit::AuditedRequest::begin(shared, peer, answerer, client_id.as_deref(), body);
     let reply = match (row.decides, server) {
@@ -440,6 +442,7 @@ pub fn dispatch(
             })
         }
     }?;
+
     Ok(match audited {
         Some(audited) => audited.observe(reply),
         None => reply,

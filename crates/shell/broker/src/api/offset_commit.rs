@@ -69,6 +69,7 @@ fn take_refused(
             refused.push(refuse(topic, error));
             return false;
         }
+
         let known = if by_id {
             image.topics.by_id(topic.topic_id)
         } else {
@@ -80,9 +81,11 @@ fn take_refused(
             refused.push(refuse(topic, error));
             return false;
         };
+
         topic.name = known.name.to_string();
         // Store the current topic id in the offset record, even if the client sent only the name.
         topic.topic_id = known.id;
+
         let exists =
             |index: i32| usize::try_from(index).is_ok_and(|index| index < known.partition_count());
         let mut strange = topic.clone();
@@ -93,6 +96,7 @@ fn take_refused(
         }
         !topic.partitions.is_empty()
     });
+
     refused
 }
 

@@ -23,6 +23,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             .answerer
             .now(&OffsetDeleteResponse { error_code, ..OffsetDeleteResponse::default() }));
     }
+
     let image = request.broker.image();
     let mut refused = Vec::new();
     message.topics.retain_mut(|topic| {
@@ -30,6 +31,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             refused.push(refuse(topic, ErrorCode::TopicAuthorizationFailed));
             return false;
         }
+
         let count = image.topics.by_name(&topic.name).map_or(0, |known| known.partition_count());
         let exists = |index: i32| usize::try_from(index).is_ok_and(|index| index < count);
         let mut strange = topic.clone();
@@ -40,6 +42,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         }
         !topic.partitions.is_empty()
     });
+
     let asked = request.broker.groups.ask(message);
     Ok(request.answerer.later(async move {
         let mut answer = match asked.await {

@@ -81,6 +81,7 @@ fn ask(
     let peer = Rc::clone(request.peer);
     let version = request.version;
     let by_id = version >= TOPIC_IDS_FROM;
+
     let allows_group = request.allows(AclOperation::Describe, Resource::Group(&group.group_id));
     let mut refused_topics = if by_id { resolve(&broker.image(), &mut group) } else { Vec::new() };
     if allows_group && let Some(topics) = &mut group.topics {
@@ -91,9 +92,11 @@ fn ask(
         let refuse = |topic| without_offsets(&topic, ErrorCode::TopicAuthorizationFailed);
         refused_topics.extend(denied.map(refuse));
     }
+
     let group_id = group.group_id.clone();
     let wanted = group.topics.clone();
     let asked = allows_group.then(|| broker.groups.ask(FetchOffsets { request: group, stable }));
+
     async move {
         let Some(asked) = asked else {
             return refused(
@@ -107,6 +110,7 @@ fn ask(
             Ok(answer) => answer,
             Err(error) => refused(version, group_id, wanted.as_deref(), error),
         };
+
         if wanted.is_none() {
             // A request for all topics omits those that the client may not describe.
             answer.topics.retain(|topic| {
@@ -116,6 +120,7 @@ fn ask(
         if by_id && answer.error_code == 0 {
             name_by_id(&broker.image(), &mut answer);
         }
+
         answer.topics.extend(refused_topics);
         answer
     }

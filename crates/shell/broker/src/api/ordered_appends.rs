@@ -41,6 +41,7 @@ impl OrderedAppends {
                 return PendingAppend::Made(Err(partition.refuse(refused, batch.len())));
             }
         };
+
         let transaction =
             transactional_id.and_then(|id| Some((id, TransactionalBatch::of(batch)?)));
         let verified =
@@ -52,15 +53,18 @@ impl OrderedAppends {
             };
             return partition.append(&broker.runtime, batch, acks, version, terms);
         }
+
         let (before, made) = self.enqueue(partition.id);
         let (sender, result) = oneshot::channel();
         let broker = Arc::clone(broker);
         let mut batch = batch.to_vec();
+
         broker.clone().runtime.spawn_detached("ordered append", async move {
             if let Some(before) = before {
                 // Proceed whether the previous append succeeded or failed.
                 let _ = before.await;
             }
+
             let append = async {
                 if let Some(validation) = validation {
                     let bytes = batch.len();
@@ -68,6 +72,7 @@ impl OrderedAppends {
                         validation.validate(&broker.runtime, &partition, version, batch).await;
                     batch = validated.map_err(|refused| partition.refuse(refused, bytes))?;
                 }
+
                 let verification = match verified {
                     Some(verified) => Some(verified.ask(&broker).await.map_err(Refused::code)?),
                     None => None,
@@ -76,11 +81,13 @@ impl OrderedAppends {
                 Ok(partition.append(&broker.runtime, &mut batch, acks, version, terms))
             };
             let pending = append.await.unwrap_or_else(|refused| PendingAppend::Made(Err(refused)));
+
             // Let the next append proceed, because this one's order is now fixed. Ignore send
             // errors: the receivers are gone if the connection has closed.
             let _ = made.send(());
             let _ = sender.send(pending.made().await);
         });
+
         PendingAppend::Queued(result)
     }
 }

@@ -85,6 +85,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         -1 | COPY_ACKS => Some(Acks::All),
         _ => None,
     };
+
     let may_write = |id: &str| request.allows(AclOperation::Write, Resource::TransactionalId(id));
     let has_transactional_id = view.transactional_id.as_deref().is_some_and(may_write);
     let terms = ProduceParameters {
@@ -93,6 +94,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         transactional_id: view.transactional_id.as_deref(),
         has_foreign_records: !has_transactional_id && has_transactional_records(&view, body),
     };
+
     let partitions: usize = view.topics.iter().map(|topic| topic.partitions.len()).sum();
     let mut deferred = (partitions > MANY).then(DeferredAppends::default);
     let mut topics = Vec::with_capacity(view.topics.len());
@@ -102,9 +104,11 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if let Some(deferred) = deferred {
         deferred.run(&request.broker.runtime);
     }
+
     if acks == Some(Acks::None) {
         return silent(&topics);
     }
+
     if topics.iter().flat_map(|topic| &topic.appends).all(|(_, append)| append.is_over()) {
         let responses = topics.into_iter().map(Topic::into_answer).collect();
         return Ok(request.answerer.now(&response(
@@ -114,6 +118,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             responses,
         )));
     }
+
     let timeout = Duration::from_millis(u64::try_from(view.timeout_ms).unwrap_or(0));
     let broker = Arc::clone(request.broker);
     let peer = Rc::clone(request.peer);
@@ -148,6 +153,7 @@ fn response(
             else {
                 continue;
             };
+
             // Prefer the leader that the local replica follows, because the replica is updated
             // before the metadata image is published.
             let (leader, epoch) =
@@ -157,6 +163,7 @@ fn response(
                 };
             let node_id = leader.0;
             answer.current_leader = LeaderIdAndEpoch { leader_id: node_id, leader_epoch: epoch.0 };
+
             if let Some(leader) = image.cluster.broker(leader)
                 && let Some(endpoint) = leader.listeners.get(&*peer.listener)
                 && node_endpoints.iter().all(|named| named.node_id != node_id)
@@ -172,6 +179,7 @@ fn response(
             }
         }
     }
+
     ProduceResponse { responses, node_endpoints, ..ProduceResponse::default() }
 }
 
@@ -242,6 +250,7 @@ fn admit<'b>(
     if terms.has_foreign_records {
         return Err(Refused::code(ErrorCode::TransactionalIdAuthorizationFailed));
     }
+
     if terms.is_copied {
         if wanted.records.as_ref().is_none_or(|range| range.is_empty()) {
             return Err(Refused::code(ErrorCode::InvalidRecord));
@@ -254,6 +263,7 @@ fn admit<'b>(
             .check_topic(AclOperation::Write, &topic.name, topic.topic_id)
             .map_err(Refused::code)?;
     }
+
     let found = if request.version >= TOPIC_IDS_FROM {
         request.broker.partition_by_id(topic.topic_id, wanted.index)
     } else {
@@ -262,10 +272,12 @@ fn admit<'b>(
     let partition = found.map_err(Refused::code)?;
     let range = wanted.records.clone().ok_or_else(|| Refused::code(ErrorCode::InvalidRecord))?;
     let batch = &mut body[range];
+
     let acks = terms.acks.ok_or_else(|| Refused::code(ErrorCode::InvalidRequiredAcks))?;
     if is_internal(&partition.name.topic) && request.client_id.as_deref() != Some(ADMIN_CLIENT) {
         return Err(Refused::code(ErrorCode::InvalidTopicException));
     }
+
     Ok((partition, batch, acks))
 }
 

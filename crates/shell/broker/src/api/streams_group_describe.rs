@@ -33,6 +33,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         include_authorized_operations,
         include_topology_description,
     } = request.decode(body)?;
+
     if !is_enabled(request.broker) {
         let groups =
             group_ids.into_iter().map(|id| failed(id, ErrorCode::UnsupportedVersion, None));
@@ -40,6 +41,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             .answerer
             .now(&StreamsGroupDescribeResponse { groups: groups.collect(), throttle_time_ms: 0 }));
     }
+
     // List the results in Kafka's order: unauthorized groups, then invalid group ids, then the
     // remaining groups.
     let (allowed, denied): (Vec<String>, Vec<String>) = group_ids
@@ -50,10 +52,12 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let denied = denied.into_iter().map(|id| failed(id, ErrorCode::GroupAuthorizationFailed, None));
     let invalid = invalid.into_iter().map(|id| failed(id, ErrorCode::InvalidGroupId, None));
     let mut groups: Vec<DescribedGroup> = denied.chain(invalid).collect();
+
     let pending: Vec<_> = valid
         .into_iter()
         .map(|id| (request.broker.groups.ask(DescribeStreamsGroup { group: id.clone() }), id))
         .collect();
+
     let peer = Rc::clone(request.peer);
     Ok(request.answerer.later(async move {
         for (described, id) in pending {
@@ -71,6 +75,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 Ok(group) => group,
             });
         }
+
         if include_topology_description {
             for group in groups.iter_mut().filter(|group| group.error_code == 0) {
                 group.topology_description_status = NOT_STORED;

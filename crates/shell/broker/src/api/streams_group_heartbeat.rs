@@ -72,6 +72,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if let Err((error, why)) = check(request, &message) {
         return Ok(request.answerer.now(&HeartbeatResult::error(error, why).response));
     }
+
     let caller = Caller {
         client_id: request.client_id.clone().unwrap_or_default(),
         client_host: format!("/{}", request.peer.host),
@@ -82,12 +83,14 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         caller,
         version: request.version,
     });
+
     let broker = Arc::clone(request.broker);
     let peer = Rc::clone(request.peer);
     let client_id = request.client_id.clone();
     Ok(request.answerer.later(async move {
         let HeartbeatResult { mut response, missing_topics } =
             decided.await.unwrap_or_else(|error| HeartbeatResult::error(error, None));
+
         let mut statuses = response.status.iter_mut().flatten();
         if let Some(status) =
             statuses.find(|it| it.status_code == StatusCode::MissingInternalTopics as i8)

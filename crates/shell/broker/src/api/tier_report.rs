@@ -19,10 +19,12 @@ pub(super) fn sections(
 ) -> Vec<DescribeLogDirsResult> {
     let (mut local, mut remote, mut lag) = (Vec::new(), Vec::new(), Vec::new());
     let mut sections = Vec::new();
+
     for partition in partitions {
         let Some(state) = TierState::of(broker, partition) else { continue };
         let local_start = partition.view().map_or(-1, |view| view.local_start.0);
         local.push(entry(partition, partition.look().size_bytes.cast_signed(), local_start));
+
         if let Some(it) = state.remote {
             remote.push(entry(
                 partition,
@@ -35,11 +37,13 @@ pub(super) fn sections(
                 it.uncopied.segments.cast_signed(),
             ));
         }
+
         for (kind, cause) in state.problems {
             sections
                 .push(section(&format!("{PROBLEM}{kind}:{cause}"), vec![entry(partition, 0, 0)]));
         }
     }
+
     sections.extend([section(LOCAL, local), section(REMOTE, remote), section(COPY_LAG, lag)]);
     sections
 }

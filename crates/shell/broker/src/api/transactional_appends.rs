@@ -88,6 +88,7 @@ impl VerificationRequest {
         if !self.adds && !values.verifies {
             return ErrorCode::None;
         }
+
         let deadline = broker.runtime.now() + Duration::from_millis(values.retry_max_ms);
         let longest = Duration::from_millis(values.retry_backoff_ms);
         let mut delays = Delays::new(FIRST_PAUSE, longest);
@@ -102,6 +103,7 @@ impl VerificationRequest {
                 broker.runtime.sleep(delays.next_delay()).await;
                 continue;
             }
+
             return match answer {
                 ErrorCode::ProducerFenced => ErrorCode::InvalidProducerEpoch,
                 ErrorCode::ConcurrentTransactions if self.adds => answer,

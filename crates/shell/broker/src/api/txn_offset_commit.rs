@@ -42,6 +42,7 @@ const TOPIC_IDS_FROM: i16 = 6;
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let mut message: TxnOffsetCommitRequest = request.decode(body)?;
+
     let id = Resource::TransactionalId(&message.transactional_id);
     let group = Resource::Group(&message.group_id);
     let refusal = if !request.allows(AclOperation::Write, id) {
@@ -56,10 +57,12 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if let Some(error) = refusal {
         return Ok(request.answerer.now(&response(refused(&message.topics, error))));
     }
+
     let mut topics = take_refused(request, &mut message);
     if message.topics.is_empty() {
         return Ok(request.answerer.now(&response(topics)));
     }
+
     let broker = Arc::clone(request.broker);
     let version = request.version;
     Ok(request.answerer.later(async move {
@@ -68,12 +71,14 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             Ok(answer) => answer.topics,
             Err(error) => refused(&wanted, error),
         };
+
         for answer in answered {
             match topics.iter_mut().find(|topic| topic.name == answer.name) {
                 Some(topic) => topic.partitions.extend(answer.partitions),
                 None => topics.push(answer),
             }
         }
+
         if version < LOADING_FROM {
             let partitions = topics.iter_mut().flat_map(|topic| &mut topic.partitions);
             partitions
@@ -96,6 +101,7 @@ async fn commit(
     let index = broker.groups.partition_for(&message.group_id).ok_or(ErrorCode::NotCoordinator)?;
     let partition =
         broker.partition(OFFSETS_TOPIC, index).map_err(|_| ErrorCode::NotCoordinator)?;
+
     let offsets = TransactionalBatch::of_coordinator(producer.id, producer.epoch);
     let verification = partition.start_verification(offsets, version >= ADDS_FROM);
     if verification.is_some() {
@@ -120,6 +126,7 @@ async fn commit(
             error => return Err(error),
         }
     }
+
     let patience = broker.config.groups().commit_timeout;
     let asked = broker
         .groups
@@ -142,10 +149,12 @@ fn take_refused(
             };
             topic.name = known.name.to_string();
         }
+
         if !request.allows(AclOperation::Read, Resource::Topic(&topic.name)) {
             out.extend(refused(std::slice::from_ref(topic), ErrorCode::TopicAuthorizationFailed));
             return false;
         }
+
         let count = image.topics.by_name(&topic.name).map_or(0, |known| known.partition_count());
         let exists = |index: i32| usize::try_from(index).is_ok_and(|index| index < count);
         let mut strange = topic.clone();
@@ -156,6 +165,7 @@ fn take_refused(
         }
         !topic.partitions.is_empty()
     });
+
     out
 }
 

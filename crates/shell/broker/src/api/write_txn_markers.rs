@@ -34,6 +34,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: WriteTxnMarkersRequest = request.decode(body)?;
     let may_write = request.allows_silently(AclOperation::Alter, Resource::Cluster)
         || request.allows(AclOperation::ClusterAction, Resource::Cluster);
+
     let partitions = |marker: &WritableTxnMarker| -> Vec<TopicPartition> {
         let of = |name: &str, index: i32| TopicPartition {
             topic: name.to_owned(),
@@ -44,9 +45,11 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             .flat_map(|it| it.partition_indexes.iter().map(|index| of(&it.name, *index)))
             .collect()
     };
+
     let broker = Arc::clone(request.broker);
     let last_heard = request.peer.last_heard.clone();
     let may_be_late = may_be_late(&broker, &last_heard);
+
     Ok(request.answerer.later(async move {
         // Start all appends before awaiting any: a coordinator sends many markers, and each waits
         // for replication.
@@ -59,6 +62,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 coordinator_epoch: marker.coordinator_epoch,
                 transaction_version: i16::from(marker.transaction_version),
             };
+
             let begin = |partition: TopicPartition| {
                 let service = &broker.transactions.service;
                 let written = if !may_write {
@@ -75,6 +79,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 partitions(&marker).into_iter().map(begin).collect::<Vec<_>>(),
             ));
         }
+
         let mut markers = Vec::new();
         for (producer_id, partitions) in begun {
             let mut verdicts = Verdicts::new();
@@ -87,6 +92,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             }
             markers.push(WritableTxnMarkerResult { producer_id, topics: by_topic(verdicts) });
         }
+
         last_heard.set(broker.runtime.wall_clock_ms());
         WriteTxnMarkersResponse { markers }
     }))

@@ -36,11 +36,13 @@ pub fn change(runtime: &Runtime, current: &Arc<ArcSwap<AddressRates>>, quotas: &
             Some(Err(host)) => hosts.push((host, rate)),
         }
     }
+
     let rates = Arc::new(rates);
     current.store(Arc::clone(&rates));
     if hosts.is_empty() {
         return;
     }
+
     let resolver = runtime.clone();
     let current = Arc::clone(current);
     runtime.spawn_detached("hosts with quotas", async move {
@@ -55,6 +57,7 @@ pub fn change(runtime: &Runtime, current: &Arc<ArcSwap<AddressRates>>, quotas: &
                 }
             }
         }
+
         // Publish the quotas with the resolved addresses, unless the quotas changed again during
         // the DNS lookups.
         current.compare_and_swap(&rates, Arc::new(all));

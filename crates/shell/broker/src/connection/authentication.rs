@@ -135,6 +135,7 @@ impl Login {
                 key.row().name
             )));
         }
+
         match (&self.state, key) {
             (State::Start, ApiKey::ApiVersions) => {
                 // Stay in the initial state if the ApiVersions version is unsupported, because the
@@ -201,10 +202,12 @@ impl Login {
                 "no mechanism is chosen".to_owned(),
             );
         };
+
         let is_bare = *is_bare;
         let mechanism = exchange.mechanism();
         let mut random = [0; 16];
         request.server.runtime.random_bytes(&mut random);
+
         let image = request.server.image();
         let users = Users {
             logins: &self.logins,
@@ -216,6 +219,7 @@ impl Login {
         let step =
             exchange.step(message, &users, random).and_then(|step| self.same_principal(step));
         self.groups = users.groups.take();
+
         let answer = |auth_bytes: Vec<u8>, session_lifetime_ms: i64| {
             if is_bare {
                 let length = u32::try_from(auth_bytes.len()).unwrap_or(0).to_be_bytes();
@@ -230,6 +234,7 @@ impl Login {
                 session_lifetime_ms,
             })
         };
+
         match step {
             Ok(Step::Continue(bytes)) => Progress::Answer(answer(bytes, 0)),
             Ok(Step::Complete { answer: bytes, client }) => {
@@ -247,6 +252,7 @@ impl Login {
                     .min();
                 let expires =
                     lifetime_ms.map_or(Tick::NEVER, |ms| request.now + Duration::from_millis(ms));
+
                 let is_renewable = !is_bare && request.answerer.version >= 1;
                 let repeated = self.renewed.as_ref().map(|_| request.now);
                 let session = Session { mechanism, is_renewable, repeated, expires };
@@ -258,6 +264,7 @@ impl Login {
                 if is_bare {
                     return failed(request, Response::bytes(Vec::new()), why);
                 }
+
                 let error_code = ErrorCode::SaslAuthenticationFailed.code();
                 let refused = SaslAuthenticateResponse {
                     error_code,

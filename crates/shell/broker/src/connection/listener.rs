@@ -34,6 +34,7 @@ pub(crate) async fn accept(
                 // As in Kafka, a connection over the limit is not rejected: it waits, and so do all
                 // later ones.
                 quotas.wait_for_slot(&shared, &name).await;
+
                 if let Some((incoming, admission)) = admit(&shared, incoming, &name, &quotas) {
                     let address = incoming.peer_addr();
                     let listener = Arc::clone(&name);
@@ -44,6 +45,7 @@ pub(crate) async fn accept(
                         shared.authorizer.clone(),
                     );
                     peer.last_heard.set(shared.runtime.wall_clock_ms());
+
                     let slot = balancer.first(shared.runtime.now());
                     let handoff = ConnectionHandoff::accepted(incoming, peer, slot);
                     let tls = tls.as_ref().map(|tls| tls.load_full());

@@ -138,16 +138,19 @@ impl Connection {
         let shared = Arc::clone(server.shared());
         let meter = Meter::new(&shared, &peer);
         let now = shared.runtime.now();
+
         let logins = shared.config.current().logins(&peer.listener).cloned();
         let login = logins
             .filter(|_| peer.session.is_none())
             .map(|logins| begin(&shared, Login::new(logins)));
+
         let stream = incoming.open(&shared.runtime)?;
         let transport = match &tls {
             None => Transport::Plain(stream),
             Some(tls) => Transport::Encrypted(RefCell::new(tls.acceptor.accept(stream)?)),
         };
         let handshake = tls.map(|tls| (Box::pin(shared.runtime.sleep(LOGIN_TIME)), tls));
+
         Ok(Self {
             transport,
             handshake,
@@ -210,6 +213,7 @@ impl Connection {
                 Ok(wrote) => wrote,
                 Err(error) => return Poll::Ready(Ended::Socket(error)),
             };
+
             if let Some(why) = self.over(cx) {
                 return Poll::Ready(Ended::Refused(why));
             }
@@ -217,6 +221,7 @@ impl Connection {
                 Ok(read) => read,
                 Err(ended) => return Poll::Ready(ended),
             };
+
             if !(answered || wrote || read) {
                 // Check for a migration to another core only if this poll did some work; otherwise
                 // the cached `clock` is stale.
@@ -227,6 +232,7 @@ impl Connection {
                 self.active.store(self.clock.as_millis(), Ordering::Relaxed);
             }
         }
+
         if self.is_to_move() {
             return Poll::Ready(Ended::Moving);
         }
@@ -319,10 +325,12 @@ impl Connection {
         if self.reader.is_in_large_frame() {
             return self.read_large(cx);
         }
+
         let has_frame = self.reader.has_frame(self.max_bytes());
         input::with_scratch(|scratch| {
             let (start, room) = self.reader.restore(scratch);
             let mut end = start;
+
             if has_frame {
                 self.clock = self.shared.runtime.now();
             } else {
@@ -335,9 +343,11 @@ impl Connection {
                     Read::Blocked => return Ok(false),
                     Read::Closed => return Err(Ended::ByPeer),
                 }
+
                 self.received(end - start);
                 self.opened()?;
             }
+
             self.serve(&mut scratch[..end])?;
             Ok(true)
         })
@@ -458,10 +468,12 @@ impl Connection {
             let progress = login.message(&request, frame);
             return self.log_in(answerer, frame.len(), progress);
         }
+
         let started = self.clock;
         let bytes = frame.len();
         let (header, body) = RequestHeader::read(frame).map_err(refused)?;
         let request = header.answerer;
+
         self.renew_login(request.key)?;
         if let Some((login, _)) = &mut self.login {
             let asked = LoginRequest {
@@ -475,9 +487,11 @@ impl Connection {
                 progress => return self.log_in(request, bytes, progress),
             }
         }
+
         self.has_request = self.login.is_none();
         let limits = self.limits(&header);
         let reply = faults::dispatch(&self.server, &self.peer, header, body).map_err(refused)?;
+
         let handled = self.shared.runtime.now();
         self.clock = handled;
         self.meter.started(request, bytes);
@@ -488,11 +502,13 @@ impl Connection {
             ready: handled,
             queued: handled,
         };
+
         let busy = handled.since(started);
         let metered = limits.map(|limits| Metered::new(limits, request.key, bytes, busy, handled));
         if let Some(metered) = &metered {
             self.mute(metered.wait_until(), handled);
         }
+
         self.reply(request, timings, metered, reply);
         Ok(())
     }
@@ -575,6 +591,7 @@ impl Connection {
                     authorizer,
                     ..peer
                 });
+
                 audit::record_success(&self.shared, &self.peer);
                 self.has_request = true;
                 response
@@ -592,10 +609,12 @@ impl Connection {
                 response
             }
         };
+
         self.meter.started(request, bytes);
         let started = self.clock;
         let handled = self.shared.runtime.now();
         self.clock = handled;
+
         let timings = RequestTimings {
             read: self.read_at,
             started,

@@ -130,6 +130,7 @@ impl ConnectionQuotas {
         let config = server.config.current();
         let windows = server.client_quotas.windows();
         let until = begun + self.counts().throttle(&config, windows, listener, begun.as_millis());
+
         let mut told = false;
         loop {
             let left = self.left.notified();
@@ -138,6 +139,7 @@ impl ConnectionQuotas {
             if now >= until && has_slot {
                 return;
             }
+
             if !std::mem::replace(&mut told, true) {
                 let why = if has_slot { "max.connection.creation.rate" } else { "max.connections" };
                 if let Some(unlogged) = self.lines.admit(now) {
@@ -149,6 +151,7 @@ impl ConnectionQuotas {
                     );
                 }
             }
+
             let wait = if now < until { until.since(now).min(LOOK_EVERY) } else { LOOK_EVERY };
             // Check the connection limits again when a connection closes or the wait times out.
             let _ = runtime.timeout(wait, left).await;
@@ -173,9 +176,11 @@ impl ConnectionQuotas {
         if let Some(limit) = server.client_quotas.connection_rate(address) {
             self.check_rate(server, listener, address, limit)?;
         }
+
         let protected = is_protected(&config, listener);
         let active = Arc::new(AtomicU64::new(server.runtime.now().as_millis()));
         let connection = Arc::new(OpenConnection { active, closing: Notify::new() });
+
         let mut counts = self.counts();
         let most = server.limits.connections_from(address, &config);
         let of_address = counts.per_address.entry(address).or_default();
@@ -183,11 +188,13 @@ impl ConnectionQuotas {
             let why = format!("max.connections.per.ip ({most}) is reached");
             return Err(NotAdmitted { why, held: None });
         }
+
         *of_address += 1;
         *counts.per_listener.entry(Arc::clone(listener)).or_default() += 1;
         let total = self.total.fetch_add(1, Ordering::Relaxed) + 1;
         counts.next += 1;
         let number = counts.next;
+
         if protected {
             if total > config.network.max_connections {
                 counts.make_room();
@@ -196,6 +203,7 @@ impl ConnectionQuotas {
             counts.displaceable.insert(number, Arc::clone(&connection));
         }
         drop(counts);
+
         let listener = Arc::clone(listener);
         Ok(Admission { quotas: Arc::clone(self), connection, number, listener, address })
     }

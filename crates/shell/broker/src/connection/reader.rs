@@ -175,6 +175,7 @@ impl RequestReader {
                     Read::Blocked => Read::Blocked,
                     Read::Closed => Read::Closed,
                 };
+
                 self.large = Some(LargeFrameState::Reading { frame, len, reservation });
                 Ok(read)
             }

@@ -108,6 +108,7 @@ impl ResponseQueue {
             front.timings.ready = *now.get_or_insert_with(|| runtime.now());
             front.answer = Pending::Ready(response);
         }
+
         if let Pending::Ready(response) = &front.answer
             && !response.delay.is_zero()
         {
@@ -118,6 +119,7 @@ impl ResponseQueue {
             }
             self.delay = None;
         }
+
         match self.slots.pop_front()? {
             Slot { request, timings, metered, answer: Pending::Ready(response) } => {
                 let queued = *now.get_or_insert_with(|| runtime.now());

@@ -25,6 +25,7 @@ pub(super) fn write(
             NextWrite::Bytes(bytes) => transport.try_write_vectored(&[IoSlice::new(bytes)], more),
             NextWrite::File(file, position, len) => transport.try_send_file(&**file, position, len),
         };
+
         match result {
             Ok(0) => return Err(io::ErrorKind::WriteZero.into()),
             Ok(n) => {
@@ -50,6 +51,7 @@ pub(super) fn write(
             }
         }
     }
+
     Ok(wrote)
 }
 

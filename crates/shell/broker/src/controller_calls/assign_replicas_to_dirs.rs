@@ -23,6 +23,7 @@ pub(crate) async fn assign_replicas_to_dirs(
         let partition_index = partition.partition.0;
         topics.entry(partition.topic_id).or_default().push(PartitionData { partition_index });
     }
+
     let topics = |topics: BTreeMap<Uuid, Vec<PartitionData>>| {
         topics
             .into_iter()
@@ -37,6 +38,7 @@ pub(crate) async fn assign_replicas_to_dirs(
             .map(|(id, of_it)| DirectoryData { id, topics: topics(of_it) })
             .collect(),
     };
+
     match broker.quorum.ask(request).await {
         // Check only the response's top-level error. A per-partition error means that the partition
         // has since been deleted.

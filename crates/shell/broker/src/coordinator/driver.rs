@@ -102,6 +102,7 @@ async fn load<S: CoordinatorService>(
             Ok(machine) => return Some(machine),
             Err(error) => error,
         };
+
         status.set_failed();
         let LoadError::Failed(error) = error else {
             tracing::debug!(partition = %partition.name, "not led any more before it was loaded");
@@ -110,6 +111,7 @@ async fn load<S: CoordinatorService>(
         tracing::error!(
             partition = %partition.name, error = error.to_string(), "cannot load {}", S::CONTENT
         );
+
         let damage = partition.damage();
         if damage.is_empty() {
             return None;
@@ -133,11 +135,13 @@ pub(super) async fn run<S: CoordinatorService>(
 ) {
     let partition = Arc::clone(&start.partition);
     let status = Arc::clone(&start.status);
+
     let began = runtime.now();
     let Some(machine) = load(&runtime, &start, &mut messages).await else { return };
     let took = runtime.now().since(began);
     status.load_ms.store(took.as_millis() as u64, Ordering::Relaxed);
     start.service.loaded(&partition, &machine, took);
+
     let mut driver = Driver {
         runtime,
         start,
@@ -153,8 +157,10 @@ pub(super) async fn run<S: CoordinatorService>(
         // uncommitted records are committed, because the loaded state already includes them.
         driver.pending.appended(committed, None);
     }
+
     driver.with_context(|machine, context| machine.loaded(context));
     status.set_loaded();
+
     if let Err(error) = driver.serve(messages).await {
         tracing::info!(partition = %partition.name, code = error.name(), "{} ends", S::NAME);
     }
@@ -190,6 +196,7 @@ impl<S: CoordinatorService> Driver<S> {
                 self.with_context(|machine, context| machine.topics_changed(context, &changed));
             }
             self.expire().await?;
+
             let deadline_ms = self.machine.next_deadline_ms();
             let runtime = self.runtime.clone();
             let deadline = async {
@@ -200,6 +207,7 @@ impl<S: CoordinatorService> Driver<S> {
             };
             let committed = first(self.pending.first_committed());
             let effect = any(&mut self.effects, S::EFFECTS_AT_ONCE);
+
             match select3(committed, messages.recv(), select2(deadline, effect)).await {
                 Either3::First(outcome) => self.committed(outcome)?,
                 Either3::Second(Some(message)) => {
@@ -340,6 +348,7 @@ impl<S: CoordinatorService> Driver<S> {
                 tracing::error!(why = panicked.message, "a decision of the {} failed", S::NAME);
                 Failure::Refused(ErrorCode::UnknownServerError)
             })?;
+
         for (mut batch, records) in self.encode(&records, independent, transaction)? {
             let partition = &self.start.partition;
             let runtime = &self.runtime;
@@ -352,6 +361,7 @@ impl<S: CoordinatorService> Driver<S> {
                 Some(_) => partition.append_as_coordinator(runtime, &mut batch, -1, verification),
             };
             let base_offset = self.appended(key, append).await?;
+
             let producer = transaction.map(|transaction| transaction.producer_id);
             for (offset, record) in (base_offset.0..).map(Offset).zip(records) {
                 planted!(self.runtime.planted(), OffsetsAtOnce, {
@@ -361,11 +371,13 @@ impl<S: CoordinatorService> Driver<S> {
                 self.machine.apply(offset, producer, record);
             }
         }
+
         soft.into_iter().for_each(|soft| self.machine.apply_soft(soft));
         let now = self.runtime.now();
         for event in events {
             self.start.service.happened(&self.machine, event, &self.lines, now);
         }
+
         let replies = replies
             .into_iter()
             .filter_map(|reply| Some(Release::Reply(self.waiting.remove(&reply.ticket)?, reply)));
@@ -389,10 +401,12 @@ impl<S: CoordinatorService> Driver<S> {
                     continue;
                 }
             );
+
             if let Some(released) = self.pending.hold(key, waits) {
                 self.release(released);
             }
         }
+
         Ok(())
     }
 
@@ -483,6 +497,7 @@ fn encode<M: Machine>(
     if let Some(TransactionalWrite { producer_id, producer_epoch }) = transaction {
         options = BatchOptions { producer_id, producer_epoch, transactional: true, ..options };
     }
+
     let mut batches = Vec::new();
     let mut start = 0;
     while start < records.len() {
@@ -496,8 +511,10 @@ fn encode<M: Machine>(
                 break;
             }
         }
+
         batches.push((builder.build(), &records[start..end]));
         start = end;
     }
+
     Ok(batches)
 }

@@ -198,10 +198,12 @@ impl CoordinatorService for GroupService {
         let authorizer = self.config.file().authorizer.clone().map(StandardAuthorizer);
         let user_groups = Arc::clone(&self.user_groups);
         let protected = ProtectedResources::of_node(self.config.file());
+
         Box::pin(async move {
             let EffectContext { runtime, partition, image } = surroundings;
             let image = image.get();
             let wall_ms = runtime.wall_clock_ms();
+
             let resolve = move || {
                 let groups = OnceCell::new();
                 let may_describe = |member: &Caller, topic: &str| {
@@ -211,6 +213,7 @@ impl CoordinatorService for GroupService {
                     });
                     let client =
                         Member { client: Client { principal: &member.principal, host }, groups };
+
                     authorizer.as_ref().is_none_or(|it| {
                         let topic = Resource::Topic(topic);
                         it.authorize_protecting(
@@ -225,6 +228,7 @@ impl CoordinatorService for GroupService {
                 };
                 effect.run(&image, wall_ms, may_describe)
             };
+
             let resolved = partition.directory().io.run(resolve).await;
             outcome(resolved)
         })

@@ -35,6 +35,7 @@ impl InternalTopic {
         /// Rate-limits the log line about a failure to create the internal topic, because clients
         /// keep retrying.
         static LINES: LineLimit = LineLimit::new();
+
         // Look for the topic in the cluster metadata as well as locally, because all its partitions
         // may be on other brokers.
         if partitions.topic(self.name).is_some()
@@ -42,6 +43,7 @@ impl InternalTopic {
         {
             return Ok(());
         }
+
         let name = self.name;
         let configs = self.configs.into_iter();
         let configs = configs
@@ -56,6 +58,7 @@ impl InternalTopic {
             }],
             ..CreateTopicsRequest::default()
         };
+
         let answer = controller.ask(request).await.map_err(|error| error.error_code())?;
         let Some(result) = answer.topics.into_iter().next() else { return Ok(()) };
         match ErrorCode::from_code(result.error_code) {

@@ -109,6 +109,7 @@ pub(super) async fn load<R: Replay>(
             current_leader_epoch: LeaderEpoch::NONE,
             last_fetched_epoch: LeaderEpoch::NONE,
         };
+
         // Read on a background thread, because the read verifies the batches and so blocks on the
         // disk.
         let shared = Arc::clone(partition);
@@ -117,6 +118,7 @@ pub(super) async fn load<R: Replay>(
             return Err(LoadError::of(read.error, partition));
         }
         let Some(slice) = read.slice else { return Ok(state) };
+
         let applied =
             partition.directory().background.run(move || apply_slice(state, from, &slice)).await;
         (state, from) = applied.map_err(LoadError::Failed)?;
@@ -136,6 +138,7 @@ fn apply_slice<R: Replay>(
     let length = usize::try_from(slice.len)?;
     let mut bytes = vec![0; length];
     slice.file.read_at(&mut bytes, slice.position)?;
+
     let mut next = from;
     let mut scratch = Scratch::new();
     let mut space = Vec::new();
@@ -147,12 +150,14 @@ fn apply_slice<R: Replay>(
             Err(BatchError::Truncated { .. }) if next > from => break,
             Err(error) => return Err(ReadError::Corrupt { offset: next, cause: error.into() }),
         };
+
         let corrupt = |cause| ReadError::Corrupt { offset: batch.base_offset, cause };
         batch.verify_crc().map_err(|error| corrupt(error.into()))?;
         apply_batch(&mut state, from, &batch, &mut scratch, &mut space)
             .map_err(|error| corrupt(error.into()))?;
         next = batch.next_offset();
     }
+
     if next <= from {
         return Err(ReadError::NoBatch(from));
     }

@@ -237,6 +237,7 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
                 asked.push(seen);
             }
         }
+
         counts.active = asked.len();
         let mut all = Vec::new();
         for seen in asked {
@@ -245,6 +246,7 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
             let Ok(seen) = self.runtime.timeout(LOOK_TIMEOUT, seen).await else { break };
             all.extend(seen);
         }
+
         (counts, all)
     }
 

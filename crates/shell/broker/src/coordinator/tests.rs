@@ -144,10 +144,12 @@ impl Fixture {
         let threads = Threads { io: pool("io"), background: pool("background") };
         let directory =
             LogDirectory::new(runtime, "/data".to_owned(), Uuid(7), disk, threads, None);
+
         let (config, _) =
             NodeConfig::parse(&start_properties("127.0.0.1:0", "d")).expect("a configuration");
         let topic = config.topic_values(&BTreeMap::new());
         let settings = PartitionSettings { topic, ..sample::settings(&[]) };
+
         let name =
             TopicPartition { topic: Notices::TOPIC.to_owned(), partition: PartitionIndex(0) };
         let disk = Arc::clone(&directory.disk);
@@ -160,6 +162,7 @@ impl Fixture {
         };
         let id = TopicIdPartition { topic_id: Uuid(1), partition: PartitionIndex(0) };
         let partition = Partition::new(name, id, directory, log, settings);
+
         let table = Arc::new(PartitionTable::default());
         let partitions = vec![Some(Arc::clone(&partition))];
         table.put(TopicPartitions {
@@ -168,6 +171,7 @@ impl Fixture {
             partitions,
             elsewhere: BTreeSet::new(),
         });
+
         let coordinators =
             CoordinatorRuntime::with_service(runtime.clone(), table, notices.clone());
         let ground = Self { partition, coordinators };

@@ -219,6 +219,7 @@ impl CoordinatorService for TransactionService {
                             None => surroundings.runtime.sleep(RETRY).await,
                         }
                     };
+
                     let transactional_id = id.to_string();
                     outcome(AbortTimedOut { transactional_id, producer, new_producer_id })
                 })
@@ -269,6 +270,7 @@ impl MarkerWriter {
         let runtime = runtime.clone();
         let image = image.clone();
         let mut first = Some(writer.attempt(&runtime, &image.get(), &partition, end));
+
         Box::pin(async move {
             loop {
                 let again = || writer.attempt(&runtime, &image.get(), &partition, end);

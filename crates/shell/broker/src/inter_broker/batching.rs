@@ -147,9 +147,11 @@ impl BatchSender {
             while let Ok(next) = queue.try_recv() {
                 waiting.push(next);
             }
+
             let (asked, together, others) = gather(waiting);
             waiting = others;
             let Some(last) = together.last() else { continue };
+
             let outcome = self.ask::<K>(&last.to, K::request(&asked)).await;
             let outcome = match outcome {
                 Ok(response) => K::verdicts(response),
@@ -162,6 +164,7 @@ impl BatchSender {
                     Err(ErrorCode::NetworkException)
                 }
             };
+
             for Waiting { errand, reply, .. } in together {
                 let verdict = match &outcome {
                     Ok(verdicts) => verdicts.get(&(errand.key, errand.partition)).copied(),

@@ -63,6 +63,7 @@ impl InternalConsumer<'_> {
                 return partition.directory().background.run(move || read_log(&shared, from)).await;
             }
         };
+
         let partition = FetchPartition {
             partition: self.id.partition.0,
             fetch_offset: from.0,
@@ -80,8 +81,10 @@ impl InternalConsumer<'_> {
             topics,
             ..FetchRequest::default()
         };
+
         let response = self.sender.send(broker, request, TIMEOUT).await?;
         check(ErrorCode::from_code(response.error_code))?;
+
         let data = response.responses.into_iter().flat_map(|topic| topic.partitions).next();
         let data = data.ok_or(ErrorCode::UnknownServerError)?;
         check(ErrorCode::from_code(data.error_code))?;

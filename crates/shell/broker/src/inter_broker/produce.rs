@@ -81,6 +81,7 @@ impl InternalProducer<'_> {
                 return committed.map(drop).map_err(|refused| refused.code);
             }
         };
+
         let partition =
             PartitionProduceData { index: id.partition.0, records: Records::Bytes(batch) };
         let topic = TopicProduceData {
@@ -95,6 +96,7 @@ impl InternalProducer<'_> {
             timeout_ms,
             topic_data: vec![topic],
         };
+
         let response =
             self.sender.send(broker, request, PRODUCE_TIMEOUT + Duration::from_secs(1)).await?;
         let result = response.responses.iter().flat_map(|topic| &topic.partition_responses).next();

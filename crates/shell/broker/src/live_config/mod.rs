@@ -78,6 +78,7 @@ impl LiveConfig {
         if !changes.configs.contains(&all) && !changes.configs.contains(&own) {
             return false;
         }
+
         let empty = Configs::new();
         let of = |resource| image.configs.of(resource).map_or(&empty, |configs| configs);
         let (next, passed_over) = self.file.with_dynamic(of(&all), of(&own));
@@ -87,6 +88,7 @@ impl LiveConfig {
         if next == *self.current() {
             return false;
         }
+
         for row in node::definitions() {
             let before = self.current().value(row.name);
             let after = next.value(row.name);
@@ -102,6 +104,7 @@ impl LiveConfig {
                 );
             }
         }
+
         self.groups.store(Arc::new(GroupSettings::of(&next)));
         let next = Arc::new(next);
         self.current.store(Arc::clone(&next));

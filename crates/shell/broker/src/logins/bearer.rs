@@ -122,6 +122,7 @@ impl Validator {
             );
             return Ok(());
         };
+
         let keys = KeySet::fetch(runtime, endpoint)
             .await
             .map_err(|cause| JwksError::Fetch { listener: listener.clone(), cause })?;
@@ -131,6 +132,7 @@ impl Validator {
                 url: endpoint.to_string(),
             });
         }
+
         if claims.issuer.is_none() {
             tracing::warn!(
                 listener,
@@ -144,6 +146,7 @@ impl Validator {
                  sasl.oauthbearer.expected.audience"
             );
         }
+
         self.keys.store(Arc::new(keys));
         Ok(())
     }
@@ -156,12 +159,14 @@ impl Validator {
         };
         let listener = &self.listener;
         let mut failure = None;
+
         loop {
             runtime.sleep(PAUSE).await;
             if failure.is_none() && matches!(endpoint, Endpoint::Http(_)) {
                 let due = runtime.sleep(Duration::from_millis(*refresh_ms).saturating_sub(PAUSE));
                 select2(self.unknown_key.notified(), due).await;
             }
+
             let fetched = KeySet::fetch(&runtime, endpoint).await;
             // Remember the message, so that the same warning is not logged twice in a row.
             let told =

@@ -244,6 +244,7 @@ impl FetchSessions {
         if session.uses_topic_ids != request.uses_topic_ids {
             return Err(ErrorCode::FetchSessionTopicIdError);
         }
+
         for wanted in request.partitions {
             session.put(wanted);
         }
@@ -254,10 +255,12 @@ impl FetchSessions {
             self.remove(id);
             return Ok((Context::Sessionless, Vec::new()));
         }
+
         self.by_last_use.remove(&(session.last_used_ms, id));
         session.last_used_ms = now_ms;
         self.by_last_use.insert((now_ms, id), ());
         session.epoch = if session.epoch == i32::MAX { 1 } else { session.epoch + 1 };
+
         let wanted = session.wanted();
         Ok((Context::Incremental(id), wanted))
     }
@@ -272,11 +275,13 @@ impl FetchSessions {
         if self.sessions.len() >= self.slots && !self.evict(now_ms, partitions.len()) {
             return Context::Sessionless;
         }
+
         // A session id is positive; 0 means "none".
         let mut id = ((random & 0x7FFF_FFFF) as i32).max(1);
         while self.sessions.contains_key(&id) {
             id = if id == i32::MAX { 1 } else { id + 1 };
         }
+
         let mut session = Session {
             epoch: 1,
             uses_topic_ids,
@@ -289,6 +294,7 @@ impl FetchSessions {
         for wanted in partitions {
             session.put(wanted.clone());
         }
+
         self.sessions.insert(id, session);
         self.by_last_use.insert((now_ms, id), ());
         Context::Full(id)

@@ -251,11 +251,13 @@ mod tests {
     fn a_request_is_counted_on_its_way() {
         let requests = Requests::default();
         assert!(requests.of(ApiKey::Produce).is_none());
+
         requests.started(ApiKey::Produce, 12, 100);
         let mut errors = ErrorTally::default();
         [0, 0, 3, 3, -1].into_iter().for_each(|code| errors.count(code));
         assert_eq!(errors.to_string(), "UNKNOWN_TOPIC_OR_PARTITION*2,UNKNOWN_SERVER_ERROR");
         requests.answered(ApiKey::Produce, 50, &errors);
+
         let at = |micros: u64| Tick(micros * 1_000);
         let timings = RequestTimings {
             read: at(0),
@@ -265,6 +267,7 @@ mod tests {
             queued: at(112),
         };
         requests.finished(ApiKey::Produce, &timings, at(1112));
+
         let api = requests.of(ApiKey::Produce).expect("counted");
         assert_eq!((api.started[12].get(), api.finished.get()), (1, 1));
         assert_eq!((api.errors[1].get(), api.errors[4].get(), api.errors[0].get()), (2, 2, 1));

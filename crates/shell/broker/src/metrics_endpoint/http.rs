@@ -143,6 +143,7 @@ impl Endpoint {
             Ok(head) => head,
             Err(refusal) => return plain(stream, refusal.0, refusal.1, true).await,
         };
+
         let phase = self.phase();
         let is_stranger =
             self.token.as_ref().is_some_and(|token| !is_same_secret(&head.token, token));
@@ -179,6 +180,7 @@ impl Endpoint {
             (path, Phase::Stopping) if SERVING_PATHS.contains(&path) => (UNAVAILABLE, "stopping\n"),
             _ => ("404 Not Found", "try /metrics or /health\n"),
         };
+
         plain(stream, status, body, head.wants_body).await
     }
 }

@@ -30,13 +30,16 @@ pub(super) fn spawn(broker: &Arc<Broker>, config: &NodeConfig) -> Vec<TaskHandle
     if broker.audit.is_some() {
         tasks.push(runtime.spawn_local("audit log", audit_writer::run(shared())));
     }
+
     let tokens = broker.image().tokens.iter().count();
     if tokens > 0 && broker.logins.delegation_tokens.is_none() {
         tracing::warn!(tokens, "delegation tokens are stored but not used");
     }
+
     if !config.roles.broker {
         return tasks;
     }
+
     let interval = u64::try_from(config.broker_heartbeat_interval_ms()).unwrap_or(2_000).max(1);
     tasks.extend([
         runtime.spawn_local("heartbeat", heartbeat::run(shared(), Duration::from_millis(interval))),
@@ -46,6 +49,7 @@ pub(super) fn spawn(broker: &Arc<Broker>, config: &NodeConfig) -> Vec<TaskHandle
         let closing = close_with(shared(), Arc::clone(directory));
         tasks.push(runtime.spawn_local("directory failure", closing));
     }
+
     tasks.extend([
         runtime.spawn_local("placements", report_placements(shared())),
         runtime.spawn_local("assignments of moves", assign_moved(shared())),
@@ -58,6 +62,7 @@ pub(super) fn spawn(broker: &Arc<Broker>, config: &NodeConfig) -> Vec<TaskHandle
         );
     }
     tasks.extend(broker.storage.spawn_tasks(config));
+
     tasks
 }
 

@@ -102,6 +102,7 @@ impl StoppedNode {
         if replica.is_recovered {
             return Ok(None);
         }
+
         let local = self.config.raft.local.key;
         let mut former_voters = Vec::new();
         for voter in replica.voters.iter().filter(|voter| voter.key.node_id != local.node_id) {
@@ -110,6 +111,7 @@ impl StoppedNode {
                 probe(&self.runtime, &self.config, replica.epoch, Some(voter.key), address.clone());
             former_voters.push(FormerVoter { id: voter.key.node_id, address, reply: reply.await });
         }
+
         let unfit = if replica.image.features.metadata_version().is_none() {
             Some("This node has no metadata. Recover from another node.")
         } else if !self.config.raft.is_controller {
@@ -121,6 +123,7 @@ impl StoppedNode {
             None
         };
         let votes = usize::from(replica.voters.contains(local));
+
         Ok(Some(RecoveryPlan {
             end: replica.end,
             last_record_ms: replica.image.provenance.last_timestamp_ms,
@@ -238,6 +241,7 @@ fn refusal(
             _ => {}
         }
     }
+
     let responding = others.iter().filter(|it| it.responds()).count();
     (responding > 0 && (responding + own_votes) * 2 > voters).then(|| {
         "With this node, a majority of the voters responds, so the quorum needs no recovery. Start \

@@ -19,6 +19,7 @@ impl Node {
         self.metrics.endpoint.enter(NodePhase::Stopping);
         let config = self.broker.config.file();
         let is_controlled = config.roles.broker && config.controlled_shutdown_enable();
+
         audit_writer::flush(&self.broker).await;
         if is_controlled {
             self.drain().await;
@@ -30,17 +31,20 @@ impl Node {
             heartbeat::controlled_shutdown(&self.broker).await;
         }
         audit_writer::log_unwritten(&self.broker);
+
         let storage = &self.broker.storage;
         let logs = storage
             .stop()
             .await
             .map_err(|source| NodeError::Io("threads to stop the partitions".to_owned(), source))?;
+
         // Close the metadata log before marking the directories clean, because it is in one of
         // them.
         self.quorum.handle.shutdown().await;
         for task in &self.controller_acceptors {
             task.abort();
         }
+
         // Store the broker epoch in the clean shutdown file only if no log directory failed.
         // Registering with that epoch asserts that no records were lost, even if the failed
         // directory has been removed from the configuration by then.

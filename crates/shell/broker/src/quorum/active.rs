@@ -50,6 +50,7 @@ impl ActiveController {
         controller.plant(replica.runtime.planted());
         controller.begin_sessions(monotonic_ms(replica));
         controller.set_kraft_version(replica.raft.membership().kraft_version.level());
+
         let epoch = replica.raft.election().epoch;
         let activated_at = replica.end_offset();
         let mut active = Self {
@@ -61,6 +62,7 @@ impl ActiveController {
             elect_at: replica.runtime.now(),
         };
         active.balance_again(replica.runtime.now());
+
         let failed = |error: DecisionError| match error {
             DecisionError::Refused(error) => QuorumError::Activation(error.to_string()),
             DecisionError::Fatal(error) => error,
@@ -70,6 +72,7 @@ impl ActiveController {
             |controller: &Controller, context: &Context| controller.decide(context, &activation);
         let what = active.decide(replica, activate).await.map_err(failed)?;
         tracing::info!(%epoch, "{what}");
+
         let lowering = LowerFeatures(waivers);
         let lower =
             |controller: &Controller, context: &Context| controller.decide(context, &lowering);
@@ -81,6 +84,7 @@ impl ActiveController {
                 "feature level lowered by headwater.lower.features"
             );
         }
+
         Ok(Self { activated_at: replica.end_offset(), ..active })
     }
 
@@ -219,12 +223,14 @@ impl ActiveController {
         self.controller.set_voters(replica.raft.membership().voters.ids().collect());
         let controller = &self.controller;
         let decision = exempt(|| decide(controller, &context)).map_err(InternalError::Panicked)?;
+
         if let Some(level) = decision.kraft_version {
             let version =
                 KRaftVersion::from_level(level).ok_or(InternalError::UnknownKRaftVersion(level))?;
             replica.upgrade(version).await?;
             self.controller.set_kraft_version(level);
         }
+
         let version =
             self.controller.image().features.metadata_version().unwrap_or(MetadataVersion::OLDEST);
         let now_ms = replica.runtime.wall_clock_ms();
@@ -233,6 +239,7 @@ impl ActiveController {
         for batch in batches {
             self.append(replica, batch).await?;
         }
+
         for soft in &decision.soft {
             self.controller.apply_soft(soft);
         }

@@ -106,11 +106,13 @@ impl ControllerChannel {
                 max_response_bytes: MAX_RESPONSE_BYTES,
                 security: security.security(),
             };
+
             let answering =
                 run(runtime.clone(), link, queue, controller.clone(), Arc::clone(&offered));
             runtime.spawn_detached("controller channel", answering);
             sender
         };
+
         let (heartbeats, requests) = (open("heartbeat"), open("forwarding"));
         Self {
             heartbeats,
@@ -211,6 +213,7 @@ async fn run(
     offered: Arc<AdvertisedVersions>,
 ) {
     static LINES: LineLimit = LineLimit::new();
+
     let config = Rc::new(config);
     let mut destination: Option<Destination> = None;
     while let Some(mut call) = queue.recv().await {
@@ -222,6 +225,7 @@ async fn run(
                 call.give_up();
                 break;
             }
+
             let (id, address) = match controller.get_and_update() {
                 Location::Remote { id, address, .. } => (id, address),
                 // The active controller is now on this node. Drop the request, which gives its
@@ -236,6 +240,7 @@ async fn run(
                     }
                 }
             };
+
             if destination.as_ref().is_none_or(|known| *known.address() != address) {
                 tracing::debug!(controller = %id, %address, "asking another controller");
                 destination = Some(Destination::new(address));
@@ -261,6 +266,7 @@ async fn run(
                     }
                 }
             }
+
             runtime.sleep(AGAIN).await;
         }
     }

@@ -40,6 +40,7 @@ pub(super) fn load(
     let election = storage::read_election(&*disk)?;
     let ids = storage::list_snapshots(&*disk)?;
     let mut log = MetadataLog::open(disk.clone(), config.log(), config.power_lost, now.wall_ms)?;
+
     let mut loader =
         MetadataLoader::new(config.raft.is_controller.then(|| config.controller.clone()));
     let mut history = VoterHistory::new(config.static_voters.clone());
@@ -47,6 +48,7 @@ pub(super) fn load(
     if let Some(used) = snapshot {
         attach_snapshots(&*disk, &mut log, &ids, used, now.wall_ms)?;
     }
+
     let from = loader.applied();
     let log_end = log.end().offset;
     log.for_each_batch(from, log_end, |batch| {
@@ -54,6 +56,7 @@ pub(super) fn load(
             .read(batch)
             .map_err(|error| QuorumError::Record { offset: batch.base_offset, cause: error.into() })
     })?;
+
     let raft =
         Raft::start(config.raft.clone(), log, history, election, now).map_err(QuorumError::Raft)?;
     if raft.is_only_voter() {
@@ -61,6 +64,7 @@ pub(super) fn load(
     }
     // Discard the intermediate images: the first published image is a delta from the empty image.
     drop(loader.take_images());
+
     let bootstrap = bootstrap(&*disk, config, loader.image())?;
     if raft.is_only_voter() {
         // Check that the feature levels are supported now, before this sole voter elects itself and
@@ -79,6 +83,7 @@ pub(super) fn load(
             applied = %from, %log_end, "metadata log opened; looking for the controller"
         );
     }
+
     Ok(Machines { raft, loader, bootstrap })
 }
 

@@ -167,6 +167,7 @@ impl MetadataLog {
     ) -> Result<(), QuorumError> {
         let end = until.min(self.log.log_end_offset());
         let mut next = from.max(self.log.log_start_offset());
+
         while let Some(slice) = self.slice(next, READ_BYTES, end)? {
             let bytes = read(&slice)?;
             let before = next;
@@ -179,6 +180,7 @@ impl MetadataLog {
                         return Err(QuorumError::Record { offset: next, cause: error.into() });
                     }
                 };
+
                 batch
                     .verify_crc()
                     .map_err(|error| QuorumError::Record { offset: next, cause: error.into() })?;
@@ -189,10 +191,12 @@ impl MetadataLog {
                     visit(&batch)?;
                 }
             }
+
             if next == before {
                 return Err(QuorumError::Record { offset: next, cause: InvalidRecord::Truncated });
             }
         }
+
         Ok(())
     }
 

@@ -33,6 +33,7 @@ pub(crate) fn encode(
     let mut batches = Vec::new();
     let mut builder = BatchBuilder::new(BatchOptions::default());
     let mut held = Vec::new();
+
     for record in records {
         let value = encode_one(&record, version)?;
         if let MetadataRecord::FeatureLevel(level) = &record
@@ -40,6 +41,7 @@ pub(crate) fn encode(
         {
             version = MetadataVersion(level.feature_level);
         }
+
         builder.append(now_ms, None, Some(&value), &[]);
         held.push(record);
         if !atomic && (builder.size() >= BATCH_BYTES || held.len() >= MAX_RECORDS_PER_BATCH) {
@@ -47,9 +49,11 @@ pub(crate) fn encode(
             batches.push(EncodedBatch { bytes: full.build(), records: std::mem::take(&mut held) });
         }
     }
+
     if !held.is_empty() {
         batches.push(EncodedBatch { bytes: builder.build(), records: held });
     }
+
     match batches.iter().find(|batch| batch.bytes.len() > MAX_BATCH_BYTES) {
         None => Ok(batches),
         Some(batch) => {

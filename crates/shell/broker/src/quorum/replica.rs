@@ -230,6 +230,7 @@ impl Replica {
                     // still writing. That one must not complete afterwards or write to the same
                     // file.
                     self.snapshots.finish(self.raft.log_mut()).await;
+
                     let disk = Arc::clone(&self.directory.disk);
                     self.directory
                         .io
@@ -251,6 +252,7 @@ impl Replica {
                 Action::Fail(why) => return Err(QuorumError::Storage(why)),
             }
         }
+
         Ok(())
     }
 

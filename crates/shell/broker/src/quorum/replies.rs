@@ -93,6 +93,7 @@ impl Replies {
     ) {
         let reply = self.take(ticket);
         let directory = Arc::clone(&self.directory);
+
         self.runtime.spawn_detached("metadata snapshot", async move {
             let disk = Arc::clone(&directory.disk);
             let read = move || {
@@ -114,6 +115,7 @@ impl Replies {
                     partition.error_code = ErrorCode::SnapshotNotFound.code();
                 }
             }
+
             let _ = reply.send(response.into());
         });
     }

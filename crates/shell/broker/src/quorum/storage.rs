@@ -155,6 +155,7 @@ pub(crate) fn write_snapshot(
         voters: Some(&quorum.voters),
         now_ms,
     });
+
     let file = disk.open(&partial, OpenMode::Create).map_err(failed())?;
     file.truncate(0).map_err(failed())?;
     let mut size_bytes = 0;
@@ -163,6 +164,7 @@ pub(crate) fn write_snapshot(
         size_bytes += bytes.len() as u64;
         Ok(())
     };
+
     let version = image.features.metadata_version().unwrap_or(MetadataVersion::OLDEST);
     for record in image.records() {
         let value = records::encode_one(&record, version).map_err(|error| QuorumError::Record {
@@ -175,10 +177,12 @@ pub(crate) fn write_snapshot(
             put(bytes)?;
         }
     }
+
     put(writer.finish())?;
     file.sync_data().map_err(failed())?;
     disk.rename(&partial, &path(&id.file_name())).map_err(failed())?;
     disk.sync_dir(METADATA_DIR).map_err(failed())?;
+
     Ok(SnapshotInfo { id, size_bytes, last_contained_log_timestamp_ms })
 }
 

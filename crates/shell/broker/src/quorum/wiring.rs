@@ -50,6 +50,7 @@ impl Wiring {
             "quorum-publisher",
             publish::run(publication_queue, subscribers, Arc::clone(&image), changed),
         );
+
         let (queue, messages) = mpsc::channel(handle::QUEUE);
         let (status, statuses) = watch::channel(QuorumStatus::default());
         let (location, locations) = watch::channel(Location::Unknown);
@@ -67,6 +68,7 @@ impl Wiring {
                 &locations,
             ),
         };
+
         let (published, first_image) = oneshot::channel();
         let outlets = QuorumOutputs {
             publications,
@@ -75,6 +77,7 @@ impl Wiring {
             location,
             log_end_offset,
         };
+
         Self { handle, messages, outlets, publisher, first_image }
     }
 }
@@ -83,6 +86,7 @@ impl QuorumOutputs {
     /// Publishes changes of the quorum status, the controller's location and the log end offset.
     pub(super) fn tell(&self, raft: &Raft<MetadataLog>, is_active: bool) {
         self.log_end_offset.store(raft.log().end().offset.0, Ordering::Release);
+
         let election = raft.election();
         let role = raft.role();
         let own_vote = election.leader_id.filter(|_| role == Role::Leader);
@@ -97,6 +101,7 @@ impl QuorumOutputs {
             voters: raft.membership().voters.len(),
             kraft_version: raft.membership_at(raft.high_watermark()).kraft_version.level(),
         };
+
         let before = self.status.get();
         if status != before {
             if !status.is_only_voter
@@ -118,6 +123,7 @@ impl QuorumOutputs {
             }
             self.status.send(status);
         }
+
         let location = match status.leader_id.zip(raft.leader_address()) {
             _ if is_active => Location::Local,
             Some((id, address)) if role != Role::Leader => {

@@ -68,6 +68,7 @@ async fn round(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
     for partition in partitions_in(&broker.storage, directory) {
         let Some(impairment) = partition.impairment() else { continue };
         is_impaired = true;
+
         if impairment == Impairment::Damaged && partition.must_skip_missing() {
             let now_ms = broker.runtime.wall_clock_ms();
             directory.io.run(move || partition.skip_missing(now_ms)).await;
@@ -79,14 +80,17 @@ async fn round(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
             leaving.push(ImpairedReplica { partition, impairment, log_end_offset });
         }
     }
+
     if leaving.is_empty() {
         return is_impaired;
     }
+
     let deadline = broker.runtime.now() + DRAIN_TIMEOUT;
     let is_drained = |it: &ImpairedReplica| it.partition.is_replicated_to(it.log_end_offset);
     while !leaving.iter().all(is_drained) && broker.runtime.now() < deadline {
         broker.runtime.sleep(DRAIN_POLL).await;
     }
+
     let outcomes = leave(broker, &leaving).await;
     let mut counts: BTreeMap<(Impairment, HandoverOutcome), usize> = BTreeMap::new();
     for ImpairedReplica { partition, impairment, .. } in leaving {
@@ -95,6 +99,7 @@ async fn round(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
         partition.end_handover(impairment, outcome);
         *counts.entry((impairment, outcome)).or_default() += 1;
     }
+
     for ((cause, outcome), partitions) in counts {
         let dir = &directory.path;
         match outcome {
@@ -114,6 +119,7 @@ async fn round(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
             HandoverOutcome::Retry => {}
         }
     }
+
     true
 }
 
@@ -151,6 +157,7 @@ async fn leave(
     for ImpairedReplica { partition, .. } in leaving {
         topics.entry(partition.id.topic_id).or_default().extend(leave_request(broker, partition));
     }
+
     let topics = topics
         .into_iter()
         .map(|(topic_id, partitions)| request::TopicData { topic_id, partitions });
@@ -159,6 +166,7 @@ async fn leave(
         broker_epoch: broker.broker_epoch(),
         topics: topics.collect(),
     };
+
     let mut outcomes = BTreeMap::new();
     for topic in
         broker.quorum.ask(request).await.map(|response| response.topics).unwrap_or_default()
@@ -174,5 +182,6 @@ async fn leave(
             outcomes.insert((topic.topic_id, partition.partition_index), outcome);
         }
     }
+
     outcomes
 }

@@ -32,6 +32,7 @@ pub(crate) async fn run(broker: Arc<Broker>) {
     let mut proposed: Vec<Proposed> = Vec::new();
     let mut images = broker.quorum.images();
     let mut brokers = images.get().cluster.clone();
+
     loop {
         // Also wake when broker registrations change: a failed broker blocks high watermarks until
         // the partitions learn that it is no longer eligible for the ISR.
@@ -42,6 +43,7 @@ pub(crate) async fn run(broker: Arc<Broker>) {
             Ok(Err(_)) => return,
             Err(_) => {}
         }
+
         let eligible = eligible(&broker);
         let now_ms = broker.runtime.now().as_millis() as i64;
         for partition in broker.partitions.all() {
@@ -54,6 +56,7 @@ pub(crate) async fn run(broker: Arc<Broker>) {
                 proposed.push(Proposed { partition, epoch, proposal, expands });
             }
         }
+
         if !proposed.is_empty() {
             let answer = ask(&broker, &proposed).await;
             proposed.retain(|it| it.answered(&broker, &answer) == Verdict::Retry);
@@ -84,6 +87,7 @@ async fn ask(broker: &Broker, proposed: &[Proposed]) -> Result<AlterPartitionRes
             ..request::PartitionData::default()
         });
     }
+
     let topics = topics
         .into_iter()
         .map(|(topic_id, partitions)| request::TopicData { topic_id, partitions });
@@ -92,6 +96,7 @@ async fn ask(broker: &Broker, proposed: &[Proposed]) -> Result<AlterPartitionRes
         broker_epoch: broker.broker_epoch(),
         topics: topics.collect(),
     };
+
     let answer = broker.quorum.ask(request).await.map_err(|_| ErrorCode::NetworkException)?;
     match ErrorCode::from_code(answer.error_code) {
         ErrorCode::None => Ok(answer),

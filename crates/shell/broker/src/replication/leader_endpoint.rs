@@ -149,6 +149,7 @@ impl LeaderEndpoint {
             };
             topics.last_mut().expect("there is one").partitions.push(partition);
         }
+
         let request = FetchRequest {
             replica_state: ReplicaState { replica_id: self.node_id.0, replica_epoch: broker_epoch },
             max_wait_ms: values.max_wait_ms,
@@ -160,6 +161,7 @@ impl LeaderEndpoint {
             forgotten_topics_data: forgotten(ask.forgotten),
             ..FetchRequest::default()
         };
+
         let answer = self.ask(version.fetch_version(), request, values).await?;
         let mut reader = Reader::new(&answer.frame[answer.body..]).records_in_place();
         let response = FetchResponse::decode_message(&mut reader, answer.version)
@@ -189,8 +191,10 @@ impl LeaderEndpoint {
             }],
             ..ListOffsetsRequest::default()
         };
+
         let answer = self.ask(version.list_offsets_version(), request, values).await?;
         let answer = answer.decode::<ListOffsetsRequest>()?;
+
         let mut partitions = answer.topics.iter().flat_map(|topic| &topic.partitions);
         let told = partitions.next().ok_or(LeaderError::NoPartition)?;
         match ErrorCode::from_code(told.error_code) {

@@ -43,6 +43,7 @@ impl PartitionChange {
     pub(super) fn run(self, now_ms: i64) -> Result<(), FollowError> {
         let Self { partition, epoch, change } = self;
         let log_end = partition.extent().1;
+
         match change {
             Change::Records { from, purpose, answer, records, leader } => {
                 let records = &answer.frame[answer.body..][records];

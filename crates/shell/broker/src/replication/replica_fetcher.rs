@@ -98,17 +98,20 @@ impl ReplicaFetcher {
                 // partition needs it again in a new leader epoch.
                 self.machine.given_up();
             }
+
             self.endpoint.move_to(&self.assigned.leader);
             let epochs =
                 self.assigned.partitions.iter().map(|(id, (epoch, _))| (*id, *epoch)).collect();
             self.machine.assign(&epochs);
             self.restarts.retain(|id, epoch| epochs.get(id) == Some(&epoch));
             self.machine.end_pauses(self.now_ms());
+
             let positions = self.positions().await;
             let Some(ask) = self.machine.ask(positions.clone()) else {
                 self.rest().await;
                 continue;
             };
+
             let wait_ms =
                 self.wait.max_wait_ms(self.values.max_wait_ms, || self.idle_wait_ms(&positions));
             let outcome = self.fetch(ask, wait_ms).await;
@@ -120,6 +123,7 @@ impl ReplicaFetcher {
                 _ => Round::Other,
             });
             let Some(outcome) = outcome else { continue };
+
             let now_ms = self.now_ms();
             match outcome {
                 Ok(fetched) => {
@@ -223,6 +227,7 @@ impl ReplicaFetcher {
                     Following::Ended => {}
                 }
             }
+
             if syncing.is_empty() {
                 return positions;
             }
@@ -285,6 +290,7 @@ impl ReplicaFetcher {
             offset: Offset(data.diverging_epoch.end_offset),
             epoch: LeaderEpoch(data.diverging_epoch.epoch),
         });
+
         let purpose = self.purposes.get(id).copied();
         if matches!(purpose, Some(Purpose::Repair | Purpose::LogStart)) {
             partition.postpone_refetch();
@@ -292,6 +298,7 @@ impl ReplicaFetcher {
         if error == ErrorCode::OffsetMovedToTieredStorage {
             return self.handle_moved(partition, position, Offset(data.log_start_offset)).await;
         }
+
         let is_unreadable = self.report_unreadable(&partition, position.offset, error);
         if purpose == Some(Purpose::Repair) && (is_unreadable || error == ErrorCode::None) {
             partition.count_repair_attempt();
@@ -301,6 +308,7 @@ impl ReplicaFetcher {
                 return None;
             }
         }
+
         let change = match self.machine.step(id, error, diverging, self.now_ms()) {
             Step::Append => self.fetched_records(&partition, position.offset, &data, answer),
             Step::Truncate(diverging) => {
@@ -338,6 +346,7 @@ impl ReplicaFetcher {
                 return None;
             }
         };
+
         Some(PartitionChange { partition, epoch, change })
     }
 
@@ -382,6 +391,7 @@ impl ReplicaFetcher {
         if self.purposes.contains_key(&partition.id) {
             return Some(PartitionChange { partition, epoch, change: Change::LogStart(log_start) });
         }
+
         self.machine.step(
             &partition.id,
             ErrorCode::OffsetMovedToTieredStorage,
@@ -396,6 +406,7 @@ impl ReplicaFetcher {
             );
             return None;
         };
+
         let address = self.assigned.leader.clone();
         let security = broker.links.brokers.security();
         let endpoint = LeaderEndpoint::new(&broker.runtime, broker.node_id, 0, address, security);
@@ -406,6 +417,7 @@ impl ReplicaFetcher {
             values: self.values,
             version: self.version(),
         };
+
         match self.restarts.poll(&broker.runtime, remote, leader).await? {
             Ok(prefix) if prefix.offsets.end > position.offset => Some(PartitionChange {
                 partition,
@@ -452,6 +464,7 @@ impl ReplicaFetcher {
                 None => shares.push((directory, vec![change])),
             }
         }
+
         let mut running = Vec::new();
         for (directory, share) in shares {
             let work = move || {
@@ -464,6 +477,7 @@ impl ReplicaFetcher {
             let job = async move { directory.io.run(work).await };
             running.push(self.broker.runtime.spawn_local("follow", job));
         }
+
         for share in running {
             for ((id, offset), name, outcome) in share.await.unwrap_or_default() {
                 let Err(error) = outcome else { continue };

@@ -144,6 +144,7 @@ impl LeaderSharePartition {
                 other => return Ok(other.map(|_| None)),
             };
             previous = Some(next.position);
+
             let read = self.read(next, demand)?;
             let slice = match (read.error, &read.slice) {
                 (ErrorCode::None, Some(slice)) => slice,
@@ -153,6 +154,7 @@ impl LeaderSharePartition {
                 (ErrorCode::OffsetOutOfRange, _) => continue,
                 (error, _) => return Ok(Err(deposed(error))),
             };
+
             let walk = self.walk(slice, demand.mode);
             let max_records = i64::from(demand.request.max_records);
             let walked = match walk.batches(next.position, max_records, &read.aborted) {
@@ -168,6 +170,7 @@ impl LeaderSharePartition {
                 Err(error) => return Ok(Err(error)),
             }
         }
+
         demand.parked.progress.notify_one();
         Ok(Ok(None))
     }

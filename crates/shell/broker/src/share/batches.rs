@@ -176,6 +176,7 @@ impl<'a> Walk<'a> {
         {
             let base_offset = self.base_offset(&header)?;
             let last_offset = header.last_offset();
+
             // Skip an empty batch without a producer id, as if it were aborted. Such batches fill
             // offset gaps in a copied topic and can span billions of offsets, which a consumer
             // would otherwise acknowledge one by one.
@@ -186,6 +187,7 @@ impl<'a> Walk<'a> {
             if let Some(records) = records.as_mut().filter(|_| !aborted && !header.is_control()) {
                 self.records(|record| records.push(inspect(&record)))?;
             }
+
             batches.push(LogBatch { base_offset, last_offset, aborted, records });
             let end_position = self.position + self.size as u64;
             places.push(BatchPosition {
@@ -196,6 +198,7 @@ impl<'a> Walk<'a> {
             });
             offsets += last_offset.0 - base_offset.max(position.offset).0 + 1;
         }
+
         Ok(ScannedBatches {
             batches,
             places: BatchPositions { slice: self.slice.clone(), batches: places },
@@ -224,6 +227,7 @@ impl<'a> Walk<'a> {
             let next = acquired.get(acquired.partition_point(|range| range.last_offset < first.0));
             next.is_some_and(|range| range.first_offset <= last.0)
         };
+
         let mut extract = Vec::new();
         while let Some(header) = self.next_header()? {
             if header.magic < 2 || header.is_control() {
@@ -234,6 +238,7 @@ impl<'a> Walk<'a> {
                     ..BatchOptions::of(&header)
                 };
                 let mut builder = BatchBuilder::new(options);
+
                 let key = BatchKey::of(partition, &header);
                 if let Some(records) = cache.get(key) {
                     for range in acquired {
@@ -255,10 +260,12 @@ impl<'a> Walk<'a> {
                     })?;
                     cache.insert(key, decoded);
                 }
+
                 builder.end_at(header.last_offset_delta);
                 extract.append(&mut builder.build());
             }
         }
+
         Ok(extract)
     }
 }

@@ -95,17 +95,20 @@ pub(super) async fn write(
 ) -> Result<(), WriteError> {
     let destination = destination(&source.context, &topic.name, source.key.partition).await?;
     let writer = Writer { source, topic: &topic.name, destination };
+
     let mut letters = Vec::new();
     let mut bytes = 0;
     // Cache the source records from the last log read, with the offset range that it covered.
     let mut copies = BTreeMap::new();
     let mut covered = Offset::ZERO..Offset::ZERO;
+
     for due in due {
         for offset in (due.first_offset.0..=due.last_offset.0).map(Offset) {
             if topic.copies_records && !covered.contains(&offset) {
                 (copies, covered.end) = await_records(source, offset).await?;
                 covered.start = offset;
             }
+
             let copy: Option<Content> = copies.remove(&offset);
             bytes += HEADER_BYTES
                 + copy
@@ -115,12 +118,14 @@ pub(super) async fn write(
                     .map(Vec::len)
                     .sum::<usize>();
             letters.push(DeadLetterRecord { offset, due, copy });
+
             if bytes >= BATCH_BYTES {
                 writer.send(&std::mem::take(&mut letters)).await?;
                 bytes = 0;
             }
         }
     }
+
     writer.send(&letters).await
 }
 
@@ -237,12 +242,14 @@ fn read_records(
         current_leader_epoch: LeaderEpoch::NONE,
         last_fetched_epoch: LeaderEpoch::NONE,
     };
+
     let read =
         RemoteLogManager::read(remote, log, ReadMode::MayWait, &request, remote.and(Some(park)))
             .expect("the read may wait");
     if remote.is_some() {
         log.unpark(park);
     }
+
     let mut records = BTreeMap::new();
     let mut end = Offset(from.0 + 1);
     let slice = match (read.error, read.slice) {
@@ -256,6 +263,7 @@ fn read_records(
         (ErrorCode::None | ErrorCode::OffsetOutOfRange, _) => return Ok(Some((records, end))),
         (error, _) => return Err(WriteError::Fetch(error)),
     };
+
     let mut walk = Walk::new(&slice, None, log.settings().topic.max_message_bytes);
     let mut copy = || -> Result<(), WalkError> {
         while let Some(header) = walk.next_header()? {
@@ -270,6 +278,7 @@ fn read_records(
         }
         Ok(())
     };
+
     match copy() {
         // If the original record is corrupt, still write its dead-letter record, but without the
         // key and value.

@@ -156,10 +156,12 @@ impl<'a> Driver<'a> {
                 active.machine.expire(now);
             }
             active.drain(now);
+
             // Keep a running timer even if nothing is due at its deadline any more. New acquisition
             // locks then need not wake this task to set a timer.
             let kept = active.timer_ms.filter(|timer_ms| *timer_ms > now.monotonic_ms);
             active.timer_ms = active.machine.next_deadline_ms(now).into_iter().chain(kept).min();
+
             let letters = active
                 .dead_letters
                 .take()
@@ -168,6 +170,7 @@ impl<'a> Driver<'a> {
                 active.settings.partition.records_can_wait() && active.machine.stats().window_full;
             ((active.write.take(), letters, active.timer_ms, is_full), is_due)
         })?;
+
         let (write, letters, timer_ms, is_full) = work.expect("the partition is loaded");
         if let Some(write) = write {
             self.write = Some(self.write_state(write));
@@ -175,6 +178,7 @@ impl<'a> Driver<'a> {
         if let Some((topic, letters)) = letters {
             self.dead_letters = Some(self.write_dead_letters(topic, letters));
         }
+
         if !std::mem::replace(&mut self.was_full, is_full) && is_full {
             self.warn(
                 "share partition is at its limit of unfinished records; later records wait",

@@ -32,6 +32,7 @@ pub(super) async fn load(partition: &LeaderSharePartition) -> Result<Stored, Err
     let StoredState { state_epoch, mut start_offset, batches } =
         read_valid_state(partition).await?;
     let mut stored = Stored { state_epoch, start_offset };
+
     let is_new = start_offset < Offset::ZERO;
     let mut has_unstored_count = false;
     if is_new {
@@ -47,6 +48,7 @@ pub(super) async fn load(partition: &LeaderSharePartition) -> Result<Stored, Err
             stored.start_offset = start_offset;
         }
     }
+
     let settings = partition.settings();
     let planted = partition.context.server.runtime.planted();
     planted!(
@@ -57,6 +59,7 @@ pub(super) async fn load(partition: &LeaderSharePartition) -> Result<Stored, Err
     let mut config = settings.partition;
     planted!(planted, ShareKeysForgotten, !is_new, config.order_by_key = false);
     planted!(planted, ShareDeliveryTimesForgotten, !is_new, config.deliver_at = false);
+
     let machine = SharePartition::load(partition.now(), config, start_offset, &batches);
     let mut active = Active::new(machine, settings, state_epoch);
     active.has_unstored_count = has_unstored_count;
@@ -74,8 +77,10 @@ async fn read_valid_state(partition: &LeaderSharePartition) -> Result<StoredStat
     let previous = if current.0 > 0 { stored_leader_epoch(partition).await? } else { current };
     let rewound =
         if previous < current { rewind_before_fencing(partition, previous).await? } else { None };
+
     let state = persist(partition, read.clone()).await?;
     let state_epoch = state.state_epoch;
+
     // Check the share state against the log again, because the previous leader could write to it
     // until this read fenced that leader.
     let valid = match (valid_part(partition, &state, previous)?, rewound) {
@@ -93,6 +98,7 @@ async fn read_valid_state(partition: &LeaderSharePartition) -> Result<StoredStat
         (None, Some((initialized, valid))) if initialized == state => valid,
         (None, _) => return Ok(state),
     };
+
     write_state(partition, state_epoch, valid.clone()).await?;
     Ok(StoredState { state_epoch, start_offset: valid.start_offset, batches: valid.batches })
 }
@@ -217,6 +223,7 @@ async fn resolve_start(
         OffsetReset::ByDuration(ms) => {
             let log = Arc::clone(&partition.log);
             let since_ms = partition.now().wall_ms.saturating_sub(ms).max(0);
+
             let found = match partition
                 .context
                 .remote

@@ -138,10 +138,12 @@ impl SharePartitionManager {
                 kept = known.take_kept_backoffs();
             }
         }
+
         let created =
             Arc::new(LeaderSharePartition::new(Arc::clone(&self.context), session, log, kept));
         partitions.insert(created.log.id, Arc::clone(&created));
         drop(groups);
+
         let manager = Arc::clone(self);
         let partition = Arc::clone(&created);
         self.context.server.runtime.spawn_detached("share partition", async move {

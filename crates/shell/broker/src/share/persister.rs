@@ -199,12 +199,14 @@ impl ShareContext {
     ) -> Result<Offset, ErrorCode> {
         /// The timestamp that asks for the end of a partition.
         const LATEST: i64 = -1;
+
         let broker = match self.leader(id)? {
             Leader::Local(partition) => {
                 return Ok(partition.offsets(LeaderEpoch::NONE)?.high_watermark);
             }
             Leader::Remote(broker) => broker,
         };
+
         let partition = ListOffsetsPartition {
             partition_index: id.partition.0,
             timestamp: LATEST,
@@ -216,6 +218,7 @@ impl ShareContext {
             topics,
             ..ListOffsetsRequest::default()
         };
+
         let response = self.leader_sender.send(broker.clone(), request, RETRY_FOR).await?;
         let found = response.topics.iter().flat_map(|topic| &topic.partitions).next();
         let found = found.ok_or(ErrorCode::UnknownServerError)?;

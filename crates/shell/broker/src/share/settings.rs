@@ -47,6 +47,7 @@ impl ShareSettings {
             number::<i32>(text(name))
                 .map_or(bounds.default, |own| own.min(bounds.max).max(bounds.min))
         };
+
         let backoff = number(text("headwater.share.retry.backoff.ms")).filter(|ms| *ms > 0).map(
             |initial_ms| {
                 let max_ms = number(text("headwater.share.retry.backoff.max.ms"))
@@ -60,6 +61,7 @@ impl ShareSettings {
                     flag("errors.deadletterqueue.copy.record.enable").unwrap_or(false);
                 DeadLetterTopic { name: name.to_owned(), copies_records }
             });
+
         let limit = bounded("share.delivery.count.limit", broker.delivery_count_limit);
         let locks = bounded("share.partition.max.record.locks", broker.partition_max_record_locks);
         let partition = PartitionConfig {
@@ -77,6 +79,7 @@ impl ShareSettings {
             dead_letters: dead_letters.is_some(),
             ..PartitionConfig::default()
         };
+
         let bound = match text("share.isolation.level") {
             Some("read_committed") => FetchBound::LastStable,
             _ => FetchBound::HighWatermark,

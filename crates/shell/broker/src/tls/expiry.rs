@@ -47,6 +47,7 @@ impl ExpiryWarnings {
         } else {
             return None;
         };
+
         let is_repeated = self.0.get(connections).is_some_and(|(known, known_stage, at_ms)| {
             known == validity && *known_stage == stage && now_ms - at_ms < DAY_MS
         });

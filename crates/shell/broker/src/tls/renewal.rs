@@ -63,10 +63,12 @@ pub(crate) async fn follow(
     if let Some(name) = names.controller_names.first() {
         all.entry(name.clone()).or_default().link = Some(links.controllers);
     }
+
     let mut changes = live.subscribe();
     // Remember each rejection, so that it is logged once.
     let mut refused = BTreeMap::new();
     let mut warnings = ExpiryWarnings::default();
+
     loop {
         let config = live.current();
         for (connections, in_force) in &all {
@@ -87,6 +89,7 @@ pub(crate) async fn follow(
                     }
                 }
             }
+
             let of_listener =
                 in_force.listener.as_ref().and_then(|tls| tls.load().validity.clone());
             let validity = of_listener
@@ -97,6 +100,7 @@ pub(crate) async fn follow(
                 tracing::warn!(listener = connections, "{warning}");
             }
         }
+
         select2(changes.changed(), runtime.sleep(LOOK_EVERY)).await;
     }
 }

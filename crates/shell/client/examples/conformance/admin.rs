@@ -145,6 +145,7 @@ async fn configurations(world: World) -> Outcome {
         operation,
         value: value.map(str::to_owned),
     };
+
     for (operation, value, expected) in [
         (AlterOperation::Set, Some("1234567"), "1234567"),
         (AlterOperation::Delete, None, "604800000"),
@@ -152,6 +153,7 @@ async fn configurations(world: World) -> Outcome {
         let changes = vec![(resource.clone(), vec![change(operation, value)])];
         let results = admin.incremental_alter_configs(changes, false).await;
         results.into_iter().next().ok_or("nothing")?.1.map_err(text)?;
+
         let mut found = None;
         for _ in 0..100 {
             let keys = Some(vec!["retention.ms".to_owned()]);
@@ -166,6 +168,7 @@ async fn configurations(world: World) -> Outcome {
         }
         equal("value", found.as_deref(), Some(expected))?;
     }
+
     let changes = vec![(resource, vec![change(AlterOperation::Set, Some("x"))])];
     let error = admin
         .incremental_alter_configs(changes, false)
@@ -183,6 +186,7 @@ async fn configurations_replaced(world: World) -> Outcome {
     let name = world.topic("replace", 1).await?;
     let resource = ConfigResource::new(ResourceType::Topic, &name);
     let entry = |key: &str, value: &str| (key.to_owned(), Some(value.to_owned()));
+
     let steps = [
         (vec![entry("retention.ms", "1234"), entry("segment.ms", "5678")], ["1234", "5678"]),
         (vec![entry("segment.ms", "9999")], ["604800000", "9999"]),
@@ -190,6 +194,7 @@ async fn configurations_replaced(world: World) -> Outcome {
     for (entries, expected) in steps {
         let results = admin.alter_configs(vec![(resource.clone(), entries)], false).await;
         results.into_iter().next().ok_or("nothing")?.1.map_err(text)?;
+
         let mut found = Vec::new();
         for _ in 0..100 {
             let keys = Some(vec!["retention.ms".to_owned(), "segment.ms".to_owned()]);
@@ -205,6 +210,7 @@ async fn configurations_replaced(world: World) -> Outcome {
         }
         equal("values", found, expected.map(str::to_owned).to_vec())?;
     }
+
     let bad = vec![(resource, vec![entry("retention.ms", "x")])];
     let error = admin.alter_configs(bad, false).await.remove(0).1.err().ok_or("bad value")?;
     equal("bad value", error.code(), Some(ErrorCode::InvalidConfig))
@@ -289,11 +295,13 @@ async fn group_offsets(world: World) -> Outcome {
     let name = world.topic("committed", 2).await?;
     let group = world.fresh("group");
     let offset = CommittedOffset { offset: 7, leader_epoch: -1, metadata: "m".to_owned() };
+
     let altered = admin
         .alter_group_offsets(&group, vec![(at(&name, 1), offset.clone())])
         .await
         .map_err(text)?;
     altered.into_iter().next().ok_or("nothing")?.1.map_err(text)?;
+
     let partitions = [at(&name, 0), at(&name, 1)];
     let listed = admin.list_group_offsets(&group, Some(&partitions), false).await.map_err(text)?;
     let listed: Vec<_> =
@@ -305,6 +313,7 @@ async fn group_offsets(world: World) -> Outcome {
         all.into_iter().map(|(key, found)| (key, found.ok().flatten())).collect(),
         vec![(at(&name, 1), Some(offset))],
     )?;
+
     let groups = admin.list_groups(&[], &[]).await.map_err(text)?;
     equal(
         "listed",
@@ -313,6 +322,7 @@ async fn group_offsets(world: World) -> Outcome {
     )?;
     let described = admin.describe_consumer_groups(&[group.clone()]).await;
     described.into_iter().next().ok_or("nothing")?.1.map_err(text)?;
+
     let deleted = admin.delete_group_offsets(&group, &[at(&name, 1)]).await.map_err(text)?;
     deleted.into_iter().next().ok_or("nothing")?.1.map_err(text)?;
     Ok(())

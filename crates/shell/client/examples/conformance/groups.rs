@@ -130,15 +130,18 @@ async fn members_put_out_by_an_administrator(world: World) -> Outcome {
     let group = world.fresh("group");
     let admin = world.admin();
     fill(&world, &topic, 2, 10).await?;
+
     let member = make(&world, &group, &[("group.instance.id", "one")])?;
     member.subscribe(&[&topic]).map_err(text)?;
     let mut seen = BTreeMap::new();
     poll_until(&[&member], &mut seen, |seen| seen.len() == 20).await?;
+
     let described = admin.describe_classic_groups(std::slice::from_ref(&group)).await.remove(0).1;
     let described = described.map_err(text)?;
     let known: Vec<_> =
         described.members.iter().map(|it| it.group_instance_id.as_deref()).collect();
     equal("members", (&*described.group_state, &*known), ("Stable", &[Some("one")][..]))?;
+
     let named = |instance: &str| MemberToRemove {
         member_id: String::new(),
         group_instance_id: Some(instance.to_owned()),
@@ -158,8 +161,10 @@ async fn members_put_out_by_an_administrator(world: World) -> Outcome {
         codes,
         vec![(Some("two".to_owned()), unknown), (Some("one".to_owned()), None)],
     )?;
+
     let described = admin.describe_classic_groups(std::slice::from_ref(&group)).await.remove(0).1;
     equal("afterwards", described.map_err(text)?.group_state, "Empty".to_owned())?;
+
     // The member detects its removal and rejoins.
     fill(&world, &topic, 2, 10).await?;
     poll_until(&[&member], &mut seen, |seen| seen.len() == 40).await

@@ -106,12 +106,14 @@ fn main() {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let only = arguments.first().cloned().unwrap_or_default();
     let ground = RealGround::start(&RealConfig { data_cores: 1 }).expect("threads");
+
     let failed = ground.block_on(|runtime| async move {
         let world = World { runtime: runtime.clone(), bootstrap, member: groups::CLASSIC };
         if let "transact" | "print" = only.as_str() {
             let outcome = series::run(world, &only, &arguments[1..]).await;
             return usize::from(outcome.inspect_err(|why| eprintln!("{why}")).is_err());
         }
+
         let (mut passed, mut failed) = (0, 0);
         let all = [
             admin::CHECKS,
@@ -127,6 +129,7 @@ fn main() {
             if !name.contains(&only) {
                 continue;
             }
+
             let outcome = runtime.timeout(PER_CHECK, check(world.clone())).await;
             match outcome
                 .unwrap_or_else(|_| Err(format!("not done within {} s", PER_CHECK.as_secs())))
@@ -141,6 +144,7 @@ fn main() {
                 }
             }
         }
+
         println!("{passed} passed, {failed} failed");
         failed
     });

@@ -218,10 +218,12 @@ async fn modern_commits_with_epochs(world: World) -> Outcome {
     let topic = world.topic("epoch", 4).await?;
     let group = world.fresh("group");
     fill(&world, &topic, 4, 30).await?;
+
     let pairs = [("enable.auto.commit", "false"), ("max.poll.records", "5")];
     let mut members = Vec::new();
     let mut seen: BTreeMap<(i32, i64), u32> = BTreeMap::new();
     let mut waited = Vec::new();
+
     // Each joining member changes the epochs, while all members commit continuously.
     for round in 0.. {
         // On a busy machine the last member is slow to get its assignment.
@@ -233,6 +235,7 @@ async fn modern_commits_with_epochs(world: World) -> Outcome {
             member.subscribe(&[&topic]).map_err(text)?;
             members.push(member);
         }
+
         for member in &members {
             for record in member.poll(Duration::from_millis(40)).await.map_err(text)?.records() {
                 *seen.entry((record.partition, record.offset())).or_default() += 1;
@@ -242,11 +245,13 @@ async fn modern_commits_with_epochs(world: World) -> Outcome {
             waited.push(world.runtime.now().since(begun));
         }
     }
+
     equal("all", seen.len(), 120)?;
     // Most commits would take half a second if they were queued after long-polling fetches.
     waited.sort_unstable();
     equal("quick", waited[waited.len() / 2] < Duration::from_millis(300), true)?;
     equal("once", seen.values().all(|count| *count == 1), true)?;
+
     // A non-member's commit is rejected while the group has members.
     let stranger = make(&world, &group, &pairs)?;
     let refused = stranger.commit_offsets(BTreeMap::from([(at(&topic, 0), 1.into())])).await.err();

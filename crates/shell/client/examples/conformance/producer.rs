@@ -45,6 +45,7 @@ pub async fn read(world: &World, topic: &str, partition: i32) -> Result<Vec<Read
     let admin = world.admin();
     let id = admin.list_topics(false).await.map_err(text)?.into_iter().find(|it| it.name == topic);
     let id = id.ok_or("the topic is not listed")?.id;
+
     let mut found = Vec::new();
     let mut offset = 0;
     loop {
@@ -65,6 +66,7 @@ pub async fn read(world: &World, topic: &str, partition: i32) -> Result<Vec<Read
             }],
             ..FetchRequest::default()
         };
+
         let response = admin
             .call(&Target::Leader(topic.to_owned(), partition), &request)
             .await
@@ -74,10 +76,12 @@ pub async fn read(world: &World, topic: &str, partition: i32) -> Result<Vec<Read
         let Some(bytes) = it.records.bytes().filter(|bytes| !bytes.is_empty()) else {
             return Ok(found);
         };
+
         let before = offset;
         for batch in batches(bytes) {
             let Ok(batch) = batch else { break };
             batch.verify_crc().map_err(|error| error.to_string())?;
+
             let mut scratch = Scratch::new();
             let mut space = Vec::new();
             for record in batch
@@ -101,6 +105,7 @@ pub async fn read(world: &World, topic: &str, partition: i32) -> Result<Vec<Read
             }
             offset = batch.next_offset().0;
         }
+
         if offset == before {
             return Ok(found);
         }

@@ -52,6 +52,7 @@ async fn values(
         partition: headwater_client::PartitionIndex(index),
     });
     consumer.assign(all.collect());
+
     let mut found = BTreeSet::new();
     loop {
         let batch = consumer.poll(Duration::from_millis(700)).await.map_err(text)?;
@@ -59,6 +60,7 @@ async fn values(
             consumer.close().await.map_err(text)?;
             return Ok(found);
         }
+
         for record in batch.records() {
             let value = String::from_utf8_lossy(record.value().unwrap_or_default()).into_owned();
             if !found.insert(value.clone()) {
@@ -147,6 +149,7 @@ pub async fn transaction_with_a_bad_record(world: World) -> Outcome {
 pub async fn transactions_with_offsets(world: World) -> Outcome {
     let from = world.topic("from", 3).await?;
     let to = world.topic("to", 2).await?;
+
     let mut writer = producer(&world, &from).await?;
     let transaction = writer.begin().await.map_err(text)?;
     for index in 0..60 {
@@ -154,6 +157,7 @@ pub async fn transactions_with_offsets(world: World) -> Outcome {
         drop(transaction.enqueue(record).await.map_err(text)?);
     }
     transaction.commit().await.map_err(text)?;
+
     let mut left = 60;
     for stops in [true, false] {
         let consumer =
@@ -161,11 +165,13 @@ pub async fn transactions_with_offsets(world: World) -> Outcome {
                 .map_err(text)?;
         consumer.subscribe(&[&from]).map_err(text)?;
         let mut producer = producer(&world, &to).await?;
+
         while left > 0 {
             let batch = consumer.poll(Duration::from_secs(5)).await.map_err(text)?;
             if batch.is_empty() {
                 continue;
             }
+
             let transaction = producer.begin().await.map_err(text)?;
             let mut count = 0;
             for record in batch.records() {
@@ -174,6 +180,7 @@ pub async fn transactions_with_offsets(world: World) -> Outcome {
                 drop(transaction.enqueue(Record::new(&to, value)).await.map_err(text)?);
                 count += 1;
             }
+
             let group = consumer.group_metadata().map_err(text)?;
             transaction.send_offsets(&group, consumer.positions()).await.map_err(text)?;
             if stops {
@@ -183,8 +190,10 @@ pub async fn transactions_with_offsets(world: World) -> Outcome {
             transaction.commit().await.map_err(text)?;
             left -= count;
         }
+
         consumer.close().await.map_err(text)?;
     }
+
     let expected = (0..60).map(|index| format!("done {index}")).collect();
     equal("values", values(&world, &to, 2, "read_committed").await?, expected)
 }
@@ -262,11 +271,13 @@ pub async fn transactions_that_take_too_long(world: World) -> Outcome {
         );
     }
     let [commits, sends] = producers.as_mut_slice() else { return Err("two producers".to_owned()) };
+
     let to_commit = commits.begin().await.map_err(text)?;
     let to_write = sends.begin().await.map_err(text)?;
     for transaction in [&to_commit, &to_write] {
         transaction.send(Record::new(&topic, "late")).await.map_err(text)?;
     }
+
     loop {
         let described = world.admin().describe_transactions(&ids).await;
         let states: Result<Vec<_>, _> =
@@ -276,6 +287,7 @@ pub async fn transactions_that_take_too_long(world: World) -> Outcome {
         }
         world.runtime.sleep(Duration::from_millis(100)).await;
     }
+
     let refused = to_write.send(Record::new(&topic, "later")).await.expect_err("written");
     equal(
         "written",
@@ -283,12 +295,14 @@ pub async fn transactions_that_take_too_long(world: World) -> Outcome {
         (Some(ErrorCode::TransactionAbortable), false),
     )?;
     to_write.abort().await.map_err(text)?;
+
     let refused = to_commit.commit().await.expect_err("committed");
     equal(
         "committed",
         (refused.code(), refused.is_fenced()),
         (Some(ErrorCode::TransactionAbortable), false),
     )?;
+
     for (index, producer) in producers.iter_mut().enumerate() {
         let transaction = producer.begin().await.map_err(text)?;
         transaction.send(Record::new(&topic, format!("next {index}"))).await.map_err(text)?;
@@ -332,6 +346,7 @@ async fn copy(bootstrap: String, from: String, to: String) -> headwater_client::
         .build()?;
     consumer.subscribe([&from]).await?;
     let mut producer = SharedProducer::builder(&bootstrap).build_transactional(&from).await?;
+
     let (mut copied, mut turn) = (0, 0);
     while copied < 40 {
         let records = consumer.poll(Duration::from_secs(5)).await?;
@@ -343,18 +358,21 @@ async fn copy(bootstrap: String, from: String, to: String) -> headwater_client::
         transaction
             .send_offsets(&consumer.group_metadata().await?, consumer.positions().await?)
             .await?;
+
         turn += 1;
         if turn % 2 == 1 {
             transaction.commit().await?;
             copied += records.len();
             continue;
         }
+
         transaction.abort().await?;
         // Read the input of the aborted transaction again.
         for (partition, records) in records.by_partition() {
             consumer.seek(&partition, records[0].offset).await?;
         }
     }
+
     producer.close().await;
     consumer.close().await
 }

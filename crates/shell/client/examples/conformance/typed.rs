@@ -89,6 +89,7 @@ async fn streams_that_are_dropped_lose_nothing(world: World) -> Outcome {
     let consumer =
         consumer(&world, &[("max.poll.records", "7"), ("max.partition.fetch.bytes", "900")])?;
     consumer.assign(vec![at(&topic, 0)]);
+
     let mut expected = 0;
     let begun = world.runtime.now();
     let mut stream = consumer.stream();
@@ -96,6 +97,7 @@ async fn streams_that_are_dropped_lose_nothing(world: World) -> Outcome {
         if world.runtime.now().since(begun) > Duration::from_secs(40) {
             return Err(format!("only {expected} records came"));
         }
+
         let allowed = Duration::from_micros(world.runtime.random_u64() % 400);
         match world.runtime.random_u64() % 20 {
             0 => stream = consumer.stream(),
@@ -116,6 +118,7 @@ async fn streams_that_are_dropped_lose_nothing(world: World) -> Outcome {
             }
         }
     }
+
     Ok(())
 }
 
@@ -203,16 +206,19 @@ async fn typed_topic_there_and_back(world: World) -> Outcome {
     let topic = world.topic("typed", 3).await?;
     let orders = orders(&topic);
     let order = |count| Order { item: format!("thing {count}"), count };
+
     let writer = TypedProducer::new(&producer(&world)?, orders.clone());
     for count in 0..60 {
         drop(writer.enqueue(i64::from(count), order(count)).await.map_err(text)?);
     }
     let gone = writer.send_tombstone(7).await.map_err(text)?;
     writer.producer().flush().await;
+
     let consumer = consumer(&world, &[])?;
     consumer.assign((0..3).map(|index| at(&topic, index)).collect());
     let mut stream = orders.stream(&consumer);
     let mut found = BTreeMap::new();
+
     for _ in 0..61 {
         let next =
             world.runtime.timeout(WAIT, stream.next()).await.map_err(|_| "no record came")?;
@@ -227,6 +233,7 @@ async fn typed_topic_there_and_back(world: World) -> Outcome {
             )?,
         }
     }
+
     equal("orders", found, (0..60).map(|count| (i64::from(count), order(count))).collect())
 }
 
@@ -237,11 +244,13 @@ async fn unreadable_records_are_skipped_or_read_again(world: World) -> Outcome {
     for (key, value) in [("a", &[0, 0, 0, 1][..]), ("b", &[1, 2]), ("c", &[0, 0, 0, 3])] {
         producer.send(Record::new(&topic, value).with_key(key)).await.map_err(text)?;
     }
+
     let consumer = consumer(&world, &[])?;
     consumer.assign(vec![at(&topic, 0)]);
     let mut stream = numbers.stream(&consumer);
     let first = stream.next().await.ok_or("the end")?.map_err(|error| error.to_string())?;
     equal("first", (first.key.as_deref(), first.value), (Some("a"), Some(1)))?;
+
     for _ in 0..2 {
         let Some(Err(ReadError::Unreadable(bad))) = stream.next().await else {
             return Err("it does not fit".to_owned());
@@ -255,9 +264,11 @@ async fn unreadable_records_are_skipped_or_read_again(world: World) -> Outcome {
         // Seek back to read the same record again.
         consumer.seek(&at(&topic, 0), bad.record.offset).map_err(text)?;
     }
+
     consumer.seek(&at(&topic, 0), 2).map_err(text)?;
     let last = stream.next().await.ok_or("the end")?.map_err(|error| error.to_string())?;
     equal("last", (last.key.as_deref(), last.value, last.offset), (Some("c"), Some(3), 2))?;
+
     consumer.seek_to_beginning(&[]).map_err(text)?;
     let mut read = Vec::new();
     while read.len() < 3 {
@@ -276,6 +287,7 @@ async fn shared_producer_of_many_threads(world: World) -> Outcome {
     let topic = world.topic("shared", 1).await?;
     let thread = ClientThread::start("kafka").map_err(|error| error.to_string())?;
     let producer = SharedProducer::from_properties(&thread, &world.with(&[])).map_err(text)?;
+
     let (told, mut outcomes) = headwater_runtime::sync::mpsc::channel(4);
     for (core, word) in [(0, "a"), (0, "b"), (world.runtime.control_core(), "c")] {
         let producer = producer.clone();
@@ -295,16 +307,19 @@ async fn shared_producer_of_many_threads(world: World) -> Outcome {
             let _ = told.send(outcome).await;
         });
     }
+
     for _ in 0..3 {
         outcomes.recv().await.ok_or("an outcome")?.map_err(text)?;
     }
     producer.flush().await.map_err(text)?;
+
     let written = world.with(&[("auto.offset.reset", "earliest")]);
     let expected_topic = topic.clone();
     // The consumer runs on the client thread and returns its records here.
     let read = thread.run(move |runtime| async move {
         let consumer = Consumer::from_properties(&runtime, &written)?;
         consumer.assign(vec![at(&expected_topic, 0)]);
+
         let mut values = Vec::new();
         while values.len() < 1_500 {
             let batch = consumer.poll(WAIT).await?;
@@ -317,6 +332,7 @@ async fn shared_producer_of_many_threads(world: World) -> Outcome {
         }
         Ok::<Vec<String>, headwater_client::Error>(values)
     });
+
     let values = read.await.map_err(text)?.map_err(text)?;
     for word in ["a", "b", "c"] {
         let own: Vec<&String> = values.iter().filter(|value| value.starts_with(word)).collect();

@@ -184,11 +184,13 @@ impl Checker {
                     _ => {}
                 }
             }
+
             let offsets: BTreeMap<&Name, i64> =
                 records.iter().map(|(offset, name)| (name, *offset)).collect();
             self.judge_place(place, &offsets);
             self.judge_delivery(place, records);
         }
+
         for place in self
             .sent
             .keys()

@@ -91,6 +91,7 @@ async fn send(
             checker.borrow_mut().told(&place, &name, fate);
         }
     };
+
     match world.below(40) {
         0 => {
             // If the future is dropped before or after enqueueing, the record is written at most
@@ -144,6 +145,7 @@ async fn soak(runtime: Runtime, bootstrap: String, seconds: u64) -> Result<Check
     let word = format!("soak-{:010x}", runtime.random_u64() >> 24);
     let topics = vec![format!("{word}-a"), format!("{word}-bb")];
     let world = World { runtime: runtime.clone(), bootstrap, topics };
+
     let admin = Admin::from_properties(&runtime, &world.with(&[]))?;
     let replicas = std::env::var("REPLICAS").ok().and_then(|text| text.parse().ok());
     let new = |name: &String| NewTopic {
@@ -154,12 +156,14 @@ async fn soak(runtime: Runtime, bootstrap: String, seconds: u64) -> Result<Check
     for (_, made) in admin.create_topics(world.topics.iter().map(new).collect(), false).await? {
         made?;
     }
+
     let checker = Rc::new(RefCell::new(Checker::default()));
     let mood = Rc::new(Cell::new(ReaderPhase::Random));
     for _ in 0..READERS {
         let task = readers::member(world.clone(), word.clone(), checker.clone(), mood.clone());
         runtime.spawn_detached("reader", task);
     }
+
     let writers: Vec<_> = (0..WRITERS)
         .map(|first| {
             runtime.spawn_local("writer", write(world.clone(), first, seconds, checker.clone()))
@@ -168,6 +172,7 @@ async fn soak(runtime: Runtime, bootstrap: String, seconds: u64) -> Result<Check
     for writer in writers {
         let _ = writer.await;
     }
+
     mood.set(ReaderPhase::CatchingUp);
     readers::all(&world, &checker).await?;
     // Wait until the group has consumed the whole log.
@@ -175,6 +180,7 @@ async fn soak(runtime: Runtime, bootstrap: String, seconds: u64) -> Result<Check
     while !checker.borrow().all_delivered() && runtime.now() < until {
         runtime.sleep(Duration::from_millis(100)).await;
     }
+
     mood.set(ReaderPhase::Over);
     // The last writer's callbacks still hold references to the checker.
     Ok(checker.take())

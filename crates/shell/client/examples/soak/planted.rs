@@ -40,12 +40,14 @@ pub fn unfound() -> Option<String> {
             log.push(write(&place(), &name));
             checker.told(&place(), &name, SendOutcome::Acknowledged(Some(offset)));
         }
+
         plant(&mut log);
         for (offset, value) in log.iter().enumerate() {
             checker.finds(&place(), offset as i64, value);
             checker.delivers(&place(), offset as i64, value, 0, 0);
         }
         checker.judge();
+
         let right = match *expected {
             "" => checker.faults.is_empty(),
             words => checker.faults.iter().any(|fault| fault.contains(words)),
@@ -54,11 +56,13 @@ pub fn unfound() -> Option<String> {
             return Some(format!("{what}: {:?}", checker.faults));
         }
     }
+
     let mut checker = Checker::default();
     let name = checker.sends(&place(), 3);
     checker.told(&place(), &name, SendOutcome::Refused);
     checker.finds(&place(), 0, &write(&place(), &name));
     checker.judge();
+
     let said: Vec<bool> = ["was said not to be written", "was given nothing"]
         .map(|words| checker.faults.iter().any(|it| it.contains(words)))
         .to_vec();

@@ -90,6 +90,7 @@ async fn read_as_member(
     let next = Next::default();
     consumer.set_listener(next.clone());
     consumer.subscribe(&world.topics)?;
+
     let mut stream = consumer.stream();
     // The processed offsets, committed manually for at-least-once delivery.
     let mut done: BTreeMap<TopicPartition, CommittedOffset> = BTreeMap::new();
@@ -98,6 +99,7 @@ async fn read_as_member(
         {
             break;
         }
+
         // Cancelling a read at a random time must lose no record.
         let most = if mood.get() == ReaderPhase::CatchingUp || world.below(50) == 0 {
             300_000
@@ -115,11 +117,13 @@ async fn read_as_member(
                 continue;
             }
         };
+
         let place = (record.topic().to_owned(), record.partition());
         let offset = record.offset();
         let at_ms = world.runtime.now().as_millis();
         let value = record.value().unwrap_or_default();
         checker.borrow_mut().delivers(&place, offset, value, number, at_ms);
+
         let key = TopicPartition { topic: place.0.clone(), partition: PartitionIndex(place.1) };
         match next.0.borrow_mut().insert(key.clone(), offset + 1) {
             Some(expected) if expected != offset => {
@@ -128,6 +132,7 @@ async fn read_as_member(
             _ => {}
         }
         done.insert(key, (offset + 1).into());
+
         if world.below(300) == 0 {
             let assigned = consumer.assignment();
             done.retain(|key, _| assigned.contains(key));
@@ -140,6 +145,7 @@ async fn read_as_member(
             }
         }
     }
+
     drop(stream);
     match world.below(3) {
         // Drop the consumer without closing it, which approximates a crash.

@@ -135,8 +135,10 @@ impl Admin {
             feature_updates: updates.iter().map(update).collect(),
             validate_only,
         };
+
         let response = self.of_controller("updateFeatures", make).await?;
         let whole = check_with(response.error_code, response.error_message.as_deref());
+
         // From version 2 the response has no per-feature results, because the update is atomic; the
         // top-level result then applies to each feature.
         let mut answers: BTreeMap<String, Result<()>> = response
@@ -292,6 +294,7 @@ impl Admin {
                 .collect::<Vec<_>>()
         });
         let request = DescribeLogDirsRequest { topics };
+
         together(brokers.iter().map(async |broker| {
             let answer = self.call(&Target::Node(*broker), &request).await;
             let answer = answer.and_then(|response| {
@@ -322,6 +325,7 @@ impl Admin {
         for (partition, broker, path) in moves {
             by_broker.entry(broker).or_default().entry(path).or_default().push((partition, ()));
         }
+
         let mut results = Vec::new();
         for (broker, dirs) in by_broker {
             let keys: Vec<TopicPartition> =
@@ -335,6 +339,7 @@ impl Admin {
                 topics: by_topic(partitions).into_iter().map(topic).collect(),
             });
             let request = AlterReplicaLogDirsRequest { dirs: dirs.collect() };
+
             match self.call(&Target::Node(broker), &request).await {
                 Ok(response) => {
                     for topic in response.results {
@@ -349,6 +354,7 @@ impl Admin {
                 }
             }
         }
+
         results
     }
 

@@ -128,6 +128,7 @@ impl Admin {
                 include_synonyms,
                 include_documentation,
             };
+
             let mut answer = self.call(&target, &request).await;
             for (resource, _) in batch {
                 let result = answer.as_mut().map_err(|error| error.clone()).and_then(|response| {
@@ -140,6 +141,7 @@ impl Admin {
                 results.push((resource, result));
             }
         }
+
         results
     }
 

@@ -83,8 +83,10 @@ impl Admin {
             renewers: renewers.iter().map(renewer).collect(),
             max_lifetime_ms,
         };
+
         let token = self.call(&Target::Any, &request).await?;
         check(token.error_code)?;
+
         Ok(DelegationToken {
             id: token.token_id,
             hmac: token.hmac,
@@ -144,8 +146,10 @@ impl Admin {
             principal_name: it.name.to_string(),
         };
         let owners = (!owners.is_empty()).then(|| owners.iter().map(owner).collect());
+
         let response = self.call(&Target::Any, &DescribeDelegationTokenRequest { owners }).await?;
         check(response.error_code)?;
+
         let tokens = response.tokens.into_iter().map(|token| DelegationToken {
             id: token.token_id,
             hmac: token.hmac,

@@ -100,6 +100,7 @@ impl Admin {
         let mut sorted = names.to_vec();
         sorted.sort();
         sorted.dedup();
+
         let mut found: BTreeMap<String, Result<TopicDescription>> = BTreeMap::new();
         let mut cursor: Option<Cursor> = None;
         loop {
@@ -110,10 +111,12 @@ impl Admin {
                 response_partition_limit: PAGE,
                 cursor: cursor.take(),
             };
+
             let response = self.cluster.ask(&link, &request, deadline).await?;
             for topic in response.topics {
                 add(&mut found, topic);
             }
+
             let Some(next) = response.next_cursor else { return Ok(found) };
             let cursor_moved = (&next.topic_name, next.partition_index)
                 > (&from, request.cursor.as_ref().map_or(-1, |cursor| cursor.partition_index));
@@ -159,6 +162,7 @@ fn add(
         found.insert(name, Err(error));
         return;
     }
+
     let description = found.entry(name.clone()).or_insert_with(|| {
         Ok(TopicDescription {
             name,
@@ -169,6 +173,7 @@ fn add(
         })
     });
     let Ok(description) = description else { return };
+
     description.partitions.extend(topic.partitions.into_iter().map(|it| PartitionDescription {
         index: it.partition_index,
         leader: (it.leader_id >= 0).then_some(it.leader_id),

@@ -72,10 +72,12 @@ impl Cluster {
     ) -> Result<Each<TopicPartition, Option<CommittedOffset>>> {
         let topics: Option<BTreeMap<String, Vec<(i32, ())>>> = partitions
             .map(|partitions| by_topic(partitions.iter().map(|it| (it.clone(), ())).collect()));
+
         let make = |versions: &std::rc::Rc<headwater_link::Versions>| {
             let lowest = if topics.is_none() { WITHOUT_TOPICS } else { 0 };
             let version = versions.pick(ApiKey::OffsetFetch, lowest, FETCH_BY_NAME)?;
             let require_stable = require_stable && version >= REQUIRE_STABLE;
+
             let indexes =
                 |partitions: &[(i32, ())]| partitions.iter().map(|(index, ())| *index).collect();
             let mut request =
@@ -105,6 +107,7 @@ impl Cluster {
             }
             Ok((version, request))
         };
+
         let response = self.ask_with(link, make, deadline).await?;
         committed(response)
     }
@@ -121,6 +124,7 @@ fn committed(
             metadata: metadata.unwrap_or_default(),
         })
     };
+
     let mut answers = Vec::new();
     if let Some(group) = response.groups.pop() {
         check(group.error_code)?;
@@ -132,6 +136,7 @@ fn committed(
             }
         }
     }
+
     for topic in response.topics {
         for it in topic.partitions {
             let value = found(it.committed_offset, it.committed_leader_epoch, it.metadata);
@@ -139,6 +144,7 @@ fn committed(
             answers.push((key, check(it.error_code).map(|()| value)));
         }
     }
+
     Ok(answers)
 }
 
@@ -205,6 +211,7 @@ impl Admin {
                 committed_leader_epoch: it.leader_epoch,
                 committed_metadata: Some(it.metadata),
             };
+
         self.cluster
             .attempts("alterConsumerGroupOffsets", deadline, async || {
                 let link = self.cluster.route(&target, deadline).await?;
@@ -222,9 +229,11 @@ impl Admin {
                     topics: by_topic(offsets.clone()).into_iter().map(topic).collect(),
                     ..OffsetCommitRequest::default()
                 };
+
                 let version = link.ready().await?.pick(ApiKey::OffsetCommit, 2, COMMIT_BY_NAME)?;
                 let answer = self.cluster.exchange(&link, version, &request, deadline).await;
                 let response = self.invalidate_target_on_error(&target, answer)?;
+
                 let mut answers = Vec::new();
                 for topic in response.topics {
                     for it in topic.partitions {
@@ -266,6 +275,7 @@ impl Admin {
                 })
                 .collect(),
         };
+
         self.of_group("deleteConsumerGroupOffsets", group, make, |response| {
             check(response.error_code)?;
             let mut answers = Vec::new();

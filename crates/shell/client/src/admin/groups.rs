@@ -174,6 +174,7 @@ impl Admin {
                     .map(|()| described)
             })
             .await;
+
         match described {
             Ok(described) => Ok(GroupDescription::Consumer(described)),
             Err(error)
@@ -230,6 +231,7 @@ impl Admin {
             group_instance_id: it.group_instance_id.clone(),
             reason: it.reason.clone(),
         };
+
         let deadline = self.api_deadline();
         let target = Target::Group(group.to_owned());
         let response = self
@@ -241,6 +243,7 @@ impl Admin {
                     members: members.iter().map(member).collect(),
                     ..LeaveGroupRequest::default()
                 };
+
                 let version = link.ready().await?.pick(ApiKey::LeaveGroup, 3, i16::MAX)?;
                 let answer = self.cluster.exchange(&link, version, &request, deadline).await;
                 let answer =
@@ -248,6 +251,7 @@ impl Admin {
                 self.invalidate_target_on_error(&target, answer)
             })
             .await?;
+
         let mut answers = response.members.into_iter();
         Ok(members
             .into_iter()

@@ -84,6 +84,7 @@ impl Admin {
                 offsets
             }
         };
+
         Ok(OffsetResetPlan { offsets, without_record })
     }
 
@@ -111,6 +112,7 @@ impl Admin {
             }
             Err(error) => return Err(error),
         };
+
         if let Some(state) = active_state {
             let message = format!(
                 "Assignments can only be reset if the group '{group}' is inactive, but the current \
@@ -118,6 +120,7 @@ impl Admin {
             );
             return Err(Error::api(ErrorCode::NonEmptyGroup, Some(message)));
         }
+
         let plan = self.plan_offset_reset(group, partitions, reset).await?;
         let commits =
             plan.offsets.iter().map(|(key, offset)| (key.clone(), CommittedOffset::from(*offset)));

@@ -105,6 +105,7 @@ impl Cluster {
                 specs.chain([if isolation == IsolationLevel::ReadCommitted { 2 } else { 1 }]).max();
             let version =
                 link.ready().await?.pick(ApiKey::ListOffsets, lowest.unwrap_or(1), i16::MAX)?;
+
             let partition = |(partition_index, spec): (i32, OffsetSpec)| ListOffsetsPartition {
                 partition_index,
                 timestamp: spec.timestamp(),
@@ -128,6 +129,7 @@ impl Cluster {
                 },
             };
             let response = self.exchange(link, version, &request, deadline).await?;
+
             let mut answers = Vec::new();
             for topic in response.topics {
                 for it in topic.partitions {
@@ -196,10 +198,12 @@ impl Admin {
                         })
                         .collect(),
                 };
+
                 let timeout_ms = self.timeout_ms(deadline);
                 let topics = by_topic(batch).into_iter().map(topic).collect();
                 let request = DeleteRecordsRequest { topics, timeout_ms };
                 let response = self.cluster.ask(link, &request, deadline).await?;
+
                 let mut answers = Vec::new();
                 for topic in response.topics {
                     for it in topic.partitions {

@@ -50,8 +50,10 @@ impl Admin {
             topic_partitions: topics.clone(),
             timeout_ms,
         };
+
         let response = self.of_controller("electLeaders", make).await?;
         check_with(response.error_code, None)?;
+
         let mut answers = Vec::new();
         for topic in response.replica_election_results {
             for it in topic.partition_result {
@@ -90,8 +92,10 @@ impl Admin {
             allow_replication_factor_change,
             topics: topics.clone(),
         };
+
         let response = self.of_controller("alterPartitionReassignments", make).await?;
         check_with(response.error_code, response.error_message.as_deref())?;
+
         let mut answers = Vec::new();
         for topic in response.responses {
             for it in topic.partitions {

@@ -39,6 +39,7 @@ impl Admin {
         let deadline = self.api_deadline();
         let questions = partitions.iter().map(|it| (it.clone(), ())).collect();
         let routing = broker.map_or(Routing::Leader, Routing::Broker);
+
         self.cluster
             .spread_at(routing, "describeProducers", questions, deadline, async |link, batch| {
                 let topic = |(name, partitions): (String, Vec<(i32, ())>)| TopicRequest {
@@ -49,6 +50,7 @@ impl Admin {
                     topics: by_topic(batch).into_iter().map(topic).collect(),
                 };
                 let response = self.cluster.ask(link, &request, deadline).await?;
+
                 let mut answers = Vec::new();
                 for topic in response.topics {
                     for it in topic.partitions {

@@ -136,6 +136,7 @@ impl Admin {
             entries: changes.iter().map(entry).collect(),
             validate_only,
         };
+
         let results = self.call(&Target::Any, &request).await.and_then(|answer| {
             let each = answer.entries.into_iter().map(|entry| {
                 let parts =
@@ -147,6 +148,7 @@ impl Admin {
             });
             each.collect::<Result<BTreeMap<_, _>>>()
         });
+
         let missing = || Error::new(ErrorKind::Protocol, "the response does not name the entity");
         let result = |entity: &QuotaEntity| match &results {
             Ok(results) => results.get(entity).cloned().unwrap_or_else(|| Err(missing())),

@@ -120,6 +120,7 @@ impl Admin {
                 request.deletions.push(ScramCredentialDeletion { name, mechanism: scram_type });
                 continue;
             };
+
             check_iterations(iterations)?;
             let mut salt = vec![0; SALT_BYTES];
             self.cluster.runtime().random_bytes(&mut salt);
@@ -131,6 +132,7 @@ impl Admin {
                 salt,
             });
         }
+
         let results = self.call(&Target::Any, &request).await?.results.into_iter();
         Ok(results
             .map(|result| {

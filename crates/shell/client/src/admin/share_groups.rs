@@ -79,12 +79,14 @@ impl Admin {
             };
             topics.map(topic).collect::<Vec<_>>()
         });
+
         let make = || DescribeShareGroupOffsetsRequest {
             groups: vec![DescribeShareGroupOffsetsRequestGroup {
                 group_id: group.to_owned(),
                 topics: topics.clone(),
             }],
         };
+
         self.of_group("describeShareGroupOffsets", group, make, |response| {
             let described = response.groups.into_iter().next().ok_or_else(no_answer)?;
             check_with(described.error_code, described.error_message.as_deref())?;
@@ -128,6 +130,7 @@ impl Admin {
         });
         let request =
             AlterShareGroupOffsetsRequest { group_id: group.to_owned(), topics: topics.collect() };
+
         self.of_group(
             "alterShareGroupOffsets",
             group,

@@ -95,6 +95,7 @@ impl Admin {
         validate_only: bool,
     ) -> Result<Each<String, CreatableTopicResult>> {
         let topics: Vec<CreatableTopic> = topics.into_iter().map(NewTopic::into_message).collect();
+
         let mut results = Vec::new();
         let mut open = topics;
         while !open.is_empty() {
@@ -103,6 +104,7 @@ impl Admin {
                 timeout_ms,
                 validate_only,
             };
+
             let response = self.of_controller("createTopics", make).await?;
             let throttled = self.wait_if_throttled(&response, response.throttle_time_ms).await;
             open.retain(|topic| {
@@ -112,6 +114,7 @@ impl Admin {
                         .iter()
                         .any(|it| is_throttled(it.error_code) && it.name == topic.name)
             });
+
             for topic in response
                 .topics
                 .into_iter()
@@ -121,6 +124,7 @@ impl Admin {
                 results.push((topic.name.clone(), result.map(|()| topic)));
             }
         }
+
         Ok(results)
     }
 
@@ -158,6 +162,7 @@ impl Admin {
         topic_names: Vec<String>,
     ) -> Result<Vec<DeletableTopicResult>> {
         let by_id = topic_names.is_empty();
+
         // DeleteTopics before version 6 has the topic names in a different field.
         let deadline = self.api_deadline();
         let response = self
@@ -169,6 +174,7 @@ impl Admin {
                         lowest,
                         i16::MAX,
                     )?;
+
                     let request = if version >= 6 {
                         DeleteTopicsRequest {
                             topics: topics.clone(),
@@ -187,6 +193,7 @@ impl Admin {
                 self.cluster.ask_with(&link, make, deadline).await
             })
             .await?;
+
         for result in &response.responses {
             if let Some(name) = &result.name {
                 self.cluster.inner.metadata.borrow_mut().forget_topic(name);
@@ -243,6 +250,7 @@ impl Admin {
                 assignments: it.assignments.map(|it| it.into_iter().map(assignment).collect()),
             })
             .collect();
+
         let mut results = Vec::new();
         while !open.is_empty() {
             let make = |timeout_ms| CreatePartitionsRequest {
@@ -250,6 +258,7 @@ impl Admin {
                 timeout_ms,
                 validate_only,
             };
+
             let response = self.of_controller("createPartitions", make).await?;
             let throttled = self.wait_if_throttled(&response, response.throttle_time_ms).await;
             open.retain(|topic| {
@@ -259,6 +268,7 @@ impl Admin {
                         .iter()
                         .any(|it| is_throttled(it.error_code) && it.name == topic.name)
             });
+
             for topic in response
                 .results
                 .into_iter()
@@ -268,6 +278,7 @@ impl Admin {
                 results.push((topic.name, result));
             }
         }
+
         Ok(results)
     }
 }

@@ -219,6 +219,7 @@ impl Admin {
             (None, _) => 0,
         };
         let version = link.ready().await?.pick(ApiKey::ListTransactions, lowest, i16::MAX)?;
+
         let request = ListTransactionsRequest {
             state_filters: filter.states.iter().map(|state| state.name().to_owned()).collect(),
             producer_id_filters: filter.producer_ids.clone(),
@@ -237,6 +238,7 @@ impl Admin {
                 return Err(api(code, message));
             }
         }
+
         let listed = response.transaction_states.into_iter();
         Ok(listed
             .map(|it| TransactionListing {
@@ -262,6 +264,7 @@ impl Admin {
         self.of_transaction("describeTransactions", id, async |link, coordinator_id, deadline| {
             let response = self.cluster.ask(&link, &request, deadline).await?;
             let found = response.transaction_states.into_iter().next().ok_or_else(no_answer)?;
+
             let code = ErrorCode::from_code(found.error_code);
             let failed = format!("DescribeTransactions request for transactionalId `{id}` failed");
             match code {
@@ -275,6 +278,7 @@ impl Admin {
                 code if code.is_retriable() => return Err(Error::api(code, None)),
                 code => return Err(api(code, format!("{failed} due to unexpected error"))),
             }
+
             let partitions = found.topics.iter().flat_map(|topic| {
                 topic.partitions.iter().map(|index| super::partition(&topic.topic, *index))
             });
@@ -313,6 +317,7 @@ impl Admin {
                 ..WritableTxnMarker::default()
             }],
         };
+
         let questions = vec![(transaction.partition.clone(), ())];
         let answers: PartitionResults<()> = self
             .cluster
@@ -328,6 +333,7 @@ impl Admin {
                     .collect())
             })
             .await;
+
         answers.into_iter().next().ok_or_else(no_answer)?.1
     }
 
@@ -346,8 +352,10 @@ impl Admin {
             producer_epoch: -1,
             ..InitProducerIdRequest::default()
         };
+
         self.of_transaction("fenceProducer", id, async |link, _, deadline| {
             let response = self.cluster.ask(&link, &request, deadline).await?;
+
             let code = ErrorCode::from_code(response.error_code);
             let failed = format!("InitProducerId request for transactionalId `{id}` failed due to");
             match code {

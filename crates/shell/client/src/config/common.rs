@@ -84,6 +84,7 @@ impl ClientConfig {
         let rebootstrap = loaded
             .text("metadata.recovery.strategy")
             .is_none_or(|strategy| strategy.eq_ignore_ascii_case("rebootstrap"));
+
         Ok(ClientConfig {
             bootstrap: Bootstrap::new(bootstrap, Security::read(loaded)?),
             controllers: loaded.list("bootstrap.servers").is_empty(),

@@ -126,6 +126,7 @@ impl Credentials {
         let unfit = |what: &str, fitting: &str| {
             invalid(format!("{what} needs {fitting}, not sasl.mechanism={name}"))
         };
+
         match (&self.proof, SaslMechanism::of(name)) {
             (
                 CredentialKind::Password { user, password },
@@ -211,6 +212,7 @@ mod tests {
                 "needs OAUTHBEARER",
             ),
         ];
+
         for (credentials, configured, expected) in cases {
             let error = credentials.for_sasl(configured).unwrap_err();
             assert!(error.message().contains(expected), "{error}");

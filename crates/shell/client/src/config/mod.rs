@@ -84,6 +84,7 @@ impl Loaded {
         let rows: BTreeMap<&str, &Definition> = rows::of(role).map(|row| (row.name, row)).collect();
         let protocol = given.get("security.protocol").map_or("PLAINTEXT", |text| text.trim());
         let mechanism = given.get("sasl.mechanism").map_or("", |text| text.trim());
+
         for row in rows.values() {
             let value = match given.get(row.name) {
                 Some(text) => row.parse(text)?,
@@ -96,6 +97,7 @@ impl Loaded {
                 }
                 None => row.default_value(),
             };
+
             if given.contains_key(row.name) && value != row.default_value() {
                 match row.support {
                     _ if !has_effect(row.name, protocol, mechanism) => unused.push(row.name),
@@ -111,6 +113,7 @@ impl Loaded {
             }
             loaded.values.insert(row.name, value);
         }
+
         for key in given.keys().filter(|key| !rows.contains_key(key.as_str())) {
             // Reject an unsupported `ssl.*` or `sasl.*` setting that would apply to this
             // connection, instead of silently ignoring it.
@@ -124,6 +127,7 @@ impl Loaded {
             }
             unused.push(key);
         }
+
         if !unused.is_empty() {
             unused.sort_unstable();
             loaded.warnings.push(format!(

@@ -48,6 +48,7 @@ pub fn resolve(
 ) -> Result<(BTreeMap<String, String>, Vec<String>), ConfigError> {
     let names = texts.get(KEY).map(String::as_str).unwrap_or_default();
     let providers = load(texts)?;
+
     let mut resolved = texts.clone();
     let mut unknown = Vec::new();
     for (key, text) in &mut resolved {
@@ -76,6 +77,7 @@ pub fn resolve(
             }
         }
     }
+
     Ok((resolved, unknown))
 }
 
@@ -106,6 +108,7 @@ fn load(texts: &BTreeMap<String, String>) -> Result<BTreeMap<&str, Provider>, Co
     for name in names.split(',').map(str::trim).filter(|name| !name.is_empty()) {
         let set = |key: &str| texts.get(&format!("{KEY}.{name}.{key}")).map(String::as_str);
         let Some(class) = set("class") else { continue };
+
         let allowed = || AllowedPaths::read(set("param.allowed.paths").unwrap_or_default());
         let provider = match class.trim().strip_prefix(PACKAGE) {
             Some("FileConfigProvider") => Provider::File(allowed()?),
@@ -131,6 +134,7 @@ fn load(texts: &BTreeMap<String, String>) -> Result<BTreeMap<&str, Provider>, Co
         };
         providers.insert(name, provider);
     }
+
     Ok(providers)
 }
 
@@ -179,6 +183,7 @@ fn replaced(
     {
         whole.push_str(before);
         rest = behind;
+
         let parts: Vec<&str> = variable.splitn(3, ':').collect();
         let found = match parts[..] {
             [name, asked] => providers.get(name).map(|it| it.value("", asked)),
@@ -186,6 +191,7 @@ fn replaced(
             _ => None,
         };
         let found = found.transpose().map_err(|why| ConfigError(format!("{key}: {why}")))?;
+
         match &found {
             Some(Some(value)) => whole.push_str(value),
             _ => whole.extend(["${", variable, "}"]),
@@ -194,6 +200,7 @@ fn replaced(
             stayed.push((variable.to_owned(), found.is_some()));
         }
     }
+
     whole.push_str(rest);
     Ok(whole)
 }
@@ -235,6 +242,7 @@ impl Provider {
                 if file.file_name() != Some(key.as_ref()) {
                     return Ok(None);
                 }
+
                 let unreadable =
                     |cause| LookupError::File { file: file.clone(), key: key.to_owned(), cause };
                 match read_file(&file, MAX_FILE_BYTES) {
@@ -388,6 +396,7 @@ mod tests {
         fs::create_dir_all(root.join("mounted/below")).expect("a folder");
         fs::write(root.join("secrets"), "store=s3cret\nother=${env:PATH}\n").expect("a file");
         fs::write(root.join("mounted/password"), "mounted secret").expect("a file");
+
         let said = |value: &str| {
             let (texts, unknown) = resolved(&root, &[("a", value)]).map_err(|failure| failure.0)?;
             Ok::<_, String>((
@@ -411,6 +420,7 @@ mod tests {
         ] {
             assert_eq!(said(value), Ok((expected.to_owned(), unknown)), "{value}");
         }
+
         for (value, why) in [
             ("${file:ROOT/nowhere:x}", "a: Could not read properties from file"),
             (
@@ -420,6 +430,7 @@ mod tests {
         ] {
             assert!(said(value).is_err_and(|said| said.starts_with(why)), "{value}");
         }
+
         for (key, value, why) in [
             ("config.providers.file.class", "org.example.Vault", "cannot be loaded in this build"),
             ("config.providers.dir.param.allowed.paths", "mounted", "Path mounted is not absolute"),

@@ -45,12 +45,14 @@ impl Consumer {
         if let Some(error) = state.next_error() {
             return Err(error);
         }
+
         let assigned = state.partitions.get_mut(partition).ok_or_else(|| {
             Error::new(
                 ErrorKind::IllegalState,
                 format!("No current assignment for partition {partition}"),
             )
         })?;
+
         let mut records = Vec::new();
         let buffered = assigned.fetched.len();
         let outcome = match assigned.is_readable() {
@@ -62,6 +64,7 @@ impl Consumer {
         if assigned.fetched.len() < buffered {
             core.wake.notify_one();
         }
+
         let mut batch = PartitionBatch {
             records: Batch::default(),
             position: assigned
@@ -76,6 +79,7 @@ impl Consumer {
         if records.is_empty() {
             return outcome.map(|()| batch);
         }
+
         core.counters.borrow_mut().records += records.len() as u64;
         let topic = assigned.topic.clone();
         let partition = assigned.partition;

@@ -207,10 +207,12 @@ impl Core {
         if offsets.is_empty() {
             return Ok(());
         }
+
         let mut request = commit_request(group, offsets);
         let deadline = deadline.min(self.cluster.after_ms(self.config.client.api_timeout_ms));
         let target = Target::Group(group.to_owned());
         let mut sent = -1;
+
         self.cluster
             .attempts("commit", deadline, async || {
                 let link = self.cluster.route(&target, deadline).await?;
@@ -218,6 +220,7 @@ impl Core {
                 if number.is_some_and(|number| self.commits.get() != number) {
                     return Ok(());
                 }
+
                 // Read the member identity on each attempt, because the member epoch may have
                 // changed.
                 let identity = self.identity();
@@ -229,6 +232,7 @@ impl Core {
                 sent = epoch;
                 request.generation_id_or_member_epoch = epoch;
                 (request.member_id, request.group_instance_id) = (member_id, instance_id);
+
                 let answer = self.cluster.exchange(&link, version, &request, deadline).await;
                 let answer = answer.and_then(|response| {
                     let mut partitions = response.topics.iter().flat_map(|topic| &topic.partitions);
@@ -278,12 +282,14 @@ impl Core {
                 _ => error,
             };
         }
+
         if let (Some(code), Some(group)) = (error.code(), &self.member) {
             if let Member::Classic(it) = &mut *group.borrow_mut() {
                 it.commit_refused(generation, code);
             }
             group.wake();
         }
+
         match error.code() {
             Some(code @ (ErrorCode::UnknownMemberId | ErrorCode::IllegalGeneration))
                 if error.reason() != Some(&ErrorReason::NotAMember) =>

@@ -98,11 +98,13 @@ impl ConsumerConfig {
         let given = settings.properties();
         let mut client = ClientConfig::from_loaded(&loaded)?;
         client.retries = u32::MAX;
+
         let group = loaded.text("group.id").map(str::to_owned);
         if group.as_deref() == Some("") {
             let message = "The configured group.id should not be an empty string or whitespace.";
             return Err(Error::new(ErrorKind::Config, message));
         }
+
         let int = |key: &str| i32::try_from(loaded.integer(key)).unwrap_or(i32::MAX);
         let config = ConsumerConfig {
             reset: reset(loaded.text("auto.offset.reset").unwrap_or("latest"))?,
@@ -130,6 +132,7 @@ impl ConsumerConfig {
             client,
             group,
         };
+
         if config.protocol == GroupProtocol::Classic
             && config.heartbeat_ms >= config.session_timeout_ms
         {

@@ -160,9 +160,11 @@ impl Core {
                 positions.push((key.clone(), position));
             }
         }
+
         if positions.is_empty() {
             return false;
         }
+
         for ((key, result), version) in
             self.check_positions(positions).await.into_iter().zip(versions)
         {
@@ -189,6 +191,7 @@ impl Core {
                 Err(error) => state.tell(error),
             }
         }
+
         true
     }
 
@@ -236,6 +239,7 @@ impl Core {
                 return positions.into_iter().map(|(key, _)| (key, Err(error.clone()))).collect();
             }
         };
+
         let mut topic_ids = BTreeMap::new();
         let mut epochs = Vec::new();
         let mut replaced = BTreeSet::new();
@@ -253,6 +257,7 @@ impl Core {
                 }
             }
         }
+
         let list = async |spec| {
             let wanted = topic_ids.keys().map(|key| ((*key).clone(), spec)).collect();
             BTreeMap::from_iter(
@@ -263,6 +268,7 @@ impl Core {
         let ends = list(OffsetSpec::Latest).await;
         let epoch_ends = self.epoch_end_offsets(epochs).await;
         let origins = self.origins(replaced).await;
+
         let check = |key: &TopicPartition, position: LogPosition| {
             let (Some(&topic_id), Some(start), Some(end)) =
                 (topic_ids.get(key), starts.get(key), ends.get(key))
@@ -278,6 +284,7 @@ impl Core {
             };
             let start_offset = start.clone()?.offset;
             let end_offset = end.clone()?.offset;
+
             let origins =
                 origins.get(&key.topic).filter(|_| is_other_topic(position.topic_id, topic_id));
             let origins = origins.map(|it| it.as_ref().map_err(Error::clone)).transpose()?;
@@ -286,6 +293,7 @@ impl Core {
             Ok(LogBounds { topic_id, start_offset, end_offset, epoch_end, origin_end }
                 .check(key, position))
         };
+
         positions.iter().map(|(key, position)| (key.clone(), check(key, *position))).collect()
     }
 }

@@ -77,6 +77,7 @@ fn look(core: &Rc<Core>, busy: &Shared) {
             }
         });
     }
+
     let now = core.cluster.now();
     let mut by_node: BTreeMap<i32, BTreeMap<(String, i32), Wanted>> = BTreeMap::new();
     let (mut homeless, mut supplied) = (BTreeSet::new(), BTreeSet::new());
@@ -86,6 +87,7 @@ fn look(core: &Rc<Core>, busy: &Shared) {
         if offset.is_none() && !it.is_supplied() {
             continue;
         }
+
         let metadata = core.cluster.inner.metadata.borrow();
         let topic = metadata.topic(&key.topic);
         let found = topic.and_then(|topic| topic.partition(key.partition.0));
@@ -98,6 +100,7 @@ fn look(core: &Rc<Core>, busy: &Shared) {
             homeless.insert(key.topic.clone());
             continue;
         };
+
         let node = preferred.map_or(leader, |(node, _)| node);
         if offset.is_none() {
             supplied.insert(node);
@@ -108,6 +111,7 @@ fn look(core: &Rc<Core>, busy: &Shared) {
             by_node.entry(node).or_default().insert((key.topic.clone(), key.partition.0), wanted);
         }
     }
+
     let old = core.cluster.inner.metadata.borrow().updated_at_ms.is_some_and(|at| {
         now.as_millis() >= at.saturating_add(core.config.client.metadata_max_age_ms)
     });
@@ -117,6 +121,7 @@ fn look(core: &Rc<Core>, busy: &Shared) {
     if !homeless.is_empty() {
         refresh(core, busy, homeless, old);
     }
+
     // Do not fetch from a broker while one of its partitions has a full buffer. A fetch that omits
     // that partition could long-poll on an idle partition, and the full buffer would run empty long
     // before the response arrives.
@@ -169,6 +174,7 @@ fn start(core: &Rc<Core>, busy: &Shared, node: i32, wanted: BTreeMap<(String, i3
             questions.insert(key, (wanted.offset, it.version));
         }
     }
+
     let core = core.clone();
     let busy = busy.clone();
     let runtime = core.cluster.runtime().clone();
@@ -181,6 +187,7 @@ fn start(core: &Rc<Core>, busy: &Shared, node: i32, wanted: BTreeMap<(String, i3
                 it.in_flight = false;
             }
         }
+
         core.counters.borrow_mut().fetches += 1;
         match outcome {
             Ok((answer, response)) => {
@@ -194,6 +201,7 @@ fn start(core: &Rc<Core>, busy: &Shared, node: i32, wanted: BTreeMap<(String, i3
                 core.cluster.runtime().sleep(positions::PAUSE).await;
             }
         }
+
         busy.borrow_mut().fetching.remove(&node);
         core.wake.notify_one();
         core.arrived.notify_waiters();
@@ -252,6 +260,7 @@ fn request(core: &Core, version: i16, asked: Asked) -> FetchRequest {
             ..FetchPartition::default()
         });
     }
+
     let mut forgotten: BTreeMap<(String, Uuid), ForgottenTopic> = BTreeMap::new();
     for ((topic, partition), id) in asked.forgotten {
         let entry = forgotten.entry((topic, id)).or_insert_with_key(|(topic, id)| ForgottenTopic {
@@ -261,6 +270,7 @@ fn request(core: &Core, version: i16, asked: Asked) -> FetchRequest {
         });
         entry.partitions.push(partition);
     }
+
     let with_session = version >= 7;
     FetchRequest {
         max_wait_ms: core
@@ -300,6 +310,7 @@ fn take_response(
         session.answered(code, response.session_id);
         names
     };
+
     if code.is_error() {
         tracing::debug!(%node, %code, "fetch refused");
         if code == ErrorCode::FetchSessionTopicIdError {
@@ -311,6 +322,7 @@ fn take_response(
         }
         return;
     }
+
     for endpoint in response.node_endpoints {
         if let Ok(port) = u16::try_from(endpoint.port) {
             let broker =
@@ -318,6 +330,7 @@ fn take_response(
             core.cluster.inner.metadata.borrow_mut().add_broker(broker);
         }
     }
+
     let source = Arc::new(answer.frame);
     for topic in response.responses {
         let name = if topic.topic.is_empty() {
@@ -353,18 +366,21 @@ fn take_partition(
     let mut state = core.state.borrow_mut();
     let is_polled_by_partition = state.is_polled_by_partition;
     let Some(it) = state.partitions.get_mut(key).filter(|it| it.version == version) else { return };
+
     let code = ErrorCode::from_code(data.error_code);
     if code.is_error() {
         drop(state);
         refused(core, key, code, &data, offset);
         return;
     }
+
     it.high_watermark = Some(data.high_watermark);
     it.last_stable_offset = Some(data.last_stable_offset);
     if data.preferred_read_replica >= 0 {
         let until = core.cluster.after_ms(core.config.client.metadata_max_age_ms);
         it.preferred = Some((data.preferred_read_replica, until));
     }
+
     let Some(range) = data.records.range().filter(|range| !range.is_empty()) else { return };
     core.counters.borrow_mut().fetched_bytes += range.len() as u64;
     let range: Range<usize> = range.start + body..range.end + body;
@@ -372,6 +388,7 @@ fn take_partition(
         let aborted = data.aborted_transactions.unwrap_or_default();
         aborted.into_iter().map(|it| (it.producer_id, it.first_offset)).collect()
     });
+
     // Copy the partition's records if partitions are polled separately. Otherwise each slow
     // partition would keep whole Fetch responses in memory.
     let (source, range) = match is_polled_by_partition {
@@ -389,6 +406,7 @@ fn refused(core: &Core, key: &TopicPartition, code: ErrorCode, data: &PartitionD
         .after_ms(core.config.client.retry_backoff.after(1, core.cluster.runtime().random_u64()));
     let mut state = core.state.borrow_mut();
     let Some(it) = state.partitions.get_mut(key) else { return };
+
     match code {
         ErrorCode::OffsetOutOfRange => match it.preferred.take() {
             // The preferred read replica may only be lagging, so fetch from the leader again
@@ -411,6 +429,7 @@ fn refused(core: &Core, key: &TopicPartition, code: ErrorCode, data: &PartitionD
         _ if code.is_retriable() || code == ErrorCode::UnknownServerError => {
             it.preferred = None;
             it.rest_until = rest;
+
             let hint = &data.current_leader;
             let mut metadata = core.cluster.inner.metadata.borrow_mut();
             let known = metadata.leader_hint(

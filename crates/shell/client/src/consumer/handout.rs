@@ -43,16 +43,19 @@ impl Core {
         if let Some(error) = state.next_error() {
             return Err(error);
         }
+
         let state = &mut *state;
         let count = state.partitions.len().max(1);
         let first = state.turn % count;
         state.turn = state.turn.wrapping_add(1);
+
         let mut scratch = self.scratch.borrow_mut();
         let mut batch = Batch::default();
         let mut room = self.config.max_poll_records;
         let mut trouble = None;
         let order = (0..count).map(|index| (index + first) % count);
         let mut partitions: Vec<_> = state.partitions.values_mut().collect();
+
         for index in order {
             let Some(it) = partitions.get_mut(index).filter(|it| it.is_readable()) else {
                 continue;
@@ -70,6 +73,7 @@ impl Core {
                 });
             }
         }
+
         self.counters.borrow_mut().records += batch.len() as u64;
         self.gave.set(!batch.is_empty());
         self.wake.notify_one();
@@ -100,6 +104,7 @@ impl Core {
         if let Some(error) = state.next_error() {
             return Err(error);
         }
+
         let mut scratch = self.scratch.borrow_mut();
         let count = state.partitions.len();
         for _ in 0..count {
@@ -117,6 +122,7 @@ impl Core {
                     self.gave.set(true);
                     self.wake.notify_one();
                 }
+
                 let old = it.position.map_or(-1, |position| position.epoch);
                 it.position = Some(Position { offset: position, epoch: epoch.unwrap_or(old) });
                 match taken {
@@ -137,8 +143,10 @@ impl Core {
                     }
                 }
             }
+
             state.turn = state.turn.wrapping_add(1);
         }
+
         Ok(None)
     }
 }

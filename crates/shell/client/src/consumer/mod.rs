@@ -260,11 +260,13 @@ impl Consumer {
             // wait.
             yield_now().await;
         }
+
         loop {
             let arrived = self.core.arrived.notified();
             if self.core.closing.get() {
                 return Err(Error::closed());
             }
+
             self.core.commit_when_due();
             if let Some(event) = self.core.run_rebalance_steps(reports_events) {
                 return Ok(event);
@@ -273,6 +275,7 @@ impl Consumer {
             if !batch.is_empty() || is_done() {
                 return Ok(ConsumerEvent::Records(batch));
             }
+
             let until = deadline.min(self.core.commit_due());
             let arrived = self.core.cluster.runtime().timeout_at(until, arrived).await;
             if arrived.is_err() && self.core.cluster.now() >= deadline {
@@ -299,6 +302,7 @@ impl Consumer {
     #[boxed]
     pub async fn position(&self, partition: &TopicPartition) -> Result<i64> {
         let deadline = self.core.cluster.after_ms(self.core.config.client.api_timeout_ms);
+
         loop {
             let arrived = self.core.arrived.notified();
             {
@@ -310,6 +314,7 @@ impl Consumer {
                     )
                 };
                 let it = state.partitions.get_mut(partition).ok_or_else(unassigned)?;
+
                 if it.hold == DeferredWork::Everything {
                     it.hold = DeferredWork::Fetches;
                     self.core.wake.notify_one();
@@ -323,6 +328,7 @@ impl Consumer {
                     return Err(error);
                 }
             }
+
             self.core.cluster.runtime().timeout_at(deadline, arrived).await.map_err(|_| {
                 let ms = self.core.config.client.api_timeout_ms;
                 Error::timeout(format!(

@@ -30,6 +30,7 @@ pub(super) async fn resolve(core: &Rc<Core>) -> bool {
     let mut committed = Versioned::new();
     let mut resets = Vec::new();
     let mut checks = Vec::new();
+
     {
         let state = core.state.borrow();
         let metadata = core.cluster.inner.metadata.borrow();
@@ -58,6 +59,7 @@ pub(super) async fn resolve(core: &Rc<Core>) -> bool {
             }
         }
     }
+
     let any = !(committed.is_empty() && resets.is_empty() && checks.is_empty());
     if !committed.is_empty() {
         begin(core, committed).await;
@@ -68,6 +70,7 @@ pub(super) async fn resolve(core: &Rc<Core>) -> bool {
     if !checks.is_empty() {
         validate(core, checks).await;
     }
+
     core.check_suspects().await || any
 }
 
@@ -112,6 +115,7 @@ async fn begin(core: &Rc<Core>, mut keys: Versioned) {
             }
         }
     }
+
     for (key, version) in keys {
         let position = found.get(&key).copied();
         let mut state = core.state.borrow_mut();
@@ -122,6 +126,7 @@ async fn begin(core: &Rc<Core>, mut keys: Versioned) {
         if it.position.is_some() {
             continue;
         }
+
         it.position =
             position.map(|found| Position { offset: found.offset, epoch: found.leader_epoch });
         if let Some(position) = position.filter(|_| reports) {
@@ -146,6 +151,7 @@ pub(super) fn apply_policy(core: &Core, key: &TopicPartition, position: Option<i
         }
         ResetPolicy::None => None,
     };
+
     let mut state = core.state.borrow_mut();
     let reports = state.reports_discontinuities;
     let Some(it) = state.partitions.get_mut(key) else { return };
@@ -182,12 +188,14 @@ async fn reset(core: &Rc<Core>, resets: Vec<(TopicPartition, u64, OffsetSpec)>) 
     let questions = resets.iter().map(|(key, _, spec)| (key.clone(), *spec)).collect();
     let answers = core.cluster.list_offsets(questions, core.config.isolation, deadline).await;
     let mut answers: BTreeMap<TopicPartition, _> = answers.into_iter().collect();
+
     for (key, version, spec) in resets {
         let answer = answers.remove(&key);
         let mut state = core.state.borrow_mut();
         let Some(it) = state.partitions.get_mut(&key).filter(|it| it.version == version) else {
             continue;
         };
+
         match answer {
             Some(Ok(found)) if found.offset >= 0 => {
                 it.seek(Some(Position { offset: found.offset, epoch: found.leader_epoch }), None);
@@ -218,6 +226,7 @@ async fn validate(core: &Rc<Core>, checks: Vec<(TopicPartition, u64, Position, i
         .collect();
     let mut answers = core.epoch_end_offsets(questions).await;
     let reports = core.state.borrow().reports_discontinuities;
+
     for (key, version, position, epoch) in checks {
         let answer = answers.remove(&key);
         let mut state = core.state.borrow_mut();
@@ -227,6 +236,7 @@ async fn validate(core: &Rc<Core>, checks: Vec<(TopicPartition, u64, Position, i
         if it.position != Some(position) {
             continue;
         }
+
         it.checked_epoch = epoch;
         match answer {
             Some(Ok((_, end))) if reports && end < position.offset => it.suspect(),
@@ -302,6 +312,7 @@ impl Core {
                 let topics = by_topic(batch).into_iter().map(topic).collect();
                 let request = OffsetForLeaderEpochRequest { replica_id: -1, topics };
                 let response = self.cluster.ask(link, &request, deadline).await?;
+
                 let mut ends = Vec::new();
                 for topic in response.topics {
                     for it in topic.partitions {
@@ -315,6 +326,7 @@ impl Core {
                 Ok(ends)
             })
             .await;
+
         ends.into_iter().collect()
     }
 
@@ -326,6 +338,7 @@ impl Core {
         let group = self.group()?;
         let deadline = self.cluster.after_ms(self.config.client.api_timeout_ms);
         let target = Target::Group(group.to_owned());
+
         self.cluster
             .attempts("committed", deadline, async || {
                 let link = self.cluster.route(&target, deadline).await?;
@@ -342,6 +355,7 @@ impl Core {
                         .find(|it| unstable(it));
                     waits.map_or(Ok(()), |error| Err(error.clone())).map(|()| answers)
                 });
+
                 if answer.as_ref().is_err_and(|error| {
                     error.retriable() && error.code() != Some(ErrorCode::UnstableOffsetCommit)
                 }) {

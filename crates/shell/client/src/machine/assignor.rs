@@ -93,6 +93,7 @@ impl Assignor {
             Assignor::Sticky => Some(sticky_data(owned, generation)),
             Assignor::CooperativeSticky => Some(generation.to_be_bytes().to_vec()),
         };
+
         // Report owned partitions only for the cooperative assignor; eager members revoke all
         // partitions before they join.
         let kept = if self == Assignor::CooperativeSticky { owned } else { &[] };
@@ -107,6 +108,7 @@ impl Assignor {
             generation_id: generation,
             rack_id: rack.map(str::to_owned),
         };
+
         let mut writer = Writer::new();
         writer.i16(VERSION);
         // Ignore the result. Encoding the subscription cannot fail: topic names are short, and this
@@ -320,6 +322,7 @@ fn sticky(members: &[&Member], topics: &BTreeMap<String, i32>, result: &mut Shar
             shares[owner].insert(key.clone());
         }
     }
+
     let readers = |topic: &str| -> Vec<usize> {
         (0..members.len())
             .filter(|index| members[*index].topics.iter().any(|it| it == topic))
@@ -327,6 +330,7 @@ fn sticky(members: &[&Member], topics: &BTreeMap<String, i32>, result: &mut Shar
     };
     let by_name: BTreeMap<&String, Vec<usize>> =
         topics.keys().map(|topic| (topic, readers(topic))).collect();
+
     let kept = shares.clone();
     let mut free: Vec<TopicPartition> = free.into_iter().collect();
     // Assign the partitions with the fewest subscribers first, preferring members with few
@@ -343,12 +347,14 @@ fn sticky(members: &[&Member], topics: &BTreeMap<String, i32>, result: &mut Shar
             shares[*least].insert(key);
         }
     }
+
     while let Some(moves) = improvement(&shares, &kept, &by_name, &reach) {
         for (key, from, to) in moves {
             shares[from].remove(&key);
             shares[to].insert(key);
         }
     }
+
     for (member, share) in members.iter().zip(shares) {
         result.insert(member.id.clone(), share.into_iter().collect());
     }
@@ -383,6 +389,7 @@ fn shortest_move_chain(
     let mut reached: BTreeMap<usize, (usize, TopicPartition)> = BTreeMap::new();
     let mut topics: BTreeSet<&str> = BTreeSet::new();
     let mut level = vec![from];
+
     while !level.is_empty() {
         let mut next = Vec::new();
         for giver in level {
@@ -402,6 +409,7 @@ fn shortest_move_chain(
                 }
             }
         }
+
         let light = next.iter().filter(|index| shares[**index].len() + 1 < shares[from].len());
         if let Some(mut to) =
             light.min_by_key(|index| (shares[**index].len(), reach[**index])).copied()
@@ -416,6 +424,7 @@ fn shortest_move_chain(
         }
         level = next;
     }
+
     None
 }
 
@@ -517,6 +526,7 @@ mod tests {
                     }
                 })
                 .collect();
+
             let total: i32 = topics.values().sum();
             for assignor in [Assignor::Range, Assignor::RoundRobin, Assignor::Sticky] {
                 let shares = assignor.assign(&members, &topics);
@@ -527,6 +537,7 @@ mod tests {
                     (total as usize, total as usize),
                     "{seed}"
                 );
+
                 let most = sizes.iter().max().unwrap();
                 let least = sizes.iter().min().unwrap();
                 assert!(

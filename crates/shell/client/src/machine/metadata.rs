@@ -152,6 +152,7 @@ impl Metadata {
             // that is being created or that the client may not describe.
             _ => return,
         }
+
         let old = self
             .topics
             .get(&name)
@@ -176,9 +177,11 @@ impl Metadata {
                     offline: partition.offline_replicas.clone(),
                 }
             };
+
         let mut partitions: Vec<Partition> = topic.partitions.iter().map(partition).collect();
         partitions.sort_by_key(|partition| partition.index);
         partitions.dedup_by_key(|partition| partition.index);
+
         let topic = Topic {
             name: name.clone(),
             id: topic.topic_id,

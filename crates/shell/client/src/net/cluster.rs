@@ -261,6 +261,7 @@ impl Cluster {
                     }
                 }
             }
+
             if self.now() >= deadline || soonest >= deadline {
                 self.runtime().sleep_until(deadline).await;
                 return Err(no_node(last.as_ref()));
@@ -324,6 +325,7 @@ impl Cluster {
         if self.config().controllers {
             return self.refresh_controllers(&link, deadline).await;
         }
+
         let versions = link.ready().await?;
         let named =
             |name: &String| MetadataRequestTopic { name: Some(name.clone()), ..Default::default() };
@@ -345,8 +347,10 @@ impl Cluster {
             allow_auto_topic_creation: create || version < 4,
             ..MetadataRequest::default()
         };
+
         let response = self.exchange(&link, version, &request, deadline).await?;
         check(response.error_code)?;
+
         let all = *topics == Topics::All;
         self.inner.metadata.borrow_mut().apply(&response, all, self.now().as_millis());
         Ok(response)

@@ -140,6 +140,7 @@ impl Cluster {
 
     async fn find_coordinator(&self, kind: i8, key: &str, deadline: Tick) -> Result<i32> {
         let link = self.any(deadline).await?;
+
         let make = |versions: &std::rc::Rc<headwater_link::Versions>| {
             // Any newer FindCoordinator version works: version 6 only adds the share coordinator
             // key type, which this client does not use.
@@ -156,6 +157,7 @@ impl Cluster {
             }
             Ok((version, request))
         };
+
         let response = self.ask_with(&link, make, deadline).await?;
         let found = match response.coordinators.into_iter().find(|found| found.key == key) {
             Some(found) => found,
@@ -169,6 +171,7 @@ impl Cluster {
             },
         };
         check_with(found.error_code, found.error_message.as_deref())?;
+
         let port = u16::try_from(found.port)
             .map_err(|_| Error::api(ErrorCode::CoordinatorNotAvailable, None))?;
         let broker = Broker { id: found.node_id, host: found.host, port, rack: None };

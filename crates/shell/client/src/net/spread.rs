@@ -53,12 +53,14 @@ impl Cluster {
         let mut done: BTreeMap<TopicPartition, Result<T>> = BTreeMap::new();
         let mut last: BTreeMap<TopicPartition, Error> = BTreeMap::new();
         let mut rounds = 0_u32;
+
         while !open.is_empty() {
             let keys: Vec<TopicPartition> = open.keys().cloned().collect();
             let by_node = match routing {
                 Routing::Broker(node) => BTreeMap::from([(node, keys)]),
                 _ => self.leaders(&keys, routing, deadline, &mut done, &mut last).await,
             };
+
             // Send concurrently, so that a slow broker does not delay the requests to the others.
             let open_now = &open;
             let asked = together(by_node.into_iter().map(async |(node, keys)| {
@@ -75,6 +77,7 @@ impl Cluster {
                 (keys, outcome)
             }))
             .await;
+
             for (keys, outcome) in asked {
                 match outcome {
                     Ok(answers) => answers.into_iter().for_each(|(key, answer)| match answer {
@@ -96,6 +99,7 @@ impl Cluster {
                 }
             }
             open.retain(|key, _| !done.contains_key(key));
+
             rounds += 1;
             let wait = self.config().retry_backoff.after(rounds, self.runtime().random_u64());
             let next = self.after_ms(wait);
@@ -104,6 +108,7 @@ impl Cluster {
             }
             self.runtime().sleep_until(next).await;
         }
+
         for key in open.into_keys() {
             let text = format!("Call {name} timed out after {rounds} attempt(s):");
             let error = match last.remove(&key) {
@@ -147,6 +152,7 @@ impl Cluster {
         let mut topics: Vec<String> =
             keys.iter().filter(unknown).map(|key| key.topic.clone()).collect();
         topics.dedup();
+
         let mut refusals: BTreeMap<String, ErrorCode> = BTreeMap::new();
         let mut unanswered = None;
         if !topics.is_empty() {
@@ -162,6 +168,7 @@ impl Cluster {
                 Err(error) => unanswered = Some(error),
             }
         }
+
         let mut by_node: BTreeMap<i32, Vec<TopicPartition>> = BTreeMap::new();
         for key in keys {
             match self.known_leader(&key.topic, key.partition.0) {
@@ -180,6 +187,7 @@ impl Cluster {
                 }
             }
         }
+
         by_node
     }
 }

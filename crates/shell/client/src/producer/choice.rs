@@ -70,17 +70,20 @@ impl PartitionChooser {
         {
             return PartitionChoice { partition: partition_for_key(key, count), sticky: false };
         }
+
         if !self.topics.contains_key(&topic.name) {
             self.topics.insert(topic.name.clone(), TopicState::default());
         }
         let Some(memory) = self.topics.get_mut(&topic.name) else {
             return PartitionChoice { partition: 0, sticky: false };
         };
+
         if self.partitioner == Partitioner::RoundRobin {
             let turn = memory.turn & i32::MAX.unsigned_abs();
             memory.turn = memory.turn.wrapping_add(1);
             return PartitionChoice { partition: pick(topic, u64::from(turn)), sticky: false };
         }
+
         let full =
             |(partition, bytes): (i32, usize)| bytes >= self.batch_size && !is_open(partition);
         let partition = match memory.sticky {

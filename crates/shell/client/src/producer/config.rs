@@ -67,6 +67,7 @@ impl ProducerConfig {
         let mut loaded = settings.load(Role::Producer)?;
         let given = settings.properties();
         let client = ClientConfig::from_loaded(&loaded)?;
+
         let acks = match loaded.text("acks") {
             Some("0") => 0,
             Some("1") => 1,
@@ -78,6 +79,7 @@ impl ProducerConfig {
             Some(other) => return refuse(format!("Class {other} could not be found.")),
         };
         let idempotent = idempotence(&mut loaded, given, acks, strict)?;
+
         let config = ProducerConfig {
             acks,
             limits: Limits {
@@ -148,6 +150,7 @@ fn idempotence(loaded: &mut Loaded, given: &Properties, acks: i16, strict: bool)
     if !loaded.boolean("enable.idempotence") {
         return Ok(false);
     }
+
     let asked_for = given.contains_key("enable.idempotence");
     let mut idempotent = true;
     let obstacles = [
@@ -170,6 +173,7 @@ fn idempotence(loaded: &mut Loaded, given: &Properties, acks: i16, strict: bool)
         tracing::info!("{notice}");
         idempotent = false;
     }
+
     let in_flight = loaded.integer("max.in.flight.requests.per.connection");
     if in_flight > MAX_IDEMPOTENT_IN_FLIGHT {
         let message = format!(
@@ -184,6 +188,7 @@ fn idempotence(loaded: &mut Loaded, given: &Properties, acks: i16, strict: bool)
         }
         idempotent = false;
     }
+
     Ok(idempotent)
 }
 

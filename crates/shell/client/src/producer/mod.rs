@@ -223,6 +223,7 @@ impl Producer {
             counters: RefCell::default(),
             config,
         });
+
         runtime.spawn_detached("producer-sender", sender::run(core.clone()));
         Producer { _guard: Rc::new(Guard(core.clone())), core }
     }
@@ -347,10 +348,12 @@ impl Producer {
         if core.full.take() {
             yield_now().await;
         }
+
         core.check_open()?;
         let RecordRef { key, value, headers, .. } = record;
         let size = size_of(key, value, headers);
         core.check_size(size)?;
+
         let known = record.partition.unwrap_or(0);
         let mut deadline = None;
         if !core.knows(record.topic, known) {
@@ -360,6 +363,7 @@ impl Producer {
         }
         let memory = core.reserve(size as u64, deadline).await?;
         core.check_open()?;
+
         let chosen = match record.partition {
             Some(partition) => PartitionChoice { partition, sticky: false },
             None => core.choose(record.topic, key)?,
@@ -370,6 +374,7 @@ impl Producer {
         let place = (record.topic, chosen.partition);
         let appended =
             core.machine.borrow_mut().append(now_ms, place, timestamp, key, value, headers, ticket);
+
         if chosen.sticky
             && core.choice.borrow_mut().placed(record.topic, appended.bytes, appended.open)
         {
@@ -448,6 +453,7 @@ impl Core {
                 .topic(topic)
                 .is_some_and(|it| !it.partitions.is_empty()),
         };
+
         let attempt = async || {
             let topics = Topics::Named(vec![name.clone()]);
             let response = self.cluster.refresh(&topics, true, deadline).await?;
@@ -461,6 +467,7 @@ impl Core {
             }
             if known() { Ok(()) } else { Err(Error::api(ErrorCode::UnknownTopicOrPartition, None)) }
         };
+
         if known() {
             return Ok(());
         }
@@ -521,12 +528,14 @@ impl Core {
         if let (Verdict::Failed { error, .. }, Some(transaction)) = (&verdict, &self.transaction) {
             transaction.fail(error);
         }
+
         match verdict {
             Verdict::Written { .. } => self.counters.borrow_mut().records += tickets.len() as u64,
             Verdict::Failed { .. } => {
                 self.counters.borrow_mut().failed_records += tickets.len() as u64
             }
         }
+
         for (index, ticket) in tickets.into_iter().enumerate() {
             let PendingRecord { completion, timestamp, _memory } = ticket;
             drop(_memory);
@@ -551,6 +560,7 @@ impl Core {
                 Completion::Bulk(bulk) => bulk.settle(written),
             }
         }
+
         self.settled.notify_waiters();
     }
 }

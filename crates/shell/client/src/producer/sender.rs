@@ -67,6 +67,7 @@ pub(super) async fn run(core: Rc<Core>) {
             core.explain(&mut settled);
             core.tell(settled);
         }
+
         if core.machine.borrow().incomplete() > 0
             && core.may_send.borrow().as_ref().is_some_and(|may| !may())
         {
@@ -75,12 +76,14 @@ pub(super) async fn run(core: Rc<Core>) {
         if core.closing.get() {
             break;
         }
+
         if core.machine.borrow().wants_identity() && !busy.borrow().identifying {
             busy.borrow_mut().identifying = true;
             let task = identify(core.clone(), busy.clone());
             core.cluster.runtime().spawn_detached("producer-identity", task);
         }
         send_ready(&core, &busy, now_ms);
+
         let stale = refresh_if_old(&core, &busy, now_ms);
         let due = core.machine.borrow().next_due_after_ms(now_ms).into_iter().chain(stale).min();
         let at = due.map_or(Tick::NEVER, |ms| {
@@ -89,6 +92,7 @@ pub(super) async fn run(core: Rc<Core>) {
         });
         select2(woken, core.cluster.runtime().sleep_until(at)).await;
     }
+
     let rest = core.machine.borrow_mut().fail_all(&Error::closed());
     rest.into_iter().for_each(|settled| core.tell(settled));
     core.cluster.close();
@@ -102,6 +106,7 @@ fn send_ready(core: &Rc<Core>, busy: &Shared, now_ms: u64) {
         let ready = core.machine.borrow_mut().ready(now_ms, hurry);
         let ready = core.added(ready);
         note_loads(core, busy);
+
         let mut by_node: BTreeMap<i32, Vec<Ready>> = BTreeMap::new();
         let mut homeless = BTreeSet::new();
         for it in ready {
@@ -115,11 +120,13 @@ fn send_ready(core: &Rc<Core>, busy: &Shared, now_ms: u64) {
         if !homeless.is_empty() {
             refresh(core, busy, homeless, false);
         }
+
         let mut sent_any = false;
         for (node, partitions) in by_node {
             let link = connected(core, busy, node);
             let under_way = busy.borrow().requests.get(&node).copied().unwrap_or(0);
             let link = link.filter(|_| under_way < core.config.limits.max_in_flight);
+
             let mut seen = busy.borrow_mut();
             let begin = Latency { ready_ms: now_ms, drained_ms: now_ms };
             let latency = seen.latency.entry(node).or_insert(begin);
@@ -128,6 +135,7 @@ fn send_ready(core: &Rc<Core>, busy: &Shared, now_ms: u64) {
                 latency.drained_ms = now_ms;
             }
             drop(seen);
+
             let Some(link) = link else { continue };
             let batches = core.machine.borrow_mut().drain(now_ms, hurry, &partitions);
             if !batches.is_empty() {
@@ -135,6 +143,7 @@ fn send_ready(core: &Rc<Core>, busy: &Shared, now_ms: u64) {
                 produce(core, busy, node, &link, batches);
             }
         }
+
         if !sent_any {
             return;
         }
@@ -172,6 +181,7 @@ fn connected(core: &Rc<Core>, busy: &Shared, node: i32) -> Option<Link> {
     if let Some(link) = known.filter(|link| link.is_ready()) {
         return Some(link);
     }
+
     if busy.borrow_mut().connecting.insert(node) {
         let core = core.clone();
         let busy = busy.clone();
@@ -191,10 +201,12 @@ fn connected(core: &Rc<Core>, busy: &Shared, node: i32) -> Option<Link> {
                     core.cluster.runtime().sleep(Duration::from_millis(METADATA_PAUSE_MS)).await;
                 }
             }
+
             busy.borrow_mut().connecting.remove(&node);
             core.wake.notify_one();
         });
     }
+
     None
 }
 
@@ -277,6 +289,7 @@ async fn identify(core: Rc<Core>, busy: Shared) {
         producer_epoch: -1,
         ..InitProducerIdRequest::default()
     };
+
     let outcome = core
         .cluster
         .attempts("initProducerId", deadline, async || {
@@ -286,6 +299,7 @@ async fn identify(core: Rc<Core>, busy: Shared) {
             outcome
         })
         .await;
+
     busy.borrow_mut().identifying = false;
     match outcome {
         Ok(identity) => core.machine.borrow_mut().set_identity(identity),
@@ -308,8 +322,10 @@ fn produce(core: &Rc<Core>, busy: &Shared, node: i32, link: &Link, batches: Vec<
             return;
         }
     };
+
     *busy.borrow_mut().requests.entry(node).or_default() += 1;
     batches.iter().for_each(|sent| core.count_batch(sent));
+
     let core = core.clone();
     let busy = busy.clone();
     let runtime = core.cluster.runtime().clone();
@@ -327,6 +343,7 @@ fn produce(core: &Rc<Core>, busy: &Shared, node: i32, link: &Link, batches: Vec<
                 Err(_) => Err(Error::closed()),
             },
         };
+
         if let Some(count) = busy.borrow_mut().requests.get_mut(&node) {
             *count -= 1;
         }
@@ -363,6 +380,7 @@ fn begin(core: &Core, link: &Link, batches: &[Sent]) -> Result<PendingProduce> {
             .map(|sent| metadata.topic(&sent.topic).map_or(Uuid::ZERO, |topic| topic.id))
             .collect()
     };
+
     let transactional_id = core.transaction.as_ref().map(|transaction| transaction.id.clone());
     let highest = if ids.iter().any(|id| id.is_zero()) { BY_NAME } else { i16::MAX };
     let range = core
@@ -371,6 +389,7 @@ fn begin(core: &Core, link: &Link, batches: &[Sent]) -> Result<PendingProduce> {
         .map_or(0..=i16::MAX, |transaction| transaction.protocol().produce());
     let version =
         versions.pick(ApiKey::Produce, (*range.start()).max(3), highest.min(*range.end()))?;
+
     let mut topics: BTreeMap<&str, TopicProduceData> = BTreeMap::new();
     let mut shared = Vec::new();
     for (sent, id) in batches.iter().zip(ids) {
@@ -388,6 +407,7 @@ fn begin(core: &Core, link: &Link, batches: &[Sent]) -> Result<PendingProduce> {
         topic.partition_data.push(PartitionProduceData { index: sent.partition, records });
         shared.push(sent.bytes.clone());
     }
+
     let timeout_ms = core.config.client.request_timeout_ms;
     let request = ProduceRequest {
         transactional_id,
@@ -395,6 +415,7 @@ fn begin(core: &Core, link: &Link, batches: &[Sent]) -> Result<PendingProduce> {
         timeout_ms: i32::try_from(timeout_ms).unwrap_or(i32::MAX),
         topic_data: topics.into_values().collect(),
     };
+
     if core.config.acks == 0 {
         return Ok(PendingProduce::Unanswered(link.send_unanswered(version, &request, &shared)?));
     }
@@ -409,6 +430,7 @@ fn take_response(core: &Core, batches: &[Sent], response: ProduceResponse) {
             core.cluster.inner.metadata.borrow_mut().add_broker(broker);
         }
     }
+
     let mut answers: BTreeMap<(String, i32), PartitionProduceResponse> = BTreeMap::new();
     for topic in response.responses {
         let by_id = || {
@@ -420,6 +442,7 @@ fn take_response(core: &Core, batches: &[Sent], response: ProduceResponse) {
             answers.insert((name.clone(), partition.index), partition);
         }
     }
+
     for sent in batches {
         let outcome = match answers.remove(&(sent.topic.clone(), sent.partition)) {
             Some(answer) => outcome_of(core, sent, answer),
@@ -446,6 +469,7 @@ fn outcome_of(core: &Core, sent: &Sent, answer: PartitionProduceResponse) -> Out
             log_append_time: answer.log_append_time_ms,
         };
     }
+
     let stale = matches!(
         code,
         ErrorCode::NotLeaderOrFollower
@@ -464,6 +488,7 @@ fn outcome_of(core: &Core, sent: &Sent, answer: PartitionProduceResponse) -> Out
     {
         metadata.forget_leader(&sent.topic, sent.partition);
     }
+
     let records = answer
         .record_errors
         .into_iter()

@@ -106,6 +106,7 @@ impl<'a> NodeSources<'a> {
             (self.file, Source::StaticBroker),
         ];
         let shown = |value: String| (!is_secret).then_some(value);
+
         let mut synonyms = Vec::new();
         for (entries, source) in sources {
             for name in &names {
@@ -119,6 +120,7 @@ impl<'a> NodeSources<'a> {
                 .and_then(|row| text(&row.default_value()));
             synonyms.extend(default.map(|value| synonym(name, shown(value), Source::Default)));
         }
+
         // Start the synonym list at the requested setting, dropping the more specific synonyms
         // before it.
         let at = synonyms.iter().position(|synonym| synonym.name == name).unwrap_or(synonyms.len());

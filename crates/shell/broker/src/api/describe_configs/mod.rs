@@ -44,6 +44,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     };
     // One unknown resource type fails the whole request.
     let all_known = message.resources.iter().all(is_known);
+
     let result = |resource: &DescribeConfigsResource| {
         let kind = ResourceType(resource.resource_type);
         let configs = if all_known {
@@ -52,6 +53,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
         } else {
             Err(ApiError::with_default_message(ErrorCode::InvalidRequest))
         };
+
         let mut result = DescribeConfigsResult {
             resource_type: resource.resource_type,
             resource_name: resource.resource_name.clone(),
@@ -74,6 +76,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
         }
         result
     };
+
     let results = message.resources.iter().map(result).collect();
     Ok(request.answerer.now(&DescribeConfigsResponse { throttle_time_ms: 0, results }))
 }
@@ -99,6 +102,7 @@ fn describe(
     let name = resource.resource_name.as_str();
     let invalid = |message: String| Err(ApiError::new(ErrorCode::InvalidRequest, message));
     let ours = server.node_id;
+
     match ResourceType(resource.resource_type) {
         ResourceType::TOPIC => {
             topic_name::validate(name).map_err(|error| {

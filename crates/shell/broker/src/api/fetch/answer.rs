@@ -99,6 +99,7 @@ impl Fetch {
             .map(|((wanted, read), records)| (wanted.key.clone(), answered(read, records)))
             .collect();
         let carried = self.broker.fetch_sessions().finish(self.context, &answers);
+
         let mut slices = Vec::new();
         let mut responses: Vec<FetchableTopicResponse> = Vec::new();
         let each = self.wanted.iter().zip(&reads.partitions).zip(records).zip(carried);
@@ -106,12 +107,14 @@ impl Fetch {
             if !carried {
                 continue;
             }
+
             if let (Some(partition), bytes @ 1..) = (&read.of, records.bytes()) {
                 match self.replica {
                     Some(_) => self.broker.copies.sent.copied(bytes, self.is_throttled(partition)),
                     None => partition.sent(bytes),
                 }
             }
+
             let data = self.partition_data(wanted, read, records, &mut slices);
             match responses.last_mut() {
                 Some(last)
@@ -126,6 +129,7 @@ impl Fetch {
                 }),
             }
         }
+
         let session_id = self.context.session_id();
         let message = FetchResponse { session_id, responses, ..FetchResponse::default() };
         let Encoded { bytes, gaps, errors, throttle_time_at } = self.answerer.encode(&message);

@@ -135,6 +135,7 @@ fn begin(request: &Request<'_>, message: FetchRequest) -> Result<Fetch, ErrorCod
         _ => FetchBound::HighWatermark,
     };
     let replica = (replica >= 0).then_some((NodeId(replica), message.replica_state.replica_epoch));
+
     // Limit the response size for a client with a quota, so that it is never throttled for long.
     let limits = request.limits().filter(|_| replica.is_none());
     let at_a_time = limits.and_then(|limits| Some(limits.fetch.as_ref()?.at_a_time() as u64));
@@ -142,11 +143,13 @@ fn begin(request: &Request<'_>, message: FetchRequest) -> Result<Fetch, ErrorCod
         u64::try_from(message.max_bytes).unwrap_or(0).min(broker.limits.fetch_max_bytes);
     let max_bytes = max_bytes.min(at_a_time.unwrap_or(u64::MAX));
     let min_bytes = u64::try_from(message.min_bytes).unwrap_or(0).min(max_bytes);
+
     let nearby = if replica.is_none() { nearby(request, &message.rack_id) } else { None };
     let session = session_request(message, uses_topic_ids);
     let now_ms = broker.runtime.now().as_millis();
     let (context, wanted) =
         broker.fetch_sessions().begin(now_ms, broker.runtime.random_u64(), session)?;
+
     let denied = wanted.iter().filter_map(|PartitionRequest { key, .. }| {
         check_read(request, replica.is_some(), key).err().map(|error| (key.clone(), error))
     });
@@ -214,6 +217,7 @@ fn session_request(message: FetchRequest, uses_topic_ids: bool) -> fetch_session
             log_start_offset: partition.log_start_offset,
         }));
     }
+
     let mut forgotten = Vec::new();
     for topic in message.forgotten_topics_data {
         let name: Arc<str> = topic.topic.into();
@@ -223,6 +227,7 @@ fn session_request(message: FetchRequest, uses_topic_ids: bool) -> fetch_session
             partition: *partition,
         }));
     }
+
     fetch_session::Request {
         session_id: message.session_id,
         epoch: message.session_epoch,

@@ -57,6 +57,7 @@ impl Fetch {
             is_downloading: false,
         };
         let mut left = self.max_bytes;
+
         for wanted in &self.wanted {
             let read = match self.partition(wanted) {
                 Ok(partition) => {
@@ -65,6 +66,7 @@ impl Fetch {
                     if preferred_replica.is_some() || self.is_held_back(&partition) {
                         (request.max_bytes, request.min_one_batch) = (0, false);
                     }
+
                     let read = match self.replica {
                         Some(_) => partition.read_in(mode, &request, park)?,
                         None => RemoteLogManager::read(
@@ -81,6 +83,7 @@ impl Fetch {
                 }
                 Err(error) => PartitionRead::error(error),
             };
+
             let bytes = read.bytes();
             left = left.saturating_sub(bytes);
             reads.bytes += bytes;
@@ -95,6 +98,7 @@ impl Fetch {
             reads.unsynced |= read.unsynced && read.available == 0;
             reads.partitions.push(read);
         }
+
         Ok(reads)
     }
 

@@ -32,6 +32,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             return Ok(request.answerer.now(&response));
         }
     };
+
     let partitions = message.topics.iter().flat_map(|topic| {
         topic.partitions.iter().map(|partition| {
             let batches =
@@ -43,8 +44,10 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if message.share_session_epoch == FINAL_EPOCH {
         request.broker.shares.close_session(&session);
     }
+
     let broker = Arc::clone(request.broker);
     let listener = Arc::clone(&request.peer.listener);
+
     Ok(request.answerer.later(async move {
         let mut responses = Vec::<ShareAcknowledgeTopicResponse>::new();
         let mut hints = LeaderHints::new(&broker, &listener);
@@ -64,6 +67,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 }),
             }
         }
+
         let endpoint =
             |(node_id, Endpoint { host, port, rack })| NodeEndpoint { node_id, host, port, rack };
         ShareAcknowledgeResponse {

@@ -31,12 +31,15 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if message.group_id.is_empty() {
         return Ok(request.answerer.now(&failed(with_message(ErrorCode::InvalidGroupId))));
     }
+
     let (mut responses, offsets) = admit(request, &message);
     let mut partitions = TopicPartitions::new();
     offsets.keys().for_each(|(topic, index)| partitions.entry(*topic).or_default().push(*index));
+
     let broker = Arc::clone(request.broker);
     let group = message.group_id;
     let begun = broker.groups.ask(BeginStateReset { group: group.clone(), partitions });
+
     Ok(request.answerer.later(async move {
         let initialization = match begun.await {
             Ok(Ok(initialization)) => initialization,
@@ -46,6 +49,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         let errors =
             reset_state(&broker, &group, initialization, |topic, index| offsets[&(topic, index)])
                 .await;
+
         for Topic { topic_id, partitions, .. } in &mut responses {
             for partition in partitions {
                 if let Some(error) = errors.get(&(*topic_id, partition.partition_index)) {

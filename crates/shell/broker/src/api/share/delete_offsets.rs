@@ -28,6 +28,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if group.is_empty() {
         return Ok(request.answerer.now(&failed(with_message(ErrorCode::InvalidGroupId))));
     }
+
     let broker = Arc::clone(request.broker);
     let image = request.broker.image();
     let admit = |name: &str| match request.allows(AclOperation::Read, Resource::Topic(name)) {
@@ -38,12 +39,14 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         topics.into_iter().map(|topic| (admit(&topic.topic_name), topic.topic_name)).collect();
     let ids = topics.iter().filter_map(|(id, _)| id.ok()).collect();
     let begun = broker.groups.ask(BeginStateDeletion { group: group.clone(), topics: Some(ids) });
+
     Ok(request.answerer.later(async move {
         let outcomes = match begun.await {
             Ok(Ok(partitions)) => delete_state(&broker, &group, &partitions).await,
             Ok(Err((error, message))) => return failed((error, Some(message))),
             Err(error) => return failed(with_message(error)),
         };
+
         let responses = topics.into_iter().map(|(id, topic_name)| {
             let (topic_id, (error, error_message)) = match id.map(|id| (id, outcomes.get(&id))) {
                 Ok((id, Some(Ok(())))) => (id, (ErrorCode::None, None)),
@@ -55,6 +58,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             };
             Topic { topic_name, topic_id, error_code: error.code(), error_message }
         });
+
         DeleteShareGroupOffsetsResponse { responses: responses.collect(), ..Default::default() }
     }))
 }

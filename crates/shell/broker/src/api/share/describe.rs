@@ -21,6 +21,7 @@ const HIDDEN_TOPIC: &str =
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: ShareGroupDescribeRequest = request.decode(body)?;
+
     let (mut groups, mut queued) = (Vec::new(), Vec::new());
     for group in message.group_ids {
         match request.check_share_group(AclOperation::Describe, &group) {
@@ -36,6 +37,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             )),
         }
     }
+
     let peer = Rc::clone(request.peer);
     Ok(request.answerer.later(async move {
         for (described, id) in queued {

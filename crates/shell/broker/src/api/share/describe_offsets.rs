@@ -85,10 +85,12 @@ async fn describe_group(
                 .collect()
         }
     };
+
     let mut described = Vec::new();
     for RequestedTopic { topic_name, partitions } in topics {
         let is_allowed = peer.allows(AclOperation::Describe, Resource::Topic(&topic_name));
         let topic_id = image.topics.id_of(&topic_name).filter(|_| is_allowed);
+
         let image = &image;
         let name = topic_name.as_str();
         let partitions = partitions.into_iter().map(|index| async move {
@@ -106,9 +108,11 @@ async fn describe_group(
                 ..without_offset(index)
             })
         });
+
         let partitions = join_all(partitions).await;
         described.push(Topic { topic_name, topic_id: topic_id.unwrap_or(Uuid::ZERO), partitions });
     }
+
     Ok(described)
 }
 

@@ -41,6 +41,7 @@ pub(super) async fn initialize_subscribed(
         Ok(known) => known,
         Err(error) => return each(&partitions).map(|partition| (partition, error)).collect(),
     };
+
     let calls = each(&partitions).map(|(topic, index)| {
         let mut start_offset = if known.contains_key(&topic) { Offset::ZERO } else { Offset::NONE };
         planted!(broker.runtime.planted(), ShareHolesSkipped, start_offset = Offset::NONE);
@@ -51,6 +52,7 @@ pub(super) async fn initialize_subscribed(
         })
     });
     let mut errors = errors_of(&partitions, join_all(calls).await);
+
     // If share state initialization fails for one partition of a newly subscribed topic, mark all
     // its partitions as failed. Otherwise the retry would treat the failed ones as partitions added
     // to an already initialized topic.
@@ -60,6 +62,7 @@ pub(super) async fn initialize_subscribed(
             errors.extend(indexes.iter().map(|index| ((topic, *index), error)));
         }
     }
+
     record_initialization(broker, group, &partitions, errors).await
 }
 

@@ -25,6 +25,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if let Err(error) = check(request, &message) {
         return Ok(request.answerer.now(&failed(error)));
     }
+
     let caller = Caller {
         client_id: request.client_id.clone().unwrap_or_default(),
         client_host: format!("/{}", request.peer.host),
@@ -33,6 +34,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let broker = Arc::clone(request.broker);
     let group = message.group_id.clone();
     let decided = broker.groups.ask(ShareGroupHeartbeat { request: message, caller });
+
     // Use a separate task, so that the share state is initialized even if the connection closes
     // before the response.
     let (sender, response) = oneshot::channel();
@@ -47,6 +49,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             initialize(&broker, &group, initialization).await;
         }
     });
+
     Ok(request.answerer.later(async {
         response.await.unwrap_or_else(|_| failed((ErrorCode::NotCoordinator, None)))
     }))

@@ -47,18 +47,22 @@ fn an_acl_applies_from_the_create_response_until_it_is_deleted() {
         let alice = client(&broker, "alice");
         let bob = client(&broker, "bob");
         assert_eq!(admin.ask(7, &creation("orders")).await.topics[0].error_code, 0);
+
         assert_eq!(written(&alice).await, ErrorCode::TopicAuthorizationFailed);
         let refused = alice.ask(3, &writer("User:alice")).await.results[0].error_code;
         assert_eq!(refused, ErrorCode::ClusterAuthorizationFailed.code());
+
         assert_eq!(admin.ask(3, &writer("User:alice")).await.results[0].error_code, 0);
         assert_eq!(written(&alice).await, ErrorCode::None);
         assert_eq!(written(&bob).await, ErrorCode::TopicAuthorizationFailed);
         assert_eq!(written(&bob).await, ErrorCode::TopicAuthorizationFailed);
+
         let report = broker.authorizer.report();
         let expected = "User:bob from 127.0.0.1 may not WRITE TOPIC orders: no ACL allows it\n  2 \
                         times, the last time 0 s ago\n  To allow it: kafka-acls --add \
                         --allow-principal User:bob --operation Write --topic orders\n";
         assert!(report.contains(expected), "{report}");
+
         let everything = message!(DeleteAclsFilter {
             resource_type_filter: 1,
             resource_name_filter: None,

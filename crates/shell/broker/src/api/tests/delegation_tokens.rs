@@ -29,11 +29,13 @@ fn a_token_is_renewed_up_to_its_lifetime_then_refused_and_then_removed() {
     with_node_of(config_with(CONFIG), |broker| async move {
         let alice = user(&broker, "alice");
         let pass = |seconds| broker.runtime.sleep(Duration::from_secs(seconds));
+
         let token = alice
             .ask(1, &message!(CreateDelegationTokenRequest { max_lifetime_ms: i64::MAX }))
             .await;
         let ends = [token.expiry_timestamp_ms, token.max_timestamp_ms];
         assert_eq!(ends.map(|ms| ms - token.issue_timestamp_ms), [10_000, 15_000]);
+
         let logs_in = || {
             let tokens = broker.logins.delegation_tokens.as_ref()?;
             let found = tokens.credential(
@@ -45,16 +47,19 @@ fn a_token_is_renewed_up_to_its_lifetime_then_refused_and_then_removed() {
             found.map(|(_, client)| client.user)
         };
         let renewal = RenewDelegationTokenRequest { hmac: token.hmac.clone(), renew_period_ms: -1 };
+
         pass(8).await;
         assert_eq!(alice.ask(1, &renewal).await.expiry_timestamp_ms, token.max_timestamp_ms);
         pass(5).await;
         assert_eq!(logs_in().as_deref(), Some("alice"));
+
         pass(3).await;
         assert_eq!(logs_in(), None);
         assert_eq!(
             alice.ask(2, &renewal).await.error_code,
             ErrorCode::DelegationTokenExpired.code()
         );
+
         pass(15).await;
         assert_eq!(
             alice.ask(2, &renewal).await.error_code,
@@ -73,6 +78,7 @@ fn others_neither_see_nor_end_a_token_nor_make_one_for_its_owner() {
             message!(CreateDelegationTokenRequest { owner_principal_type, owner_principal_name })
         };
         let hmac = alice.ask(3, &of_alice("User")).await.hmac;
+
         let refused = bob.ask(3, &of_alice("User")).await;
         assert_eq!(refused.error_code, ErrorCode::DelegationTokenAuthorizationFailed.code());
         let admin = Client::called("admin", &broker, Scope::Broker, Authorizer::AllowAll);
@@ -80,11 +86,13 @@ fn others_neither_see_nor_end_a_token_nor_make_one_for_its_owner() {
             admin.ask(3, &of_alice("Group")).await.error_code,
             ErrorCode::InvalidPrincipalType.code()
         );
+
         let all = DescribeDelegationTokenRequest { owners: None };
         for version in 1..=3 {
             assert_eq!(alice.ask(version, &all).await.tokens[0].hmac, hmac);
             assert_eq!(bob.ask(version, &all).await.tokens, []);
         }
+
         let end = ExpireDelegationTokenRequest { hmac, expiry_time_period_ms: -1 };
         assert_eq!(
             bob.ask(2, &end).await.error_code,

@@ -347,6 +347,7 @@ fn lists_have_only_resources_that_the_client_may_describe() {
         prepare(&broker, TOPIC, "open-group").await;
         prepare(&broker, "open-topic", "open-group").await;
         let client = Client::new(&broker, Scope::Broker, Authorizer::Rules(only_open));
+
         let all = message!(MetadataRequest {
             topics: None,
             include_topic_authorized_operations: true,
@@ -360,14 +361,17 @@ fn lists_have_only_resources_that_the_client_may_describe() {
             .collect();
         assert_eq!(topics, [(Some("open-topic"), 0b1101_1111_1000)]);
         assert_eq!(metadata.cluster_authorized_operations, 0);
+
         let pages = message!(DescribeTopicPartitionsRequest { response_partition_limit: 100 });
         let topics = client.ask(0, &pages).await.topics;
         assert_eq!(
             topics.iter().map(|it| it.name.as_deref()).collect::<Vec<_>>(),
             [Some("open-topic")]
         );
+
         let groups = client.ask(3, &ListGroupsRequest::default()).await.groups;
         assert_eq!(groups.iter().map(|it| &*it.group_id).collect::<Vec<_>>(), ["open-group"]);
+
         let offsets = client.ask(8, &all_offsets("open-group")).await.groups;
         assert_eq!(
             offsets[0].topics.iter().map(|it| &*it.name).collect::<Vec<_>>(),

@@ -137,6 +137,7 @@ async fn ask_group(client: &Client, key: ApiKey, version: i16, named: TestResour
     let group_id = named.group.to_owned();
     let member_id = "member".to_owned();
     let groups = vec![group_id.clone()];
+
     match key {
         ApiKey::JoinGroup => {
             let request =
@@ -214,6 +215,7 @@ async fn ask_offsets(client: &Client, key: ApiKey, version: i16, named: TestReso
     let name = named.topic.to_owned();
     let topic_id = if version >= 10 { named.topic_id } else { Uuid::ZERO };
     let by_name = if version >= 10 { String::new() } else { name.clone() };
+
     match key {
         ApiKey::OffsetCommit => {
             let partitions =
@@ -266,6 +268,7 @@ async fn ask_records(client: &Client, key: ApiKey, version: i16, named: TestReso
     let name = named.topic.to_owned();
     let topic_id = if version >= 13 { named.topic_id } else { Uuid::ZERO };
     let by_name = if version >= 13 { String::new() } else { name.clone() };
+
     match key {
         ApiKey::Produce => {
             let partition_data =
@@ -315,6 +318,7 @@ async fn ask_topic(client: &Client, key: ApiKey, version: i16, named: TestResour
     let resource_type = ResourceType::TOPIC.0;
     let config = "retention.ms".to_owned();
     let value = Some("1".to_owned());
+
     match key {
         ApiKey::Metadata => {
             let topics = Some(vec![message!(metadata::MetadataRequestTopic { name: Some(name) })]);
@@ -387,6 +391,7 @@ async fn ask_transaction(
     let name = named.topic.to_owned();
     let group_id = named.group.to_owned();
     let transactional_id = named.group.to_owned();
+
     match key {
         ApiKey::AddPartitionsToTxn => {
             let topics =

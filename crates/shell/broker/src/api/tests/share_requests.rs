@@ -26,12 +26,14 @@ pub(super) async fn ask(
     let topic_id = named.topic_id;
     let group = Some(group_id.clone());
     let member_id = Some("member".to_owned());
+
     macro_rules! state {
         ($module:ident::{$request:ident, $topic:ident}) => {{
             let topics = vec![$module::$topic { topic_id, partitions: vec![Default::default()] }];
             client.answer(version, &$module::$request { group_id, topics }).await
         }};
     }
+
     match key {
         ApiKey::ShareGroupHeartbeat => {
             let member_id = "member".to_owned();

@@ -130,6 +130,7 @@ async fn errors(
 ) -> Vec<ErrorCode> {
     let AddPartitionsToTxnTransaction { transactional_id: id, producer_id, producer_epoch, .. } =
         producer.clone();
+
     before_each().await;
     let end = EndTxnRequest {
         transactional_id: id.clone(),
@@ -138,6 +139,7 @@ async fn errors(
         committed: true,
     };
     let mut codes = vec![client.ask(5, &end).await.error_code];
+
     before_each().await;
     codes.push(
         client
@@ -145,6 +147,7 @@ async fn errors(
             .await
             .error_code,
     );
+
     before_each().await;
     let offsets = AddOffsetsToTxnRequest {
         transactional_id: id,
@@ -153,6 +156,7 @@ async fn errors(
         group_id: GROUP.to_owned(),
     };
     codes.push(client.ask(3, &offsets).await.error_code);
+
     for verify_only in [false, true] {
         before_each().await;
         codes.push(
@@ -161,6 +165,7 @@ async fn errors(
                 .code(),
         );
     }
+
     codes.into_iter().map(ErrorCode::from_code).collect()
 }
 

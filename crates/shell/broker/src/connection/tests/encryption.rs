@@ -207,6 +207,7 @@ fn s7_new_certificates_are_shown_without_a_restart() {
         ("ssl.allow.dn.changes", "true"),
     ]);
     let files = [("now.pem", NODE), ("alice.pem", ALICE), ("other.pem", "nothing")];
+
     with_node_and_files(config, &files, |broker| async move {
         let of = |pem: &str| CertificateDer::from_pem_slice(pem.as_bytes()).expect("a certificate");
         let replace = |text: &str| {
@@ -215,14 +216,17 @@ fn s7_new_certificates_are_shown_without_a_restart() {
         };
         let look = LOOK_EVERY + Duration::from_secs(1);
         assert_eq!(shown(&broker).await, of(NODE));
+
         replace(&ALICE[..ALICE.len() / 2]);
         broker.runtime.sleep(look).await;
         assert_eq!(shown(&broker).await, of(NODE), "half of a store is none");
+
         replace(ALICE);
         broker.runtime.sleep(look).await;
         assert_eq!(shown(&broker).await, of(ALICE));
         replace(NODE);
         broker.runtime.sleep(look).await;
+
         // Switch to another key store file through a dynamic setting.
         let refused = use_store(&broker, "/stores/other.pem").await.expect("refused");
         assert!(
@@ -230,6 +234,7 @@ fn s7_new_certificates_are_shown_without_a_restart() {
             "{refused}"
         );
         assert_eq!(shown(&broker).await, of(NODE));
+
         assert_eq!(use_store(&broker, "/stores/alice.pem").await, None);
         broker.runtime.sleep(Duration::from_secs(1)).await;
         assert_eq!(shown(&broker).await, of(ALICE));
@@ -407,6 +412,7 @@ fn p1_plaintext_and_a_slow_handshake_close_a_tls_connection() {
 fn large_responses_with_file_ranges_arrive_intact() {
     with_client("none", None, |broker, mut client| async move {
         client.versions().await.expect("served");
+
         let runtime = &broker.runtime;
         let bytes = |salt: u32, len: u32| -> Vec<u8> {
             (0..len)
@@ -418,6 +424,7 @@ fn large_responses_with_file_ranges_arrive_intact() {
             runtime.disk(ROOT.as_ref()).and_then(|disk| disk.open("records", OpenMode::CreateNew));
         let file = file.expect("a file");
         file.write_at(&records, 0).expect("written");
+
         let sent = [&head[..], &records[5..], &tail].concat();
         let length = u32::try_from(sent.len()).expect("short").to_be_bytes().to_vec();
         let file = Piece::File { file, position: 5, len: records.len() as u64 - 5 };
@@ -427,6 +434,7 @@ fn large_responses_with_file_ranges_arrive_intact() {
             file,
             Piece::Bytes(tail),
         ]);
+
         let now = runtime.now();
         let request = ResponseEncoder { key: ApiKey::Fetch, version: 4, correlation_id: 8 };
         let timings =
@@ -437,6 +445,7 @@ fn large_responses_with_file_ranges_arrive_intact() {
             metered: None,
             answer: Pending::Ready(response),
         });
+
         match select2(client.connection.run(), ask(&client.stream, &mut client.tls, b"")).await {
             Either::First(ended) => panic!("{ended:?}"),
             Either::Second(answer) => assert!(answer[4..] == sent, "{} bytes differ", answer.len()),

@@ -119,8 +119,10 @@ fn e2_a_client_gets_its_quota_and_its_neighbour_notices_nothing() {
         Client::connect(runtime, "filler").await.write("read", RECORD_BYTES).await;
         set(&admin, "client-id", Some("writer"), "producer_byte_rate", LIMIT).await;
         set(&admin, "client-id", Some("reader"), "consumer_byte_rate", LIMIT).await;
+
         let writer = Client::connect(runtime, "writer").await;
         let reader = Client::connect(runtime, "reader").await;
+
         let is_over = Rc::new(Cell::new(false));
         let neighbour = Client::connect(runtime, "neighbour").await;
         let done = Rc::clone(&is_over);
@@ -134,12 +136,14 @@ fn e2_a_client_gets_its_quota_and_its_neighbour_notices_nothing() {
             }
             longest
         });
+
         let wrote = runtime.spawn_local("writer", async move {
             writer.measure(async || writer.write("written", RECORD_BYTES).await).await
         });
         let was_read = reader.measure(async || reader.read("read").await).await;
         let wrote = wrote.await.expect("a result");
         is_over.set(true);
+
         for got in [wrote, was_read] {
             let share = got.per_second / LIMIT;
             assert!((0.9..=1.1).contains(&share), "{share} of the quota: {got:?}");

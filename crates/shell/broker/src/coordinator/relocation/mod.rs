@@ -89,6 +89,7 @@ impl Relocations {
         let count = i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX);
         let there = partner(here, count);
         let pair = || topic.partition(there).ok().filter(|other| are_alone(own, other));
+
         let machine = match loading.read(own, S::Machine::default()).await {
             Err(LoadError::Failed(why)) => {
                 // If this coordinator partition fails to load, mark its relocation as done, so that
@@ -98,8 +99,10 @@ impl Relocations {
             }
             read => read?,
         };
+
         let mut keys = S::keys(&machine);
         keys.retain(|key| former_place(key, count) == here && place(key, count) != here);
+
         loop {
             let changed = self.changed.notified();
             if self.advance(here, Stage::Moving).is_none() {
@@ -110,6 +113,7 @@ impl Relocations {
                 self.finish(here, &moved);
                 moved?;
             }
+
             if pair().is_none() {
                 self.advance(there, Stage::Finished);
             }
@@ -119,11 +123,13 @@ impl Relocations {
             {
                 break;
             }
+
             // Wait with a timeout, because there is no notification if the other coordinator
             // partition of this key relocation goes offline.
             let _ = loading.runtime.timeout(RETRY, changed).await;
             loading.pause(Duration::ZERO).await?;
         }
+
         if own.extent().1 == end {
             Ok(machine)
         } else {
@@ -175,6 +181,7 @@ impl<S: CoordinatorService> Loading<'_, S> {
         let from = &self.partition.name;
         let to = &other.name;
         let none = || LiveRecords::new(keys.clone(), S::subject);
+
         while are_alone(self.partition, other) {
             let ours = self.read(self.partition, none()).await?;
             if let Some(producer) = ours.open_transaction() {
@@ -189,6 +196,7 @@ impl<S: CoordinatorService> Loading<'_, S> {
                 self.pause(REMINDER).await?;
                 continue;
             }
+
             let moved = match self.read(other, none()).await {
                 Ok(theirs) => self.copy_and_delete(keys, &ours, &theirs, other).await,
                 Err(LoadError::Resigned) => Err(ErrorCode::NotLeaderOrFollower),
@@ -202,6 +210,7 @@ impl<S: CoordinatorService> Loading<'_, S> {
                 );
                 break;
             };
+
             if error != ErrorCode::NotLeaderOrFollower {
                 tracing::warn!(
                     %from, %to, code = error.name(), "cannot move {}; retrying", S::CONTENT
@@ -209,6 +218,7 @@ impl<S: CoordinatorService> Loading<'_, S> {
             }
             self.pause(RETRY).await?;
         }
+
         Ok(())
     }
 

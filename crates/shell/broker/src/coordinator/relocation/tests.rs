@@ -85,6 +85,7 @@ async fn write(
 ) {
     let name = TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) };
     let partition = broker.partitions.partition(&name).expect("it is there");
+
     let mut options = BatchOptions::default();
     let mut verification = None;
     if transactional {
@@ -99,11 +100,13 @@ async fn write(
             false,
         );
     }
+
     let mut builder = BatchBuilder::new(options);
     builder.append(broker.runtime.wall_clock_ms(), Some(&key), value.as_deref(), &[]);
     let append =
         partition.append_as_coordinator(&broker.runtime, &mut builder.build(), -1, verification);
     assert!(append.made().await.is_ok());
+
     sync(&partition).await.expect("synced");
     broker.runtime.sleep(Duration::from_millis(2)).await;
 }
@@ -149,6 +152,7 @@ fn relocation_survives_a_kill_or_power_loss_at_any_point() {
                 }
             }
         });
+
         // Choose by seed after which write to interrupt the relocation: the logs start with six
         // records, and relocation adds ten.
         let reached = 7 + (seed / 2) as i64 % 10;
@@ -163,6 +167,7 @@ fn relocation_survives_a_kill_or_power_loss_at_any_point() {
         } else {
             ground.0.kill(ground.1)
         }
+
         for _ in 0..2 {
             assert_eq!(
                 ground.life(groups),
@@ -172,6 +177,7 @@ fn relocation_survives_a_kill_or_power_loss_at_any_point() {
             ground.0.power_loss(ground.1);
         }
     }
+
     assert!(interrupted >= 12, "only {interrupted} moves were interrupted");
 }
 
@@ -199,6 +205,7 @@ fn a_transaction_moves_and_ends_before_its_offsets_move() {
             let old = former_place("orders", PARTITIONS);
             write(broker, OFFSETS_TOPIC, old, commit(broker, "orders", 0, 1), false).await;
             write(broker, OFFSETS_TOPIC, old, commit(broker, "orders", 0, 2), true).await;
+
             let value = TransactionLogValue {
                 producer_id: PRODUCER.0,
                 transaction_timeout_ms: 10_000,
@@ -214,6 +221,7 @@ fn a_transaction_moves_and_ends_before_its_offsets_move() {
             let record = (key.encode().expect("short"), RecordValue::from(value).encode(0).ok());
             write(broker, TRANSACTIONS_TOPIC, old, record, false).await;
         });
+
         ground.life(async move |broker| {
             assert_eq!(groups(broker).await, [expected, " []", " []"]);
             let (_, ids) = broker

@@ -82,10 +82,12 @@ fn parse(head: &[u8]) -> Result<Head, Refusal> {
         other if other.starts_with("HTTP/") => return Err(Refusal::VERSION),
         _ => return Err(Refusal::MALFORMED),
     };
+
     let visible = |c: u8| (0x21..=0x7E).contains(&c);
     if !target.starts_with('/') || !target.bytes().all(visible) {
         return Err(Refusal::MALFORMED);
     }
+
     let mut accept = Vec::new();
     let mut hosts = 0;
     let mut token = "";
@@ -98,6 +100,7 @@ fn parse(head: &[u8]) -> Result<Head, Refusal> {
         {
             return Err(Refusal::MALFORMED);
         }
+
         let value = value.trim();
         match name.to_ascii_lowercase().as_str() {
             "accept" => accept.push(value),
@@ -113,6 +116,7 @@ fn parse(head: &[u8]) -> Result<Head, Refusal> {
             _ => {}
         }
     }
+
     if hosts > 1 || (chunks && hosts == 0) {
         return Err(Refusal::MALFORMED);
     }
@@ -121,6 +125,7 @@ fn parse(head: &[u8]) -> Result<Head, Refusal> {
         "HEAD" => false,
         _ => return Err(Refusal::METHOD),
     };
+
     let path = target.split('?').next().unwrap_or_default().to_owned();
     Ok(Head { path, accept: accept.join(","), token: token.to_owned(), chunks, wants_body })
 }

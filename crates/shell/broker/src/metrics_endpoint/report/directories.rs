@@ -23,11 +23,13 @@ pub(super) fn write(
     let offline = directories.iter().filter(|directory| directory.failure().is_some()).count();
     let name = "kafka_log_logmanager_offlinelogdirectorycount";
     text.single(name, Kind::Gauge, "Log directories that are offline.", offline);
+
     let config = observed.broker.config.current();
     let cordoned = |directory: &LogDirectory| config.is_cordoned(&directory.path);
     let name = "kafka_log_logmanager_cordonedlogdirectorycount";
     let count = directories.iter().filter(|directory| cordoned(directory)).count();
     text.single(name, Kind::Gauge, "Log directories that get no new partition.", count);
+
     let mut family = |name: &str, label, help, value: &dyn Fn(&LogDirectory) -> Option<u64>| {
         text.family(name, Kind::Gauge, help);
         for directory in &directories {
@@ -36,6 +38,7 @@ pub(super) fn write(
             }
         }
     };
+
     let name = "kafka_log_logmanager_logdirectoryoffline";
     family(name, "logDirectory", "1 for a log directory that is offline.", &|directory| {
         Some(directory.failure().is_some().into())
@@ -47,6 +50,7 @@ pub(super) fn write(
         "1 for a log directory that gets no new partition.",
         &|directory| Some(cordoned(directory).into()),
     );
+
     let partitions = || seen.topics.iter().flat_map(|topic| &topic.partitions);
     let bytes = |directory: &LogDirectory| {
         let here =
@@ -55,6 +59,7 @@ pub(super) fn write(
     };
     let name = "headwater_log_directory_log_bytes";
     family(name, "directory", "Bytes of the segments in a log directory.", &bytes);
+
     let space = |directory: &LogDirectory| {
         observed.broker.runtime.disk_space(Path::new(&directory.path)).ok()
     };
@@ -66,6 +71,7 @@ pub(super) fn write(
     family(name, "directory", "Free bytes of a log directory.", &|directory| {
         space(directory).map(|space| space.usable)
     });
+
     let name = "headwater_log_directory_full";
     family(
         name,
@@ -78,6 +84,7 @@ pub(super) fn write(
         let (urgent, lazy) = directory.committer.waiting();
         Some((urgent + lazy) as u64)
     });
+
     syncs(text, &directories, windows);
 }
 

@@ -46,21 +46,25 @@ fn groups(text: &mut Text, counts: &GroupCounts) {
             .filter(|((p, s), _)| *p == protocol && (state.is_empty() || *s == state));
         of.map(|(_, count)| *count).sum::<usize>()
     };
+
     let name = format!("{METRICS}_group_count");
     text.family(&name, Kind::Gauge, "Groups, by protocol.");
     for protocol in ["classic", "consumer", "share", "streams"] {
         text.sample(&name, &[("protocol", protocol)], count(protocol, ""));
     }
+
     let name = format!("{METRICS}_streams_group_count");
     text.family(&name, Kind::Gauge, "Streams groups, by state.");
     for (state, label) in STREAMS_STATES {
         text.sample(&name, &[("state", label)], count("streams", state));
     }
+
     let name = format!("{METRICS}_consumer_group_count");
     text.family(&name, Kind::Gauge, "Groups of the consumer protocol, by state.");
     for state in CONSUMER_STATES {
         text.sample(&name, &[("state", &*state.to_lowercase())], count("consumer", state));
     }
+
     // The legacy metrics of classic groups, for older dashboards.
     let manager = "kafka_coordinator_group_groupmetadatamanager";
     let all: usize = counts.groups.values().sum();
@@ -137,12 +141,14 @@ fn partitions(text: &mut Text, counts: &CoordinatorCounts) {
     {
         text.sample(&name, &[("state", state)], count);
     }
+
     text.single(
         &format!("{METRICS}_event_queue_size"),
         Kind::Gauge,
         "Requests that wait for a coordinator.",
         counts.queued,
     );
+
     let sum: u64 = counts.load_ms.iter().sum();
     let average = sum as f64 / counts.load_ms.len().max(1) as f64;
     let most = counts.load_ms.iter().max().copied().unwrap_or(0);

@@ -37,6 +37,7 @@ pub(super) async fn write<S: Sink>(
     let most = broker.config.current().metrics_partitions_max();
     let (_, committed) = broker.groups.look(headwater_group::Shard::committed_offsets).await;
     let mut committed: Vec<Committed> = committed.into_iter().flatten().take(most).collect();
+
     let mut lags = Vec::with_capacity(committed.len());
     while !committed.is_empty() {
         let rest = committed.split_off(committed.len().min(LOOK_AT_ONCE));
@@ -49,6 +50,7 @@ pub(super) async fn write<S: Sink>(
         // which may not be in the page cache.
         lags.extend(broker.cold_reads.run(look).await);
     }
+
     let families: [Family; 3] = [
         ("kafka_consumergroup_current_offset", "Offset that a group has committed.", |lag| {
             lag.of.3 as f64
@@ -62,6 +64,7 @@ pub(super) async fn write<S: Sink>(
             |lag| lag.seconds,
         ),
     ];
+
     for (name, help, value) in families {
         out.text.family(name, Kind::Gauge, help);
         for lag in &lags {
@@ -76,6 +79,7 @@ pub(super) async fn write<S: Sink>(
             out.flush().await?;
         }
     }
+
     Ok(())
 }
 

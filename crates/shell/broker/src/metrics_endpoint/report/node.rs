@@ -50,6 +50,7 @@ fn identity(text: &mut Text, broker: &Broker) {
         ("roles", roles),
     ];
     text.sample("headwater_info", &labels, 1_u64);
+
     let (since, started_ms) = broker.metrics.started;
     let uptime = broker.runtime.now().since(since).as_secs_f64();
     text.single("headwater_uptime_seconds", Kind::Gauge, "Time since the start.", uptime);
@@ -60,6 +61,7 @@ fn identity(text: &mut Text, broker: &Broker) {
         "Time of the start, since 1970.",
         started,
     );
+
     let state = "kafka_server_kafkaserver_brokerstate";
     text.single(state, Kind::Gauge, "3 while the broker serves.", RUNNING);
 }
@@ -69,13 +71,16 @@ fn replicas(text: &mut Text, broker: &Broker, image: &Image, seen: &TopicSnapsho
     let leaders = partitions().filter(|(partition, _)| partition.leads()).count();
     let unopened: usize = seen.topics.iter().map(|topic| topic.unopened).sum();
     let offline = unopened + partitions().filter(|(_, standing)| !standing.online).count();
+
     let all_replica_counts = || partitions().filter_map(|(_, standing)| standing.replica_counts);
     let under_replicated = all_replica_counts().filter(|it| it.in_sync < it.replicas).count();
     let under_min = all_replica_counts().filter(|it| it.in_sync < it.needed).count();
     let at_min = all_replica_counts().filter(|it| it.in_sync == it.needed).count();
+
     let led =
         image.topics.iter().flat_map(|topic| topic.partitions()).map(|(_, partition)| partition);
     let reassigning = led.filter(|it| it.leader == broker.node_id && it.is_reassigning()).count();
+
     let counts = [
         ("partitioncount", "Replicas on this node.", partitions().count() + unopened),
         ("leadercount", "Partitions that this node leads.", leaders),
@@ -112,12 +117,14 @@ fn controller(text: &mut Text, broker: &Broker, image: &Image) {
             imbalanced += usize::from(!partition.has_preferred_leader());
         }
     }
+
     let fenced = image.cluster.brokers().filter(|broker| broker.fenced).count();
     let active = image.cluster.brokers().filter(|broker| broker.is_active()).count();
     let provenance = image.provenance;
     let offset = provenance.offset.0;
     let status = broker.quorum.status();
     let is_behind = !status.is_active && broker.quorum.log_end_offset() > provenance.offset + 1;
+
     let values = [
         ("activecontrollercount", "1 on the active controller.", i64::from(status.is_active)),
         ("activebrokercount", "Brokers that are registered and not fenced.", active as i64),
@@ -155,6 +162,7 @@ fn controller(text: &mut Text, broker: &Broker, image: &Image) {
     for (name, help, value) in values {
         text.single(&format!("kafka_controller_kafkacontroller_{name}"), Kind::Gauge, help, value);
     }
+
     let node = |id: Option<NodeId>| i64::from(id.unwrap_or(NodeId::NONE).0);
     let raft = [
         ("current_leader", "Node id of the metadata quorum's leader.", node(status.leader_id)),
@@ -176,9 +184,11 @@ fn connections(text: &mut Text, broker: &Broker) {
             text.sample(name, &labels, value(number));
         }
     };
+
     let of = |number: usize| &metrics.listeners[number];
     let traffic = |number: usize| metrics.cores.iter().map(move |core| core.traffic(number));
     let prefix = "kafka_server_socket_server_metrics_";
+
     family(
         &format!("{prefix}connection_count"),
         Kind::Gauge,
@@ -197,12 +207,14 @@ fn connections(text: &mut Text, broker: &Broker) {
         "Closed connections.",
         &|number| of(number).closed.get(),
     );
+
     family(&format!("{prefix}incoming_byte_total"), Kind::Counter, "Bytes received.", &|number| {
         traffic(number).map(|core| core.bytes_in.get()).sum()
     });
     family(&format!("{prefix}outgoing_byte_total"), Kind::Counter, "Bytes sent.", &|number| {
         traffic(number).map(|core| core.bytes_out.get()).sum()
     });
+
     let refused = "headwater_connections_refused_total";
     family(
         refused,

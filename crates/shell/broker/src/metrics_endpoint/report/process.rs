@@ -23,17 +23,21 @@ pub(super) fn write(text: &mut Text, broker: &Broker, windows: &mut ScrapeWindow
     for (name, help, value) in gauges {
         text.single(&format!("process_{name}"), Kind::Gauge, help, value);
     }
+
     let cpu = usage.cpu.as_secs_f64();
     text.single("process_cpu_seconds_total", Kind::Counter, "Processor time.", cpu);
+
     // Omit the per-core metrics on systems that do not report the CPU time of threads.
     if usage.core_cpu.is_empty() {
         return;
     }
+
     const CORES: &str = "headwater_core_cpu_seconds_total";
     text.family(CORES, Kind::Counter, "Processor time of the threads that serve connections.");
     for (core, used) in usage.core_cpu.iter().enumerate() {
         text.sample(CORES, &[("core", &core.to_string())], used.as_secs_f64());
     }
+
     // Both idle metrics have the same value, because one thread per core does the work of Kafka's
     // network and request handler threads.
     let busy: Duration = usage.core_cpu.iter().sum();

@@ -115,6 +115,7 @@ fn counts(text: &mut Text, used: &[UsedApi<'_>]) {
             }
         }
     }
+
     const ERRORS: &str = "kafka_network_requestmetrics_errors_total";
     text.family(ERRORS, Kind::Counter, "Error codes in responses by API, NONE included.");
     for api in used {
@@ -126,6 +127,7 @@ fn counts(text: &mut Text, used: &[UsedApi<'_>]) {
             }
         }
     }
+
     let mut family = |name: &str, kind, help, value: &dyn Fn(&UsedApi<'_>) -> u64| {
         text.family(name, kind, help);
         for api in used {
@@ -134,6 +136,7 @@ fn counts(text: &mut Text, used: &[UsedApi<'_>]) {
                 .for_each(|request| text.sample(name, &[("request", request)], value(api)));
         }
     };
+
     family("headwater_request_bytes_total", Kind::Counter, "Bytes of requests by API.", &|api| {
         api.sum(|core| &core.request_bytes)
     });

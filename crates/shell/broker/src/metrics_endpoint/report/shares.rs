@@ -74,6 +74,7 @@ fn totals(text: &mut Text, broker: &Broker) {
         "Share sessions.",
         sessions,
     );
+
     let name = "kafka_server_sharegroupmetrics_recordacknowledgements_total";
     text.family(name, Kind::Counter, "Records that share consumers acknowledged, by type.");
     for (kind, counter) in
@@ -81,6 +82,7 @@ fn totals(text: &mut Text, broker: &Broker) {
     {
         text.sample(name, &[("ackType", kind)], counter.get());
     }
+
     let counters = [
         (
             "deliveries",

@@ -114,8 +114,10 @@ pub(super) async fn write<S: Sink>(
             out.text.sample(&name, &[], counter(remote.counters()).get());
         }
     }
+
     let summary = Summary::of(broker, seen);
     summary.write_problems(&mut out.text);
+
     let max_topics = broker.config.current().metrics_partitions_max();
     for (index, (name, help)) in GAUGES.into_iter().enumerate() {
         out.text.family(
@@ -135,5 +137,6 @@ pub(super) async fn write<S: Sink>(
             out.flush().await?;
         }
     }
+
     Ok(())
 }

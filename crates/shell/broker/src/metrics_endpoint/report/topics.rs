@@ -185,6 +185,7 @@ pub(super) async fn write<S: Sink>(
             out.flush().await?;
         }
     }
+
     let partitions = || seen.topics.iter().flat_map(|topic| &topic.partitions);
     for family in BY_PARTITION {
         out.text.family(family.name, Kind::Gauge, family.help);
@@ -196,6 +197,7 @@ pub(super) async fn write<S: Sink>(
             out.flush().await?;
         }
     }
+
     const OMITTED: &str = "headwater_metrics_omitted";
     out.text.family(
         OMITTED,
@@ -205,5 +207,6 @@ pub(super) async fn write<S: Sink>(
     for (kind, count) in [("topics", seen.topics.len()), ("partitions", partitions().count())] {
         out.text.sample(OMITTED, &[("of", kind)], count.saturating_sub(most));
     }
+
     Ok(())
 }

@@ -48,6 +48,7 @@ pub(super) async fn look(broker: &Broker, seen: &TopicSnapshots) -> Open {
         if number % LOOK_AT_ONCE == LOOK_AT_ONCE - 1 {
             yield_now().await;
         }
+
         let found = partition.with_producers(|producers| {
             let mut open = producers.open_transactions();
             let count = open.len();
@@ -57,6 +58,7 @@ pub(super) async fn look(broker: &Broker, seen: &TopicSnapshots) -> Open {
         });
         // Skip an offline partition; other metrics report it.
         let Ok((count, first)) = found else { continue };
+
         transactions += count;
         oldest.extend(first.map(|(producer_id, last_ms)| OldestTransaction {
             partition: partition.name.clone(),
@@ -65,12 +67,15 @@ pub(super) async fn look(broker: &Broker, seen: &TopicSnapshots) -> Open {
             age_ms: now_ms.saturating_sub(last_ms),
         }));
     }
+
     let longest_ms = i64::from(broker.config.current().transactions().max_timeout_ms);
     let late_partitions = oldest.iter().filter(|it| it.age_ms > longest_ms + LATE_AFTER_MS).count();
+
     name(broker, &mut oldest, now_ms).await;
     oldest.retain(|it| it.age_ms >= HELD_BACK_MS);
     oldest.sort_by_key(|it| std::cmp::Reverse(it.age_ms));
     oldest.truncate(MAX_HELD_BACK);
+
     Open { transactions, late_partitions, held_back: oldest }
 }
 

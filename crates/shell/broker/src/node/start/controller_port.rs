@@ -44,6 +44,7 @@ pub(super) async fn listen(
             Err(error) => refused = Some((port, error)),
         }
     }
+
     let listener = runtime.listen(address, options).await?;
     let port = listener.local_addr().port();
     if let Some((before, why)) = refused {
@@ -55,6 +56,7 @@ pub(super) async fn listen(
             "the controller's saved port is not available; another one is used from now on"
         );
     }
+
     ports.insert(name.to_owned(), port.to_string());
     let text = properties::write(ports.iter().map(|(name, port)| (name.as_str(), port.as_str())));
     if let Err(error) = replace_whole(disk, FILE, text.as_bytes()) {
@@ -64,5 +66,6 @@ pub(super) async fn listen(
             "cannot save the controller's port; the next start will choose another one"
         );
     }
+
     Ok(listener)
 }

@@ -32,6 +32,7 @@ pub(super) async fn bind(
         let address = addresses.first().copied().ok_or_else(|| {
             failed(std::io::Error::new(std::io::ErrorKind::NotFound, "the name has no address"))
         })?;
+
         let options = ListenOptions {
             send_buffer: config
                 .network
@@ -63,13 +64,16 @@ pub(super) async fn bind(
             _ => runtime.listen(address, options).await,
         };
         let listener = listener.map_err(failed)?;
+
         let tls = tls::of_listener(runtime, config, &wanted.name)?;
         let tls = tls.map(|tls| Arc::new(ArcSwap::from_pointee(tls)));
         let address = listener.local_addr();
         let bound = Bound { name: wanted.name.as_str().into(), scope, address, tls };
+
         let ipv6 = bind_ipv6(runtime, &bound, start, options).await;
         listeners.push((bound, [listener].into_iter().chain(ipv6).collect()));
     }
+
     Ok(listeners)
 }
 
@@ -88,8 +92,10 @@ async fn bind_ipv6(
         }
         _ => return None,
     };
+
     let address = SocketAddr::new(ip.into(), bound.address.port());
     let listener = runtime.listen(address, ListenOptions { only_ipv6: true, ..options }).await;
+
     match &listener {
         Ok(_) => {}
         Err(error)

@@ -74,6 +74,7 @@ pub async fn start_with(
     let data = Arc::new(directories::open(runtime, &config).await?);
     let listeners = listeners::bind(runtime, &config, &data, &options).await?;
     let bound: Vec<Bound> = listeners.iter().map(|(bound, _)| bound.clone()).collect();
+
     let live = LiveConfig::new(config.clone());
     let storage = Storage::new(runtime.clone(), live.shared(), Arc::clone(&data));
     let groups =
@@ -89,6 +90,7 @@ pub async fn start_with(
     );
     let shares =
         ShareCoordinators::new(runtime.clone(), Arc::clone(&live), Arc::clone(&storage.partitions));
+
     let limits = limits::limits(runtime, &config).await?;
     let client_quotas = ClientQuotas::new(runtime, &config);
     let subscribers: Vec<Box<dyn Subscriber>> = vec![
@@ -98,16 +100,19 @@ pub async fn start_with(
         Box::new(Arc::clone(&shares)),
         Box::new(QuotaFollower(Arc::clone(&client_quotas))),
     ];
+
     let mut quorum = quorum::start(runtime, &config, &data, &bound, subscribers, &links);
     let cluster_id = data.cluster_id.clone();
     let handle = quorum.handle.clone();
     let shared =
         SharedServer::new(runtime.clone(), live, limits, cluster_id, handle, client_quotas, links);
+
     // Controller listeners accept before there is a leader, because the election needs them.
     let acceptors = Acceptors::new(runtime);
     let (of_controller, of_broker): (Vec<_>, Vec<_>) =
         listeners.into_iter().partition(|(bound, _)| bound.scope == Scope::Controller);
     let mut tasks = Tasks(shared.logins.start(runtime, &config, &shared.quorum).await?);
+
     // Start certificate renewal before connecting to the quorum, because an expired certificate may
     // prevent that connection.
     tasks.0.extend(renew_certificates(&shared, &bound, &metrics.endpoint));
@@ -119,8 +124,10 @@ pub async fn start_with(
             .0
             .push(runtime.spawn_local("silent brokers", silent_brokers::run(Arc::clone(&shared))));
     }
+
     registration::catch_up(runtime, &config, &mut quorum).await?;
     data.begin()?;
+
     let cold_reads =
         runtime.io_pool("cold-read", COLD_READ_THREADS, COLD_READ_QUEUE).map_err(no_threads)?;
     let remote = remote_log_manager(&shared, &storage, options.object_store)
@@ -128,6 +135,7 @@ pub async fn start_with(
     let broker =
         Broker::new(shared, Arc::clone(&storage), groups, transactions, shares, cold_reads, remote);
     broker.give_producer_ids_to_transactions();
+
     if config.roles.controller {
         registration::register_controller(&broker, &config, &bound).await?;
     }
@@ -138,14 +146,17 @@ pub async fn start_with(
         tasks.0.extend(housekeeping::spawn_lazy_syncs(&storage));
         partitions::settle(&broker).await;
     }
+
     broker.take_operations();
     tasks.0.extend(
         options.record_validator.map(|validator| schemas_follower::spawn(&broker, validator)),
     );
     tasks.0.extend(background::spawn(&broker, &config));
     tasks.0.extend(acceptors.accept(&Server::Broker(Arc::clone(&broker)), of_broker));
+
     let observed = Observed { broker: Arc::clone(&broker), data: Arc::clone(&data) };
     metrics.endpoint.enter(NodePhase::Serving(observed));
+
     let tasks = std::mem::take(&mut tasks.0);
     let quotas = acceptors.quotas;
     let controller_acceptors = std::mem::take(&mut of_controller.0);

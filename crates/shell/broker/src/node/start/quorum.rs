@@ -62,6 +62,7 @@ fn config(config: &NodeConfig, data: &DataDirectories, bound: &[Bound]) -> Quoru
         kraft_version: 0,
         ignores_case: config.roles.broker && data.ignores_case(),
     };
+
     let local = voter(config.node_id, data.metadata.id, endpoints.collect());
     let static_voters = config.quorum.voters.iter().map(|(id, address)| {
         let name = config.listeners.controller_names.first().cloned().unwrap_or_default();
@@ -71,6 +72,7 @@ fn config(config: &NodeConfig, data: &DataDirectories, bound: &[Bound]) -> Quoru
             vec![Endpoint { name, host: address.host.clone(), port: address.port }],
         )
     });
+
     let log = &config.metadata_log;
     QuorumConfig {
         static_voters: VoterSet::new(static_voters),

@@ -200,12 +200,14 @@ async fn unfence(broker: &Broker) -> Result<(), NodeError> {
     let is_remote = !broker.quorum.is_only_voter();
     let id = broker.node_id;
     let epoch = broker.broker_epoch();
+
     let mut images = broker.quorum.images();
     let registered =
         images.wait_for(|image| image.cluster.broker(id).is_some_and(|it| it.epoch == epoch));
     // Wait briefly for the registration to appear in the local metadata. A timeout is harmless:
     // each heartbeat reports the latest metadata offset.
     let _ = broker.runtime.timeout(ASK_AGAIN, registered).await;
+
     loop {
         match heartbeat(broker, false).await {
             Ok(answer) if !answer.is_fenced => {}
@@ -219,6 +221,7 @@ async fn unfence(broker: &Broker) -> Result<(), NodeError> {
                 continue;
             }
         }
+
         let unfenced =
             images.wait_for(|image| image.cluster.broker(id).is_some_and(|it| !it.fenced));
         // Wait only briefly for the metadata to show this broker as unfenced, then send another
@@ -258,6 +261,7 @@ pub(super) async fn register_controller(
         min_supported_version: range.min,
         max_supported_version: range.max,
     });
+
     let request = controller::ControllerRegistrationRequest {
         controller_id: broker.node_id.0,
         incarnation_id: Uuid::from_random(runtime.random_u64(), runtime.random_u64()),
@@ -265,6 +269,7 @@ pub(super) async fn register_controller(
         listeners: listeners.collect(),
         features: features.collect(),
     };
+
     let answer = loop {
         match broker.quorum.ask(request.clone()).await {
             Err(SubmitError::TimedOut) => {}
@@ -283,6 +288,7 @@ pub(super) async fn register_controller(
         }
     };
     let answer = answer.map_err(|error| NodeError::Registration(error.to_string()))?;
+
     match ErrorCode::from_code(answer.error_code) {
         ErrorCode::None => Ok(()),
         code => {
@@ -315,6 +321,7 @@ fn request(
         min_supported_version: range.min,
         max_supported_version: range.max,
     });
+
     BrokerRegistrationRequest {
         broker_id: broker.node_id.0,
         cluster_id: broker.cluster_id.clone(),

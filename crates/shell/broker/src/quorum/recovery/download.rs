@@ -126,6 +126,7 @@ impl Download<'_> {
                     partitions: vec![partition],
                 }],
             };
+
             let mut response = self.send(&request).await?;
             check(response.error_code)?;
             let chunk = response
@@ -134,6 +135,7 @@ impl Download<'_> {
                 .and_then(|mut topic| topic.partitions.pop())
                 .ok_or(DownloadError::EmptyResponse)?;
             check(chunk.error_code)?;
+
             match chunk.unaligned_records {
                 Records::Bytes(more) if !more.is_empty() => bytes.extend_from_slice(&more),
                 _ => return Err(DownloadError::EmptyResponse),

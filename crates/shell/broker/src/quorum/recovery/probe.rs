@@ -62,6 +62,7 @@ pub(crate) async fn probe(
             partitions: vec![partition],
         }],
     };
+
     let link = connect(runtime, config, address);
     let timeout = Duration::from_millis(TIMEOUT_MS);
     let response =
@@ -74,6 +75,7 @@ pub(crate) async fn probe(
             }
             _ => return Reply::Absent,
         };
+
     let partition = response.topics.first().and_then(|topic| topic.partitions.first());
     match (ErrorCode::from_code(response.error_code), partition) {
         (ErrorCode::InconsistentClusterId, _) => Reply::Absent,

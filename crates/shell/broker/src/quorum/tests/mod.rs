@@ -266,6 +266,7 @@ fn responses_come_in_order_and_share_syncs() {
         let quorum = Rc::new(open(&runtime, config()).await.expect("starts"));
         let epoch = register(&quorum.handle, 5).await;
         let syncs = disk.stats().file_syncs;
+
         let order: Rc<RefCell<Vec<i64>>> = Rc::default();
         let tasks: Vec<_> = (0..100)
             .map(|_| {
@@ -285,6 +286,7 @@ fn responses_come_in_order_and_share_syncs() {
         for task in tasks {
             task.await.expect("ends");
         }
+
         assert_eq!(*order.borrow(), (0..100).map(|i| i * 1000).collect::<Vec<_>>());
         let used = disk.stats().file_syncs - syncs;
         assert!(used <= 3, "{used} syncs for 100 records that were asked for at once");
@@ -298,6 +300,7 @@ fn lives(seed: u64) -> (u64, usize) {
     let answered: Rc<RefCell<Vec<i64>>> = Rc::default();
     let epochs: Rc<RefCell<Vec<(i32, i64)>>> = Rc::default();
     let mut power_lost = false;
+
     for incarnation in 1..=6 {
         let answered = answered.clone();
         let epochs = epochs.clone();
@@ -309,6 +312,7 @@ fn lives(seed: u64) -> (u64, usize) {
             config.snapshot_bytes = 2_000;
             config.retention = Limits { max_bytes: 4_000, max_ms: -1 };
             let quorum = open(&runtime, config).await.expect("starts after any crash");
+
             let image = quorum.handle.image();
             if let Some(last) = answered.borrow().iter().max() {
                 assert!(
@@ -316,11 +320,13 @@ fn lives(seed: u64) -> (u64, usize) {
                     "an answered allocation is lost"
                 );
             }
+
             let epoch = register(&quorum.handle, incarnation).await;
             if let Some((raft, broker)) = epochs.borrow().last() {
                 assert!(image.provenance.epoch.0 > *raft && epoch > *broker, "epochs grow");
             }
             epochs.borrow_mut().push((image.provenance.epoch.0, epoch));
+
             let quorum = Rc::new(quorum);
             for _ in 0..4 {
                 let runtime = runtime.clone();
@@ -336,10 +342,12 @@ fn lives(seed: u64) -> (u64, usize) {
             }
             std::future::pending::<()>().await;
         });
+
         sim.run_for(Duration::from_micros(200 + sim.random_u64() % 40_000));
         power_lost = sim.random_u64() % 4 != 0;
         if power_lost { sim.power_loss(node) } else { sim.kill(node) }
     }
+
     let count = answered.borrow().len();
     (sim.trace_hash(), count)
 }
@@ -374,6 +382,7 @@ fn a_large_bootstrap_is_all_or_nothing() {
             times: 1,
             error: ErrorKind::StorageFull,
         });
+
         let large = || {
             let configs = (0..25_000).map(|i| (format!("key-{i}"), "v".to_owned())).collect();
             let mut config = config();
@@ -385,9 +394,11 @@ fn a_large_bootstrap_is_all_or_nothing() {
                 Bootstrap::new(MetadataVersion::DEFAULT, &BTreeMap::new(), &configs);
             config
         };
+
         let first =
             life(&sim, node, move |runtime| async move { open(&runtime, large()).await.err() });
         assert_eq!(matches!(first, Some(QuorumError::Activation(_))), written < 4, "{first:?}");
+
         let image = life(&sim, node, move |runtime| async move {
             open(&runtime, large()).await.expect("starts").handle.image()
         });
@@ -454,10 +465,12 @@ fn a_failed_quorum_state_write_is_fatal_but_a_failed_snapshot_is_not() {
         times: 1,
         error: ErrorKind::StorageFull,
     };
+
     disk.inject(fault("quorum-state", 0));
     let refused = life(&sim, node, |runtime| async move { open(&runtime, config()).await.err() });
     assert!(matches!(refused, Some(QuorumError::Io { .. })), "{refused:?}");
     disk.heal();
+
     life(&sim, node, move |runtime| async move {
         let mut config = config();
         config.snapshot_bytes = 1_000;
@@ -467,11 +480,13 @@ fn a_failed_quorum_state_write_is_fatal_but_a_failed_snapshot_is_not() {
             LeaderEpoch(1),
             "nothing was promised before"
         );
+
         disk.inject(fault(".part", 0));
         for i in 0..40 {
             set_config(&quorum.handle, "log.retention.ms", &i.to_string()).await.expect("answered");
             runtime.sleep(Duration::from_millis(100)).await;
         }
+
         let snapshots = storage::list_snapshots(&disk).expect("listed");
         assert!(snapshots.len() > 1, "one failed, others did not");
         assert!(snapshots.iter().all(|id| storage::read_snapshot(&disk, *id).is_ok()));

@@ -12,18 +12,22 @@ fn snapshots_by_bytes_and_by_time() {
         let quorum = open(&runtime, config).await.expect("starts");
         let count = || storage::list_snapshots(&look).expect("listed").len();
         assert_eq!(count(), 1, "the one at offset 0");
+
         for i in 0..40 {
             set_config(&quorum.handle, "log.retention.ms", &i.to_string()).await.expect("answered");
         }
         runtime.sleep(Duration::from_secs(1)).await;
         let by_bytes = count();
         assert!(by_bytes > 1, "by bytes");
+
         set_config(&quorum.handle, "log.retention.ms", "77").await.expect("answered");
         runtime.sleep(Duration::from_secs(3_700)).await;
         assert_eq!(count(), by_bytes + 1, "by time");
+
         runtime.sleep(Duration::from_secs(36_000)).await;
         assert_eq!(count(), by_bytes + 1, "nothing happened, nothing is written");
     });
+
     // Check that the newest metadata snapshot is valid, and that a restarted node has the last
     // configuration change.
     let newest = *storage::list_snapshots(&disk).expect("listed").last().expect("one");
@@ -46,6 +50,7 @@ fn retention_moves_the_start_and_the_next_start_needs_the_snapshot() {
         config.retention = Limits { max_bytes: 5_000, max_ms: -1 };
         config
     };
+
     let before = life(&sim, node, move |runtime| async move {
         let quorum = open(&runtime, small()).await.expect("starts");
         for i in 0..200 {
@@ -55,15 +60,18 @@ fn retention_moves_the_start_and_the_next_start_needs_the_snapshot() {
         quorum.handle.shutdown().await;
         quorum.handle.image()
     });
+
     let names: Vec<String> =
         disk.list(METADATA_DIR).expect("listed").into_iter().map(|entry| entry.name).collect();
     assert!(!names.contains(&format!("{:020}.log", 0)), "{names:?}");
     let snapshots = storage::list_snapshots(&disk).expect("listed");
     assert!(snapshots.len() <= 4, "{snapshots:?}");
+
     let after = life(&sim, node, move |runtime| async move {
         open(&runtime, small()).await.expect("starts").handle.image()
     });
     assert!(after.same_content(&before));
+
     // Corrupt all snapshots, and check that the node then refuses to start instead of starting with
     // empty metadata.
     for id in storage::list_snapshots(&disk).expect("listed") {

@@ -25,6 +25,7 @@ fn the_security_protocol_selects_tls_and_sasl() {
         ("sasl.mechanism", "PLAIN"),
         ("sasl.jaas.config", PLAIN),
     ];
+
     for (protocol, is_encrypted, has_login) in [
         ("PLAINTEXT", false, false),
         ("SSL", true, false),
@@ -39,6 +40,7 @@ fn the_security_protocol_selects_tls_and_sasl() {
             "{protocol}"
         );
         assert!(!format!("{read:?}").contains("se,cret"), "secrets are not shown");
+
         if has_login {
             let given = properties([("bootstrap.servers", "a:1")].into_iter().chain(given));
             let loaded = Loaded::parse(Role::Admin, &given).expect("usable");
@@ -63,6 +65,7 @@ fn errors_name_missing_and_unsupported_settings() {
     let handler = ("sasl.login.callback.handler.class", "org.example.Own");
     let no_password = PLAIN.replace("password", "passwort");
     let pem = ("ssl.truststore.type", "PEM");
+
     for (given, named) in [
         (&[sasl][..], "sasl.mechanism=GSSAPI is not supported"),
         (&[sasl, bearer], "nothing says where tokens of OAUTHBEARER come from"),

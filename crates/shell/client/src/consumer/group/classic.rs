@@ -21,6 +21,7 @@ pub(super) async fn ask(core: Rc<Core>, number: u64, ask: Ask) {
             let Member::Classic(it) = &mut *member else { return None };
             take(it)
         };
+
     let effect = match ask {
         Ask::Join(request) => {
             let mut answer = Some(core.cluster.join_group(&request, core.timeouts()).await);

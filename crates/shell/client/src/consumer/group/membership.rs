@@ -146,6 +146,7 @@ impl Group {
                 Member::Consumer(ConsumerMember::new(settings, id))
             }
         };
+
         Some(Group {
             member: RefCell::new(member),
             beat: Notify::new(),
@@ -224,6 +225,7 @@ impl Core {
             }
             _ => {}
         }
+
         let event = loop {
             let event = match self.todo(group) {
                 Todo::Nothing => break None,
@@ -242,6 +244,7 @@ impl Core {
                 break event;
             }
         };
+
         group.wake();
         event
     }

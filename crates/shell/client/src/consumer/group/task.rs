@@ -110,6 +110,7 @@ fn refresh_subscribed_topics(core: &Rc<Core>, group: &Group) {
     if core.cluster.now() < group.next_look.get() {
         return;
     }
+
     // Block further metadata refreshes until this one has finished.
     group.next_look.set(Tick::NEVER);
     let (subscription, subscribed) = {
@@ -117,6 +118,7 @@ fn refresh_subscribed_topics(core: &Rc<Core>, group: &Group) {
         (membership.subscription.clone(), membership.subscribed)
     };
     let Some(subscription) = subscription else { return };
+
     let core = core.clone();
     let runtime = core.cluster.runtime().clone();
     runtime.spawn_detached("consumer-topics", async move {
@@ -124,6 +126,7 @@ fn refresh_subscribed_topics(core: &Rc<Core>, group: &Group) {
         let deadline = core.cluster.after_ms(core.config.client.request_timeout_ms);
         let outcome = core.resolve_topics(&subscription, deadline).await;
         let whole = outcome.is_ok() && core.learn_watched(group, &subscription, deadline).await;
+
         let same = {
             let membership = core.membership.borrow();
             membership.subscribed == subscribed && membership.subscription.is_some()
@@ -140,6 +143,7 @@ fn refresh_subscribed_topics(core: &Rc<Core>, group: &Group) {
             Ok(_) => {}
             Err(error) => tracing::debug!(%error, "cannot look up the subscribed topics"),
         }
+
         if same {
             group.missed.set(if whole { 0 } else { group.missed.get().saturating_add(1) });
             let config = &core.config.client;
@@ -151,6 +155,7 @@ fn refresh_subscribed_topics(core: &Rc<Core>, group: &Group) {
             };
             group.next_look.set(core.cluster.after_ms(wait.max(LEAST_LOOK_MS)));
         }
+
         group.wake();
         core.arrived.notify_waiters();
     });

@@ -250,6 +250,7 @@ impl ClassicMember {
         if self.losing {
             return Todo::Lose;
         }
+
         if let Some(work) = self.work.as_mut() {
             if !work.is_before_join && work.revoked {
                 return Todo::Assign(work.target.clone());
@@ -257,21 +258,25 @@ impl ClassicMember {
             if work.number > 0 {
                 return Todo::Nothing;
             }
+
             work.number = self.group.next_number();
             // Remember whether the assignment revokes any partition: the member must then rejoin so
             // that it can be reassigned.
             work.gives_up = owned.iter().any(|key| !work.target.contains(key));
             return Todo::Revoke(work.number, work.target.clone());
         }
+
         let Some(topics) = self.topics.as_ref().filter(|_| self.group.needs_rejoin()) else {
             return Todo::Nothing;
         };
         if !matches!(self.state(), State::Outside | State::Stable | State::Lost) {
             return Todo::Nothing;
         }
+
         let keeps = self.is_cooperative();
         let wanted = |key: &&TopicPartition| keeps && topics.contains(&key.topic);
         let target: Vec<TopicPartition> = owned.iter().filter(wanted).cloned().collect();
+
         let number = self.group.next_number();
         self.group.set_needs_rejoin(false);
         self.owned.clone_from(&target);
@@ -335,10 +340,12 @@ impl ClassicMember {
             self.note_loss();
             return Due::Leave(leave);
         }
+
         let asks = matches!(phase, Phase::Joining | Phase::Leading | Phase::Syncing);
         if self.group.has_request_in_flight() || !(beats || asks) {
             return if beats { Due::At(patience + 1) } else { Due::Nothing };
         }
+
         let next = if beats {
             self.group.heartbeat_due_ms().min(patience + 1)
         } else {
@@ -347,6 +354,7 @@ impl ClassicMember {
         if now_ms < next {
             return Due::At(next);
         }
+
         let ask = match phase {
             Phase::Joining => Ask::Join(self.join_request()),
             Phase::Leading => Ask::Count(self.names()),

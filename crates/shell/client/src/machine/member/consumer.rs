@@ -242,6 +242,7 @@ impl ConsumerMember {
                 Todo::Nothing
             };
         }
+
         let mut known = Partitions::new();
         let mut partitions = Vec::new();
         for (id, indexes) in &self.target.partitions {
@@ -253,10 +254,12 @@ impl ConsumerMember {
             };
             partitions.extend(indexes.iter().map(at));
         }
+
         let local = self.target.part(known);
         if local == self.current {
             return Todo::Nothing;
         }
+
         partitions.sort();
         self.number += 1;
         let number = self.number;
@@ -306,6 +309,7 @@ impl ConsumerMember {
         if !self.is_inside() {
             return Due::Nothing;
         }
+
         let patience = self.last_poll_ms.saturating_add(self.settings.max_poll_interval_ms);
         if now_ms > patience {
             let leave = self.leave_request();
@@ -313,6 +317,7 @@ impl ConsumerMember {
             (self.state, self.losing) = (State::Stale, true);
             return Due::Leave(leave);
         }
+
         if self.asked.is_some() {
             return Due::At(patience + 1);
         }
@@ -324,12 +329,14 @@ impl ConsumerMember {
         if now_ms < next {
             return Due::At(next.min(patience + 1));
         }
+
         let who =
             Identity { settings: &self.settings, member_id: &self.member_id, epoch: self.epoch };
         let request = self.sent.request(&who, joining, &self.interest, &self.current);
         if self.state == State::Acknowledging {
             self.settle();
         }
+
         self.next_ms = now_ms.saturating_add(self.interval_ms);
         self.number += 1;
         self.asked = Some(self.number);
@@ -359,6 +366,7 @@ impl ConsumerMember {
         if code.is_error() {
             return self.refused(code, response.error_message.clone(), now_ms, random);
         }
+
         (self.failures, self.rest_until_ms) = (0, 0);
         if let Some(id) = response.member_id.as_ref().filter(|id| !id.is_empty()) {
             self.member_id.clone_from(id);
@@ -367,11 +375,13 @@ impl ConsumerMember {
             return None;
         }
         self.epoch = response.member_epoch;
+
         // Schedule the next heartbeat with the coordinator's new interval, measured from when the
         // last heartbeat was sent.
         let made_ms = self.next_ms.saturating_sub(self.interval_ms);
         self.interval_ms = u64::try_from(response.heartbeat_interval_ms).unwrap_or(0).max(1);
         self.next_ms = made_ms.saturating_add(self.interval_ms);
+
         let assignment = response.assignment.as_ref()?;
         let mut partitions = Partitions::new();
         for topic in &assignment.topic_partitions {
@@ -380,6 +390,7 @@ impl ConsumerMember {
         if let Some(target) = self.target.next(partitions) {
             self.target = target;
         }
+
         if self.current != self.target {
             self.state = State::Reconciling;
         } else if matches!(self.state, State::Joining | State::Reconciling) {
@@ -396,6 +407,7 @@ impl ConsumerMember {
         random: u64,
     ) -> Option<Effect> {
         self.sent = Sent::default();
+
         match code {
             ErrorCode::FencedMemberEpoch | ErrorCode::UnknownMemberId => {
                 self.restart();

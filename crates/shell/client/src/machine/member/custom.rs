@@ -232,6 +232,7 @@ impl CustomMember {
             self.note_loss();
             return Action::Wait(None);
         }
+
         let expiry = can_expire.then_some(self.session_end_ms);
         let due_ms = match phase {
             _ if self.group.has_request_in_flight() => return Action::Wait(expiry),
@@ -242,6 +243,7 @@ impl CustomMember {
         if now_ms < due_ms {
             return Action::Wait(Some(due_ms.min(expiry.unwrap_or(u64::MAX))));
         }
+
         self.sent_ms = now_ms;
         let request = match phase {
             Phase::Joining => GroupRequest::Join(self.group.join_request(self.protocols.clone())),
@@ -261,6 +263,7 @@ impl CustomMember {
         if !self.group.end_request(number) {
             return false;
         }
+
         let effect = match response {
             GroupResponse::Join(outcome) => self.handle_join(at, outcome),
             GroupResponse::Sync(outcome) => self.handle_sync(at, outcome),
@@ -274,12 +277,14 @@ impl CustomMember {
                 self.group.handle_heartbeat(at, outcome)
             }
         };
+
         if self.group.phase() == Phase::Failed {
             // Back off after a failure, because the next `next_event` call rejoins; a failed
             // authentication would otherwise be retried in a busy loop.
             self.group.back_off(at);
         }
         self.note_loss();
+
         match effect {
             Some(Effect::FindCoordinator) => return true,
             Some(Effect::Tell(error)) => self.error = Some(error),

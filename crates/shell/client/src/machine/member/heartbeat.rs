@@ -87,6 +87,7 @@ impl Sent {
         local: &LocalAssignment,
     ) -> ConsumerGroupHeartbeatRequest {
         let mut request = who.bare();
+
         if joining || !self.timeout {
             let timeout = i32::try_from(who.settings.max_poll_interval_ms).unwrap_or(i32::MAX);
             request.rebalance_timeout_ms = timeout;
@@ -96,6 +97,7 @@ impl Sent {
             request.subscribed_topic_names = Some(interest.topics.clone());
             self.topics = Some(interest.topics.clone());
         }
+
         if joining || self.pattern.as_ref() != Some(&interest.pattern) {
             // An empty string removes a regex subscription. A joining member has none to remove.
             let ends = (!joining).then(String::new);
@@ -106,6 +108,7 @@ impl Sent {
             request.server_assignor.clone_from(&who.settings.assignor);
             self.assignor = true;
         }
+
         if joining || self.local.as_ref() != Some(local) {
             let topic = |(id, partitions): (&Uuid, &BTreeSet<i32>)| TopicPartitions {
                 topic_id: *id,
@@ -117,6 +120,7 @@ impl Sent {
         if joining {
             request.rack_id.clone_from(&who.settings.rack);
         }
+
         request
     }
 }

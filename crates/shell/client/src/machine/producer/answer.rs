@@ -108,6 +108,7 @@ impl<T> ProducerMachine<T> {
         let queue = self.queue(topic, partition)?;
         let at = queue.in_flight.iter().position(|batch| batch.id == id)?;
         let mut batch = queue.in_flight.remove(at);
+
         let (decision, error, records) = match outcome {
             Outcome::Written { base_offset, log_append_time } => {
                 queue.acknowledge(&batch);
@@ -129,6 +130,7 @@ impl<T> ProducerMachine<T> {
                 (queue.judge(&batch, &error, retries), error, records)
             }
         };
+
         let decision = if transactional { decision.in_this_epoch() } else { decision };
         batch.retry_at_ms = retry_at_ms;
         if error.is(ErrorCode::OutOfOrderSequenceNumber) {
@@ -138,6 +140,7 @@ impl<T> ProducerMachine<T> {
         }
         batch.may_be_written |= error.may_have_been_written();
         batch.last_error = Some(error.clone());
+
         match decision {
             Decision::Again => queue.put_back(batch),
             Decision::AgainInNewEpoch { new_id } => {
@@ -182,6 +185,7 @@ impl<T> ProducerMachine<T> {
                 });
             }
         }
+
         None
     }
 
@@ -190,10 +194,12 @@ impl<T> ProducerMachine<T> {
         let compression = self.limits.compression;
         let transactional = self.transactional;
         let Content::Sealed(bytes) = &batch.content else { return };
+
         let mut scratch = Scratch::new();
         let mut space = Vec::new();
         let view = BatchView::parse(bytes).expect("the bytes of a batch that was built here");
         let records = view.records(&mut scratch, &mut space, MAX_SPLIT).expect("compressed here");
+
         let builder = || {
             BatchBuilder::new(BatchOptions {
                 compression,
@@ -209,6 +215,7 @@ impl<T> ProducerMachine<T> {
             let into = usize::from(index as i32 >= half);
             halves[into].append(record.timestamp, record.key, record.value, &headers);
         }
+
         let mut tickets = batch.tickets;
         let second_tickets = tickets.split_off(half as usize);
         let [first, second] = halves;
@@ -228,6 +235,7 @@ impl<T> ProducerMachine<T> {
             made(batch.id, first, tickets),
             made(batch.id + u64::from(half.unsigned_abs()), second, second_tickets),
         ];
+
         self.incomplete += 1;
         if let Some(queue) = self.queue(topic, partition) {
             // Enqueue both halves of the split batch at the original batch's position.

@@ -290,6 +290,7 @@ impl<T> ProducerMachine<T> {
         let Some(partitions) = self.topics.get_mut(topic) else {
             return Appended { notable: true, full: false, bytes: 0, open: false };
         };
+
         let queue = partitions.entry(partition).or_default();
         let ratio = self.ratios.get(topic).copied().unwrap_or(Ratio::NONE);
         let expected = |batch: &Batch<T>| ratio.expect(batch.size(), self.limits.compression);
@@ -298,6 +299,7 @@ impl<T> ProducerMachine<T> {
             queue.waiting.extend(queue.open.take());
             full = true;
         }
+
         let mut notable = full;
         let batch = queue.open.get_or_insert_with(|| {
             notable = true;
@@ -319,12 +321,14 @@ impl<T> ProducerMachine<T> {
                 tickets: Vec::new(),
             }
         });
+
         let before = if batch.count == 0 { 0 } else { expected(batch) };
         if let Content::Open(builder) = &mut batch.content {
             builder.append(timestamp, key, value, headers);
         }
         batch.count += 1;
         batch.tickets.push(ticket);
+
         let size = expected(batch);
         if size >= self.limits.batch_size {
             queue.waiting.extend(queue.open.take());
@@ -386,6 +390,7 @@ impl<T> ProducerMachine<T> {
                 if !queue.oldest().any(old) {
                     continue;
                 }
+
                 let mut expired: Vec<Batch<T>> =
                     queue.open.take_if(|batch| old(batch)).into_iter().collect();
                 let (late, kept): (VecDeque<_>, VecDeque<_>) =
@@ -396,6 +401,7 @@ impl<T> ProducerMachine<T> {
                     batch.may_be_written = true;
                     expired.push(batch);
                 }
+
                 for batch in expired {
                     queue.unresolved |= batch.stamp.is_some() && batch.may_be_written;
                     queue.gap |= batch.stamp.is_some() && !batch.may_be_written;
@@ -414,6 +420,7 @@ impl<T> ProducerMachine<T> {
                 }
             }
         }
+
         self.incomplete -= settled.len();
         settled
     }

@@ -42,6 +42,7 @@ impl Log {
         let epoch = batch.producer_epoch.0;
         let sequence = batch.base_sequence;
         let count = batch.record_count;
+
         if self.epoch.is_some_and(|own| epoch < own) {
             return Err(ErrorCode::InvalidProducerEpoch);
         }
@@ -56,6 +57,7 @@ impl Log {
         } else if self.epoch.is_some() && sequence != 0 {
             return Err(ErrorCode::OutOfOrderSequenceNumber);
         }
+
         if self.epoch != Some(epoch) {
             self.recent.clear();
         }
@@ -66,6 +68,7 @@ impl Log {
             self.records
                 .push(u64::from_be_bytes(record.unwrap().value.unwrap()[..8].try_into().unwrap()));
         }
+
         self.epoch = Some(epoch);
         self.next_sequence = increment(sequence, count);
         self.recent.push((sequence, count, offset));
@@ -352,6 +355,7 @@ fn round(seed: u64) {
     let mut world = World::new(rules);
     let (mut next, mut now_ms) = (0_u64, 1_000_u64);
     let calm_from = 400;
+
     for step in 0..3_000 {
         now_ms += random.below(4);
         let calm = step >= calm_from;
@@ -361,12 +365,14 @@ fn round(seed: u64) {
                 next += 1;
             }
         }
+
         if bounded {
             let settled = world.machine.expire(now_ms);
             world.settle(settled);
         }
         world.drain(now_ms);
         world.rest(now_ms);
+
         // Deliver in-flight requests in order, and randomly break the connection, which leaves all
         // of them without a response.
         while !world.wire.is_empty() && (calm || !random.chance(3)) {
@@ -384,6 +390,7 @@ fn round(seed: u64) {
                 }
                 break;
             }
+
             let refused = !calm && random.chance(10);
             let outcome = if refused {
                 let codes = [
@@ -403,10 +410,12 @@ fn round(seed: u64) {
             };
             world.answer(&sent, outcome, retry_at);
         }
+
         if calm && world.machine.incomplete() == 0 {
             break;
         }
     }
+
     assert_eq!(world.machine.incomplete(), 0, "seed {seed}: all is settled in the end");
     check(seed, &world, next, bounded);
 }
@@ -419,6 +428,7 @@ fn check(seed: u64, world: &World, sent: u64, bounded: bool) {
         let acked = world.acked.get(&partition).cloned().unwrap_or_default();
         let failed = world.failed.get(&partition).cloned().unwrap_or_default();
         known += acked.len() + failed.len();
+
         for (value, offset) in &acked {
             let count = log.records.iter().filter(|it| *it == value).count();
             assert!(
@@ -429,6 +439,7 @@ fn check(seed: u64, world: &World, sent: u64, bounded: bool) {
                 assert_eq!(log.records[*offset as usize], *value, "seed {seed}");
             }
         }
+
         for (value, maybe) in &failed {
             assert!(
                 *maybe || !log.records.contains(value),
@@ -439,6 +450,7 @@ fn check(seed: u64, world: &World, sent: u64, bounded: bool) {
         let order: Vec<u64> = log.records.iter().copied().filter(once).collect();
         assert!(bounded || order.is_sorted(), "seed {seed}: {order:?}");
     }
+
     assert_eq!(known as u64, sent, "seed {seed}: every record has one end");
 }
 

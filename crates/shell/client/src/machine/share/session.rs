@@ -163,6 +163,7 @@ impl<T> ShareSession<T> {
             self.waiting.iter().take_while(|it| !it.is_renewal()).count()
         };
         let taken: Vec<_> = self.waiting.drain(..count).collect();
+
         let mut request =
             SessionRequest { is_renewal, epoch: self.epoch, ..SessionRequest::default() };
         for acknowledgements in &taken {
@@ -172,6 +173,7 @@ impl<T> ShareSession<T> {
                 .or_default()
                 .extend(&acknowledgements.runs);
         }
+
         for runs in request.partitions.values_mut() {
             runs.sort_unstable();
             runs.dedup_by(|next, run| {
@@ -183,6 +185,7 @@ impl<T> ShareSession<T> {
                 continues
             });
         }
+
         self.in_flight = Some(taken);
         request
     }

@@ -126,6 +126,7 @@ fn ask(questions: &str) -> Option<Vec<String>> {
         eprintln!("skipped: the reference's jars are absent");
         return None;
     };
+
     let program =
         concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/clients/native/Choices.java");
     let folder = headwater_testkit::TempDir::new("choices");
@@ -141,6 +142,7 @@ fn ask(questions: &str) -> Option<Vec<String>> {
         .output();
     let compiled = compiled.expect("javac runs");
     assert!(compiled.status.success(), "{}", String::from_utf8_lossy(&compiled.stderr));
+
     let class_path = format!("{}:{}", folder.display(), classes.display());
     let mut child = Command::new("java")
         .args([
@@ -157,11 +159,13 @@ fn ask(questions: &str) -> Option<Vec<String>> {
         .stderr(Stdio::null())
         .spawn()
         .expect("java runs");
+
     let mut input = child.stdin.take().unwrap();
     let questions = questions.to_owned();
     let writer = std::thread::spawn(move || input.write_all(questions.as_bytes()).unwrap());
     let output = child.wait_with_output().unwrap();
     writer.join().unwrap();
+
     assert!(output.status.success());
     Some(String::from_utf8(output.stdout).unwrap().lines().map(str::to_owned).collect())
 }
@@ -171,6 +175,7 @@ fn reference_chooses_the_same_partitions() {
     let mut random = Random::new(20_261_121);
     let mut questions = String::new();
     let mut expected = Vec::new();
+
     for _ in 0..200 {
         let leaders: Vec<Option<i32>> =
             (0..1 + random.below(6)).map(|_| (!random.chance(4)).then_some(1)).collect();
@@ -181,6 +186,7 @@ fn reference_chooses_the_same_partitions() {
         let shown: String =
             leaders.iter().map(|leader| if leader.is_some() { '1' } else { '-' }).collect();
         questions += &format!("topic {batch_size} {shown}\n");
+
         for _ in 0..60 {
             let dice = random.below(1 << 31);
             match random.below(10) {
@@ -220,6 +226,7 @@ fn reference_chooses_the_same_partitions() {
             }
         }
     }
+
     let Some(found) = ask(&questions) else { return };
     let asked: Vec<&str> = questions
         .lines()

@@ -87,12 +87,14 @@ fn begin(
     let broker = request.broker;
     let shares = &request.broker.shares;
     let session = request.session_key(message.group_id.as_deref(), message.member_id.as_deref())?;
+
     let limits = [message.max_bytes, message.min_bytes, message.max_records, message.max_wait_ms];
     if message.is_renew_ack && limits != [0; 4] {
         return Err((ErrorCode::InvalidRequest, None));
     }
     let mode = AcquireMode::from_id(message.share_acquire_mode)
         .ok_or((ErrorCode::InvalidRequest, None))?;
+
     let has_acknowledgements =
         named(message).any(|(_, partition)| !partition.acknowledgement_batches.is_empty());
     let mut partitions = advance_session(request, message, &session, has_acknowledgements)?;
@@ -112,11 +114,13 @@ fn begin(
     if message.share_session_epoch == FINAL_EPOCH {
         shares.close_session(&session);
     }
+
     // Limit the response size for a client with a quota, so that it is never throttled for long.
     let quota = request.limits().and_then(|limits| Some(limits.fetch.as_ref()?.at_a_time() as u64));
     let max_bytes =
         u64::try_from(message.max_bytes).unwrap_or(0).min(broker.limits.fetch_max_bytes);
     let max_bytes = max_bytes.min(quota.unwrap_or(u64::MAX));
+
     if message.max_records <= 0 || message.max_bytes <= 0 {
         partitions.clear();
     }
@@ -124,6 +128,7 @@ fn begin(
         Ok(log) => Source { id, partition: Some(shares.join(&session, log)), outcome: Ok(None) },
         Err(error) => Source { id, partition: None, outcome: Err(error) },
     });
+
     let member = Arc::clone(&session.member);
     let max_records = message.max_records;
     let batch_size = message.batch_size;
@@ -193,12 +198,14 @@ impl ShareFetch {
                 };
                 self = cold_reads.run(acquire).await;
             }
+
             let has_records =
                 self.sources.iter().any(|source| matches!(source.outcome, Ok(Some(_))));
             if is_last || has_records || self.sources.iter().all(|source| source.outcome.is_err()) {
                 self.unpark();
                 return self;
             }
+
             // Ignore whether the wait ended by a wake-up or a timeout; the next iteration handles
             // both.
             let _ = runtime.timeout_at(deadline, self.parked.progress.notified()).await;
@@ -219,6 +226,7 @@ impl ShareFetch {
         let max_bytes = self.max_bytes;
         let mut demand =
             Demand { request, max_bytes, min_one_batch: true, mode, parked: &self.parked };
+
         if self.min_bytes > 1 && !is_last {
             let mut available: u64 = 0;
             for partition in self
@@ -233,6 +241,7 @@ impl ShareFetch {
                 return Ok(());
             }
         }
+
         for source in self.sources.iter_mut().filter(|source| source.outcome.is_ok()) {
             let Some(partition) = &source.partition else { continue };
             source.outcome = match partition.acquire(&demand) {
@@ -243,6 +252,7 @@ impl ShareFetch {
                 Err(NotCached) if !demand.min_one_batch => continue,
                 Err(NotCached) => return Err(NotCached),
             };
+
             if let Ok(Some(delivery)) = &source.outcome {
                 demand.min_one_batch = false;
                 demand.max_bytes = demand.max_bytes.saturating_sub(delivery.slice.len);
@@ -253,6 +263,7 @@ impl ShareFetch {
                 }
             }
         }
+
         Ok(())
     }
 

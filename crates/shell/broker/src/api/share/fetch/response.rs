@@ -74,10 +74,12 @@ impl ShareFetch {
                 }
             }
         }
+
         for (id, (error, message)) in acknowledgements {
             let data = partitions.entry(id).or_insert_with(|| empty(id));
             (data.acknowledge_error_code, data.acknowledge_error_message) = (error.code(), message);
         }
+
         let mut hints = LeaderHints::new(&self.broker, &self.listener);
         let mut responses: Vec<ShareFetchableTopicResponse> = Vec::new();
         for (id, mut data) in partitions {
@@ -91,6 +93,7 @@ impl ShareFetch {
                 }),
             }
         }
+
         let endpoint =
             |(node_id, Endpoint { host, port, rack })| NodeEndpoint { node_id, host, port, rack };
         let message = ShareFetchResponse {

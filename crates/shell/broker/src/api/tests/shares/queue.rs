@@ -148,6 +148,7 @@ impl Queue {
             message!(InitProducerIdRequest { transactional_id, transaction_timeout_ms: 60_000 });
         let InitProducerIdResponse { producer_id, producer_epoch, .. } =
             self.admin.ask(4, &init).await;
+
         let mut builder = BatchBuilder::new(BatchOptions {
             producer_id: ProducerId(producer_id),
             producer_epoch: ProducerEpoch(producer_epoch),
@@ -156,6 +157,7 @@ impl Queue {
             ..BatchOptions::default()
         });
         builder.append(self.broker.runtime.wall_clock_ms(), None, Some(b"v"), &[]);
+
         let mut request = production(TOPIC, "");
         request.transactional_id = Some(id.to_owned());
         request.topic_data[0].partition_data[0].records = Records::Bytes(builder.build());
@@ -163,6 +165,7 @@ impl Queue {
             self.admin.ask(12, &request).await.responses[0].partition_responses[0].error_code,
             0
         );
+
         let end = EndTxnRequest {
             transactional_id: id.to_owned(),
             producer_id,
