@@ -215,7 +215,7 @@ impl AclAuthorizer {
         );
 
         if is_told && !rule.allows() {
-            node.refused(client, operation, resource, rule);
+            node.record_denial(client, operation, resource, rule);
             if let Some(audit) = &self.audit {
                 let event = Event::new(Category::Denial, Outcome::Denied, operation.name())
                     .principal(client.principal.to_string())
@@ -259,7 +259,7 @@ impl NodeRules {
         }))
     }
 
-    fn refused(
+    fn record_denial(
         &self,
         client: Client<'_>,
         operation: AclOperation,

@@ -76,7 +76,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 let transactional_id = transaction.transactional_id.clone();
                 let verdicts = match refused {
                     Some(verdicts) => verdicts,
-                    None => ask(broker, transaction, version).await,
+                    None => add_or_verify(broker, transaction, version).await,
                 };
                 AddPartitionsToTxnResult { transactional_id, topic_results: by_topic(verdicts) }
             };
@@ -140,7 +140,7 @@ fn refuse(request: &Request<'_>, transaction: &AddPartitionsToTxnTransaction) ->
     verdicts.values().any(|error| *error != ErrorCode::OperationNotAttempted).then_some(verdicts)
 }
 
-async fn ask(
+async fn add_or_verify(
     broker: &Broker,
     transaction: AddPartitionsToTxnTransaction,
     version: i16,

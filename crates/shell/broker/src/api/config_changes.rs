@@ -72,8 +72,11 @@ pub(super) fn prepare(
         }
         // Skip validation of a forwarded request: the forwarding broker has validated the change,
         // which may concern that broker's own settings.
-        let examined =
-            if request.peer.is_forwarded { Ok(true) } else { examine(request, style, mode, it) };
+        let examined = if request.peer.is_forwarded {
+            Ok(true)
+        } else {
+            validate_change(request, style, mode, it)
+        };
         match examined {
             Ok(true) => check_config(request.peer, AclOperation::AlterConfigs, it.kind, &it.name)
                 .err()
@@ -136,7 +139,7 @@ pub(super) fn outcomes(
 
 /// Validates the configuration changes for one resource. Returns true if they must be forwarded to
 /// the controller.
-fn examine(
+fn validate_change(
     request: &ControllerRequest<'_>,
     style: AlterKind,
     mode: AlterMode,
@@ -232,7 +235,7 @@ fn check_broker(
     // controller checks that.
     let mut keys =
         asked.keys.iter().filter(|key| !(mode.direct && key.name == "cordoned.log.dirs"));
-    keys.try_for_each(|key| operate(&mut entries, key))?;
+    keys.try_for_each(|key| apply_operation(&mut entries, key))?;
 
     // Exempt the cluster-wide defaults that are stored at the first start from the read-only check,
     // if their values are valid. Unlike in Kafka, these settings can be changed as the cluster
@@ -270,7 +273,7 @@ fn has_duplicates(list: &str) -> bool {
 
 /// Applies one SET, DELETE, APPEND or SUBTRACT operation to a broker's dynamic settings
 /// (`ConfigAdminManager.prepareIncrementalConfigs`).
-fn operate(entries: &mut Configs, key: &Key) -> Result<(), ApiError> {
+fn apply_operation(entries: &mut Configs, key: &Key) -> Result<(), ApiError> {
     let name = &key.name;
     let value = key.value.as_deref().unwrap_or_default();
     let operation = AlterConfigOp::from_code(key.operation);

@@ -106,7 +106,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             }
         }
 
-        keep_starts(deletions.clone(), &mut outcomes).await;
+        checkpoint_log_starts(deletions.clone(), &mut outcomes).await;
         for deletion in deletions {
             let name = (deletion.partition.name.topic.clone(), deletion.partition.name.partition.0);
             if let Entry::Vacant(outcome) = outcomes.entry(name) {
@@ -167,7 +167,7 @@ impl Deletion {
 }
 
 /// Checkpoints the new log start offsets, with one write per directory.
-async fn keep_starts(deletions: Vec<Deletion>, outcomes: &mut Outcomes) {
+async fn checkpoint_log_starts(deletions: Vec<Deletion>, outcomes: &mut Outcomes) {
     let mut moved: Vec<Arc<Partition>> = deletions.into_iter().map(|it| it.partition).collect();
     while let Some(first) = moved.first() {
         let directory = first.directory();

@@ -31,7 +31,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     if let Err(error) = request.check_cluster(AclOperation::ClusterAction) {
         return Ok(request.answerer.now(&refused(error.code)));
     }
-    Ok(match open(request, message) {
+    Ok(match dispatch_enveloped(request, message) {
         Ok((_, Reply::Now(response))) => request.answerer.now(&refused_or_sealed(None, response)),
         Ok((key, Reply::Later(answer))) => {
             request.answerer.later(async move { refused_or_sealed(Some(key), answer.await) })
@@ -42,7 +42,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
 }
 
 /// Decodes and dispatches the embedded request.
-fn open(
+fn dispatch_enveloped(
     request: &ControllerRequest<'_>,
     message: EnvelopeRequest,
 ) -> Result<(ApiKey, Reply), ErrorCode> {

@@ -27,7 +27,7 @@ const FENCED_FROM: i16 = 4;
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: InitProducerIdRequest = request.decode(body)?;
     if let Some(transactional_id) = message.transactional_id.clone() {
-        return Ok(transactional(request, transactional_id, &message));
+        return Ok(init_transactional(request, transactional_id, &message));
     }
     // Require IDEMPOTENT_WRITE on the cluster or WRITE on any topic. The cluster check is repeated
     // at the end only to log the denial.
@@ -48,7 +48,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-fn transactional(
+fn init_transactional(
     request: &Request<'_>,
     transactional_id: String,
     message: &InitProducerIdRequest,

@@ -50,7 +50,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
 
     if !(0..=1).contains(&message.isolation_level) {
         let refused = |_: &str, _: &_| Err(ErrorCode::UnknownServerError);
-        return Ok(request.answerer.now(&answers(version, &message, refused)));
+        return Ok(request.answerer.now(&build_response(version, &message, refused)));
     }
 
     let names = message.topics.iter().map(|topic| topic.name.as_str());
@@ -70,7 +70,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
 
         let io = searches_times(&message).then(|| broker.cold_reads.clone());
         let answer = move || {
-            answers(version, &message, |topic, wanted| {
+            build_response(version, &message, |topic, wanted| {
                 if denied.contains(topic) {
                     return Err(ErrorCode::TopicAuthorizationFailed);
                 }
@@ -151,7 +151,7 @@ fn searches_times(request: &ListOffsetsRequest) -> bool {
 
 /// Builds the response from the results of `find`. Each topic and partition appears once; a
 /// duplicate partition gets an error.
-fn answers(
+fn build_response(
     version: i16,
     request: &ListOffsetsRequest,
     find: impl Fn(&str, &ListOffsetsPartition) -> Result<ListedOffset, ErrorCode>,

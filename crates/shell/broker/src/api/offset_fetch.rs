@@ -36,7 +36,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let version = request.version;
     let stable = message.require_stable;
     let groups = if version >= GROUPS_FROM { message.groups } else { vec![only_group(message)] };
-    let asked: Vec<_> = groups.into_iter().map(|group| ask(request, group, stable)).collect();
+    let asked: Vec<_> =
+        groups.into_iter().map(|group| fetch_group_offsets(request, group, stable)).collect();
     Ok(request.answerer.later(async move {
         let mut answers = Vec::new();
         for one in asked {
@@ -72,7 +73,7 @@ fn only_group(message: OffsetFetchRequest) -> OffsetFetchRequestGroup {
 
 /// Fetches one group's committed offsets from its coordinator, for the topics that the client may
 /// describe.
-fn ask(
+fn fetch_group_offsets(
     request: &Request<'_>,
     mut group: OffsetFetchRequestGroup,
     stable: bool,

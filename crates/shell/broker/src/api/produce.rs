@@ -106,7 +106,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }
 
     if acks == Some(Acks::None) {
-        return silent(&topics);
+        return finish_without_acks(&topics);
     }
 
     if topics.iter().flat_map(|topic| &topic.appends).all(|(_, append)| append.is_over()) {
@@ -283,7 +283,7 @@ fn admit<'b>(
 
 /// Completes an acks=0 Produce request without a response. If an append failed, closes the
 /// connection: that is the only way to report the error, and makes the client refresh its metadata.
-fn silent(topics: &[Topic]) -> Result<Reply, Close> {
+fn finish_without_acks(topics: &[Topic]) -> Result<Reply, Close> {
     for topic in topics {
         for (index, append) in &topic.appends {
             if let PendingAppend::Made(Err(refused)) = append {

@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_is_counted_on_its_way() {
+    fn a_request_updates_counts_errors_and_timings() {
         let requests = Requests::default();
         assert!(requests.of(ApiKey::Produce).is_none());
 

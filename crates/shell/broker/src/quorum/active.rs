@@ -61,7 +61,7 @@ impl ActiveController {
             balance_at: Tick::NEVER,
             elect_at: replica.runtime.now(),
         };
-        active.balance_again(replica.runtime.now());
+        active.schedule_leader_balancing(replica.runtime.now());
 
         let failed = |error: DecisionError| match error {
             DecisionError::Refused(error) => QuorumError::Activation(error.to_string()),
@@ -142,7 +142,7 @@ impl ActiveController {
         self.fence_stale_brokers(replica).await?;
         let now = replica.runtime.now();
         if now >= self.balance_at && self.elect(replica, &BalanceLeaders).await? {
-            self.balance_again(now);
+            self.schedule_leader_balancing(now);
         }
         if now >= self.elect_at && self.elect(replica, &ElectMissingLeaders).await? {
             self.elect_at = after(now, self.controller.config().unclean_election_interval_ms());
@@ -167,7 +167,7 @@ impl ActiveController {
         }
     }
 
-    fn balance_again(&mut self, now: Tick) {
+    fn schedule_leader_balancing(&mut self, now: Tick) {
         self.balance_at =
             self.controller.config().balance_interval_ms().map_or(Tick::NEVER, |ms| after(now, ms));
     }

@@ -180,7 +180,7 @@ impl Replica {
                 SubmitError::Storage(failure)
             }
         });
-        self.carry_out().await?;
+        self.run_raft_actions().await?;
         Ok(outcome?)
     }
 
@@ -199,10 +199,10 @@ impl Replica {
     /// state machine requests.
     pub(super) async fn step(&mut self, event: Event) -> Result<(), QuorumError> {
         self.raft.step(now(&self.runtime), event);
-        self.carry_out().await
+        self.run_raft_actions().await
     }
 
-    async fn carry_out(&mut self) -> Result<(), QuorumError> {
+    async fn run_raft_actions(&mut self) -> Result<(), QuorumError> {
         while let Some(action) = self.raft.next_action() {
             match action {
                 Action::PersistElectionState(state) => {

@@ -54,7 +54,7 @@ pub(crate) async fn run(broker: Arc<Broker>) {
 async fn watch(broker: &Broker, directory: &Arc<LogDirectory>) {
     loop {
         directory.impaired.notified().await;
-        while round(broker, directory).await || directory.is_full() {
+        while hand_over_impaired(broker, directory).await || directory.is_full() {
             broker.runtime.sleep(INTERVAL).await;
         }
     }
@@ -62,7 +62,7 @@ async fn watch(broker: &Broker, directory: &Arc<LogDirectory>) {
 
 /// Makes one attempt to remove a log directory's impaired replicas (full disk or damaged log) from
 /// their ISRs. Returns whether it has any.
-async fn round(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
+async fn hand_over_impaired(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
     let mut is_impaired = false;
     let mut leaving = Vec::new();
     for partition in partitions_in(&broker.storage, directory) {
@@ -91,7 +91,7 @@ async fn round(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
         broker.runtime.sleep(DRAIN_POLL).await;
     }
 
-    let outcomes = leave(broker, &leaving).await;
+    let outcomes = leave_isrs(broker, &leaving).await;
     let mut counts: BTreeMap<(Impairment, HandoverOutcome), usize> = BTreeMap::new();
     for ImpairedReplica { partition, impairment, .. } in leaving {
         let outcome = outcomes.get(&(partition.id.topic_id, partition.id.partition.0));
@@ -149,7 +149,7 @@ fn leave_request(broker: &Broker, partition: &Partition) -> Option<request::Part
 
 /// Sends one request to leave the ISR of all these partitions. The results are keyed by topic id
 /// and partition index.
-async fn leave(
+async fn leave_isrs(
     broker: &Broker,
     leaving: &[ImpairedReplica],
 ) -> BTreeMap<(Uuid, i32), HandoverOutcome> {

@@ -58,7 +58,7 @@ pub(crate) async fn run(broker: Arc<Broker>) {
         }
 
         if !proposed.is_empty() {
-            let answer = ask(&broker, &proposed).await;
+            let answer = send_alter_partition(&broker, &proposed).await;
             proposed.retain(|it| it.answered(&broker, &answer) == Verdict::Retry);
         }
     }
@@ -72,7 +72,10 @@ pub(crate) fn eligible(broker: &Broker) -> EligibleBrokers {
 }
 
 /// Sends the proposed ISR changes to the controller in one AlterPartition request.
-async fn ask(broker: &Broker, proposed: &[Proposed]) -> Result<AlterPartitionResponse, ErrorCode> {
+async fn send_alter_partition(
+    broker: &Broker,
+    proposed: &[Proposed],
+) -> Result<AlterPartitionResponse, ErrorCode> {
     let mut topics: BTreeMap<Uuid, Vec<request::PartitionData>> = BTreeMap::new();
     for Proposed { partition, epoch, proposal, .. } in proposed {
         let state = |(node, epoch): (&NodeId, &i64)| request::BrokerState {

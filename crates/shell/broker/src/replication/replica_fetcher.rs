@@ -131,12 +131,12 @@ impl ReplicaFetcher {
                     if self.machine.answered(error, fetched.response.session_id, now_ms) {
                         self.take(fetched, &positions).await;
                     } else if error != ErrorCode::FetchSessionIdNotFound {
-                        self.complain(error.name());
+                        self.log_fetch_failure(error.name());
                     }
                 }
                 Err(why) => {
                     self.machine.unanswered(now_ms);
-                    self.complain(&why.to_string());
+                    self.log_fetch_failure(&why.to_string());
                 }
             }
         }
@@ -272,7 +272,7 @@ impl ReplicaFetcher {
                 }
             }
         }
-        self.carry_out(changes).await;
+        self.apply_changes(changes).await;
     }
 
     /// Converts one partition's Fetch result into a change to its log.
@@ -454,7 +454,7 @@ impl ReplicaFetcher {
 
     /// Applies the fetcher's pending changes to the follower logs, in parallel across log
     /// directories.
-    async fn carry_out(&mut self, changes: Vec<((TopicIdPartition, Offset), PartitionChange)>) {
+    async fn apply_changes(&mut self, changes: Vec<((TopicIdPartition, Offset), PartitionChange)>) {
         let now_ms = self.broker.runtime.wall_clock_ms();
         let mut shares: Vec<(Arc<LogDirectory>, Vec<_>)> = Vec::new();
         for change in changes {
@@ -524,7 +524,7 @@ impl ReplicaFetcher {
         }
     }
 
-    fn complain(&self, why: &str) {
+    fn log_fetch_failure(&self, why: &str) {
         if let Some(unlogged) = self.lines.admit(self.broker.runtime.now()) {
             tracing::warn!(
                 leader = %self.leader,

@@ -53,7 +53,7 @@ pub fn resolve(
     let mut unknown = Vec::new();
     for (key, text) in &mut resolved {
         let mut stayed = Vec::new();
-        *text = replaced(key, text, &providers, &mut stayed)?;
+        *text = replace_variables(key, text, &providers, &mut stayed)?;
         for (variable, has_provider) in stayed {
             let unresolved = UnresolvedVariable { setting: key.clone(), variable };
             // Omit the variable from the message if it has no provider: the `${...}` text may then
@@ -93,7 +93,7 @@ pub fn resolve_value(
     value: &str,
 ) -> Result<(String, Vec<UnresolvedVariable>), ConfigError> {
     let mut stayed = Vec::new();
-    let value = replaced(setting, value, &load(provider_settings)?, &mut stayed)?;
+    let value = replace_variables(setting, value, &load(provider_settings)?, &mut stayed)?;
     let unresolved = stayed
         .into_iter()
         .filter(|(_, has_provider)| *has_provider)
@@ -170,7 +170,7 @@ pub fn is_secret(key: &str) -> bool {
 
 /// Substitutes the variables in `text`. `stayed` receives each unresolved variable and whether its
 /// provider exists.
-fn replaced(
+fn replace_variables(
     key: &str,
     text: &str,
     providers: &BTreeMap<&str, Provider>,

@@ -47,7 +47,7 @@ pub(super) async fn run(core: Rc<Core>) {
     let busy = Shared::default();
     while !core.closing.get() {
         let woken = core.wake.notified();
-        look(&core, &busy);
+        schedule_fetches(&core, &busy);
         // Use the longer idle timer while all partitions have a fetch in flight: no back-off can
         // expire then, and the responses wake this task.
         let is_idle = core.idle_fetch_wait.get().is_some()
@@ -59,7 +59,7 @@ pub(super) async fn run(core: Rc<Core>) {
 }
 
 /// Starts the position lookups, metadata refreshes and fetches that are due.
-fn look(core: &Rc<Core>, busy: &Shared) {
+fn schedule_fetches(core: &Rc<Core>, busy: &Shared) {
     if !busy.borrow().resolving {
         busy.borrow_mut().resolving = true;
         let core = core.clone();
@@ -128,7 +128,7 @@ fn look(core: &Rc<Core>, busy: &Shared) {
     by_node.retain(|node, _| !supplied.contains(node));
     for (node, wanted) in by_node {
         if busy.borrow_mut().fetching.insert(node) {
-            start(core, busy, node, wanted);
+            spawn_fetch(core, busy, node, wanted);
         }
     }
 }
@@ -164,7 +164,7 @@ fn refresh(core: &Rc<Core>, busy: &Shared, topics: BTreeSet<String>, all: bool) 
 /// The fetch offset and seek version of each requested partition, for processing the response.
 type RequestedPartitions = BTreeMap<TopicPartition, (i64, u64)>;
 
-fn start(core: &Rc<Core>, busy: &Shared, node: i32, wanted: BTreeMap<(String, i32), Wanted>) {
+fn spawn_fetch(core: &Rc<Core>, busy: &Shared, node: i32, wanted: BTreeMap<(String, i32), Wanted>) {
     let mut questions = RequestedPartitions::new();
     for ((topic, index), wanted) in &wanted {
         let key = partition(topic, *index);
@@ -370,7 +370,7 @@ fn take_partition(
     let code = ErrorCode::from_code(data.error_code);
     if code.is_error() {
         drop(state);
-        refused(core, key, code, &data, offset);
+        handle_partition_error(core, key, code, &data, offset);
         return;
     }
 
@@ -400,7 +400,13 @@ fn take_partition(
     it.fetched.push_back(fetched);
 }
 
-fn refused(core: &Core, key: &TopicPartition, code: ErrorCode, data: &PartitionData, offset: i64) {
+fn handle_partition_error(
+    core: &Core,
+    key: &TopicPartition,
+    code: ErrorCode,
+    data: &PartitionData,
+    offset: i64,
+) {
     let rest = core
         .cluster
         .after_ms(core.config.client.retry_backoff.after(1, core.cluster.runtime().random_u64()));

@@ -62,7 +62,7 @@ pub(super) async fn resolve(core: &Rc<Core>) -> bool {
 
     let any = !(committed.is_empty() && resets.is_empty() && checks.is_empty());
     if !committed.is_empty() {
-        begin(core, committed).await;
+        initialize_positions(core, committed).await;
     }
     if !resets.is_empty() {
         reset(core, resets).await;
@@ -75,7 +75,7 @@ pub(super) async fn resolve(core: &Rc<Core>) -> bool {
 }
 
 /// Initializes positions from the committed offsets, or else from `auto.offset.reset`.
-async fn begin(core: &Rc<Core>, mut keys: Versioned) {
+async fn initialize_positions(core: &Rc<Core>, mut keys: Versioned) {
     let mut found: BTreeMap<TopicPartition, LogPosition> = BTreeMap::new();
     if core.config.group.is_some() {
         let partitions: Vec<TopicPartition> = keys.keys().cloned().collect();

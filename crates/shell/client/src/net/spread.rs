@@ -58,7 +58,7 @@ impl Cluster {
             let keys: Vec<TopicPartition> = open.keys().cloned().collect();
             let by_node = match routing {
                 Routing::Broker(node) => BTreeMap::from([(node, keys)]),
-                _ => self.leaders(&keys, routing, deadline, &mut done, &mut last).await,
+                _ => self.group_by_leader(&keys, routing, deadline, &mut done, &mut last).await,
             };
 
             // Send concurrently, so that a slow broker does not delay the requests to the others.
@@ -89,11 +89,11 @@ impl Cluster {
                         {
                             done.insert(key, Err(error));
                         }
-                        answer => self.sort_out(key, answer, &mut done, &mut last),
+                        answer => self.record_result(key, answer, &mut done, &mut last),
                     }),
                     Err(error) => {
                         for key in keys {
-                            self.sort_out(key, Err(error.clone()), &mut done, &mut last);
+                            self.record_result(key, Err(error.clone()), &mut done, &mut last);
                         }
                     }
                 }
@@ -120,7 +120,7 @@ impl Cluster {
         questions.into_iter().filter_map(|(key, _)| done.remove_entry(&key)).collect()
     }
 
-    fn sort_out<T>(
+    fn record_result<T>(
         &self,
         key: TopicPartition,
         answer: Result<T>,
@@ -139,7 +139,7 @@ impl Cluster {
     }
 
     /// Groups partitions by known leader, after at most one metadata refresh.
-    async fn leaders<T>(
+    async fn group_by_leader<T>(
         &self,
         keys: &[TopicPartition],
         routing: Routing,
@@ -182,7 +182,7 @@ impl Cluster {
                     {
                         done.insert(key.clone(), Err(error));
                     } else {
-                        self.sort_out(key.clone(), Err(error), done, last);
+                        self.record_result(key.clone(), Err(error), done, last);
                     }
                 }
             }

@@ -79,7 +79,7 @@ pub(super) async fn run(core: Rc<Core>) {
 
         if core.machine.borrow().wants_identity() && !busy.borrow().identifying {
             busy.borrow_mut().identifying = true;
-            let task = identify(core.clone(), busy.clone());
+            let task = acquire_producer_id(core.clone(), busy.clone());
             core.cluster.runtime().spawn_detached("producer-identity", task);
         }
         send_ready(&core, &busy, now_ms);
@@ -123,7 +123,7 @@ fn send_ready(core: &Rc<Core>, busy: &Shared, now_ms: u64) {
 
         let mut sent_any = false;
         for (node, partitions) in by_node {
-            let link = connected(core, busy, node);
+            let link = ready_link_or_connect(core, busy, node);
             let under_way = busy.borrow().requests.get(&node).copied().unwrap_or(0);
             let link = link.filter(|_| under_way < core.config.limits.max_in_flight);
 
@@ -176,7 +176,7 @@ fn note_loads(core: &Core, busy: &Shared) {
 }
 
 /// Returns the open connection to a broker, or starts connecting.
-fn connected(core: &Rc<Core>, busy: &Shared, node: i32) -> Option<Link> {
+fn ready_link_or_connect(core: &Rc<Core>, busy: &Shared, node: i32) -> Option<Link> {
     let known = busy.borrow().links.get(&node).cloned();
     if let Some(link) = known.filter(|link| link.is_ready()) {
         return Some(link);
@@ -280,7 +280,7 @@ impl Core {
 }
 
 /// Requests a producer id, with retries.
-async fn identify(core: Rc<Core>, busy: Shared) {
+async fn acquire_producer_id(core: Rc<Core>, busy: Shared) {
     let deadline = core.cluster.after_ms(core.config.limits.delivery_timeout_ms);
     let request = InitProducerIdRequest {
         transactional_id: None,
@@ -315,7 +315,7 @@ async fn identify(core: Rc<Core>, busy: Shared) {
 
 /// Sends one Produce request and spawns a task that handles its response.
 fn produce(core: &Rc<Core>, busy: &Shared, node: i32, link: &Link, batches: Vec<Sent>) {
-    let receiver = match begin(core, link, &batches) {
+    let receiver = match send_produce_request(core, link, &batches) {
         Ok(receiver) => receiver,
         Err(error) => {
             settle_all(core, &batches, &error);
@@ -371,7 +371,7 @@ enum PendingProduce {
     Unanswered(oneshot::Receiver<headwater_link::Result<()>>),
 }
 
-fn begin(core: &Core, link: &Link, batches: &[Sent]) -> Result<PendingProduce> {
+fn send_produce_request(core: &Core, link: &Link, batches: &[Sent]) -> Result<PendingProduce> {
     let versions = link.versions().ok_or_else(Error::closed)?;
     let ids: Vec<Uuid> = {
         let metadata = core.cluster.inner.metadata.borrow();

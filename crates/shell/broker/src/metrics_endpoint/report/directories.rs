@@ -85,12 +85,12 @@ pub(super) fn write(
         Some((urgent + lazy) as u64)
     });
 
-    syncs(text, &directories, windows);
+    write_syncs(text, &directories, windows);
 }
 
 /// Writes the flush latency histograms: one for the node, as in Kafka, and one for each log
 /// directory.
-fn syncs(text: &mut Text, directories: &[&LogDirectory], windows: &mut ScrapeWindows<'_>) {
+fn write_syncs(text: &mut Text, directories: &[&LogDirectory], windows: &mut ScrapeWindows<'_>) {
     let all: Vec<Distribution> = directories
         .iter()
         .map(|directory| {

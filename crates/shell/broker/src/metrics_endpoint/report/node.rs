@@ -13,12 +13,12 @@ const RUNNING: i64 = 3;
 
 /// Writes the node metrics.
 pub(super) fn write(text: &mut Text, broker: &Broker, seen: &TopicSnapshots) {
-    identity(text, broker);
+    write_identity(text, broker);
     let image = broker.image();
-    replicas(text, broker, &image, seen);
+    write_replicas(text, broker, &image, seen);
     replication::write(text, broker, seen);
-    controller(text, broker, &image);
-    connections(text, broker);
+    write_controller(text, broker, &image);
+    write_connections(text, broker);
     memory(text, broker);
     let sessions = broker.fetch_sessions().len();
     text.single(
@@ -29,7 +29,7 @@ pub(super) fn write(text: &mut Text, broker: &Broker, seen: &TopicSnapshots) {
     );
 }
 
-fn identity(text: &mut Text, broker: &Broker) {
+fn write_identity(text: &mut Text, broker: &Broker) {
     let roles = broker.config.file().roles;
     let roles = match (roles.broker, roles.controller) {
         (true, true) => "broker,controller",
@@ -66,7 +66,7 @@ fn identity(text: &mut Text, broker: &Broker) {
     text.single(state, Kind::Gauge, "3 while the broker serves.", RUNNING);
 }
 
-fn replicas(text: &mut Text, broker: &Broker, image: &Image, seen: &TopicSnapshots) {
+fn write_replicas(text: &mut Text, broker: &Broker, image: &Image, seen: &TopicSnapshots) {
     let partitions = || seen.topics.iter().flat_map(|topic| &topic.partitions);
     let leaders = partitions().filter(|(partition, _)| partition.leads()).count();
     let unopened: usize = seen.topics.iter().map(|topic| topic.unopened).sum();
@@ -107,7 +107,7 @@ fn replicas(text: &mut Text, broker: &Broker, image: &Image, seen: &TopicSnapsho
     }
 }
 
-fn controller(text: &mut Text, broker: &Broker, image: &Image) {
+fn write_controller(text: &mut Text, broker: &Broker, image: &Image) {
     let mut partitions = 0_usize;
     let (mut offline, mut imbalanced) = (0_usize, 0_usize);
     for topic in image.topics.iter() {
@@ -175,7 +175,7 @@ fn controller(text: &mut Text, broker: &Broker, image: &Image) {
     }
 }
 
-fn connections(text: &mut Text, broker: &Broker) {
+fn write_connections(text: &mut Text, broker: &Broker) {
     let metrics = &broker.metrics;
     let mut family = |name: &str, kind, help, value: &dyn Fn(usize) -> u64| {
         text.family(name, kind, help);

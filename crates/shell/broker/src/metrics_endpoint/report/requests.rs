@@ -84,7 +84,7 @@ pub fn write(text: &mut Text, metrics: &Metrics, windows: &mut ScrapeWindows<'_>
         })
         .filter(|used| !used.cores.is_empty())
         .collect();
-    counts(text, &used);
+    write_counts(text, &used);
     let name = |phase: Phase| format!("kafka_network_requestmetrics_{}", phase.metric());
     for (phase, help) in TIMES {
         let family = name(*phase);
@@ -100,7 +100,7 @@ pub fn write(text: &mut Text, metrics: &Metrics, windows: &mut ScrapeWindows<'_>
     buckets(text, &used);
 }
 
-fn counts(text: &mut Text, used: &[UsedApi<'_>]) {
+fn write_counts(text: &mut Text, used: &[UsedApi<'_>]) {
     const REQUESTS: &str = "kafka_network_requestmetrics_requests_total";
     text.family(REQUESTS, Kind::Counter, "Requests by API and version.");
     for api in used {

@@ -47,7 +47,7 @@ pub(super) async fn write<S: Sink>(
     out: &mut ReportWriter<'_, S>,
     broker: &Broker,
 ) -> io::Result<()> {
-    totals(&mut out.text, broker);
+    write_totals(&mut out.text, broker);
     let rows = rows(broker).await;
     for (name, kind, help, value) in FAMILIES {
         let name = format!("headwater_share_partition_{name}");
@@ -65,7 +65,7 @@ pub(super) async fn write<S: Sink>(
     Ok(())
 }
 
-fn totals(text: &mut Text, broker: &Broker) {
+fn write_totals(text: &mut Text, broker: &Broker) {
     let metrics = &broker.shares.context.metrics;
     let sessions = broker.shares.sessions().session_count();
     text.single(

@@ -295,7 +295,7 @@ fn responses_come_in_order_and_share_syncs() {
 
 /// Runs a node repeatedly with power losses in between. Returns a hash of the history and the
 /// number of responses.
-fn lives(seed: u64) -> (u64, usize) {
+fn run_with_crashes(seed: u64) -> (u64, usize) {
     let (sim, node, _disk) = world(seed);
     let answered: Rc<RefCell<Vec<i64>>> = Rc::default();
     let epochs: Rc<RefCell<Vec<(i32, i64)>>> = Rc::default();
@@ -355,14 +355,14 @@ fn lives(seed: u64) -> (u64, usize) {
 #[test]
 fn power_losses_at_any_moment_lose_nothing_acknowledged() {
     let seeds = headwater_testkit::seed_count(100);
-    let total: usize = (1..=seeds).map(|seed| lives(seed).1).sum();
+    let total: usize = (1..=seeds).map(|seed| run_with_crashes(seed).1).sum();
     assert!(total as u64 > 10 * seeds, "the lives do something: {total}");
 }
 
 #[test]
 fn one_seed_one_history() {
-    assert_eq!(lives(7), lives(7));
-    assert_ne!(lives(7).0, lives(8).0);
+    assert_eq!(run_with_crashes(7), run_with_crashes(7));
+    assert_ne!(run_with_crashes(7).0, run_with_crashes(8).0);
 }
 
 /// Bootstrap records that need several batches are written in a metadata transaction, so none take

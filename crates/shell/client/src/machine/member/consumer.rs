@@ -364,7 +364,12 @@ impl ConsumerMember {
         self.asked.take_if(|asked| *asked == number)?;
         let code = ErrorCode::from_code(response.error_code);
         if code.is_error() {
-            return self.refused(code, response.error_message.clone(), now_ms, random);
+            return self.handle_heartbeat_error(
+                code,
+                response.error_message.clone(),
+                now_ms,
+                random,
+            );
         }
 
         (self.failures, self.rest_until_ms) = (0, 0);
@@ -399,7 +404,7 @@ impl ConsumerMember {
         None
     }
 
-    fn refused(
+    fn handle_heartbeat_error(
         &mut self,
         code: ErrorCode,
         message: Option<String>,

@@ -127,7 +127,7 @@ impl<T> ProducerMachine<T> {
                 (if again { Decision::Again } else { Decision::Fail }, error, Vec::new())
             }
             Outcome::Refused { error, records } => {
-                (queue.judge(&batch, &error, retries), error, records)
+                (queue.decide_after_error(&batch, &error, retries), error, records)
             }
         };
 
@@ -259,7 +259,7 @@ impl<T> Queue<T> {
         }
     }
 
-    fn judge(&self, batch: &Batch<T>, error: &Error, retries: u32) -> Decision {
+    fn decide_after_error(&self, batch: &Batch<T>, error: &Error, retries: u32) -> Decision {
         let may_again = batch.attempts <= retries;
         match (error.code(), batch.stamp) {
             (Some(ErrorCode::MessageTooLarge), _) if batch.count > 1 => Decision::Split,

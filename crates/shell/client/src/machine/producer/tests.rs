@@ -347,7 +347,7 @@ fn an_expired_batch_reports_whether_it_may_have_been_written() {
 /// Runs the producer through one seeded sequence of sends and connection failures, against a mock
 /// broker that never loses producer state. Checks that each acknowledged record is written once, in
 /// order, at its reported offset.
-fn round(seed: u64) {
+fn run_with_faults(seed: u64) {
     let mut random = Random::new(seed);
     let rules =
         Limits { delivery_timeout_ms: if random.chance(2) { 400 } else { 1 << 40 }, ..limits() };
@@ -458,7 +458,7 @@ fn check(seed: u64, world: &World, sent: u64, bounded: bool) {
 fn nothing_is_lost_doubled_or_out_of_order() {
     let seeds = headwater_testkit::seed_count(300);
     for seed in 0..seeds {
-        round(seed);
+        run_with_faults(seed);
     }
 }
 
