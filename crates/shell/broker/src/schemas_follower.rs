@@ -61,7 +61,7 @@ async fn run(
             Err(cause) if last_outcome.is_ok() => {
                 tracing::warn!(
                     cause = cause.to_string(),
-                    "schema validation cannot see new schemas"
+                    "schema validation cannot read new schemas"
                 )
             }
             Err(_) => {}

@@ -41,7 +41,9 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
                 if let Some(why) = refusal
                     && let Some(unlogged) = LINES.admit(runtime.now())
                 {
-                    tracing::warn!(broker, %address, %why, unlogged, "a broker is not registered");
+                    tracing::warn!(
+                        broker, %address, %why, unlogged, "broker registration rejected"
+                    );
                 }
                 answer
             }

@@ -53,7 +53,7 @@ pub fn change(runtime: &Runtime, current: &Arc<ArcSwap<AddressRates>>, quotas: &
                     all.named.entry(address.ip().to_canonical()).or_insert(rate);
                 }),
                 Err(error) => {
-                    tracing::warn!(host, %error, "cannot find the address of a host with a quota")
+                    tracing::warn!(host, %error, "cannot resolve the host of a connection quota")
                 }
             }
         }

@@ -345,7 +345,7 @@ impl<S: CoordinatorService> Driver<S> {
         let decided = self.with_context(|machine, context| exempt(|| decide(machine, context)));
         let Decision { records, independent, transaction, replies, soft, events, effects } =
             decided.map_err(|panicked| {
-                tracing::error!(why = panicked.message, "a decision of the {} failed", S::NAME);
+                tracing::error!(why = panicked.message, "an operation of the {} failed", S::NAME);
                 Failure::Refused(ErrorCode::UnknownServerError)
             })?;
 

@@ -173,7 +173,7 @@ impl Validator {
                 std::mem::replace(&mut failure, fetched.as_ref().err().map(ToString::to_string));
             match fetched {
                 Ok(keys) if keys != **self.keys.load() => {
-                    tracing::info!(listener, keys = keys.count(), "keys of tokens renewed");
+                    tracing::info!(listener, keys = keys.count(), "JWKS signing keys refreshed");
                     self.keys.store(Arc::new(keys));
                 }
                 Err(why) if failure != told => {

@@ -44,7 +44,7 @@ pub(super) async fn follow(broker: Arc<Broker>) {
                 Err(error) => {
                     tracing::warn!(
                         %error,
-                        "cannot resolve max.connections.per.ip.overrides; the previous limits stay"
+                        "cannot resolve max.connections.per.ip.overrides; keeping previous limits"
                     )
                 }
             }

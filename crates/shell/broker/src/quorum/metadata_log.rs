@@ -74,7 +74,7 @@ impl RaftLog for MetadataLog {
 
     fn truncate_to(&mut self, offset: Offset, now_ms: i64) -> Result<(), LogFailure> {
         tracing::info!(
-            %offset, "metadata log truncated: the leader has other records from there on"
+            %offset, "metadata log truncated: it diverged from the leader's log"
         );
         self.log
             .truncate_to(offset, now_ms)

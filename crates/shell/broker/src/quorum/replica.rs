@@ -163,7 +163,7 @@ impl Replica {
         self.after_proposal(outcome).await?;
         tracing::info!(
             level = version.level(),
-            "kraft.version raised: the voters are in the log from here on"
+            "kraft.version raised: the metadata log now stores the voter set"
         );
         Ok(())
     }

@@ -114,7 +114,7 @@ impl QuorumOutputs {
             }
             if before.voters > 0 && before.voters != status.voters {
                 let voters: Vec<i32> = raft.membership().voters.ids().map(|id| id.0).collect();
-                tracing::info!(?voters, "the metadata quorum has other voters");
+                tracing::info!(?voters, "the metadata quorum's voter set changed");
             }
             if status.is_log_stalled && !before.is_log_stalled {
                 tracing::error!(

@@ -68,7 +68,7 @@ impl PartitionChange {
                 let local = known.map(|(epoch, offset)| LogEnd { offset, epoch });
                 let offset = truncation_offset(local, diverging);
                 tracing::info!(partition = %partition.name, %offset, %log_end, leader_epoch = %epoch, epoch = %diverging.epoch,
-                    "log truncated: the leader has other records from there on");
+                    "log truncated: it diverged from the leader's log");
                 partition.truncate_as_follower(epoch, offset, now_ms)
             }
             Change::Reset(Reset::TruncateTo(offset)) => {

@@ -83,7 +83,7 @@ pub(crate) async fn follow(
                     let why = error.to_string();
                     if refused.get(connections) != Some(&why) {
                         tracing::warn!(
-                            %why, "new certificates cannot be used; the previous ones stay"
+                            %why, "new certificates cannot be used; keeping the previous ones"
                         );
                         refused.insert(connections.clone(), why);
                     }

@@ -308,7 +308,7 @@ impl Cluster {
         if self.config().recovery != RecoveryStrategy::Rebootstrap {
             return;
         }
-        tracing::info!("beginning again with the bootstrap servers");
+        tracing::info!("rebootstrapping from the bootstrap servers");
         self.inner.asking_since.set(None);
         self.inner.metadata.borrow_mut().forget_brokers();
         self.inner.destinations.borrow_mut().clear();

@@ -305,7 +305,7 @@ impl Drop for Transaction<'_> {
         runtime.spawn_detached("producer-abort", async move {
             if let Err(error) = producer.core.abort_transaction().await {
                 tracing::warn!(
-                    %error, "cannot abort a transaction; its coordinator does after its timeout"
+                    %error, "cannot abort a transaction; the coordinator aborts it on timeout"
                 );
             }
             if let Ok(state) = producer.core.transaction() {

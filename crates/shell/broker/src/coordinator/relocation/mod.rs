@@ -189,7 +189,7 @@ impl<S: CoordinatorService> Loading<'_, S> {
                     %from,
                     %to,
                     producer = producer.0,
-                    "{} move when an open transaction has ended",
+                    "waiting for an open transaction to end before moving {}",
                     S::CONTENT
                 );
                 self.status.awaits_markers.store(true, Ordering::Relaxed);
@@ -206,7 +206,7 @@ impl<S: CoordinatorService> Loading<'_, S> {
             };
             let Err(error) = moved else {
                 tracing::info!(
-                    %from, %to, keys = keys.len(), "{} of an earlier release have moved", S::CONTENT
+                    %from, %to, keys = keys.len(), "moved {} of an earlier release", S::CONTENT
                 );
                 break;
             };

@@ -30,7 +30,7 @@ fn faults(config: &NodeConfig) -> Result<Faults, BadRule> {
     if !rules.is_empty() {
         tracing::warn!(
             faults = rules.join(","),
-            "this node fails on purpose, for tests of its clients"
+            "fault injection is enabled on this node, for testing clients"
         );
     }
     Faults::parse(rules.iter().map(String::as_str))

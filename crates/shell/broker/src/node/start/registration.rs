@@ -100,7 +100,7 @@ async fn keep_registered(
         match register(&broker, &request, broker.runtime.now() + patience).await {
             Ok(epoch) => broker.storage.registered(epoch),
             Err(error) => {
-                tracing::error!(%error, "cannot register again");
+                tracing::error!(%error, "cannot re-register the broker");
                 broker.runtime.sleep(REGISTER_AGAIN).await;
             }
         }
@@ -156,7 +156,7 @@ async fn register(
         };
         match refusal {
             (true, why) if broker.runtime.now() < deadline => {
-                tracing::info!(why, "not registered yet; trying again");
+                tracing::info!(why, "the broker is not registered yet; retrying");
                 broker.runtime.sleep(REGISTER_AGAIN).await;
             }
             (_, why) => return Err(NodeError::Registration(why)),
