@@ -36,7 +36,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let version = request.version;
     let stable = message.require_stable;
     let groups = if version >= GROUPS_FROM { message.groups } else { vec![only_group(message)] };
-    let asked: Vec<_> = groups.into_iter().map(|group| ask(request, group, stable)).collect();
+    let asked: Vec<_> =
+        groups.into_iter().map(|group| fetch_group_offsets(request, group, stable)).collect();
     Ok(request.answerer.later(async move {
         let mut answers = Vec::new();
         for one in asked {
@@ -72,7 +73,7 @@ fn only_group(message: OffsetFetchRequest) -> OffsetFetchRequestGroup {
 
 /// Fetches one group's committed offsets from its coordinator, for the topics that the client may
 /// describe.
-fn ask(
+fn fetch_group_offsets(
     request: &Request<'_>,
     mut group: OffsetFetchRequestGroup,
     stable: bool,
@@ -81,6 +82,7 @@ fn ask(
     let peer = Rc::clone(request.peer);
     let version = request.version;
     let by_id = version >= TOPIC_IDS_FROM;
+
     let allows_group = request.allows(AclOperation::Describe, Resource::Group(&group.group_id));
     let mut refused_topics = if by_id { resolve(&broker.image(), &mut group) } else { Vec::new() };
     if allows_group && let Some(topics) = &mut group.topics {
@@ -91,9 +93,11 @@ fn ask(
         let refuse = |topic| without_offsets(&topic, ErrorCode::TopicAuthorizationFailed);
         refused_topics.extend(denied.map(refuse));
     }
+
     let group_id = group.group_id.clone();
     let wanted = group.topics.clone();
     let asked = allows_group.then(|| broker.groups.ask(FetchOffsets { request: group, stable }));
+
     async move {
         let Some(asked) = asked else {
             return refused(
@@ -107,6 +111,7 @@ fn ask(
             Ok(answer) => answer,
             Err(error) => refused(version, group_id, wanted.as_deref(), error),
         };
+
         if wanted.is_none() {
             // A request for all topics omits those that the client may not describe.
             answer.topics.retain(|topic| {
@@ -116,6 +121,7 @@ fn ask(
         if by_id && answer.error_code == 0 {
             name_by_id(&broker.image(), &mut answer);
         }
+
         answer.topics.extend(refused_topics);
         answer
     }
