@@ -55,8 +55,10 @@ pub fn run(arguments: &[String]) -> crate::Outcome {
         [flag] if flag == "--check" => true,
         _ => return Err("usage: codegen [--check]".to_string()),
     };
+
     let root = crate::workspace_root();
     let files = generate(&root)?;
+
     let mut stale = BTreeSet::new();
     for (path, text) in &files {
         if fs::read_to_string(root.join(path)).is_ok_and(|committed| committed == *text) {
@@ -73,6 +75,7 @@ pub fn run(arguments: &[String]) -> crate::Outcome {
         }
         stale.insert(path);
     }
+
     let lines: usize = files.values().map(|text| text.lines().count()).sum();
     match stale.first() {
         Some(first) if check => {

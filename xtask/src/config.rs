@@ -77,6 +77,7 @@ fn ask(jars: &Path, program: &str, arguments: &[&str]) -> Outcome {
 fn compare(facts: &str) -> Vec<String> {
     let mut differences = Vec::new();
     let mut asked = BTreeSet::new();
+
     for line in facts.lines() {
         let fields: Vec<&str> = line.split('\t').collect();
         let (expected, found) = match fields[..] {
@@ -97,6 +98,7 @@ fn compare(facts: &str) -> Vec<String> {
             ));
         }
     }
+
     let ours = node::definitions()
         .map(|row| ("node", row))
         .chain(topic::definitions().map(|row| ("topic", row)));
@@ -108,6 +110,7 @@ fn compare(facts: &str) -> Vec<String> {
             differences.push(format!("{table} key {} is unknown to the reference", row.name));
         }
     }
+
     differences
 }
 
@@ -148,6 +151,7 @@ fn describe(table: &str, row: &Definition) -> String {
         Scope::Group | Scope::ClientMetrics => String::new(),
     };
     debug_assert_eq!(table == "topic", row.scope == Scope::Topic);
+
     [
         row.kind.name(),
         default,

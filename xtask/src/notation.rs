@@ -147,12 +147,14 @@ fn write_fields(f: &mut fmt::Formatter<'_>, fields: &[Field], depth: usize) -> f
 pub fn parse(text: &str) -> Result<Vec<Message>, String> {
     let mut messages: Vec<Message> = Vec::new();
     let mut in_struct = false;
+
     for (number, line) in text.lines().enumerate() {
         let line = line.split('#').next().unwrap_or_default().trim_end();
         let words: Vec<&str> = line.split_whitespace().collect();
         if words.is_empty() {
             continue;
         }
+
         let depth = (line.len() - line.trim_start().len()) / 2;
         let mut step = || -> Result<(), String> {
             if depth > 0 {
@@ -168,6 +170,7 @@ pub fn parse(text: &str) -> Result<Vec<Message>, String> {
                 messages.push(parse_message(&words)?);
                 return Ok(());
             }
+
             let message = messages.last_mut().ok_or("a structure before any message")?;
             let versions = Versions::parse(words[2])?.ok_or("a structure without versions")?;
             message.structs.push(Structure {
@@ -179,6 +182,7 @@ pub fn parse(text: &str) -> Result<Vec<Message>, String> {
         };
         step().map_err(|why| format!("line {}: {why}", number + 1))?;
     }
+
     Ok(messages)
 }
 

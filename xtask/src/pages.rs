@@ -53,9 +53,11 @@ fn tables() -> String {
         rows.sort_by_key(|row| (!row.name.starts_with("headwater."), row.name));
         rows
     };
+
     let nodes = public(node::definitions().collect());
     let topics = public(topic::definitions().collect());
     let groups = public(group::definitions().collect());
+
     let mut out = String::new();
     section(
         &mut out,
@@ -79,6 +81,7 @@ fn tables() -> String {
         "Node's setting",
         &groups,
     );
+
     out += "### Known, without effect\n\nA value other than the default causes a warning at \
             startup.\n\n";
     for (what, rows) in [("Node", &nodes), ("Topic", &topics), ("Group", &groups)] {

@@ -9,6 +9,7 @@ pub fn file(messages: &[Message]) -> String {
     let mut requests: Vec<&Message> =
         messages.iter().filter(|message| message.kind == "request").collect();
     requests.sort_by_key(|message| message.key);
+
     let mut out = format!(
         "//! Keys and versions of every API that the reference still has.\n\n{} the \
          specification.\n\n\
@@ -21,6 +22,7 @@ pub fn file(messages: &[Message]) -> String {
     for request in &requests {
         let _ = writeln!(out, "{} = {},", api_name(request), request.key.unwrap_or_default());
     }
+
     let _ = writeln!(
         out,
         "}}\n\n/// One row per key, in the order of keys.\npub(super) const ROWS: &[ApiRow] = &["
@@ -38,6 +40,7 @@ pub fn file(messages: &[Message]) -> String {
         );
     }
     out.push_str("];\n");
+
     out
 }
 

@@ -110,6 +110,7 @@ impl FieldContext<'_> {
     pub fn write(&self, field: &Field) -> String {
         let flex = self.flex(field);
         let name = member(field);
+
         match (field.ty.as_str(), self.nullable(field)) {
             ("string" | "bytes", None) => format!("w.{}({flex}, &self.{name});", field.ty),
             ("string" | "bytes", Some(null)) => {

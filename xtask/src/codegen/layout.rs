@@ -76,6 +76,7 @@ impl<'a> Layouts<'a> {
 
     fn size_in(&self, ty: &str, nullable: bool, version: i16) -> usize {
         let flexible = self.message.flexible.is_some_and(|f| f.first <= version);
+
         match ty {
             "bool" | "int8" => 1,
             "int16" | "uint16" => 2,

@@ -15,11 +15,13 @@ pub fn file(module: &str, message: &Message) -> Result<String, String> {
         structure(&mut body, &layouts, layout)?;
         error_codes(&mut body, &layouts, layout);
     }
+
     let first = message.valid.first;
     let last = message.valid.last;
     let flexible = message.flexible.map_or("i16::MAX".to_string(), |f| f.first.to_string());
     let key = message.key.unwrap_or(-1);
     let name = &message.name;
+
     let mut out = format!("//! {}\n\n{} the specification.\n\n", title(message), super::MARK);
     let mut used = vec!["Reader", "Writer"];
     used.extend(has_word(&body, "Records").then_some("Records"));
@@ -33,12 +35,14 @@ pub fn file(module: &str, message: &Message) -> Result<String, String> {
     }
     let macros = if api.is_some() { "message, request" } else { "message" };
     let _ = writeln!(out, "use crate::{{{}, {macros}}};\n", used.join(", "));
+
     let errors = if layouts.has_error_codes(name) { ", error_codes" } else { "" };
     let _ =
         writeln!(out, "message!({name}, \"{name}\", {key}, {first}..={last}, {flexible}{errors});");
     if let Some(api) = api {
         let _ = writeln!(out, "request!({name}, {api}, {api}Response);");
     }
+
     out.push('\n');
     out.push_str(&body);
     Ok(out)
@@ -59,6 +63,7 @@ fn structure(out: &mut String, layouts: &Layouts<'_>, layout: &Layout<'_>) -> Re
     let defaults: Vec<String> =
         layout.fields.iter().map(|field| layout::default(field)).collect::<Result<_, _>>()?;
     let plain = defaults.iter().all(|default| layout::is_plain_default(default));
+
     let name = layout.name;
     let derived =
         if plain { "Clone, Debug, Default, PartialEq" } else { "Clone, Debug, PartialEq" };
@@ -67,6 +72,7 @@ fn structure(out: &mut String, layouts: &Layouts<'_>, layout: &Layout<'_>) -> Re
         let _ = writeln!(out, "pub {}: {},", member(field), rust_type(field));
     }
     out.push_str("}\n\n");
+
     if !plain {
         let _ = writeln!(out, "impl Default for {name} {{\nfn default() -> Self {{\nSelf {{");
         for (field, default) in layout.fields.iter().zip(&defaults) {
@@ -74,6 +80,7 @@ fn structure(out: &mut String, layouts: &Layouts<'_>, layout: &Layout<'_>) -> Re
         }
         out.push_str("}\n}\n}\n\n");
     }
+
     let place = FieldContext {
         layouts,
         versions: layout.versions,
@@ -83,6 +90,7 @@ fn structure(out: &mut String, layouts: &Layouts<'_>, layout: &Layout<'_>) -> Re
     let put = writing(layout, &place)?;
     let (gr, gv) = parameters(&get, "r");
     let (pw, pv) = parameters(&put, "w");
+
     let _ = writeln!(
         out,
         "impl {name} {{\npub(crate) fn get({gr}: &mut Reader<'_>, {gv}: i16) -> Self {{\n\
@@ -156,6 +164,7 @@ fn reading(
 ) -> Result<String, String> {
     let tagged = tagged(layout);
     let flexible = place.flexible != When::Never;
+
     let mut body = String::new();
     body.push_str(match (flexible, tagged.is_empty()) {
         (false, _) => "Self {\n",
@@ -175,6 +184,7 @@ fn reading(
         let _ = writeln!(body, "{name}: {value},");
     }
     body.push('}');
+
     if flexible {
         body.push_str(";\n");
         let tags = reading_tags(&tagged, layout, place);
@@ -186,6 +196,7 @@ fn reading(
         }
         body.push('m');
     }
+
     body.push('\n');
     prologue(&mut body, place);
     Ok(body)
@@ -223,6 +234,7 @@ fn writing(layout: &Layout<'_>, place: &FieldContext<'_>) -> Result<String, Stri
             "ThrottleTimeMs" => format!("w.throttle_time(self.{});", member(field)),
             _ => place.write(field),
         };
+
         if field.tag.is_none() {
             match &when {
                 When::Always => {
@@ -239,6 +251,7 @@ fn writing(layout: &Layout<'_>, place: &FieldContext<'_>) -> Result<String, Stri
                 writeln!(body, "w.require({} || {default}, \"{}\");", when.condition(), field.name);
         }
     }
+
     if place.flexible != When::Never {
         let tags = writing_tags(layout, place)?;
         match &place.flexible {
@@ -248,6 +261,7 @@ fn writing(layout: &Layout<'_>, place: &FieldContext<'_>) -> Result<String, Stri
             _ => body.push_str(&tags),
         }
     }
+
     prologue(&mut body, place);
     Ok(body)
 }

@@ -58,6 +58,7 @@ fn field(json: &Value) -> Result<Field, String> {
             "{name} is tagged in some of its versions only, which the notation cannot say"
         ));
     }
+
     let default = match &json["default"] {
         Value::String(text) => Some(text.clone()),
         Value::Number(number) => Some(number.to_string()),
@@ -68,6 +69,7 @@ fn field(json: &Value) -> Result<Field, String> {
         .as_u64()
         .map(|tag| u32::try_from(tag).map_err(|e| e.to_string()))
         .transpose()?;
+
     Ok(Field {
         ty: string(json, "type")?.to_string(),
         versions: versions_of,

@@ -189,6 +189,7 @@ mod tests {
         let runtime = "crates/shell/runtime/src/real.rs";
         let generator = "crates/testing/lean/src/driver.rs";
         let service = "crates/services/host/src/server.rs";
+
         let cases: [(&str, &str, &[&str]); 17] = [
             (service, "tokio::spawn(async { (Instant::now(), HashMap::new()) })", &[]),
             (service, "unsafe { x.unwrap() }", &["unsafe", "unwrap"]),

@@ -82,6 +82,7 @@ fn blank_comments_and_texts(text: &str) -> String {
     let bytes = text.as_bytes();
     let mut out = Vec::with_capacity(bytes.len());
     let mut at = 0;
+
     while at < bytes.len() {
         let rest = &bytes[at..];
         let length = if rest.starts_with(b"//") {
@@ -99,6 +100,7 @@ fn blank_comments_and_texts(text: &str) -> String {
             at += 1;
             continue;
         };
+
         // Keep the quotes, so that a literal is still recognizable.
         for (index, byte) in rest[..length].iter().enumerate() {
             let edge = (index == 0 || index + 1 == length) && matches!(byte, b'"' | b'\'');
@@ -106,6 +108,7 @@ fn blank_comments_and_texts(text: &str) -> String {
         }
         at += length;
     }
+
     String::from_utf8_lossy(&out).into_owned()
 }
 

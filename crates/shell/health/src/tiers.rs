@@ -115,6 +115,7 @@ impl TierReport {
                         topic: topic.name.clone(),
                         partition: PartitionIndex(entry.partition_index),
                     };
+
                     if let Some((kind, cause)) =
                         title.strip_prefix(PROBLEM).and_then(|it| it.split_once(':'))
                     {

@@ -67,6 +67,7 @@ impl View {
             }
             described => described?,
         };
+
         let mut view = Self { cluster_id: cluster.cluster_id, ..Self::default() };
         for it in cluster.brokers {
             let broker = Some(address(&it.host, it.port));
@@ -75,6 +76,7 @@ impl View {
                 Member { broker, rack: it.rack, is_up: !it.is_fenced, ..Member::default() },
             );
         }
+
         for topic in &metadata.topics {
             view.partitions.extend(topic.partitions.iter().map(|it| Placed {
                 name: TopicPartition {
@@ -87,11 +89,13 @@ impl View {
             }));
         }
         view.partitions.sort_by(|one, other| one.name.cmp(&other.name));
+
         // Add every broker that has a replica to the node list, because a broker can be
         // unregistered while it still has replicas.
         for replica in view.partitions.iter().flat_map(|it| &it.replicas) {
             view.members.entry(*replica).or_default();
         }
+
         Ok(view)
     }
 
@@ -100,6 +104,7 @@ impl View {
         self.leader = Some(quorum.leader_id);
         let now_ms =
             quorum.current_voters.iter().map(|it| it.last_fetch_timestamp).max().unwrap_or(0);
+
         // The quorum leader lists departed observers for minutes. If several have the same node id,
         // use the one that fetched last.
         let mut observers: Vec<_> = quorum
@@ -108,6 +113,7 @@ impl View {
             .filter(|it| self.members.contains_key(&it.replica_id))
             .collect();
         observers.sort_by_key(|it| it.last_fetch_timestamp);
+
         let voters = quorum.current_voters.iter().map(|it| (it, true));
         for (replica, is_voter) in observers.into_iter().map(|it| (it, false)).chain(voters) {
             let member = self.members.entry(replica.replica_id).or_default();
@@ -118,6 +124,7 @@ impl View {
                 member.is_up = now_ms.saturating_sub(replica.last_fetch_timestamp) < SILENCE_MS;
             }
         }
+
         for node in &response.nodes {
             if let (Some(member), Some(it)) =
                 (self.members.get_mut(&node.node_id), node.listeners.first())

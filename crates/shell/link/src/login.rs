@@ -52,6 +52,7 @@ impl Login {
     ) -> Result<SaslAuthenticateRequest> {
         let mechanism = self.mechanism;
         let enabled = format!("[{}]", answer.mechanisms.join(", "));
+
         let (code, message) = match ErrorCode::from_code(answer.error_code) {
             ErrorCode::None => {
                 return Ok(SaslAuthenticateRequest { auth_bytes: std::mem::take(&mut self.first) });
@@ -79,6 +80,7 @@ impl Login {
                 (ErrorCode::IllegalSaslState, message)
             }
         };
+
         Err(LinkError::new(LinkErrorKind::Refused(code), message))
     }
 

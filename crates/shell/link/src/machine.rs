@@ -271,6 +271,7 @@ impl ConnectionMachine {
                 format!("{}: {error}", key.row().name),
             )
         };
+
         let mut writer = Writer::new();
         let frame = writer.begin_frame();
         header::write_request_header(
@@ -283,6 +284,7 @@ impl ConnectionMachine {
         .and_then(|()| request.encode_body(&mut writer, version))
         .map_err(refused)?;
         writer.end_frame(frame);
+
         self.next_correlation_id = correlation_id.checked_add(1).unwrap_or(0);
         if let Some(deadline_ms) = deadline_ms {
             let is_own = matches!(token, NEGOTIATION | LOGIN);
@@ -290,6 +292,7 @@ impl ConnectionMachine {
                 if self.is_logging_in() && !is_own { &mut self.held } else { &mut self.in_flight };
             queue.push_back(InFlight { correlation_id, key, version, deadline_ms, token });
         }
+
         let (bytes, gaps) = writer.into_parts();
         Ok(Outgoing { bytes, gaps })
     }
@@ -333,12 +336,14 @@ impl ConnectionMachine {
             header::read_response_header(&mut reader, ApiKey::ApiVersions, version)?;
             ApiVersionsResponse::decode(&mut reader, version)
         };
+
         // Fall back to decoding version 0, which a broker responds with if it does not support the
         // requested ApiVersions version.
         let response =
             decode(request.version).or_else(|error| decode(0).map_err(|_| error)).map_err(
                 |error| LinkError::new(LinkErrorKind::Protocol, format!("ApiVersions: {error}")),
             )?;
+
         match ErrorCode::from_code(response.error_code) {
             ErrorCode::None => {
                 self.versions = Some(Versions::new(response));
@@ -369,12 +374,14 @@ impl ConnectionMachine {
             let message = format!("{} response: {error}", request.key.row().name);
             LinkError::new(LinkErrorKind::Protocol, message)
         };
+
         let Some(login) = &mut self.login else {
             return Err(LinkError::new(
                 LinkErrorKind::Protocol,
                 "a SASL response after authentication has ended",
             ));
         };
+
         let next = if request.key == ApiKey::SaslHandshake {
             type Answer = <SaslHandshakeRequest as Request>::Response;
             let answer = Answer::decode_message(reader, request.version).map_err(unreadable)?;
@@ -383,6 +390,7 @@ impl ConnectionMachine {
             type Answer = <SaslAuthenticateRequest as Request>::Response;
             login.answered(Answer::decode_message(reader, request.version).map_err(unreadable)?)?
         };
+
         match next {
             Step::Ask(message) => {
                 let version = self.sasl_version(ApiKey::SaslAuthenticate, 0)?;

@@ -14,6 +14,7 @@ pub(crate) fn form(runtime: &Runtime, grant: &Grant, scope: Option<&str>) -> Res
     let mut fields = Vec::new();
     let mut authorization = None;
     let mut field = |name: &str, value: &str| fields.push(format!("{name}={}", url_encoded(value)));
+
     match grant {
         Grant::ClientSecret { id, secret, is_url_encoded } => {
             let pair = [id, &secret.0]
@@ -37,9 +38,11 @@ pub(crate) fn form(runtime: &Runtime, grant: &Grant, scope: Option<&str>) -> Res
             field("assertion", &read(runtime, path)?);
         }
     }
+
     if let Some(scope) = scope {
         field("scope", scope);
     }
+
     Ok(Form { authorization, body: fields.join("&") })
 }
 

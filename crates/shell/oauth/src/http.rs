@@ -166,9 +166,11 @@ impl Connection {
                 _ => {}
             }
         };
+
         let Some(RecvResponseResult::RecvBody(mut call)) = call.proceed() else {
             return Ok((status, Vec::new()));
         };
+
         let ends_with_connection = matches!(call.body_mode(), BodyMode::CloseDelimited);
         let mut body = Vec::new();
         let mut chunk = vec![0; CHUNK_BYTES];
@@ -187,6 +189,7 @@ impl Connection {
                 }
             }
         }
+
         Ok((status, body))
     }
 }

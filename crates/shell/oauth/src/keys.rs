@@ -107,6 +107,7 @@ impl Key {
         if !verifies || text("use").is_some_and(|purpose| purpose != "sig") {
             return None;
         }
+
         // Some providers use standard Base64 instead of Base64url, or prefix numbers with a zero
         // byte.
         let bytes = |name| base64::decode_url(&text(name)?.replace('+', "-").replace('/', "_"));
@@ -121,6 +122,7 @@ impl Key {
         // and y.
         let point =
             |width| Some([vec![4], coordinate("x", width)?, coordinate("y", width)?].concat());
+
         let curve = text("crv").unwrap_or_default().to_owned();
         let public = match (text("kty")?, curve.as_str()) {
             ("RSA", _) => {
@@ -131,6 +133,7 @@ impl Key {
             ("OKP", "Ed25519") => Public::Point { curve, bytes: bytes("x")? },
             _ => return None,
         };
+
         Some(Self {
             id: text("kid").map(str::to_owned),
             algorithm: text("alg").map(str::to_owned),

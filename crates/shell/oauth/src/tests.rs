@@ -47,6 +47,7 @@ fn with_provider<F: Future<Output = ()> + 'static>(
     let requests = Rc::new(RefCell::new(Vec::new()));
     let address = sim.address(node, 80);
     let seen = Rc::clone(&requests);
+
     sim.start(node, move |runtime| async move {
         let listener = runtime.listen(address, ListenOptions::default()).await.expect("listens");
         for answer in answers {
@@ -58,11 +59,13 @@ fn with_provider<F: Future<Output = ()> + 'static>(
                 let count = stream.read(&mut buffer).await.expect("a request");
                 request.push_str(&String::from_utf8_lossy(&buffer[..count]));
             }
+
             seen.borrow_mut().push(request);
             let _ = stream.write_all(answer.as_bytes()).await;
         }
         std::future::pending::<()>().await;
     });
+
     let endpoint = Endpoint::Http(Box::new(HttpEndpoint {
         url: format!("http://{}/token", address.ip()),
         trust_store: None,
@@ -87,6 +90,7 @@ fn with_provider<F: Future<Output = ()> + 'static>(
             buffer_ms: 300_000,
         },
     })));
+
     sim.run_until(test(Client { runtime: sim.driver(), source, requests }));
 }
 
@@ -165,10 +169,12 @@ fn s4_only_tokens_signed_by_a_key_of_the_set_are_accepted() {
     let keys =
         KeySet::of(&json!({ "keys": [7, { "kty": "oct" }, key("a", "sig"), key("b", "enc")] }))
             .expect("keys");
+
     let signed = |key: &Ed25519KeyPair, header: &str| {
         let signed = format!("{}.{}", encode_url(header.as_bytes()), encode_url(b"{}"));
         format!("{signed}.{}", encode_url(key.sign(signed.as_bytes()).as_ref()))
     };
+
     for (key, header, expected) in [
         (&own, r#"{"alg":"EdDSA","kid":"a"}"#, Ok(())),
         (&own, r#"{"alg":"EdDSA"}"#, Ok(())),

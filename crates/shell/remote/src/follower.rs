@@ -46,12 +46,14 @@ pub(crate) async fn find_prefix(
     if remote_only.is_empty() || !partition.settings().tier.is_enabled {
         return Err(RemoteError::Outdated);
     }
+
     let segments = context.metadata.segments(partition.id, Duration::ZERO).await?;
     let mut candidates: Vec<_> =
         segments.finished().filter(|it| it.offsets.end >= remote_only.end).collect();
     if context.values().follows_from_last_tiered {
         candidates.reverse();
     }
+
     let mut failure = RemoteError::NoRestartPoint(remote_only.end);
     for segment in candidates {
         let (epoch, end) =
@@ -59,6 +61,7 @@ pub(crate) async fn find_prefix(
         if epoch != segment.last_epoch() || end < segment.offsets.end {
             continue;
         }
+
         match download_prefix(context, segment, remote_only.start).await {
             Ok(prefix) => {
                 // The follower may skip records that the leader still has on local disk only if all
@@ -75,6 +78,7 @@ pub(crate) async fn find_prefix(
             Err(error) => return Err(error),
         }
     }
+
     Err(failure)
 }
 

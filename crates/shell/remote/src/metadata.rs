@@ -158,6 +158,7 @@ impl Metadata {
     ) -> Result<(), ReadFailure> {
         let known = lock(&shard.state).next_offset;
         let offsets = self.topic.offsets_from(id, known).await.map_err(ReadFailure::Unavailable)?;
+
         let mut from = {
             let mut state = lock(&shard.state);
             // If the metadata topic was truncated, the next attempt replays it from the start.
@@ -169,6 +170,7 @@ impl Metadata {
             state.next_offset = state.next_offset.max(offsets.start);
             state.next_offset
         };
+
         while from < offsets.end {
             let fetched = self.topic.read(id, from).await.map_err(ReadFailure::Unavailable)?;
             let shard = Arc::clone(shard);
@@ -180,6 +182,7 @@ impl Metadata {
                 return Err(ReadFailure::Unavailable(ErrorCode::OffsetNotAvailable));
             }
         }
+
         Ok(())
     }
 }

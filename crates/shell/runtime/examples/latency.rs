@@ -58,6 +58,7 @@ async fn wake_many(
 ) -> (Vec<Duration>, Vec<Duration>) {
     let pool = runtime.io_pool("io", 1, 100).unwrap();
     let (mut sends, mut ends) = (Vec::new(), Vec::new());
+
     for _ in 0..rounds {
         let mut senders = Vec::new();
         let mut tasks = Vec::new();
@@ -67,6 +68,7 @@ async fn wake_many(
             tasks.push(runtime.spawn_local("waiter", receiver));
         }
         yield_now().await;
+
         let start = Instant::now();
         let spent = pool.run(move || {
             let start = Instant::now();
@@ -79,6 +81,7 @@ async fn wake_many(
         }
         ends.push(start.elapsed());
     }
+
     (sends, ends)
 }
 

@@ -162,6 +162,7 @@ impl Sim {
 
     fn end(&self, node: Node, power: Power) {
         assert!(node.0 != DRIVER, "the driver does not die");
+
         let mut world = self.inner.shared.world();
         if world.node(node.0).power != Power::Running {
             // Apply a power loss even if the node's process is no longer running.
@@ -170,11 +171,13 @@ impl Sim {
             }
             return;
         }
+
         world.node(node.0).life += 1;
         world.record(node.0, Kind::Life, 0, 0, power as u64);
         let wakers = world.close_node(node.0, power == Power::ProcessGone);
         let jobs = world.take_jobs(node.0);
         let stopped = world.take_stopped(node.0);
+
         let state = world.node(node.0);
         state.power = power;
         state.locks.clear();
@@ -185,6 +188,7 @@ impl Sim {
             self.lose_power(&mut world, node);
         }
         drop(world);
+
         self.inner.shared.finish_jobs(stopped);
         // Drop the node's wakers, jobs and tasks outside the lock, because destructors may call
         // back into the simulation. It ignores calls from the crashed process.
@@ -362,6 +366,7 @@ impl Sim {
         let Backend::Sim(driver) = self.driver().ground else { unreachable!("a simulated driver") };
         let (future, handle): (_, TaskHandle<F::Output>) = with_handle(future);
         self.inner.executor.spawn(&driver, 1, "scenario", Box::pin(future));
+
         let limit = {
             let world = self.inner.shared.world();
             world.now.saturating_add(world.config.time_limit.as_nanos() as u64)
@@ -382,6 +387,7 @@ impl Sim {
                 }
             }
         }
+
         handle.take_output().expect("the driver's tasks are not cancelled")
     }
 
@@ -406,11 +412,13 @@ impl Sim {
             shared.polled();
             return Turn::Moved;
         }
+
         let mut world = shared.world();
         let Some((&key, _)) = world.events.first_key_value() else { return Turn::Idle };
         if key.0 > limit {
             return Turn::Later;
         }
+
         if key.0 > world.now {
             world.now = key.0;
             *polls = 0;
@@ -418,6 +426,7 @@ impl Sim {
         let Some(event) = world.events.remove(&key) else { return Turn::Idle };
         let effect = world.fire(event);
         drop(world);
+
         if let Some(job) = effect.job {
             job();
         }

@@ -138,6 +138,7 @@ mod tests {
             let shared: Arc<dyn Disk> = Arc::new(disk.clone());
             let mut log =
                 Log::create(Arc::clone(&shared), DIR, LogConfig::default(), None, 1).expect("log");
+
             let sync = |path: &str| Fault {
                 kind: FaultKind::Sync,
                 path: path.to_owned(),
@@ -150,10 +151,12 @@ mod tests {
             let after = u64::from(failing.is_empty()) + 1;
             disk.inject(Fault { after, ..sync("") });
             append_and_sync(&mut log, &disk).expect_err("the fault hits");
+
             drop(log);
             forget(&disk);
             disk.process_crash();
             assert_eq!(since(&disk, Some("a")), BootStatus::Unknown);
+
             if renews {
                 renew_names(&disk).expect("renewed");
             }
@@ -161,11 +164,13 @@ mod tests {
             let (mut log, _) =
                 Log::open(shared, DIR, LogConfig::default(), &context).expect("open");
             append_and_sync(&mut log, &disk).expect("the disk is well again");
+
             disk.power_loss(*seed);
             let again: Arc<dyn Disk> = Arc::new(disk.clone());
             Log::open(again, DIR, LogConfig::default(), &context)
                 .map_or(true, |(log, _)| log.log_end_offset() != Offset(2))
         };
+
         seeds.filter(lost).count()
     }
 
@@ -197,6 +202,7 @@ mod tests {
             disk.sync_dir("").expect("sync");
             disk
         };
+
         for point in 0.. {
             let mut whole = false;
             for seed in 0..8 {
@@ -208,6 +214,7 @@ mod tests {
                 } else {
                     disk.power_loss(seed)
                 }
+
                 renew_names(&disk).expect("the second time");
                 for folder in ["t-0", "u-1"] {
                     let names: Vec<String> =
@@ -218,6 +225,7 @@ mod tests {
                 }
                 assert_eq!(disk.list("").expect("list").len(), 2, "point {point}, seed {seed}");
             }
+
             if whole {
                 return;
             }

@@ -166,6 +166,7 @@ impl DataDirectories {
         let mut directories = Vec::new();
         let mut unreadable = Vec::new();
         let mut cluster_id = None;
+
         for path in &config.log_dirs {
             let opened = open_root(runtime, path, config.node_id).and_then(|(lock, disk, meta)| {
                 agree(&mut cluster_id, path, &meta)?;
@@ -180,6 +181,7 @@ impl DataDirectories {
                 Err(error) => return Err(error),
             }
         }
+
         let of_metadata =
             directories.iter().find(|directory| directory.shared.path == config.metadata_log_dir);
         let (metadata, metadata_lock) = match of_metadata {
@@ -192,6 +194,7 @@ impl DataDirectories {
                 (shared(runtime, path, id, disk, config)?, Some(lock))
             }
         };
+
         Ok(Self {
             directories,
             metadata,
@@ -336,6 +339,7 @@ impl DataDirectories {
         let mut holders = self.directories.iter().filter(|it| it.holds(partition));
         let holder = holders.clone().find(is_assigned).or_else(|| holders.next());
         let has_folder = holder.is_some_and(|it| it.claim(partition));
+
         // Also look for a log directory in which this log failed to open earlier. That directory no
         // longer lists the partition, and the replica's directory assignment may have changed to
         // `LOST`.
@@ -345,6 +349,7 @@ impl DataDirectories {
         if found.is_none() && !self.unreadable.is_empty() && !is_reserved(assigned) {
             return None;
         }
+
         let directory = found.or_else(|| self.preferred(partition)).or_else(|| {
             let online = || self.directories.iter().filter(|it| it.shared.failure().is_none());
             let open = online().filter(|it| !config.is_cordoned(&it.shared.path));
@@ -353,6 +358,7 @@ impl DataDirectories {
         if directory.shared.failure().is_some() {
             return None;
         }
+
         directory.shared.replica_came();
         Some((Arc::clone(&directory.shared), directory.known(partition, has_folder)))
     }
@@ -415,10 +421,12 @@ impl Directory {
         let failed = |source| DataError::Log(path.to_owned(), source);
         let mark = dir::read_clean_shutdown(&*disk).map_err(failed)?;
         let clean = mark.is_some();
+
         let since = boot::since(&*disk, runtime.boot_id().as_deref());
         if !clean && since == BootStatus::Unknown {
             boot::renew_names(&*disk).map_err(|source| DataError::Io(path.to_owned(), source))?;
         }
+
         let folders = dir::scan(&*disk).map_err(failed)?;
         if !clean && was_used(&*disk, &folders).map_err(failed)? {
             tracing::info!(
@@ -430,16 +438,19 @@ impl Directory {
             // only in the page cache, and nothing else would sync them.
             disk.sync_dir("").map_err(|source| DataError::Io(path.to_owned(), source))?;
         }
+
         let partitions = folders.partitions.into_iter().map(|(_, name)| name);
         let unclaimed: BTreeSet<TopicPartition> =
             partitions.filter(|name| name.topic != headwater_base::METADATA_TOPIC).collect();
         let own = unclaimed.is_empty() || own_logs::are_marked(&*disk).map_err(failed)?;
+
         let recovery_points = offsets(&*disk, path, Checkpoint::RecoveryPoint)?;
         let log_starts = offsets(&*disk, path, Checkpoint::LogStartOffset)?;
         let high_watermarks = offsets(&*disk, path, Checkpoint::HighWatermark)?;
         let shared = shared(runtime, path, meta.directory_id.unwrap_or(Uuid::ZERO), disk, config)?;
         let cleaner_offsets = offsets(&*shared.disk, path, Checkpoint::CleanerOffset)?;
         shared.checkpoints.found(&recovery_points, &log_starts, &high_watermarks, cleaner_offsets);
+
         Ok(Self {
             clean,
             broker_epoch: mark.and_then(|mark| mark.broker_epoch),

@@ -45,22 +45,27 @@ pub(crate) fn spawn(storage: &Arc<Storage>, config: &NodeConfig) -> Vec<TaskHand
     let interval = Duration::from_millis(config.log_flush_offset_checkpoint_interval_ms().max(1));
     let checkpoints = checkpoints(Arc::clone(storage), interval);
     tasks.push(runtime.spawn_local("checkpoints", checkpoints));
+
     let interval = Duration::from_millis(config.log_flush_scheduler_interval_ms());
     tasks.push(runtime.spawn_local("flush old records", flush_old(Arc::clone(storage), interval)));
     tasks.push(runtime.spawn_local("list partitions", list_partitions(Arc::clone(storage))));
     tasks.push(runtime.spawn_local("close files", close_files(Arc::clone(storage))));
+
     let interval =
         Duration::from_millis(config.log_flush_start_offset_checkpoint_interval_ms().max(1));
     let starts = start_checkpoints(Arc::clone(storage), interval);
     tasks.push(runtime.spawn_local("checkpoints of log starts", starts));
+
     let delay = Duration::from_millis(config.log_initial_task_delay_ms());
     let interval = Duration::from_millis(config.log_retention_check_interval_ms());
     let retention = retention(Arc::clone(storage), delay, interval);
     tasks.push(runtime.spawn_local("retention", retention));
+
     let interval = Duration::from_millis(config.producer_id_expiration_check_interval_ms().max(1));
     tasks.push(
         runtime.spawn_local("expire producers", expire_producers(Arc::clone(storage), interval)),
     );
+
     for directory in storage.data.all() {
         tasks.push(
             runtime.spawn_local(

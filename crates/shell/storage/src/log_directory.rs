@@ -98,6 +98,7 @@ impl LogDirectory {
         let Threads { io, background } = threads;
         let committer = Committer::new(runtime.clone(), io.clone());
         let append_micros = AtomicU32::new(0);
+
         Arc::new(Self {
             path,
             id,

@@ -238,17 +238,20 @@ async fn alter_now(
         tracing::info!(partition = %partition.name, to = %moving.target.path, "Stopped moving");
         cancel(storage, moving).await;
     }
+
     if Arc::ptr_eq(&partition.directory(), target) {
         return Ok(());
     }
     if storage.data.all().any(|directory| directory.failure().is_some()) {
         return Err(ErrorCode::KafkaStorageError);
     }
+
     let Some(folder) =
         names::future_folder_name(&partition.name, folders::unique(&storage.runtime))
     else {
         return Err(ErrorCode::InvalidTopicException);
     };
+
     let disk = Arc::clone(&target.disk);
     let name = folder.clone();
     let of_job = Arc::clone(partition);
@@ -496,15 +499,18 @@ async fn drive(storage: &Arc<Storage>, moving: &Arc<Move>) -> Result<(), Failure
     while storage.cleaner.is_at(moving.partition.id) && !moving.is_over() {
         storage.runtime.sleep(REST).await;
     }
+
     in_background(moving, copy::align).await?;
     catch_up(storage, moving).await?;
     // Sync the copied data before appends are paused.
     in_background(moving, copy::settle).await?;
+
     let placed =
         DirectoryAssignment { partition: moving.partition.id, directory: moving.target.id };
     if !is_reserved(moving.target.id) {
         storage.moves.assign(placed).await?;
     }
+
     loop {
         catch_up(storage, moving).await?;
         in_background(moving, copy::settle).await?;
@@ -565,6 +571,7 @@ async fn exchange(storage: &Arc<Storage>, moving: &Arc<Move>) -> Result<Swapped,
         }
         storage.runtime.sleep(REST).await;
     }
+
     while !partition.is_at_rest() {
         if looks.next().is_none() {
             partition.resume_appends(&storage.runtime);
@@ -572,6 +579,7 @@ async fn exchange(storage: &Arc<Storage>, moving: &Arc<Move>) -> Result<Swapped,
         }
         storage.runtime.sleep(REST).await;
     }
+
     let source = partition.directory();
     // Switch to the future replica on the I/O threads, not on the background threads that run long
     // jobs, because appends are paused until it completes.
@@ -586,12 +594,14 @@ async fn exchange(storage: &Arc<Storage>, moving: &Arc<Move>) -> Result<Swapped,
         {
             target.checkpoint_failed(&error, "the cleaner's checkpoint");
         }
+
         folders::delete(&storage.runtime, &source, &partition.name.to_string(), partition);
         let gone = std::collections::BTreeSet::from([partition.name.clone()]);
         if let Err(error) = source.checkpoints.forget(&*source.disk, &gone) {
             source.checkpoint_failed(&error, "forgetting a partition that was moved");
         }
     }
+
     partition.resume_appends(&storage.runtime);
     swapped
 }

@@ -58,6 +58,7 @@ impl Storage {
     pub async fn stop(self: &Arc<Self>) -> io::Result<StoppedLogs> {
         let storage = Arc::clone(self);
         self.data.any().background.run(move || moves::stop(&storage.moves)).await;
+
         let threads = self.runtime.io_pool("stop", STOP_THREADS, STOP_THREADS)?;
         let mut shares: Vec<Vec<Arc<Partition>>> = vec![Vec::new(); STOP_THREADS];
         let online = |partition: &Arc<Partition>| partition.directory().failure().is_none();
@@ -65,6 +66,7 @@ impl Storage {
         partitions
             .enumerate()
             .for_each(|(number, partition)| shares[number % STOP_THREADS].push(partition));
+
         let mut tasks = Vec::new();
         for share in shares.into_iter().filter(|share| !share.is_empty()) {
             let threads = threads.clone();
@@ -75,6 +77,7 @@ impl Storage {
                 self.runtime.spawn_local("stop partitions", async move { threads.run(stop).await }),
             );
         }
+
         let mut stopped = StoppedLogs(BTreeMap::new());
         for task in tasks {
             match task.await {

@@ -74,6 +74,7 @@ pub(crate) fn client_message(error: &Error) -> String {
         ) => "the server does not accept this client's certificate",
         _ => return error.to_string(),
     };
+
     format!("{advice} ({error})")
 }
 

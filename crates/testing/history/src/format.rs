@@ -119,6 +119,7 @@ impl Event {
 fn parse_step(text: &str) -> Option<Step> {
     let mut words = text.split_whitespace();
     let mut word = || words.next().map(str::to_owned);
+
     Some(match word()?.as_str() {
         "send" => {
             let (partition, record) = (word()?, word()?);

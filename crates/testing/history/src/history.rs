@@ -87,11 +87,13 @@ impl History {
             });
             return Ok(());
         }
+
         let index =
             if kind == EventKind::Add { open.get(&client).copied() } else { open.remove(&client) };
         let operation = index.and_then(|index| self.operations.get_mut(index));
         let operation =
             operation.ok_or_else(|| format!("client {client} ends nothing at {at_ms}"))?;
+
         operation.outcome = match kind {
             EventKind::Add => {
                 operation.steps.extend(steps);

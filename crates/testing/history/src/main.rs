@@ -62,6 +62,7 @@ fn check(files: &[&str]) -> Result<(), String> {
     if let Some(blind) = headwater_history::anomalies::blind_to() {
         return Err(format!("FAIL history {blind} is not found in its own example"));
     }
+
     let mut text = String::new();
     for file in files {
         let read = std::fs::read_to_string(file).map_err(|error| format!("{file}: {error}"))?;
@@ -69,6 +70,7 @@ fn check(files: &[&str]) -> Result<(), String> {
         text.push_str(&read[..read.rfind('\n').map_or(0, |end| end + 1)]);
     }
     let history = History::parse(&text)?;
+
     let (mut counts, mut bad): (BTreeMap<&str, usize>, usize) = (BTreeMap::new(), 0);
     for found in judge(&history) {
         let count = counts.entry(found.anomaly).or_default();
@@ -78,6 +80,7 @@ fn check(files: &[&str]) -> Result<(), String> {
             println!("  {}: {}", found.anomaly, found.what);
         }
     }
+
     let of = |outcome| {
         history.operations.iter().filter(|it| it.transaction && it.outcome == outcome).count()
     };
@@ -89,12 +92,14 @@ fn check(files: &[&str]) -> Result<(), String> {
         of(Failed),
         of(Unknown)
     );
+
     if of(Done) == 0 || history.logs.is_empty() {
         return Err("FAIL history nothing was committed, or nobody looked at the end".to_owned());
     }
     if bad > 0 {
         return Err(format!("FAIL history {bad} anomalies"));
     }
+
     println!("ok history");
     Ok(())
 }
@@ -109,10 +114,12 @@ fn play(
     let partitions = partitions.parse().map_err(|_| USAGE.to_owned())?;
     let bootstrap = bootstrap.to_owned();
     let topic = topic.to_owned();
+
     let (rest, pairs) = rest.split_at(rest.iter().take_while(|word| !word.contains('=')).count());
     let mut given = properties(pairs.iter().filter_map(|pair| pair.split_once('=')));
     let pause_ms = given.remove("pause.ms").map_or(Ok(0), |text| text.parse());
     let pause = Duration::from_millis(pause_ms.map_err(|_| USAGE.to_owned())?);
+
     let recorder = match rest {
         [file, client, ..] => {
             let client = client.parse().map_err(|_| USAGE.to_owned())?;
@@ -122,6 +129,7 @@ fn play(
     };
     let ids: Vec<String> = rest.iter().skip(2).map(|&id| id.to_owned()).collect();
     let verb = verb.to_owned();
+
     headwater_client::run(|runtime| async move {
         let cluster = Cluster { runtime, bootstrap, topic, partitions, given, pause };
         match (verb.as_str(), recorder, ids.as_slice()) {

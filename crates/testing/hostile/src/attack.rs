@@ -111,6 +111,7 @@ fn one(
         if took >= SLOW {
             attack.slow.push(Slow { round: first, begun, took });
         }
+
         // Count the frames that reached the broker: those with a response, plus the one that made
         // it disconnect, if any.
         let here = (answers + 1).min(FRAMES);
@@ -118,11 +119,13 @@ fn one(
         attack.reached += here;
         attack.connections += 1;
         reached.fetch_add(here, Ordering::Relaxed);
+
         if attack.connections % CLEAN_EVERY == 0 {
             let mut stream = wire::connect(address)?;
             attack.created += corpus::clean_up(&mut stream)? as u64;
         }
     }
+
     let mut stream = wire::connect(address)?;
     attack.created += corpus::clean_up(&mut stream)? as u64;
     Ok(attack)

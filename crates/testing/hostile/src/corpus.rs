@@ -160,13 +160,16 @@ fn records(round: u64, random: &mut Random) -> Vec<u8> {
         let value = vec![random.next() as u8; random.below(600)];
         builder.append(round as i64, None, Some(&value), &[]);
     }
+
     let mut batch = builder.build();
     for _ in 0..random.below(3) {
         mutate(&mut batch, random);
     }
+
     if random.one_in(4) {
         return fetch(random);
     }
+
     let acks = [-1, 0, 1, 2][random.below(4)];
     let data =
         PartitionProduceData { index: random.below(2) as i32, records: Records::Bytes(batch) };

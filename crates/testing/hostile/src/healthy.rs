@@ -95,6 +95,7 @@ pub struct Healthy {
 impl Healthy {
     pub fn start(mut stream: impl wire::Socket) -> Result<Healthy, String> {
         corpus::create_topic(&mut stream, "healthy")?;
+
         let seen = Arc::new(Mutex::new(ClientStats::default()));
         let stopping = Arc::new(AtomicBool::new(false));
         let into = Arc::clone(&seen);
@@ -112,12 +113,14 @@ impl Healthy {
                     begun: Some(begun),
                 };
                 number += 1;
+
                 let mut seen = into.lock().unwrap_or_else(PoisonError::into_inner);
                 seen.rounds += 1;
                 seen.times.push(took.ms());
                 if took.ms() > seen.longest.ms() {
                     seen.longest = took;
                 }
+
                 if let Err(error) = outcome {
                     seen.errors += 1;
                     seen.first_error.get_or_insert(error);
@@ -127,6 +130,7 @@ impl Healthy {
                 std::thread::sleep(PAUSE);
             }
         });
+
         Ok(Healthy { seen, stopping, thread })
     }
 
@@ -159,6 +163,7 @@ fn round(
         .map_err(|error| error.to_string())?;
     let now_ms = i64::try_from(now.as_millis()).unwrap_or(i64::MAX);
     builder.append(now_ms, None, Some(value.as_bytes()), &[]);
+
     let data = PartitionProduceData { index: 0, records: Records::Bytes(builder.build()) };
     let topic = TopicProduceData {
         name: "healthy".to_owned(),
@@ -173,6 +178,7 @@ fn round(
     };
     let answer: ProduceResponse = wire::call(stream, ApiKey::Produce, 9, &request)?;
     *produced = Instant::now();
+
     let part = answer.responses.first().and_then(|topic| topic.partition_responses.first());
     let part = part.ok_or("an empty answer")?;
     if (part.error_code, part.base_offset) != (0, number) {
@@ -181,6 +187,7 @@ fn round(
             part.base_offset, part.error_code
         ));
     }
+
     let wanted = FetchPartition {
         fetch_offset: number,
         partition_max_bytes: 1 << 20,
@@ -199,6 +206,7 @@ fn round(
         ..FetchRequest::default()
     };
     let answer: FetchResponse = wire::call(stream, ApiKey::Fetch, 12, &request)?;
+
     let part = answer
         .responses
         .first()
@@ -208,5 +216,6 @@ fn round(
     if part.error_code != 0 || !bytes.windows(value.len()).any(|part| part == value.as_bytes()) {
         return Err(format!("record {number} is not there: error {}", part.error_code));
     }
+
     Ok(())
 }

@@ -103,6 +103,7 @@ impl Options {
             seed: 1,
             secured: strangers::Secured::default(),
         };
+
         while let Some(name) = words.next() {
             let word = words.next().ok_or_else(|| format!("{name} needs a value"))?;
             let number = word.parse::<u64>().map_err(|_| format!("{name} needs a number"));
@@ -122,6 +123,7 @@ impl Options {
                 other => return Err(format!("unknown option {other}")),
             }
         }
+
         Ok(options)
     }
 }

@@ -16,6 +16,7 @@ const POLL: Duration = Duration::from_millis(1);
 pub fn create_topic(given: &Arguments) -> Result<String, String> {
     let partitions = given.count("partitions", 1)?;
     let mut connection = Connection::open(&given.broker)?;
+
     let mut request = Request::new(CREATE_TOPICS, 2, 1);
     request
         .i32(1)
@@ -28,6 +29,7 @@ pub fn create_topic(given: &Arguments) -> Result<String, String> {
         request.string(name).string(value);
     }
     request.i32(60_000).i8(0);
+
     let begun = Instant::now();
     let mut answer = ResponseReader(connection.ask(request)?);
     answer.i32()?;
@@ -37,6 +39,7 @@ pub fn create_topic(given: &Arguments) -> Result<String, String> {
     if error != 0 {
         return Err(format!("CreateTopics: error {error}"));
     }
+
     while begun.elapsed() < Duration::from_secs(60) {
         if leaders(&mut connection, &given.topic)? == partitions
             && all_lead(&mut connection, &given.topic, partitions)

@@ -211,17 +211,20 @@ pub fn records<'a>(
         if bytes.len() - at < length || length < 61 {
             break;
         }
+
         let batch = &bytes[at..at + length];
         fields.i32()?;
         fields.i8()?;
         if fields.i32()?.cast_unsigned() != crc32c(&batch[21..]) {
             return Err(format!("the batch at offset {base} has a wrong checksum"));
         }
+
         let attributes = fields.i16()?;
         let last_delta = fields.i32()?;
         if attributes & 7 != 0 {
             return Err(format!("the batch at offset {base} is compressed"));
         }
+
         if attributes & 0x20 == 0 {
             let mut body = ResponseReader(&batch[61..]);
             for _ in 0..i32::from_be_bytes(batch[57..61].try_into().expect("four bytes")) {
@@ -239,9 +242,11 @@ pub fn records<'a>(
                 }
             }
         }
+
         next = Some(base + i64::from(last_delta) + 1);
         at += length;
     }
+
     Ok(next)
 }
 

@@ -81,6 +81,7 @@ impl GroupMembers {
             let number = self.next;
             self.next += 1;
             let ends = Arc::new(AtomicBool::new(false));
+
             let protocol = self.protocol;
             let broker = self.broker.clone();
             let group = self.group.clone();
@@ -88,6 +89,7 @@ impl GroupMembers {
             let interval = self.interval;
             let standing = Arc::clone(&self.standing);
             let ending = Arc::clone(&ends);
+
             let life = move || {
                 let of = MemberConfig {
                     broker: &broker,
@@ -106,11 +108,13 @@ impl GroupMembers {
                     standing.1.notify_all();
                 }
             };
+
             let thread = thread::Builder::new().stack_size(STACK).spawn(life);
             let thread =
                 thread.map_err(|error| format!("a thread for member {number}: {error}"))?;
             self.members.insert(number, (ends, thread));
         }
+
         Ok(())
     }
 
@@ -135,10 +139,12 @@ impl GroupMembers {
         let deadline = Instant::now() + patience;
         let (lock, changed) = &*self.standing;
         let mut known = lock.lock().unwrap_or_else(PoisonError::into_inner);
+
         loop {
             if let Some(why) = &known.failed {
                 return Err(why.clone());
             }
+
             let newest =
                 known.generations.values().map(|(generation, _)| *generation).max().unwrap_or(-1);
             let all = known.generations.len() == self.members.len();
@@ -157,6 +163,7 @@ impl GroupMembers {
             if all && newest > before && same && shared {
                 return Ok(newest);
             }
+
             let left = deadline.saturating_duration_since(Instant::now());
             if left.is_zero() {
                 return Err(format!(

@@ -65,11 +65,13 @@ pub fn pauses(given: &Arguments) -> Result<String, String> {
         io::stdin().lines().map_while(Result::ok).for_each(drop);
         events.send(Event::InputEnded(Instant::now()))
     });
+
     let mut last = vec![None; partitions];
     let mut longest = vec![Duration::ZERO; partitions];
     let begun = Instant::now();
     let mut input_ended = None;
     let mut over = BTreeSet::new();
+
     while over.len() < partitions {
         let event =
             LIMIT.checked_sub(begun.elapsed()).and_then(|left| heard.recv_timeout(left).ok());
@@ -87,6 +89,7 @@ pub fn pauses(given: &Arguments) -> Result<String, String> {
             }
         }
     }
+
     let figure = |(partition, pause): (usize, &Duration)| {
         format!("pause_{partition}_ms={}", pause.as_millis())
     };

@@ -40,6 +40,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
         requests: given.count("requests", i64::from(i32::MAX))? / connections,
         bytes: given.count("bytes", i64::MAX)? as u64 / connections as u64,
     };
+
     let ready = Connection::open_all(&given.broker, connections)?;
     let usage = Usage::start(given.pids()?);
     let seen = thread::scope(|scope| {
@@ -48,6 +49,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
             .zip(ready)
             .map(|(index, connection)| scope.spawn(move || read(plan, index, connection)))
             .collect();
+
         let mut all = FetchTotals::default();
         for worker in workers {
             let one = worker.join().map_err(|_| "a worker panicked")??;
@@ -57,6 +59,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
         }
         Ok::<_, String>(all)
     })?;
+
     let cost = usage.line();
     let seconds = usage.seconds();
     let requests = seen.latencies.len() as f64;
@@ -81,6 +84,7 @@ fn read(plan: &Plan, index: usize, mut connection: Connection) -> Result<FetchTo
     if plan.connections == 1 {
         connection.stay_awake();
     }
+
     let mut seen = FetchTotals::default();
     let mut empty_answers = 0;
     while seen.latencies.len() < plan.requests && seen.bytes < plan.bytes {
@@ -88,6 +92,7 @@ fn read(plan: &Plan, index: usize, mut connection: Connection) -> Result<FetchTo
         let begun = Instant::now();
         connection.send(&frame)?;
         let answer = connection.receive()?;
+
         let before = seen.bytes;
         fetched(answer, |one| {
             let (next, records, bytes) = batch::walk(one.records);
@@ -100,13 +105,16 @@ fn read(plan: &Plan, index: usize, mut connection: Connection) -> Result<FetchTo
                 }
             }
         })?;
+
         seen.latencies.add(begun.elapsed());
         empty_answers = if seen.bytes == before { empty_answers + 1 } else { 0 };
         if empty_answers > 50 {
             return Err("fifty empty answers in a row".to_owned());
         }
+
         // Move the partition that returned data to the end of the list, as clients do.
         from.rotate_left(1);
     }
+
     Ok(seen)
 }

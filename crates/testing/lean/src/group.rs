@@ -121,6 +121,7 @@ impl Member {
         metadata.extend_from_slice(&u16::try_from(self.topic.len()).expect("short").to_be_bytes());
         metadata.extend_from_slice(self.topic.as_bytes());
         metadata.extend_from_slice(&(-1_i32).to_be_bytes());
+
         let begun = Instant::now();
         loop {
             let mut request = Request::new(JOIN_GROUP, 5, 0);
@@ -131,6 +132,7 @@ impl Member {
                 .string(&self.id)
                 .i16(-1);
             request.string("consumer").i32(1).string(PROTOCOL).bytes(&metadata);
+
             let mut answer = ResponseReader(self.connection.ask(request)?);
             answer.i32()?;
             let code = answer.i16()?;
@@ -138,6 +140,7 @@ impl Member {
             answer.string()?;
             answer.string()?;
             let id = text(answer.string()?);
+
             match code {
                 0 => {
                     let mut members = Vec::new();

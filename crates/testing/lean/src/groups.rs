@@ -37,6 +37,7 @@ pub fn commits(given: &Arguments) -> Result<String, String> {
     let topic = &given.topic;
     let name = fresh("commits");
     let group_of = |index: usize, number: usize| format!("{name}-{index}-{}", number % groups);
+
     let mut ready = Connection::open_all(broker, connections)?;
     for (index, connection) in ready.iter_mut().enumerate() {
         find(connection, &group_of(index, 0))?;
@@ -45,6 +46,7 @@ pub fn commits(given: &Arguments) -> Result<String, String> {
     for (index, connection) in ready.iter_mut().enumerate() {
         warm(connection, &group_of(index, 0), topic)?;
     }
+
     let usage = Usage::start(given.pids()?);
     let workers = ready.into_iter().enumerate().collect();
     let latencies = closed_loop(workers, requests / connections, |(index, connection), number| {
@@ -58,6 +60,7 @@ pub fn commits(given: &Arguments) -> Result<String, String> {
         ))?;
         committed(connection.receive()?)
     })?;
+
     let cost = usage.line();
     let seconds = usage.seconds();
     let count = latencies.len() as f64;
@@ -125,6 +128,7 @@ pub fn first(given: &Arguments) -> Result<String, String> {
     let batch = batch::build(&Shape::ONE, batch::now_ms());
     connection.send(&produce_request(&given.topic, 0, -1, &batch))?;
     produced(connection.receive()?)?;
+
     let protocol = Protocol::given(given)?;
     let usage = Usage::start(given.pids()?);
     let mut latencies = Latencies::default();
@@ -150,6 +154,7 @@ pub fn first(given: &Arguments) -> Result<String, String> {
                         code => return Err(format!("ConsumerGroupHeartbeat: error {code}")),
                     }
                 }
+
                 let position = committed_offset(&mut member.connection, &group, &given.topic)?;
                 first_record(&mut member.connection, &given.topic, position)?;
                 latencies.add(begun.elapsed());
@@ -157,6 +162,7 @@ pub fn first(given: &Arguments) -> Result<String, String> {
             }
         }
     }
+
     let median_ms = latencies.median_us() / 1e3;
     Ok(format!("first_record_ms={median_ms:.1} {} {}", latencies.line(), usage.line()))
 }

@@ -96,6 +96,7 @@ fn main() {
         Some("storm") => Arguments::parse(words).and_then(|given| storm::run(&given)),
         _ => Err(USAGE.to_owned()),
     };
+
     match done {
         Ok(line) => println!("{line}"),
         Err(why) => {

@@ -89,6 +89,7 @@ impl Member {
         } else {
             request.i32(-1).null().null();
         }
+
         if joins || self.has_news {
             request.length(self.has.len());
             for (topic, partitions) in &self.has {
@@ -102,6 +103,7 @@ impl Member {
             request.null();
         }
         request.tags();
+
         let mut answer = ResponseReader(self.connection.ask(request)?);
         answer.tags()?;
         answer.i32()?;
@@ -113,6 +115,7 @@ impl Member {
         if code != 0 {
             return Ok(code);
         }
+
         let given = if answer.i8()? < 0 { None } else { Some(read_partitions(&mut answer)?) };
         (self.id, self.epoch, self.has_news) = (id, epoch, false);
         if let Some(given) = given

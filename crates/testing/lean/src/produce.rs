@@ -26,6 +26,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
         codec: Codec::parse(given.text("codec", "none"))?,
         seed: 1,
     };
+
     let (plan, batch_bytes) = plan(given, &shape)?;
     let total = (batch_bytes * plan.requests) as u64;
     // Count the produced bytes once per broker, because each broker stores a replica.
@@ -33,6 +34,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     let mut feeder = given.has("feed").then(|| Feeder::fill(copies * total));
     let sent = AtomicU64::new(0);
     let connections = Connection::open_all(&given.broker, plan.connections)?;
+
     let usage = Usage::start(given.pids()?);
     let latencies = thread::scope(|scope| {
         let plan = &plan;
@@ -57,12 +59,14 @@ pub fn run(given: &Arguments) -> Result<String, String> {
             feeder.left(copies * total.saturating_sub(sent.load(Ordering::Relaxed)));
             thread::sleep(Duration::from_millis(2));
         }
+
         let mut all = Latencies::default();
         for worker in workers {
             all.join(worker.join().map_err(|_| "a worker panicked")??);
         }
         Ok::<_, String>(all)
     })?;
+
     let cost = usage.line();
     let seconds = usage.seconds();
     let requests = latencies.len() as f64;

@@ -26,6 +26,7 @@ pub fn run(given: &Arguments, command: &[String]) -> Result<String, String> {
             .map_err(|error| format!("{program}: {error}"))?;
         pid = child.id();
     }
+
     let limit = Duration::from_secs(given.count("timeout-s", 90)? as u64);
     while begun.elapsed() < limit {
         if brokers(&given.broker).is_ok_and(|count| count > 0) {
@@ -44,11 +45,13 @@ pub fn run(given: &Arguments, command: &[String]) -> Result<String, String> {
                     sleep(POLL);
                 }
             }
+
             let written_ms = begun.elapsed().as_secs_f64() * 1000.0;
             return Ok(format!("ready_ms={ready_ms:.1} written_ms={written_ms:.1} pid={pid}"));
         }
         sleep(POLL);
     }
+
     Err(format!("no answer within {} s", limit.as_secs()))
 }
 

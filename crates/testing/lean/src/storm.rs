@@ -90,6 +90,7 @@ fn ask(
     while !over.load(Ordering::Acquire) {
         intended += EVERY;
         thread::sleep(intended.saturating_duration_since(Instant::now()));
+
         // Measure from the actual send time: a late wakeup of this thread is not the node's fault.
         let begun = Instant::now();
         match member.heartbeat()? {
@@ -97,16 +98,19 @@ fn ask(
             code => return Err(format!("a healthy member's heartbeat: error {code}")),
         }
         let heartbeat = begun.elapsed().as_micros();
+
         let begun = Instant::now();
         member.connection.send(produce)?;
         produced(member.connection.receive()?)?;
         let record = begun.elapsed().as_micros();
+
         intended = intended.max(Instant::now() - EVERY);
         asked += 1;
         let mut known = worst.lock().unwrap_or_else(PoisonError::into_inner);
         let (heartbeats, records) = &mut known[phase.load(Ordering::Acquire)];
         (*heartbeats, *records) = ((*heartbeats).max(heartbeat), (*records).max(record));
     }
+
     Ok(asked)
 }
 
@@ -116,10 +120,12 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     let (groups, members) = (given.count("groups", 1_000)?, given.count("members", 100)?);
     let healthy = HealthyClients::begin(given, given.count("healthy", 4)?)?;
     thread::sleep(Duration::from_secs(2));
+
     healthy.enter("groups");
     let begun = Instant::now();
     make_groups(given, groups)?;
     let groups_ms = begun.elapsed().as_millis();
+
     healthy.enter("joins");
     let big = fresh("big");
     let protocol = Protocol::given(given)?;
@@ -128,6 +134,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     crowd.come(members)?;
     let mut generation = crowd.together(0, PATIENCE)?;
     let joins_ms = begun.elapsed().as_millis();
+
     healthy.enter("describe");
     let mut connection = Connection::open(&given.broker)?;
     let begun = Instant::now();
@@ -145,19 +152,23 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     if usize::try_from(listed).unwrap_or(0) < groups {
         return Err(format!("{listed} groups are listed"));
     }
+
     healthy.enter("comes");
     let begun = Instant::now();
     crowd.come(1)?;
     generation = crowd.together(generation, PATIENCE)?;
     let comes_ms = begun.elapsed().as_millis();
+
     healthy.enter("leaves");
     let begun = Instant::now();
     crowd.leave(1)?;
     crowd.together(generation, PATIENCE)?;
     let leaves_ms = begun.elapsed().as_millis();
+
     healthy.enter("ends");
     crowd.leave(members)?;
     let (asked, worst) = healthy.end()?;
+
     let phases = PHASES.iter().zip(worst).map(|(name, (heartbeat, record))| {
         format!(
             "{name}_heartbeat_ms={:.1} {name}_produce_ms={:.1}",

@@ -90,10 +90,12 @@ impl Producer {
         let batch = batch::build(&Shape::ONE, batch::now_ms());
         let mut producer =
             Self { connection, to_coordinator: None, transactional_id, id: -1, epoch: -1, batch };
+
         let mut coordinator = String::new();
         with_retries("FindCoordinator", || {
             let mut request = Request::new(FIND_COORDINATOR, 2, 0);
             request.string(&producer.transactional_id).i8(1);
+
             let mut answer = ResponseReader(producer.connection.ask(request)?);
             answer.i32()?;
             let code = answer.i16()?;
@@ -103,12 +105,15 @@ impl Producer {
                 format!("{}:{}", String::from_utf8_lossy(answer.string()?), answer.i32()?);
             Ok(code)
         })?;
+
         if !producer.connection.is_to(&coordinator) {
             producer.to_coordinator = Connection::open_all(&coordinator, 1)?.pop();
         }
+
         with_retries("InitProducerId", || {
             let mut request = Request::compact(INIT_PRODUCER_ID, 5);
             request.word(&producer.transactional_id).i32(TIMEOUT_MS).i64(-1).i16(-1).tags();
+
             let mut answer = ResponseReader(
                 producer
                     .to_coordinator
@@ -122,6 +127,7 @@ impl Producer {
             (producer.id, producer.epoch) = (answer.i64()?, answer.i16()?);
             Ok(code)
         })?;
+
         Ok(producer)
     }
 

@@ -86,6 +86,7 @@ impl PartitionVerifier {
         let Some(number) = number.filter(|number| (0..sent).contains(number)) else {
             return self.wrong.push(format!("offset {}: a record that nobody sent", record.offset));
         };
+
         let at = number as usize;
         if at >= self.seen.len() {
             self.seen.resize(at + 1, false);
@@ -94,6 +95,7 @@ impl PartitionVerifier {
         if self.keys > 0 {
             self.newest[at % self.keys] = number;
         }
+
         if let Some((offset, before)) = self.last {
             if record.offset <= offset {
                 self.wrong.push(format!("offset {} comes after {offset}", record.offset));
@@ -106,6 +108,7 @@ impl PartitionVerifier {
                 ));
             }
         }
+
         let acknowledged = self.acknowledged[at];
         if acknowledged >= 0 && acknowledged != record.offset && !self.seen[at] {
             let offset = record.offset;
@@ -113,6 +116,7 @@ impl PartitionVerifier {
                 "number {number} lies at {offset}, and was acknowledged at {acknowledged}"
             ));
         }
+
         self.seen[at] = true;
         self.last = Some((record.offset, number));
         self.records += 1;
@@ -166,6 +170,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     let folder = given.text("acknowledged", ".");
     let keys =
         usize::try_from(given.number("keys", 0)?).map_err(|_| "--keys must not be negative")?;
+
     let mut judges = Vec::new();
     for partition in 0..count {
         let path = format!("{folder}/{partition}");
@@ -175,10 +180,12 @@ pub fn run(given: &Arguments) -> Result<String, String> {
             .map(|bytes| i64::from_le_bytes(bytes.try_into().expect("eight bytes")));
         judges.push(PartitionVerifier::of(offsets.collect(), keys));
     }
+
     read(given, &mut judges)?;
     if keys > 0 {
         println!("read");
     }
+
     let mut lines = std::io::stdin().lock().lines();
     let mut wrong = Vec::new();
     for (partition, judge) in judges.iter_mut().enumerate() {
@@ -194,6 +201,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     if !wrong.is_empty() {
         return Err(wrong.join("; "));
     }
+
     let records: u64 = judges.iter().map(|judge| judge.records).sum();
     let digests: Vec<String> =
         judges.iter().map(|judge| format!("{:016x}", judge.digest)).collect();
@@ -214,6 +222,7 @@ fn read(given: &Arguments, judges: &mut [PartitionVerifier]) -> Result<(), Strin
                 1,
                 100,
             ))?;
+
             let mut end = i64::MAX;
             let mut read = next;
             let mut bad = None;
@@ -224,6 +233,7 @@ fn read(given: &Arguments, judges: &mut [PartitionVerifier]) -> Result<(), Strin
                     Err(why) => bad = Some(why),
                 }
             });
+
             if let Some(why) = bad {
                 return Err(format!("partition {partition} from {next} on: {why}"));
             }
@@ -248,6 +258,7 @@ fn read(given: &Arguments, judges: &mut [PartitionVerifier]) -> Result<(), Strin
             next = read;
         }
     }
+
     Ok(())
 }
 

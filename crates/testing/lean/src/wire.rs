@@ -411,6 +411,7 @@ pub fn fetch_at(
         .i32(-1)
         .i32(1)
         .string(topic);
+
     request.i32(i32::try_from(from.len()).expect("few partitions"));
     for (partition, offset) in from {
         request
@@ -420,6 +421,7 @@ pub fn fetch_at(
             .i64(-1)
             .i32(max_bytes);
     }
+
     request.i32(0).string("");
     request.frame()
 }
@@ -439,6 +441,7 @@ pub fn fetched<'a>(answer: &'a [u8], mut each: impl FnMut(Fetched<'a>)) -> Resul
     if error != 0 {
         return Err(format!("Fetch: error {error}"));
     }
+
     answer.i32()?;
     for _ in 0..answer.i32()? {
         answer.string()?;
@@ -448,6 +451,7 @@ pub fn fetched<'a>(answer: &'a [u8], mut each: impl FnMut(Fetched<'a>)) -> Resul
             if error != 0 {
                 return Err(format!("Fetch: partition {partition}: error {error}"));
             }
+
             let high_watermark = answer.i64()?;
             answer.i64()?;
             answer.i64()?;
@@ -460,5 +464,6 @@ pub fn fetched<'a>(answer: &'a [u8], mut each: impl FnMut(Fetched<'a>)) -> Resul
             each(Fetched { partition, high_watermark, records });
         }
     }
+
     Ok(())
 }

@@ -236,6 +236,7 @@ pub fn shape(random: &mut Random) -> Shape {
             (200 + random.below(2_000)).to_string(),
         );
     }
+
     set("log.cleaner.backoff.ms", (1 + random.below(30)).to_string());
     if random.chance(2) {
         // Give the log cleaner an offset map that fills quickly, and small I/O buffers.
@@ -250,10 +251,12 @@ pub fn shape(random: &mut Random) -> Shape {
             (1_000_000 + random.below(50_000_000)).to_string(),
         );
     }
+
     if random.chance(4) {
         set("broker.heartbeat.interval.ms", "50".to_owned());
     }
     groups(random, &mut overrides);
+
     Shape {
         cores: 1 + random.below(3) as usize,
         directories: 1 + usize::from(random.chance(4)),

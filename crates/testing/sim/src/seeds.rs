@@ -67,6 +67,7 @@ impl Totals {
                 self.with_remote_reads, counts.remote_restarts
             ),
         };
+
         format!(
             "{} seeds ({} twice), {} failed; {} starts, {} power losses, {} kills, {} clean stops, \
              {} disk faults{of_clusters}{of_tiers}; {} records acknowledged, {} read, {} lost \

@@ -281,6 +281,7 @@ where
         Either::Second(Ok(node)) => node,
         Either::Second(Err(error)) => return Phase::Failed(error.to_string()),
     };
+
     *phase.borrow_mut() = Phase::Serving;
     let disturbing = disturb(runtime.clone(), node.broker().clone());
     runtime.spawn_detached("disturbance", disturbing);
@@ -288,6 +289,7 @@ where
         Either::First(_) => {}
         Either::Second(why) => return Phase::Failed(why),
     }
+
     *phase.borrow_mut() = Phase::Stopping;
     match node.stop().await {
         Ok(()) => Phase::Stopped,
@@ -310,6 +312,7 @@ fn config(
         .filter(|(.., nodes)| nodes.contains(&id))
         .map(|(role, listener, port, _)| (role, format!("{listener}://node{id}:{port}")))
         .unzip();
+
     let mut texts: BTreeMap<String, String> = [
         ("node.id", id.to_string()),
         ("process.roles", own.join(",")),
@@ -327,6 +330,7 @@ fn config(
     .map(|(name, value)| (name.to_owned(), value))
     .collect();
     texts.extend(overrides.clone());
+
     NodeConfig::parse(&texts).expect("the scenario's configuration is valid").0
 }
 
@@ -349,6 +353,7 @@ fn format_disk(disk: &MemDisk, roles: &Roles, node: i32, index: u64, transaction
         max_kraft_version: 1,
     };
     let voters = VoterSet::new(roles.voters.iter().map(voter));
+
     let mut features = roles.features.clone();
     features.insert("group.version".to_owned(), 1);
     features.insert("streams.version".to_owned(), 1);
@@ -361,6 +366,7 @@ fn format_disk(disk: &MemDisk, roles: &Roles, node: i32, index: u64, transaction
             .iter()
             .map(|record| record.to_value().expect("a record of the protocol"))
             .collect();
+
     let format = Format {
         cluster_id: CLUSTER_ID,
         node_id: NodeId(node),
@@ -368,6 +374,7 @@ fn format_disk(disk: &MemDisk, roles: &Roles, node: i32, index: u64, transaction
         initial_voters: Some(&voters),
         now_ms: 1_700_000_000_000,
     };
+
     let holds_metadata = index == 0 && roles.voters.contains(&node) && !roles.static_voters;
     if holds_metadata {
         disk.create_dir(METADATA_DIR).expect("an empty disk");

@@ -175,6 +175,7 @@ impl StoreClient {
     ) -> StoreFuture<T> {
         let (fault, mut random) = self.next_fault(key);
         tracing::debug!(key, bytes = body.len(), ?fault, "store request");
+
         if fault == Some(StoreFault::Panic) && random.chance(2) {
             panic_silently();
         }
@@ -182,10 +183,12 @@ impl StoreClient {
             let bit = random.below(8 * body.len() as u64);
             body[(bit / 8) as usize] ^= 1 << (bit % 8);
         }
+
         let (Self { store, runtime }, key) = (self.clone(), key.to_owned());
         let apply = move |bucket: &mut Bucket| apply(bucket, key, body);
         let mut delay = move |most_ms| Duration::from_millis(random.between(1, most_ms));
         let most_ms = if fault == Some(StoreFault::Slow) { SLOW_MS } else { HEALTHY_MS };
+
         Box::pin(async move {
             runtime.sleep(delay(most_ms)).await;
             let response = match fault {

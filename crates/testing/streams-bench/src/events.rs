@@ -85,6 +85,7 @@ fn auction_event(number: i64) -> (&'static str, i64, serde_json::Result<Vec<u8>>
     let pick = |choices: &[&str], salt| {
         choices[random(number, salt, choices.len() as i64) as usize].to_owned()
     };
+
     if place == 0 {
         let city = pick(&["Phoenix", "Portland", "Boise", "Seattle"], 0);
         let state = pick(&["AZ", "CA", "ID", "OR", "WA", "WY"], 1);
@@ -94,6 +95,7 @@ fn auction_event(number: i64) -> (&'static str, i64, serde_json::Result<Vec<u8>>
             serde_json::to_vec(&Person { id: round, name: format!("Person {round}"), city, state }),
         );
     }
+
     if place <= 3 {
         let id = round * 3 + place - 1;
         let seller = recent(round, 1000, 0);
@@ -111,6 +113,7 @@ fn auction_event(number: i64) -> (&'static str, i64, serde_json::Result<Vec<u8>>
             }),
         );
     }
+
     let newest = round * 3 + 2;
     let auction =
         if random(number, 0, 2) == 0 { newest / 100 * 100 } else { recent(newest, 100, 1) };

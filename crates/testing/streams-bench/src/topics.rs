@@ -95,11 +95,13 @@ pub async fn digest(servers: &str, topic: &str, is_table: bool) -> Outcome {
     fn hash(value: impl Hash) -> u64 {
         BuildHasherDefault::<DefaultHasher>::default().hash_one(value)
     }
+
     let mut unread = end_offsets(&SharedAdmin::builder(servers).build()?, &[topic]).await?;
     let builder =
         SharedConsumer::builder(servers).start_at(ResetPolicy::Earliest).max_poll_records(100_000);
     let mut consumer = builder.isolation(IsolationLevel::ReadCommitted).build()?;
     consumer.assign(unread.keys().cloned().collect()).await?;
+
     let mut rows = HashMap::new();
     let mut records = Vec::new();
     while let Some((partition, end)) = unread.first_key_value() {
@@ -117,6 +119,7 @@ pub async fn digest(servers: &str, topic: &str, is_table: bool) -> Outcome {
             }
         }
     }
+
     records.extend(rows.into_values());
     println!(
         "{} {:016x}",

@@ -30,6 +30,7 @@ pub fn topology(application: &str, data: &str, names: &str) -> Outcome<Topology>
     let app = Builder::new(application);
     app.default_format::<Best>(Json);
     let input = |topic: &str| format!("{data}-{topic}");
+
     {
         let bids =
             LazyCell::new(|| app.stream(&Topic::<i64, Bid>::new(&input("bids"), Number, Json)));
@@ -39,6 +40,7 @@ pub fn topology(application: &str, data: &str, names: &str) -> Outcome<Topology>
         let persons = LazyCell::new(|| {
             app.stream(&Topic::<i64, Person>::new(&input("persons"), Number, Json))
         });
+
         for name in names.split(',') {
             let output = &format!("{application}-{name}");
             match name {
@@ -66,6 +68,7 @@ pub fn topology(application: &str, data: &str, names: &str) -> Outcome<Topology>
             }
         }
     }
+
     Ok(app.build()?)
 }
 
@@ -180,6 +183,7 @@ fn bid_query(bids: Stream<'_, i64, Bid>, name: &str, output: &str) -> Outcome {
             .to(&Topic::new(output, SessionWindowed(Number), Number)),
         _ => return Err(format!("there is no workload {name}").into()),
     }
+
     Ok(())
 }
 

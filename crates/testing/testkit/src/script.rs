@@ -53,6 +53,7 @@ fn play(text: &str, format: Format, mut run: impl FnMut(&str) -> Vec<String>) ->
     let mut played = String::new();
     let mut pending = Vec::new();
     let mut lines = text.lines().peekable();
+
     while let Some(line) = lines.next() {
         let command = match format {
             Format::Indented(_) if line.starts_with(&indent) => continue,
@@ -77,6 +78,7 @@ fn play(text: &str, format: Format, mut run: impl FnMut(&str) -> Vec<String>) ->
                 .map(|output| format!("{indent}{output}\n")),
         );
     }
+
     assert!(pending.is_empty(), "the last command has no `----`");
     played
 }

@@ -51,6 +51,7 @@ fn bounded_quantifiers_as_greedy(pattern: &str) -> String {
     let mut result = String::new();
     let mut class_depth = 0_usize;
     let mut characters = pattern.chars().peekable();
+
     while let Some(character) = characters.next() {
         result.push(character);
         match character {
@@ -88,6 +89,7 @@ fn bounded_quantifiers_as_greedy(pattern: &str) -> String {
             _ => {}
         }
     }
+
     result
 }
 

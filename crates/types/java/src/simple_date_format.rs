@@ -83,6 +83,7 @@ impl SimpleDateFormat {
         let mut parts = Vec::new();
         let mut quoted = false;
         let mut characters = pattern.chars().peekable();
+
         while let Some(character) = characters.next() {
             match character {
                 '\'' if characters.next_if_eq(&'\'').is_some() => parts.push(Part::Literal('\'')),
@@ -103,6 +104,7 @@ impl SimpleDateFormat {
                 }
             }
         }
+
         if quoted {
             Err(DateFormatError::UnclosedQuote)
         } else {
@@ -163,10 +165,12 @@ fn format_field(text: &mut String, letter: char, count: usize, local_ms: i64, zo
     let ms = local_ms.rem_euclid(DAY_MS);
     let (year, month, day) = date_of(days);
     let hour = ms / 3_600_000;
+
     let name = |full: &'static str| if count >= 4 { full } else { &full[..3] };
     let year_of_era = |year: i64| {
         (if year > 0 { year } else { 1 - year }) % if count == 2 { 100 } else { i64::MAX }
     };
+
     let number = match letter {
         'G' => return text.push_str(if year > 0 { "AD" } else { "BC" }),
         'M' | 'L' if count >= 3 => return text.push_str(name(MONTHS[month as usize - 1])),
@@ -254,6 +258,7 @@ impl Parsed {
                 }
             }
         }
+
         Some(())
     }
 

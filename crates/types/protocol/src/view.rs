@@ -110,6 +110,7 @@ mod tests {
                 partition(5, Records::Null),
             ],
         };
+
         for version in ProduceRequest::MIN_VERSION..=ProduceRequest::MAX_VERSION {
             let by_id = version >= 13;
             let request = ProduceRequest {
@@ -125,11 +126,13 @@ mod tests {
             let mut writer = Writer::new();
             request.encode(&mut writer, version).expect("encodes");
             let bytes = writer.into_bytes();
+
             let view = ProduceRequestView::parse(&bytes, version).expect("parses");
             assert_eq!((view.acks, view.timeout_ms, view.topics.len()), (-1, 9, 1));
             let partitions = &view.topics[0].partitions;
             assert_eq!(partitions[0].records.clone().map(|range| &bytes[range]), Some(&b"abc"[..]));
             assert_eq!((partitions[1].index, &partitions[1].records), (5, &None));
+
             for cut in 0..bytes.len() {
                 assert!(
                     ProduceRequestView::parse(&bytes[..cut], version).is_err(),

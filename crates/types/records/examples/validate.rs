@@ -54,12 +54,14 @@ fn main() {
         compression: None,
         now_ms: NOW,
     };
+
     let mut scratch = Scratch::new();
     for codec in Codec::ALL {
         for size in [1 << 10, 16 << 10, 1 << 20] {
             let mut bytes = batch(codec, size);
             let records = f64::from(BatchView::parse(&bytes).expect("was built").record_count);
             let rounds = ((if codec == Codec::None { 1 << 29 } else { 1 << 26 }) / size).max(1);
+
             let mut best = f64::MAX;
             for _ in 0..5 {
                 let begin = Instant::now();
@@ -69,6 +71,7 @@ fn main() {
                 }
                 best = best.min(begin.elapsed().as_secs_f64() / rounds as f64);
             }
+
             println!(
                 "{:7} {:8} bytes {:10.2} us/batch {:7.1} ns/record {:6.3} s/GB stored",
                 codec.name(),

@@ -138,6 +138,7 @@ impl Core {
             let answer = self.cluster.exchange(&link, version, request, deadline).await?;
             verdict(&answer).map(|()| answer)
         };
+
         let attempt = async || {
             loop {
                 match ask().await {
@@ -157,6 +158,7 @@ impl Core {
                 }
             }
         };
+
         self.cluster.attempts(R::API.row().name, deadline, attempt).await
     }
 
@@ -312,12 +314,14 @@ impl Core {
     /// in a new epoch, and forgets the previous epoch when it restarts or moves.
     async fn abort_at_coordinator(&self) -> Result<()> {
         let state = self.transaction()?;
+
         let needed_epoch = state.needs_epoch.replace(true);
         let is_first = state.protocol() == TransactionProtocol::First;
         let aborted = match is_first && !state.has_begun.get() {
             true => Ok(None),
             false => self.send_end(false).await,
         };
+
         let outcome = match aborted {
             // If the abort gets INVALID_TXN_STATE, an earlier commit took effect but its response
             // was lost. Repeat that commit, which only returns the next epoch.
@@ -326,6 +330,7 @@ impl Core {
             }
             outcome => outcome,
         };
+
         match outcome {
             Ok(next) if next.is_some() || !needed_epoch => {
                 self.ended(state, next);
@@ -340,6 +345,7 @@ impl Core {
                 if is_first && (error.is(ErrorCode::InvalidTxnState) || error.is_fenced()) => {}
             Err(error) => return Err(error),
         }
+
         self.initialize(Some(state.identity())).await
     }
 
@@ -351,13 +357,16 @@ impl Core {
             state.has_begun.set(state.has_begun.get() || !ready.is_empty());
             return ready;
         }
+
         let is_added =
             |it: &Ready| state.added.borrow().contains(&(it.topic.clone(), it.partition));
         let (added, new): (Vec<Ready>, Vec<Ready>) = ready.into_iter().partition(is_added);
+
         if !new.is_empty() && !state.is_adding.replace(true) {
             // Mark the transaction as begun before sending AddPartitionsToTxn, which may take
             // effect even if no response arrives.
             state.has_begun.set(true);
+
             let core = Rc::clone(self);
             self.cluster.runtime().spawn_detached("producer-partitions", async move {
                 let outcome = core.add(&new).await;
@@ -371,20 +380,24 @@ impl Core {
                     }
                     Err(error) => state.fail(&error),
                 }
+
                 state.is_adding.set(false);
                 state.changed.notify_waiters();
                 core.wake.notify_one();
             });
         }
+
         added
     }
 
     async fn add(&self, new: &[Ready]) -> Result<()> {
         let state = self.transaction()?;
+
         let mut topics: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
         for it in new {
             topics.entry(&it.topic).or_default().push(it.partition);
         }
+
         let topic = |(name, partitions): (&str, Vec<i32>)| AddPartitionsToTxnTopic {
             name: name.to_owned(),
             partitions,
@@ -397,6 +410,7 @@ impl Core {
             v3_and_below_topics: topics.into_iter().map(topic).collect(),
             ..AddPartitionsToTxnRequest::default()
         };
+
         let target = Target::Transaction(state.id.clone());
         let deadline = self.cluster.after_ms(self.config.limits.delivery_timeout_ms);
         self.ask_coordinator(&target, &request, 0..=ADD_PARTITIONS, deadline, |answer| {

@@ -213,6 +213,7 @@ impl Transaction<'_> {
         let state = core.transaction()?;
         let deadline = core.cluster.after_ms(core.config.max_block_ms);
         let identity = state.identity();
+
         state.has_begun.set(true);
         if state.protocol() == TransactionProtocol::First {
             let request = AddOffsetsToTxnRequest {
@@ -225,6 +226,7 @@ impl Transaction<'_> {
             let verdict = |answer: &AddOffsetsToTxnResponse| check(answer.error_code);
             core.ask_coordinator(&target, &request, 0..=i16::MAX, deadline, verdict).await?;
         }
+
         let partition =
             |(partition_index, it): (i32, CommittedOffset)| TxnOffsetCommitRequestPartition {
                 partition_index,
@@ -248,6 +250,7 @@ impl Transaction<'_> {
             group_instance_id: group.instance_id.clone(),
             topics: by_topic(offsets.into_iter().collect()).into_iter().map(topic).collect(),
         };
+
         let target = Target::Group(group.group.clone());
         core.ask_coordinator(
             &target,

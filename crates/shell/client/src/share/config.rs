@@ -90,6 +90,7 @@ impl ShareConsumerConfig {
                 given.join(", ")
             )));
         }
+
         let loaded = settings.load(Role::Consumer)?;
         let Some(group) = loaded.text("group.id").filter(|group| !group.is_empty()) else {
             return Err(Error::new(
@@ -97,6 +98,7 @@ impl ShareConsumerConfig {
                 "You must provide a valid group.id in the consumer configuration.",
             ));
         };
+
         let is_second =
             |key: &str, [first, second]: [&str; 2]| match loaded.text(key).unwrap_or(first) {
                 text if text.eq_ignore_ascii_case(first) => Ok(false),
@@ -130,6 +132,7 @@ impl ShareConsumerConfig {
             max_poll_records: int("max.poll.records"),
             max_poll_interval_ms: loaded.unsigned("max.poll.interval.ms"),
         };
+
         Ok((config, loaded.warnings))
     }
 }

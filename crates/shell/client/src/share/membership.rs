@@ -28,6 +28,7 @@ pub(super) async fn run(core: Rc<Core>) {
     let mut failures = 0;
     while core.check_open().is_ok() {
         let woken = core.wake_membership.notified();
+
         let now_ms = core.cluster.now().as_millis();
         let stall_ms =
             core.last_poll.get().as_millis().saturating_add(core.config.max_poll_interval_ms);
@@ -37,6 +38,7 @@ pub(super) async fn run(core: Rc<Core>) {
                 "no poll within max.poll.interval.ms: leaving the share group"
             );
         }
+
         let deadline_ms = core.member.borrow().deadline_ms();
         match deadline_ms {
             Some(at_ms) if at_ms <= now_ms => {
@@ -52,6 +54,7 @@ pub(super) async fn run(core: Rc<Core>) {
             None => woken.await,
         }
     }
+
     close(&core).await;
 }
 

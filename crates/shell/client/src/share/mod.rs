@@ -321,6 +321,7 @@ impl Core {
         else {
             return;
         };
+
         let session = &mut state.nodes.entry(acquired.node).or_default().session;
         for (partition, indexes) in &acquired.partitions {
             let marked = indexes.clone().filter_map(|index| {
@@ -334,6 +335,7 @@ impl Core {
             if runs.is_empty() {
                 continue;
             }
+
             let receiver = receiver(&acquired, indexes);
             if session.generation() == acquired.generation {
                 session.acknowledge(Acknowledgements {

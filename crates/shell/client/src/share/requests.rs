@@ -138,6 +138,7 @@ impl Core {
     fn complete(self: &Rc<Self>, id: i32, request: &SessionRequest, outcome: Result<Outcome>) {
         let mut state = self.state.borrow_mut();
         let node = state.nodes.entry(id).or_default();
+
         if outcome
             .as_ref()
             .is_ok_and(|outcome| !outcome.has_fetch_error || !outcome.acquired.slots.is_empty())
@@ -152,6 +153,7 @@ impl Core {
                 .after(node.failures, self.cluster.runtime().random_u64());
             node.backoff_until = Some(self.cluster.after_ms(wait_ms));
         }
+
         match outcome {
             Ok(Outcome { acknowledge_results, acquired, skipped, .. }) => {
                 for Acknowledgements { partition, receiver, .. } in node.session.succeeded() {
@@ -179,8 +181,10 @@ impl Core {
                     .into_iter()
                     .filter_map(|it| it.receiver)
                     .for_each(|it| it.complete(code));
+
                 state.fetched.retain(|acquired| acquired.node != id);
                 drop(state);
+
                 if !error.retriable() && request.is_fetch {
                     self.report(error);
                 } else if self.check_open().is_ok() {
@@ -194,6 +198,7 @@ impl Core {
         let deadline = self.cluster.after_ms(self.config.client.request_timeout_ms);
         let link = self.cluster.connection(node, deadline).await?;
         let version = link.ready().await?.pick(ApiKey::ShareAcknowledge, 1, i16::MAX)?;
+
         let batch = |run: &Run| share_acknowledge_request::AcknowledgementBatch {
             first_offset: run.first,
             last_offset: run.last,
@@ -213,6 +218,7 @@ impl Core {
                 .map(|(topic_id, partitions)| AcknowledgeTopic { topic_id, partitions })
                 .collect(),
         };
+
         let mut outcome = Outcome::default();
         // If the broker does not support lock renewal, send an empty request instead, so that the
         // share session and its locks survive.
@@ -222,8 +228,10 @@ impl Core {
                 .acknowledge_results
                 .extend(session.partitions.keys().map(|it| (*it, ErrorCode::UnsupportedVersion)));
         }
+
         let response = self.cluster.exchange(&link, version, &request, deadline).await?;
         check_with(response.error_code, response.error_message.as_deref())?;
+
         for topic in response.responses {
             for data in topic.partitions {
                 let partition = TopicIdPartition {
@@ -235,6 +243,7 @@ impl Core {
                     .insert(partition, ErrorCode::from_code(data.error_code));
             }
         }
+
         Ok(outcome)
     }
 
@@ -250,6 +259,7 @@ impl Core {
         });
         let forgotten =
             by_topic(session.forgotten.iter().map(|partition| (partition, ())), |index, ()| index);
+
         ShareFetchRequest {
             group_id: Some(self.config.group.clone()),
             member_id: Some(self.member_id.clone()),
@@ -275,6 +285,7 @@ impl Core {
         let link = self.cluster.connection(node, deadline).await?;
         let lowest = if self.config.acquire == AcquireMode::RecordLimit { WITH_RENEWAL } else { 1 };
         let version = link.ready().await?.pick(ApiKey::ShareFetch, lowest, i16::MAX)?;
+
         let answer = self
             .cluster
             .exchange_raw(&link, version, &self.fetch_request(session), deadline)
@@ -287,6 +298,7 @@ impl Core {
             Error::new(ErrorKind::Protocol, format!("ShareFetch response: {error}"))
         })?;
         check_with(response.error_code, response.error_message.as_deref())?;
+
         for endpoint in response.node_endpoints {
             if let Ok(port) = u16::try_from(endpoint.port) {
                 let broker =
@@ -294,10 +306,12 @@ impl Core {
                 self.cluster.inner.metadata.borrow_mut().add_broker(broker);
             }
         }
+
         let frame = Arc::new(answer.frame);
         let mut outcome = Outcome::default();
         let lock_ms = u64::try_from(response.acquisition_lock_timeout_ms).unwrap_or(0);
         outcome.acquired.lock_duration = Duration::from_millis(lock_ms);
+
         for topic in response.responses {
             let name = self
                 .cluster
@@ -315,6 +329,7 @@ impl Core {
                     .acknowledge_results
                     .insert(partition, ErrorCode::from_code(data.acknowledge_error_code));
                 outcome.has_fetch_error |= data.error_code != 0;
+
                 // Skip the records of a topic id without a known name, because that topic was
                 // deleted meanwhile.
                 match &name {
@@ -329,6 +344,7 @@ impl Core {
                 }
             }
         }
+
         Ok(outcome)
     }
 
@@ -368,6 +384,7 @@ impl Core {
         let Some(position) = data.acquired_records.first().map(|it| it.first_offset) else {
             return;
         };
+
         let bytes = data.records.range().map_or(0..0, |range| range.start + body..range.end + body);
         let mut reader =
             BatchReader::new(Arc::clone(frame), bytes, position, None, self.config.check_crcs);
@@ -378,6 +395,7 @@ impl Core {
         })
         .fuse()
         .peekable();
+
         let slots = &mut outcome.acquired.slots;
         let mut missing = Vec::new();
         let first_slot = slots.len();
@@ -390,9 +408,11 @@ impl Core {
                     slots.push(Slot::new(record, range.delivery_count));
                 }
             }
+
             let offsets = slots[first..].iter().map(|slot| slot.record.offset());
             missing.extend(gaps(range.first_offset..=range.last_offset, offsets, kind::GAP));
         }
+
         if let Some(error) = failure {
             missing
                 .iter_mut()
@@ -400,6 +420,7 @@ impl Core {
                 .for_each(|run| run.kind = kind::RELEASE);
             self.report(error);
         }
+
         outcome.acquired.partitions.push((partition, first_slot..slots.len()));
         if !missing.is_empty() {
             outcome.skipped.push(Acknowledgements { partition, runs: missing, receiver: None });

@@ -87,6 +87,7 @@ impl GroupMemberBuilder {
             rebalance_ms: self.milliseconds(&REBALANCE_TIMEOUT)?,
         };
         let heartbeat_ms = self.milliseconds(&HEARTBEAT_INTERVAL)?;
+
         if heartbeat_ms >= timeouts.session_ms {
             return Err(Error::new(
                 ErrorKind::Config,
@@ -99,6 +100,7 @@ impl GroupMemberBuilder {
                 "the group id and the protocol type must not be empty",
             ));
         }
+
         let thread = self.options.thread_or_common()?;
         let config = AdminBuilder { options: self.options }.config()?;
         let settings = MemberSettings {
@@ -110,6 +112,7 @@ impl GroupMemberBuilder {
             rebalance_timeout_ms: timeouts.rebalance_ms,
             backoff: config.retry_backoff,
         };
+
         let machine = Mutex::new(CustomMember::new(settings, self.protocols)?);
         let shared = Arc::new(Shared {
             group: self.group,
@@ -117,6 +120,7 @@ impl GroupMemberBuilder {
             wake_task: Notify::new(),
             wake_handle: Notify::new(),
         });
+
         let (stop, stopped) = oneshot::channel();
         let (report_left, left) = oneshot::channel();
         let driven = Arc::clone(&shared);
@@ -125,6 +129,7 @@ impl GroupMemberBuilder {
             // member's handle was dropped.
             let _ = report_left.send(drive(&runtime, config, &driven, timeouts, stopped).await);
         })?;
+
         Ok(GroupMember { shared, stop, left: Some(left), _thread: thread })
     }
 
@@ -337,6 +342,7 @@ async fn exchange(
     {
         tracing::debug!(group = %shared.group, %error, "no response from the group coordinator");
     }
+
     let at = ResponseContext {
         now_ms: cluster.now().as_millis(),
         random: cluster.runtime().random_u64(),

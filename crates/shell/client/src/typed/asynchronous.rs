@@ -158,6 +158,7 @@ impl<KeyFormat, ValueFormat> AsyncTopic<KeyFormat, ValueFormat> {
             ),
             FormatError::Failed(error) => error,
         };
+
         let mut record = Record { topic: self.name.to_string(), headers, ..Record::default() };
         if let Some(key) = key {
             let bytes =
@@ -171,6 +172,7 @@ impl<KeyFormat, ValueFormat> AsyncTopic<KeyFormat, ValueFormat> {
                 .await;
             record.value = Some(bytes.map_err(|error| failed("value", error))?);
         }
+
         Ok(record)
     }
 
@@ -193,6 +195,7 @@ impl<KeyFormat, ValueFormat> AsyncTopic<KeyFormat, ValueFormat> {
             }
             FormatError::Failed(error) => ReadError::Client(error),
         };
+
         let headers = record.owned_headers();
         let (mut key, mut value) = (None, None);
         if let Some(bytes) = record.key() {
@@ -205,6 +208,7 @@ impl<KeyFormat, ValueFormat> AsyncTopic<KeyFormat, ValueFormat> {
                 self.value.decode(Field::new(record.topic, Part::Value), bytes, &headers).await;
             value = Some(decoded.map_err(|error| failed(Part::Value, error))?);
         }
+
         let partition = record.partition;
         let offset = record.offset();
         let timestamp = record.timestamp();

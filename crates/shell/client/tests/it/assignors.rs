@@ -64,6 +64,7 @@ impl Group {
         if rng.below(4) == 0 {
             self.topics.values_mut().for_each(|count| *count += rng.below(3) as i32);
         }
+
         for _ in 0..rng.below(3) {
             self.joined += 1;
             let id = format!("m{}-{}", rng.below(100), self.joined);
@@ -78,10 +79,12 @@ impl Group {
                 generation: -1,
             });
         }
+
         if self.members.len() > 1 && rng.below(2) == 0 {
             let gone = rng.below(self.members.len() as u64) as usize;
             self.members.remove(gone);
         }
+
         for index in 0..self.members.len() {
             let fresh = self.subscription(rng);
             if self.same || rng.below(4) == 0 {
@@ -247,9 +250,11 @@ fn a_large_group_is_assigned_quickly() {
 #[test]
 fn reference_assigns_the_same() {
     let Some(jars) = jars() else { return };
+
     let cases = rounds(5, 600);
     let mut text = String::new();
     cases.iter().for_each(|(group, _)| group.text(&mut text));
+
     let directory = headwater_testkit::TempDir::new("client-assignors");
     let file = directory.join("input");
     std::fs::write(&file, text).unwrap();
@@ -270,24 +275,29 @@ fn reference_assigns_the_same() {
         .output()
         .expect("java runs");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+
     let theirs = String::from_utf8_lossy(&output.stdout);
     let mut theirs = theirs.lines();
     let mut equal = 0;
     let mut cooperative = 0;
     let mut better = 0;
     let mut more_moves = 0;
+
     for (group, shares) in &cases {
         let ours = group.lines(shares);
         let ours: Vec<&str> = ours.iter().map(String::as_str).collect();
         let theirs: Vec<&str> = theirs.by_ref().take(ours.len()).collect();
         let mut case = String::new();
         group.text(&mut case);
+
         if ours == theirs {
             equal += 1;
             continue;
         }
+
         let sticky = matches!(group.assignor, Assignor::Sticky | Assignor::CooperativeSticky);
         assert!(sticky, "{case}ours {ours:#?}\ntheirs {theirs:#?}");
+
         let cost = |lines: &[&str]| (unevenness(lines), usize::MAX - kept(group, lines));
         let (our_cost, their_cost) = (cost(&ours), cost(&theirs));
         if group.assignor == Assignor::CooperativeSticky {
@@ -296,12 +306,14 @@ fn reference_assigns_the_same() {
             cooperative += 1;
             continue;
         }
+
         let shown = format!("{case}ours {ours:?} {our_cost:?}\ntheirs {theirs:?} {their_cost:?}");
         assert!(our_cost.0 <= their_cost.0, "less even: {shown}");
         assert!(!group.same || our_cost <= their_cost, "more moves: {shown}");
         more_moves += usize::from(our_cost.0 == their_cost.0 && our_cost > their_cost);
         better += usize::from(our_cost < their_cost);
     }
+
     assert!(theirs.next().is_none());
     // Tolerate a few cases with more moves than Kafka's assignor: with differing subscriptions,
     // neither implementation guarantees the fewest.

@@ -60,6 +60,7 @@ impl World {
         let number = |index: usize| words[index].parse::<u64>().unwrap();
         let strings =
             |from: usize| words[from..].iter().map(|it| (*it).to_owned()).collect::<Vec<_>>();
+
         match words[0] {
             "new" => {
                 self.assignors = words[1].split(',').map(str::to_owned).collect();
@@ -93,6 +94,7 @@ impl World {
             }
             _ => return self.answer(words, number(1)),
         }
+
         Vec::new()
     }
 
@@ -111,6 +113,7 @@ impl World {
                         self.owned.iter().filter(|key| !target.contains(key)).cloned().collect();
                     self.owned.retain(|key| target.contains(key));
                     self.given = number;
+
                     if !gone.is_empty() {
                         // The revoked partitions' offsets are committed in the background.
                         said.push(format!("gave up{}", show(&gone)));
@@ -125,6 +128,7 @@ impl World {
                 }
             }
         }
+
         said.push(format!("{:?}", self.member.state()));
         said.join(", ")
     }
@@ -189,6 +193,7 @@ impl World {
                         ..Default::default()
                     }
                 };
+
                 let members = if leads {
                     vec![one(words[4], &["a"]), one("other", &words[6..])]
                 } else {
@@ -244,6 +249,7 @@ impl World {
             "beat-fails" => self.member.beaten(self.last, now, 0, Err(gone())),
             other => panic!("{other}"),
         };
+
         self.state(effect)
     }
 }

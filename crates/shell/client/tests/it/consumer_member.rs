@@ -93,6 +93,7 @@ impl World {
         let number = |index: usize| words[index].parse::<u64>().unwrap();
         let strings =
             |from: usize| words[from..].iter().map(|it| (*it).to_owned()).collect::<Vec<_>>();
+
         match words[0] {
             "new" => self.member = member(words.get(1) == Some(&"static")),
             "known" => self.known = strings(1),
@@ -152,6 +153,7 @@ impl World {
                 if words[2] == "pattern" {
                     error = error.with_reason(ErrorReason::PatternUnsupported);
                 }
+
                 let effect = self.member.unanswered(self.last, number(1), 0, error);
                 return self.effect(effect);
             }
@@ -165,6 +167,7 @@ impl World {
             }
             other => panic!("{other}"),
         }
+
         Vec::new()
     }
 

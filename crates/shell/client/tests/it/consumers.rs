@@ -42,9 +42,11 @@ fn a_removed_member_cannot_commit() {
     play(async |world| {
         world.broker.borrow_mut().create("t", 1);
         write(&world, "t", 3).await;
+
         let slow = consumer(&world, &[]);
         slow.subscribe(&["t"]).expect("a group");
         assert_eq!(slow.poll(Duration::from_secs(10)).await.expect("records").len(), 3);
+
         // The member's session expires during processing, and another member commits a later
         // offset.
         {
@@ -52,6 +54,7 @@ fn a_removed_member_cannot_commit() {
             broker.groups.get_mut("g").expect("the group").member = None;
             broker.committed.insert(("g".to_owned(), "t".to_owned(), 0), 90);
         }
+
         let asked = slow.commit().await.expect_err("the coordinator refuses");
         assert!(asked.is(ErrorCode::UnknownMemberId) && !asked.retriable(), "{asked}");
         assert!(
@@ -59,6 +62,7 @@ fn a_removed_member_cannot_commit() {
                 .message()
                 .starts_with("Commit cannot be completed since the group has already rebalanced")
         );
+
         for told in
             [slow.commit().await, slow.commit_offsets([(at("t", 0), 3.into())].into()).await]
         {
@@ -70,6 +74,7 @@ fn a_removed_member_cannot_commit() {
             );
         }
         assert_eq!(world.broker.borrow().committed[&("g".to_owned(), "t".to_owned(), 0)], 90);
+
         // After a manual assignment the commit succeeds, because it needs no group membership.
         slow.assign(vec![at("t", 0)]);
         slow.commit_offsets([(at("t", 0), 3.into())].into()).await.expect("committed");
@@ -110,17 +115,20 @@ fn a_group_reads_and_commits_with_older_brokers() {
                 broker.highest.extend(OLDER.map(ApiKey::code).into_iter().zip(versions));
             }
             write(&world, "t", 3).await;
+
             let first = consumer(&world, &[]);
             first.subscribe(&["t"]).expect("a group");
             let read = first.poll(Duration::from_secs(10)).await.expect(release);
             assert_eq!(read.len(), 3, "{release}");
             first.commit().await.expect(release);
             first.close().await.expect(release);
+
             write(&world, "t", 1).await;
             let second = consumer(&world, &[("isolation.level", "read_committed")]);
             second.subscribe(&["t"]).expect("a group");
             let read = second.poll(Duration::from_secs(10)).await.expect(release);
             assert_eq!(read.records().map(|it| it.offset()).collect::<Vec<_>>(), [3], "{release}");
+
             let admin = Admin::from_properties(
                 &world.runtime,
                 &properties([("bootstrap.servers", world.bootstrap.as_str())]),

@@ -94,11 +94,13 @@ impl TransactionCoordinator {
         if request.transactional_id.is_none() {
             return InitProducerIdResponse { producer_id: PRODUCER, ..Default::default() };
         }
+
         let asked = Some(request.producer_epoch);
         if request.producer_id >= 0 && asked != Some(self.epoch) && asked != self.last_epoch {
             let error_code = ErrorCode::ProducerFenced.code();
             return InitProducerIdResponse { error_code, ..Default::default() };
         }
+
         if self.is_open {
             // Abort the open transaction and bump the epoch; the client then has to retry
             // InitProducerId.
@@ -107,9 +109,11 @@ impl TransactionCoordinator {
             if self.level < 2 {
                 self.last_epoch = None;
             }
+
             let error_code = ErrorCode::ConcurrentTransactions.code();
             return InitProducerIdResponse { error_code, ..Default::default() };
         }
+
         if request.producer_id < 0 || asked == Some(self.epoch) {
             self.raise_epoch();
         }
@@ -119,6 +123,7 @@ impl TransactionCoordinator {
             self.last_epoch = None;
         }
         self.has_just_ended = false;
+
         InitProducerIdResponse {
             producer_id: PRODUCER,
             producer_epoch: self.epoch,
@@ -213,6 +218,7 @@ impl TransactionCoordinator {
             producer_epoch: epoch,
             ..Default::default()
         };
+
         let end = if request.committed { End::Committed } else { End::Aborted };
         let second = version >= 5;
         if second
@@ -224,6 +230,7 @@ impl TransactionCoordinator {
             let agrees = is_aborted != request.committed;
             return if agrees { goes_on(self.epoch) } else { refused(ErrorCode::InvalidTxnState) };
         }
+
         if request.producer_epoch != self.epoch {
             return refused(ErrorCode::ProducerFenced);
         }
@@ -232,10 +239,12 @@ impl TransactionCoordinator {
         if !self.is_open && (request.committed || !second) {
             return refused(ErrorCode::InvalidTxnState);
         }
+
         self.finish(end);
         if !second {
             return EndTxnResponse::default();
         }
+
         self.raise_epoch();
         goes_on(self.epoch)
     }

@@ -155,6 +155,7 @@ impl State {
             None => self.topics.keys().cloned().collect(),
             Some(topics) => topics.into_iter().filter_map(|topic| topic.name).collect(),
         };
+
         let broker = metadata::MetadataResponseBroker {
             node_id: 1,
             host: self.host.clone(),
@@ -189,6 +190,7 @@ impl State {
             }
         });
         let topics = topics.collect();
+
         let error_code = self.refusal(ApiKey::Metadata);
         if error_code != 0 {
             return metadata::MetadataResponse {
@@ -197,6 +199,7 @@ impl State {
                 ..Default::default()
             };
         }
+
         metadata::MetadataResponse {
             brokers: vec![broker],
             controller_id: 1,
@@ -221,6 +224,7 @@ impl State {
                         BatchView::parse(&bytes).expect("one batch").header().producer_epoch.0;
                     error_code = self.coordinator.written(version, epoch).code();
                 }
+
                 let log = self.log(&topic.name, it.index).expect("a partition that was told of");
                 let base_offset = log.end;
                 patch::set_base_offset(&mut bytes, Offset(base_offset));
@@ -228,6 +232,7 @@ impl State {
                     log.end = BatchView::parse(&bytes).expect("one batch").next_offset().0;
                     log.batches.push((log.end, bytes));
                 }
+
                 partition_responses.push(produce::PartitionProduceResponse {
                     index: it.index,
                     error_code,
@@ -242,6 +247,7 @@ impl State {
                 ..Default::default()
             });
         }
+
         produce::ProduceResponse { responses, ..Default::default() }
     }
 
@@ -369,6 +375,7 @@ impl State {
         let code = Some(self.refusal(ApiKey::OffsetCommit))
             .filter(|refused| *refused != 0)
             .unwrap_or(code);
+
         let mut topics = Vec::new();
         for topic in request.topics {
             let mut partitions = Vec::new();
@@ -388,6 +395,7 @@ impl State {
                 ..Default::default()
             });
         }
+
         commit::OffsetCommitResponse { topics, ..Default::default() }
     }
 
@@ -399,6 +407,7 @@ impl State {
         let offset = |group: &str, name: &str, index: &i32| {
             self.committed.get(&(group.to_owned(), name.to_owned(), *index)).copied().unwrap_or(-1)
         };
+
         if version < 8 {
             let topics = request.topics.iter().flatten().map(|topic| {
                 let partition = |index: &i32| committed::OffsetFetchResponsePartition {
@@ -415,6 +424,7 @@ impl State {
                 ..Default::default()
             };
         }
+
         let group = |group: messages::offset_fetch_request::OffsetFetchRequestGroup| {
             let topics = group.topics.iter().flatten().map(|topic| {
                 let partition = |index: &i32| committed::OffsetFetchResponsePartitions {
@@ -437,6 +447,7 @@ impl State {
                 ..Default::default()
             }
         };
+
         let groups = request.groups.into_iter().map(group).collect();
         committed::OffsetFetchResponse { groups, ..Default::default() }
     }
@@ -458,6 +469,7 @@ fn answer(
         let request = R::decode_message(reader, version).expect("a request that can be read");
         make(request).encode_message(writer, version).expect("an answer that fits the version");
     }
+
     let both = (reader, writer);
     let refusal = |state: &mut State| state.refusal(key);
     match key {
@@ -550,10 +562,12 @@ async fn serve_connection(runtime: Runtime, stream: Stream, state: Shared) {
         if stream.read_exact(&mut frame).await.is_err() {
             return;
         }
+
         let mut reader = Reader::new(&frame);
         let Ok(ParsedHeader::Known { key, header }) = read_request_header(&mut reader) else {
             return;
         };
+
         let mut version = header.request_api_version;
         let highest = state.borrow().highest.get(&key.code()).copied();
         if key == ApiKey::ApiVersions && highest.is_some_and(|highest| highest < version) {
@@ -562,12 +576,15 @@ async fn serve_connection(runtime: Runtime, stream: Stream, state: Shared) {
             version = 0;
             state.borrow_mut().refuse(key, ErrorCode::UnsupportedVersion);
         }
+
         if key == ApiKey::Fetch {
             runtime.sleep(REST).await;
         }
+
         let mut writer = Writer::new();
         let at = writer.begin_frame();
         write_response_header(&mut writer, key, version, header.correlation_id).expect("a header");
+
         state.borrow_mut().asked.push((key, version));
         if answer(&mut state.borrow_mut(), key, version, &mut reader, &mut writer) {
             writer.end_frame(at);

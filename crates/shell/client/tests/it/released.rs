@@ -83,9 +83,11 @@ fn programs_of_ac9e3a4_print_the_same_output() {
         let address = "127.0.0.1:0".parse().expect("an address");
         let listener = runtime.listen(address, ListenOptions::default()).await.expect("a port");
         let bootstrap = listener.local_addr().to_string();
+
         let broker = Shared::default();
         broker.borrow_mut().creates = Some(2);
         runtime.spawn_detached("mock", mock::serve(runtime.clone(), listener, broker));
+
         let drops = |before: &str| {
             let mut drops: Vec<String> =
                 (0..100).map(|index| format!("1 {before}drop {index}\n")).collect();
@@ -106,6 +108,7 @@ fn programs_of_ac9e3a4_print_the_same_output() {
             ("typed_topic", &["orders", "typed"], orders),
             ("every_name", &[], "1 every name works\n"),
         ];
+
         for (name, arguments, expected) in programs {
             let output = run(&runtime, &bootstrap, &format!("ac9e3a4-{name}"), arguments).await;
             let topic = arguments.first().copied().unwrap_or("-");

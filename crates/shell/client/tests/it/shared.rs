@@ -46,8 +46,10 @@ fn commits_cover_only_records_that_the_program_has_taken() {
         world.broker.borrow_mut().create("t", 1);
         let thread = ClientThread::on(&world.runtime);
         write(&world, &thread, 0..10).await;
+
         let mut consumer = reader(&world, &thread).commit_by_hand().build().unwrap();
         consumer.subscribe(["t"]).await.unwrap();
+
         // The first poll fetches all ten records, and the application takes three.
         for expected in 0..3 {
             let record = may_move(consumer.next()).await.unwrap();
@@ -57,19 +59,23 @@ fn commits_cover_only_records_that_the_program_has_taken() {
         assert_eq!(consumer.position(&at("t", 0)).await, Ok(3));
         consumer.commit().await.unwrap();
         assert_eq!(committed(&world), Some(3));
+
         let record = consumer.next().await.unwrap();
         assert_eq!(record.offset, 3);
         consumer.commit_record(&record).await.unwrap();
         assert_eq!(committed(&world), Some(4));
+
         // Pausing must not lose records that were fetched but not yet returned to the program.
         consumer.pause(&[at("t", 0)]).await.unwrap();
         assert!(consumer.poll(Duration::from_millis(200)).await.unwrap().is_empty());
         consumer.resume(&[at("t", 0)]).await.unwrap();
         assert_eq!(consumer.next().await.unwrap().offset, 4);
+
         consumer.seek(&at("t", 0), 8).await.unwrap();
         let rest = consumer.poll(Duration::from_secs(5)).await.unwrap();
         assert_eq!(rest.iter().map(|record| record.offset).collect::<Vec<_>>(), [8, 9]);
         assert_eq!(rest.by_partition()[&at("t", 0)].len(), 2);
+
         consumer.close().await.unwrap();
         assert_eq!(committed(&world), Some(4), "only the program commits");
     });

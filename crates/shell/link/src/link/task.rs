@@ -84,6 +84,7 @@ impl Task {
                 error
             }
         };
+
         tracing::debug!("{}: {error}", self.inner.name);
         self.inner.close(&error);
     }
@@ -109,9 +110,11 @@ impl Task {
     async fn connect(&mut self, address: HostPort, failures: u32) -> Result<Transport> {
         let refused =
             |error: io::Error| LinkError::new(LinkErrorKind::Disconnected, error.to_string());
+
         let host = address.host.clone();
         let addresses = self.runtime.resolve(&address.host, address.port).await.map_err(refused)?;
         let allowed = self.config.setup_timeout.after(failures.max(1), self.runtime.random_u64());
+
         let mut last =
             LinkError::new(LinkErrorKind::Disconnected, format!("{address}: no address"));
         for address in addresses {
@@ -139,6 +142,7 @@ impl Task {
                 break;
             }
         }
+
         Err(last)
     }
 
@@ -159,6 +163,7 @@ impl Task {
         } else {
             self.inner.opened(Versions::default());
         }
+
         let mut timer: Option<(Tick, Pin<Box<Sleep>>)> = None;
         // Requests continue while the credentials for re-authentication are fetched.
         let mut renewal: Option<PendingCredentials> = None;
@@ -167,6 +172,7 @@ impl Task {
                 self.log_in_at = Tick::NEVER;
                 renewal = self.credentials();
             }
+
             // After a failed write, read once more: the peer may have sent the reason.
             let blocked =
                 self.flush(transport).or_else(|error| self.fill(transport).and(Err(error)))?;
@@ -174,14 +180,17 @@ impl Task {
             if !blocked && !self.inner.outbox.borrow().is_empty() {
                 continue;
             }
+
             let now = self.runtime.now();
             if self.is_over(now)? {
                 return Ok(());
             }
+
             let due = self.next_due(now);
             if timer.as_ref().is_none_or(|(armed, _)| *armed <= now || due < *armed) {
                 timer = Some((due, Box::pin(self.runtime.sleep_until(due))));
             }
+
             let mut notified = pin!(self.inner.wake.notified());
             let renewed = poll_fn(|context| {
                 if let Some(Poll::Ready(credentials)) =
@@ -201,6 +210,7 @@ impl Task {
                     Poll::Pending
                 }
             });
+
             if let Some(credentials) = renewed.await {
                 renewal = None;
                 self.log_in(&credentials?)?;

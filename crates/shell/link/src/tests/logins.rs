@@ -34,6 +34,7 @@ async fn serve(stream: Stream, served: HandledApis) {
     let mut frames = Frames::new(1 << 20);
     let mut buffer = [0; 1_000];
     let mut is_known = false;
+
     while let Ok(count @ 1..) = stream.read(&mut buffer).await {
         frames.buffer().0.extend_from_slice(&buffer[..count]);
         while let Some(frame) = frames.next_frame().expect("a frame") {
@@ -44,6 +45,7 @@ async fn serve(stream: Stream, served: HandledApis) {
             };
             let (version, id) = (header.request_api_version, header.correlation_id);
             served.borrow_mut().push(key);
+
             let answer = match key {
                 ApiKey::ApiVersions => {
                     let offer = |key: ApiKey, max_version| ApiVersion {
@@ -83,6 +85,7 @@ async fn serve(stream: Stream, served: HandledApis) {
                 _ if is_known => frame_of(key, version, id, &HeartbeatResponse::default()),
                 _ => return,
             };
+
             if stream.write_all(&answer).await.is_err() {
                 return;
             }

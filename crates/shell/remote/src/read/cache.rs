@@ -125,6 +125,7 @@ impl<T> Cache<T> {
         let Some(at) = self.entries.iter().position(|entry| entry.key == key) else {
             return self.reserve(key, bytes, need, now);
         };
+
         let entry = &mut self.entries[at];
         match (&entry.state, need) {
             (State::Ready(value), ReadPurpose::Now(_)) => {
@@ -157,6 +158,7 @@ impl<T> Cache<T> {
             ReadPurpose::Now(fetch) => (self.capacity, Duration::ZERO, fetch),
             ReadPurpose::Ahead => (self.capacity / 2, STALE_AFTER, None),
         };
+
         let bytes = self.charge(bytes);
         let is_evictable = |it: &Entry<T>| it.is_consumed || it.is_unprotected_for(grace, now);
         if self.entries.iter().filter(|it| !is_evictable(it)).map(|it| it.bytes).sum::<u64>()
@@ -166,6 +168,7 @@ impl<T> Cache<T> {
             self.waiting_for_space.add(fetch);
             return Lookup::Pending;
         }
+
         let mut used: u64 = self.entries.iter().map(|it| it.bytes).sum();
         while used + bytes > self.capacity {
             let evictable = self.entries.iter().enumerate().filter(|(_, it)| is_evictable(it));
@@ -174,6 +177,7 @@ impl<T> Cache<T> {
                 .expect("the others fit");
             used -= self.entries.swap_remove(at).bytes;
         }
+
         let mut waiters = Waiters::default();
         waiters.add(fetch);
         self.entries.push(Entry {

@@ -36,12 +36,14 @@ impl Reader {
         search: &mut BatchSearch,
     ) -> Result<(), Arc<RemoteError>> {
         let remote = replica.remote_log(local, None).ok_or(RemoteError::Outdated)?;
+
         while !search.is_finished() && search.before() > local.offsets.start {
             let last = search.before() + -1;
             let span = remote.span_at(last).ok_or(RemoteError::Gap(last..last + 1))?;
             let open = self
                 .wait(&|fetch| self.segment(&span.segment, ReadPurpose::Now(Some(fetch))))
                 .await?;
+
             // Scan the remote segment's byte ranges from last to first. Start one range after the
             // one that the index gives for the offset, because the index may point one range too
             // early.
@@ -56,8 +58,10 @@ impl Reader {
                     break;
                 }
             }
+
             search.skip_to(span.offsets.start);
         }
+
         Ok(())
     }
 }

@@ -82,6 +82,7 @@ impl Reader {
             if request.max_bytes == 0 && !request.min_one_batch {
                 break;
             }
+
             match RemoteRead::new(self, replica, park)
                 .and_then(|attempt| attempt.fill(&mut read, mode, &request))
             {
@@ -97,6 +98,7 @@ impl Reader {
                 }
             }
         }
+
         Ok(read)
     }
 
@@ -176,6 +178,7 @@ impl<'a> RemoteRead<'a> {
             .find(span, from)?
             .filter(|(_, window)| !window.0.batches_in(from..span.offsets.end).is_empty());
         let Some((extent, window)) = found else { return Ok(Some(span.offsets.end)) };
+
         let is_read_committed = request.bound == FetchBound::LastStable;
         let upper = if is_read_committed { read.last_stable_offset } else { read.high_watermark };
         let Some(selected) = window.0.select(
@@ -185,10 +188,12 @@ impl<'a> RemoteRead<'a> {
         ) else {
             return Ok(None);
         };
+
         let end = selected.offsets.end;
         if is_read_committed && window.0.is_transactional {
             read.aborted = self.aborted(from..end, mode)?;
         }
+
         let ends_window = end >= window.0.end_offset().min(span.offsets.end);
         let depth = lock(&self.reader.sequential_reads).advance(
             span.segment.partition,
@@ -199,6 +204,7 @@ impl<'a> RemoteRead<'a> {
             lock(self.reader.cache_of(&extent)).consume((span.segment.id, extent.windows.start));
         }
         self.read_ahead(from, extent.windows.end, depth);
+
         (read.available, read.goes_on) = (selected.bytes.len() as u64, true);
         read.slice = Some(LogSlice {
             file: window,
@@ -262,6 +268,7 @@ impl<'a> RemoteRead<'a> {
                 found.extend(local.ok_or(Miss::Pending)?);
                 break;
             }
+
             let span = self.remote.span_at(next).ok_or(RemoteError::Gap(next..next + 1))?;
             if next == offsets.start || span.segment.has_aborts {
                 let open = self.reader.segment(&span.segment, self.need)?;
@@ -275,9 +282,11 @@ impl<'a> RemoteRead<'a> {
                     break;
                 }
             }
+
             planted!(self.reader.context.runtime.planted(), LaterAbortsIgnored, break);
             next = span.offsets.end;
         }
+
         found.sort_unstable_by_key(|entry| entry.first_offset);
         Ok(found)
     }

@@ -294,6 +294,7 @@ impl Reader {
         let stored = open.manifest.stored_range(range.clone());
         let stored =
             stored.map_err(|error| invalid(&open.segment, ObjectKind::Manifest, &error))?;
+
         let turn = self.throttle_turn.acquire(1).await;
         self.throttle
             .moved(
@@ -304,17 +305,20 @@ impl Reader {
             )
             .await;
         drop(turn);
+
         let stored = if stored.is_empty() {
             Vec::new()
         } else {
             get(context, &open.segment, ObjectKind::Log, Some(stored)).await?
         };
         context.counters.fetch_bytes.add_shared(stored.len() as u64);
+
         let verify = move || {
             let invalid = |error: &dyn Display| invalid(&open.segment, ObjectKind::Log, error);
             let mut bytes =
                 open.manifest.decode_range(range, stored).map_err(|error| invalid(&error))?;
             let next = bytes.split_off(bytes.len().min((batches.end - batches.start) as usize));
+
             let window = open
                 .index
                 .verify_run(extent.windows.clone(), bytes)
@@ -325,10 +329,12 @@ impl Reader {
             {
                 return Err(invalid(&Corruption::Batch(window.end_offset())));
             }
+
             lock(&open.window_ends)[extent.windows.end - 1] = Some(window.end_offset());
             let bytes = window.memory_bytes();
             Ok((WindowFile(window), bytes))
         };
+
         context.read_threads.run(verify).await
     }
 }

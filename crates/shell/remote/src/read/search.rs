@@ -45,14 +45,17 @@ impl Reader {
             TimeQuery::Largest => partition.max_timestamp(),
         };
         let local_match = self.context.read_threads.run(search_locally).await?;
+
         let local = replica.partition.view().ok_or(ErrorCode::NotLeaderOrFollower)?;
         let offsets = local.offsets.start..local.remote_read_end;
         if offsets.is_empty() {
             return Ok(local_match);
         }
+
         let remote =
             self.wait(&|fetch| replica.remote_log(&local, Some(fetch)).ok_or(Miss::Pending)).await;
         let remote = remote.map_err(|error| self.fail(replica, offsets.start, error))?;
+
         let TimeQuery::From(timestamp) = query else {
             // Try the segments' max timestamps in descending order, because the largest may belong
             // to a record that was deleted.
@@ -68,6 +71,7 @@ impl Reader {
             }
             return Ok(local_match);
         };
+
         Ok(self.search_remote(replica, &remote, &offsets, timestamp).await?.or(local_match))
     }
 

@@ -117,8 +117,10 @@ fn start_added(
         {
             continue;
         }
+
         let replica = Arc::new(Replica::new(partition));
         lock(replicas).insert(replica.partition.id, Arc::clone(&replica));
+
         let retention =
             retention::run(Arc::clone(context), Arc::clone(reader), Arc::clone(&replica));
         let transfer = transfer::run(Arc::clone(context), Arc::clone(&replica));

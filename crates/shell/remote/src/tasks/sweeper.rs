@@ -128,6 +128,7 @@ impl Sweeper<'_> {
                 self.removal.notify_one();
             }
         }
+
         let mut refusals = Vec::new();
         for (segment, state) in
             partitions.iter().filter(|it| it.is_deleted).flat_map(|it| it.iter())
@@ -146,6 +147,7 @@ impl Sweeper<'_> {
                 }
             }
         }
+
         refusals.pop().map_or(Ok(()), Err)
     }
 }

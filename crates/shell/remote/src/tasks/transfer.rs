@@ -145,6 +145,7 @@ impl Transfers<'_> {
             leader_epoch: tiers.local.leader_epoch.ok_or(RemoteError::Outdated)?,
             abandoned_before_ms: abandoned_before_ms(self.context),
         };
+
         let since = self.disabled_since.filter(|(epoch, _)| *epoch == cleanup.leader_epoch);
         self.disabled_since = (cleanup.needed_from > tiers.local.offsets.start)
             .then(|| since.unwrap_or((cleanup.leader_epoch, self.context.runtime.wall_clock_ms())));
@@ -152,6 +153,7 @@ impl Transfers<'_> {
             it.offsets.end <= tiers.local.offsets.start
                 || self.disabled_since.is_none_or(|(_, ms)| it.started_ms <= ms)
         };
+
         let mut has_deleted = false;
         let mut refusal = None;
         for (segment, state) in tiers
@@ -164,12 +166,14 @@ impl Transfers<'_> {
             if !self.still_leads(&tiers.local) || needed_from() != cleanup.needed_from {
                 return Err(RemoteError::Outdated);
             }
+
             match segments::delete(self.context, segment, *state).await {
                 Ok(()) => has_deleted = true,
                 Err(error) if error.may_concern_one_object() => refusal = refusal.or(Some(error)),
                 Err(error) => return Err(error),
             }
         }
+
         refusal.filter(|_| !has_deleted).map_or(Ok(has_deleted), Err)
     }
 
@@ -216,6 +220,7 @@ impl Transfers<'_> {
             return Ok(false);
         }
         let Some(from) = self.next_copy(tiers).await? else { return Ok(false) };
+
         let _permit = context.transfers.acquire(1).await;
         if let Some(failed) = self.unfinished.as_ref().filter(|it| !it.is_verified) {
             // Abort the failed multipart upload first, so that the segment is not read from disk
@@ -225,6 +230,7 @@ impl Transfers<'_> {
                 context.counters.copy_errors.add_shared(1);
             })?;
         }
+
         let partition = Arc::clone(&self.replica.partition);
         let local = tiers.local.clone();
         let started = context.runtime.now();
@@ -236,6 +242,7 @@ impl Transfers<'_> {
         if source.epochs.is_empty() {
             return Err(RemoteError::NoLeaderEpoch(from));
         }
+
         let retried = self.unfinished.take().filter(|it| {
             (it.generation, &it.segment.offsets, it.segment.bytes)
                 == (tiers.local.generation, &source.offsets, source.slice.len)
@@ -244,6 +251,7 @@ impl Transfers<'_> {
         });
         let is_retry = retried.is_some();
         let mut copy = retried.unwrap_or_else(|| self.new_copy(&source, &tiers.local));
+
         context.counters.copy_requests.add_shared(1);
         if let Err(error) = self.attempt(&mut copy, &source, &tiers.local, is_retry).await {
             context
@@ -255,6 +263,7 @@ impl Transfers<'_> {
                 export_time.min(context.values().task_interval).saturating_mul(COOLDOWN_FACTOR);
             return Err(error);
         }
+
         tracing::info!(partition = %self.replica.partition.name, start_offset = %source.offsets.start, end_offset = %source.offsets.end,
             bytes = source.slice.len, segment = %copy.segment.id, "copied a segment to remote storage");
         Ok(true)

@@ -111,6 +111,7 @@ impl RealDisk {
                 io::Error::from_raw_os_error(libc::EMFILE),
             ));
         }
+
         let mut options = OpenOptions::new();
         options.read(true).write(true);
         match mode {
@@ -123,6 +124,7 @@ impl RealDisk {
             }
         }
         let file = options.open(&path).map_err(|error| context("open", path.display(), error))?;
+
         if OPEN_FILES.fetch_add(1, Ordering::Relaxed) == most / 2 {
             CROWDED.notify_waiters();
         }

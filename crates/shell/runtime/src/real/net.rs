@@ -238,8 +238,10 @@ impl RealStream {
         if len == 0 {
             return Ok(0);
         }
+
         let real = file.as_any().downcast_ref::<RealFile>().filter(|file| file.may_send());
         let Some(real) = real else { return self.try_send_copied(file, offset, len) };
+
         let count = len.min(SEND_FILE_CHUNK) as usize;
         let send = || os::calls().send_file(self.socket.as_fd(), real.descriptor(), offset, count);
         // Keep the socket's write readiness after a short `sendfile`, because the cause may be the

@@ -178,6 +178,7 @@ impl Executor {
             drop(future);
             return;
         };
+
         let generation = self.spawned.get() + 1;
         self.spawned.set(generation);
         let state = world.node(node.node);
@@ -187,9 +188,11 @@ impl Executor {
             state.cores
         );
         let lane = state.first_lane + core;
+
         world.record(node.node, Kind::Spawn, generation, core as u64, 0);
         world.trace.say(world.now, node.node, format_args!("  task {generation} is {name}"));
         drop(world);
+
         let slot = self.free.borrow_mut().pop().unwrap_or_else(|| {
             self.slots.borrow_mut().push(Slot::default());
             self.slots.borrow().len() - 1
@@ -198,6 +201,7 @@ impl Executor {
         let ready = node.shared.ready.clone();
         let waker = Arc::new(TaskWaker { task, lane, queued: AtomicBool::new(false), ready });
         waker.wake_by_ref();
+
         let task = Task { name, node: node.node, core, waker, future: Some(future) };
         self.slots.borrow_mut()[slot] = Slot { generation, task: Some(task) };
     }
@@ -211,12 +215,15 @@ impl Executor {
                 return;
             };
             let Some(future) = task.future.take() else { return };
+
             task.waker.queued.store(false, Ordering::Relaxed);
             self.current.set((task.node, task.core));
             shared.world().record(task.node, Kind::Poll, id.generation, 0, 0);
             (future, task.waker.clone())
         };
+
         let poll = future.as_mut().poll(&mut Context::from_waker(&Waker::from(waker)));
+
         let mut slots = self.slots.borrow_mut();
         let slot = &mut slots[id.slot];
         // Drop the future if its task was removed during the poll, as when a task kills its own
@@ -226,6 +233,7 @@ impl Executor {
             drop(future);
             return;
         };
+
         match poll {
             Poll::Pending => task.future = Some(future),
             Poll::Ready(()) => {

@@ -141,6 +141,7 @@ impl World {
             },
             port => port,
         };
+
         if self.network.listeners.contains_key(&(node, port)) {
             let words = format!("listen on {address}: the address is in use");
             return Err(io::Error::new(io::ErrorKind::AddrInUse, words));
@@ -149,11 +150,13 @@ impl World {
             let words = format!("listen on {address}: not an address of this node");
             return Err(io::Error::new(io::ErrorKind::AddrNotAvailable, words));
         }
+
         self.network.next_connection += 1;
         let id = self.network.next_connection;
         let state =
             ListenerState { id, limit: limit.max(1), backlog: VecDeque::new(), wakers: Vec::new() };
         self.network.listeners.insert((node, port), state);
+
         self.record(node, Kind::Listen, u64::from(port), 0, 0);
         Ok(SocketAddr::new(address.ip(), port))
     }
@@ -176,6 +179,7 @@ impl World {
 
     pub(crate) fn arrive_syn(&mut self, id: u64, attempt: u32) -> Effect {
         let Some(connection) = self.network.connections.get(&id) else { return Effect::default() };
+
         let from = connection.ends[0].node;
         let to = connection.ends[1].node;
         let port = connection.ends[1].address.port();
@@ -192,6 +196,7 @@ impl World {
             }
             return Effect::default();
         }
+
         let Some(listener) = self.network.listeners.get_mut(&(to, port)) else {
             self.send(
                 id,
@@ -200,6 +205,7 @@ impl World {
             );
             return Effect::default();
         };
+
         listener.backlog.push_back(id);
         let wakers = std::mem::take(&mut listener.wakers);
         if let Some(connection) = self.network.connections.get_mut(&id) {
@@ -229,18 +235,21 @@ impl World {
 
     pub(crate) fn deliver(&mut self, id: u64, to: usize) -> Effect {
         let Some(connection) = self.network.connections.get(&id) else { return Effect::default() };
+
         let from_node = connection.ends[1 - to].node;
         let to_node = connection.ends[to].node;
         if self.is_cut(from_node, to_node) {
             self.schedule(self.now + RETRANSMIT, Event::Deliver { connection: id, end: to });
             return Effect::default();
         }
+
         let off = self.nodes.get(to_node as usize).is_none_or(|node| node.power == Power::Off);
         let Some(connection) = self.network.connections.get_mut(&id) else {
             return Effect::default();
         };
         let end = &mut connection.ends[to];
         let Some(packet) = end.transit.pop_front() else { return Effect::default() };
+
         let mut detail = 0;
         let mut size = 0;
         let mut answer_reset = false;
@@ -261,6 +270,7 @@ impl World {
             }
             Packet::Answer(state) => connection.state = state,
         }
+
         let wakers = connection.ends[to].take_wakers();
         if answer_reset {
             self.send(id, 1 - to, Packet::Reset);
@@ -300,6 +310,7 @@ impl World {
         let Some(connection) = self.network.connections.get_mut(&id) else {
             return Some(Err(io::ErrorKind::NotConnected.into()));
         };
+
         let end = &mut connection.ends[side];
         if end.inbox.is_empty() || buffer.is_empty() {
             return match end.broken {
@@ -308,9 +319,11 @@ impl World {
                 None => None,
             };
         }
+
         let possible = buffer.len().min(end.inbox.len());
         let node = end.node;
         let count = self.maybe_less(possible);
+
         let connection = self.network.connections.get_mut(&id)?;
         let inbox = &mut connection.ends[side].inbox;
         let (first, second) = inbox.as_slices();
@@ -318,6 +331,7 @@ impl World {
         buffer[..split].copy_from_slice(&first[..split]);
         buffer[split..count].copy_from_slice(&second[..count - split]);
         inbox.drain(..count);
+
         self.record(node, Kind::Read, id, count as u64, 0);
         Some(Ok(count))
     }

@@ -203,12 +203,14 @@ impl Shared {
             world.record(running.node, Kind::JobStep, running.pool, 0, 0);
             world.stopped_jobs().any(|other| other.node == running.node)
         };
+
         let stop = running.resume();
         let mut world = self.world();
         world.meetings.jobs_met += u64::from(met);
         if !matches!(stop, Stop::AtLock { again: true }) {
             world.retry_blocked_jobs();
         }
+
         match stop {
             Stop::AtDisk { sync } => {
                 let rest = if sync { std::mem::take(&mut running.time_left) } else { 0 };

@@ -217,10 +217,12 @@ fn what_was_dropped_from_the_page_cache_is_cold() {
             let file = disk.open("f", OpenMode::Create).unwrap();
             file.write_at(&vec![5; 8 << 20], 0).unwrap();
             file.sync_data().unwrap();
+
             let real = file.as_any().downcast_ref::<headwater_runtime::RealFile>().unwrap();
             if !real.drop_from_cache() {
                 return;
             }
+
             let mut byte = [0; 1];
             let mut look =
                 |position| file.read_at(&mut byte, position).map_err(|error| error.kind());
@@ -230,6 +232,7 @@ fn what_was_dropped_from_the_page_cache_is_cold() {
             // which may complete before the call returns.
             let is_cold = |_| real.drop_from_cache() && look_at_once() == Ok(None);
             assert!((0..10).any(is_cold), "no read has waited");
+
             assert_eq!(look(4 << 20), Ok(1), "others wait");
             assert_eq!(look_at_once(), Ok(Some(1)));
             assert!(runtime.is_cached(&*file, 4 << 20, 1));
@@ -285,6 +288,7 @@ fn a_failed_nonblocking_read_falls_back_to_a_blocking_read() {
                 async move {
                     let file = disk.open("f", OpenMode::Create).unwrap();
                     file.write_at(&[5; 10_000], 0).unwrap();
+
                     let look = |position| {
                         let mut buffer = [0; 4_000];
                         let count =
@@ -292,6 +296,7 @@ fn a_failed_nonblocking_read_falls_back_to_a_blocking_read() {
                         assert!(buffer[..count].iter().all(|byte| *byte == 5));
                         Ok::<_, io::ErrorKind>(count)
                     };
+
                     for (position, expected) in [(0, 4_000), (8_000, 2_000), (10_000, 0)] {
                         let read = runtime.read_nowait(&*file, &mut [0; 4_000], position).unwrap();
                         assert!(

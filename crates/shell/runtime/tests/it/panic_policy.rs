@@ -12,6 +12,7 @@ const CASE: &str = "HEADWATER_PANIC_CASE";
 fn child() {
     let Ok(case) = std::env::var(CASE) else { return };
     install_panic_policy();
+
     match case.as_str() {
         "task" => RealGround::start(&RealConfig { data_cores: 1 }).unwrap().block_on(
             |runtime| async move {
@@ -41,6 +42,7 @@ fn child() {
         }
         other => panic!("unknown case {other}"),
     }
+
     eprintln!("reached the end");
 }
 

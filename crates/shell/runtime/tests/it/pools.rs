@@ -34,6 +34,7 @@ fn a_full_queue_gives_the_job_back_and_lets_others_wait() {
         }))
         .await;
         has_started.await.unwrap();
+
         let ran = Arc::new(AtomicUsize::new(0));
         let job = || -> Job {
             let ran = ran.clone();
@@ -45,12 +46,14 @@ fn a_full_queue_gives_the_job_back_and_lets_others_wait() {
         assert!(pool.try_submit(job()).is_ok());
         assert_eq!(pool.queued(), 2);
         assert!(pool.try_submit(job()).is_err());
+
         let waiting = {
             let pool = pool.clone();
             runtime.spawn_local("patient", async move { pool.run(|| 1).await })
         };
         yield_now().await;
         assert!(!waiting.is_finished());
+
         open.send(()).unwrap();
         let waited = runtime.timeout(Duration::from_secs(10), waiting).await;
         assert_eq!(waited, Ok(Ok(1)));

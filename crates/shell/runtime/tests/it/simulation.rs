@@ -62,6 +62,7 @@ fn run_deaths(seed: u64, power: bool) -> u64 {
     let address = sim.address(server, PORT);
     let client = sim.driver();
     start_server(&sim, server);
+
     let world = sim.clone();
     let acknowledged = sim.run_until(async move {
         let mut acknowledged = Vec::new();
@@ -76,6 +77,7 @@ fn run_deaths(seed: u64, power: bool) -> u64 {
                     if power { killer.power_loss(server) } else { killer.kill(server) }
                 }
             });
+
             let connection =
                 client.timeout(Duration::from_millis(50), client.connect(address)).await;
             if let Ok(Ok(stream)) = connection {
@@ -87,11 +89,13 @@ fn run_deaths(seed: u64, power: bool) -> u64 {
                     }
                 }
             }
+
             killer.await.unwrap();
             start_server(&world, server);
         }
         acknowledged
     });
+
     let file = sim.disk(server, ROOT).open("log", OpenMode::Existing).unwrap();
     for (end, value) in acknowledged {
         let mut found = [0; 8];
@@ -102,6 +106,7 @@ fn run_deaths(seed: u64, power: bool) -> u64 {
         );
         assert_eq!(u64::from_le_bytes(found), value, "seed {seed}");
     }
+
     sim.trace_hash()
 }
 
@@ -151,11 +156,13 @@ fn a_kill_resets_connections_and_a_power_loss_does_not() {
         let server = sim.add_node("server", 1);
         let address = sim.address(server, PORT);
         start_server(&sim, server);
+
         let world = sim.clone();
         let client = sim.driver();
         sim.run_until(async move {
             let stream = client.connect(address).await.unwrap();
             append(&stream, 1).await.unwrap();
+
             if power {
                 world.power_loss(server)
             } else {
@@ -173,6 +180,7 @@ fn a_kill_resets_connections_and_a_power_loss_does_not() {
                     io::ErrorKind::ConnectionRefused
                 );
             }
+
             // The restarted server rejects the old connection and accepts new ones.
             start_server(&world, server);
             client.sleep(Duration::from_millis(5)).await;
@@ -230,10 +238,12 @@ fn a_broken_connection_gives_a_prefix_and_then_nothing() {
                 number += 1;
             }
         });
+
         let client = sim.start(client_node, |_| async {});
         let world = sim.clone();
         let read = sim.run_until(async move {
             let stream = client.connect(address).await.unwrap();
+
             let mut read = Vec::new();
             let mut buffer = [0; 100];
             let breaking = client.now() + Duration::from_micros(world.random_u64() % 5_000);
@@ -241,6 +251,7 @@ fn a_broken_connection_gives_a_prefix_and_then_nothing() {
                 let count = stream.read(&mut buffer).await.unwrap();
                 read.extend_from_slice(&buffer[..count]);
             }
+
             world.reset_connections(server, client_node);
             client.sleep(Duration::from_millis(20)).await;
             while let Ok(count) = stream.read(&mut buffer).await {
@@ -248,6 +259,7 @@ fn a_broken_connection_gives_a_prefix_and_then_nothing() {
             }
             read
         });
+
         let expected = (0_u32..).flat_map(u32::to_be_bytes);
         assert!(
             read.iter().copied().eq(expected.take(read.len())),
@@ -260,22 +272,26 @@ fn a_broken_connection_gives_a_prefix_and_then_nothing() {
 fn a_restart_resets_tasks_clock_and_locks() {
     let sim = Sim::new(1);
     let node = sim.add_node("node", 1);
+
     for life in 0..3 {
         let (sender, receiver) = oneshot::channel();
         let handle = sim.start(node, |runtime| async move {
             assert!(runtime.now().as_millis() < 5);
             runtime.sleep(Duration::from_millis(20)).await;
             assert!((20..25).contains(&runtime.now().as_millis()));
+
             runtime.create_root(Path::new(ROOT)).unwrap();
             let _lock = runtime.lock_dir(Path::new(ROOT)).unwrap();
             let signal = runtime.shutdown_signal().await.unwrap();
             sender.send((signal, runtime.host_name())).unwrap();
             std::future::pending::<()>().await;
         });
+
         sim.run_for(Duration::from_secs(10));
         sim.signal(node, Signal::Terminate);
         assert_eq!(sim.run_until(receiver).unwrap(), (Signal::Terminate, "node".to_owned()));
         assert!(sim.is_running(node));
+
         if life % 2 == 0 {
             sim.kill(node)
         } else {
@@ -286,6 +302,7 @@ fn a_restart_resets_tasks_clock_and_locks() {
         // disk.
         assert!(handle.disk(Path::new(ROOT)).is_err());
     }
+
     assert!(sim.elapsed() >= Duration::from_secs(30));
 }
 

@@ -73,6 +73,7 @@ fn try_read_vec_appends_available_bytes_up_to_the_limit() {
             client.write_all(&sent).await.unwrap();
             client
         });
+
         let mut frame = Vec::new();
         let mut waited = 0;
         while frame.len() < message.len() {
@@ -92,7 +93,9 @@ fn try_read_vec_appends_available_bytes_up_to_the_limit() {
                 }
             }
         }
+
         assert!(frame == message && waited > 0);
+
         drop(sender.await.unwrap());
         server.readable().await.unwrap();
         assert_eq!(server.try_read_vec(&mut frame, 10).unwrap(), 0);
@@ -168,6 +171,7 @@ fn many_connections_carry_their_own_bytes() {
                 });
             }
         });
+
         let mut clients = Vec::new();
         for number in 0..20_u8 {
             let client = runtime.clone();
@@ -182,6 +186,7 @@ fn many_connections_carry_their_own_bytes() {
                 }
             }));
         }
+
         for client in clients {
             runtime.timeout(Duration::from_secs(60), client).await.unwrap().unwrap();
         }

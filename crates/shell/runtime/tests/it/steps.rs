@@ -87,6 +87,7 @@ fn a_lock_held_by_a_paused_job_is_acquired_after_its_release() {
         let runtime = sim.start(node, |_| async {});
         let (disk, pool) = ground(&runtime);
         let file = disk.open("f", OpenMode::Create).unwrap();
+
         let inside = Arc::new(Mutex::new(0_u32));
         for _ in 0..2 {
             let file = file.clone();
@@ -99,6 +100,7 @@ fn a_lock_held_by_a_paused_job_is_acquired_after_its_release() {
                 *inside += 1;
             }));
         }
+
         let clock = sim.driver();
         let seen = inside.clone();
         sim.run_until(async move {
@@ -108,9 +110,11 @@ fn a_lock_held_by_a_paused_job_is_acquired_after_its_release() {
             }
             clock.sleep(Duration::from_millis(50)).await;
         });
+
         assert_eq!(*lock(&inside), 4);
         met += sim.meetings().locks_met;
     }
+
     assert!(met > 20, "{met}");
 }
 

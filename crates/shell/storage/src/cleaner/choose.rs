@@ -27,6 +27,7 @@ pub(super) async fn next(storage: &Arc<Storage>) -> Option<SelectedLog> {
     let mut best = None::<SelectedLog>;
     let mut most_dirty = 0.0;
     let mut longest_ms = 0;
+
     while let Some((_, directory)) = candidates.first() {
         let directory = Arc::clone(directory);
         let here: Vec<Arc<Partition>> = candidates
@@ -37,6 +38,7 @@ pub(super) async fn next(storage: &Arc<Storage>) -> Option<SelectedLog> {
         let storage_of_job = Arc::clone(storage);
         let ranges =
             directory.background.run(move || look(&storage_of_job, &on_disk, here, now_ms)).await;
+
         for (partition, range, terms) in ranges {
             most_dirty = range.dirty_ratio().max(most_dirty);
             longest_ms = range.overdue_ms.max(longest_ms);
@@ -54,6 +56,7 @@ pub(super) async fn next(storage: &Arc<Storage>) -> Option<SelectedLog> {
             }
         }
     }
+
     let mut state = storage.cleaner.state();
     state.gauges.last_run_ms = now_ms;
     state.gauges.max_dirty_percent = (100.0 * most_dirty) as u32;

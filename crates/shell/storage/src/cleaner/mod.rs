@@ -107,11 +107,13 @@ async fn retain(storage: &Arc<Storage>) {
 pub(crate) async fn run(storage: Arc<Storage>) {
     let runtime = storage.runtime.clone();
     let hash_key = [runtime.random_u64(), runtime.random_u64()];
+
     loop {
         let config = storage.config().cleaner();
         let busy = storage.cleaner.state().in_progress.len();
         let chosen = if busy < config.threads { choose::next(&storage).await } else { None };
         let backoff = runtime.sleep(Duration::from_millis(config.backoff_ms.max(1)));
+
         match chosen {
             Some(chosen) => {
                 let storage = Arc::clone(&storage);
@@ -127,6 +129,7 @@ pub(crate) async fn run(storage: Arc<Storage>) {
                             .sleep(Duration::from_millis(config.backoff_ms.max(1)))
                             .await;
                     }
+
                     storage.cleaner.state().in_progress.remove(&id);
                     storage.cleaner.ended.notify_one();
                 });

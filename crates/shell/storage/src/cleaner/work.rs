@@ -59,12 +59,14 @@ async fn run_compaction(
     let range = *range;
     let terms = *terms;
     let now_ms = *now_ms;
+
     let config = storage.config().cleaner();
     let share = |bytes: u64| bytes / config.threads.max(1) as u64;
     let slots = share(config.dedupe_buffer_size).min(i32::MAX as u64) as usize / BYTES_PER_ENTRY;
     let io_bytes =
         usize::try_from(share(config.io_buffer_size) / 2).unwrap_or(usize::MAX).max(MIN_IO_BYTES);
     let limits = CompactionLimits { slots, load_factor: config.load_factor, io_bytes, hash_key };
+
     let log = Arc::clone(partition);
     let on_disk = Arc::clone(directory);
     let storage_of_job = Arc::clone(storage);
@@ -80,10 +82,12 @@ async fn run_compaction(
                 .map(|compaction| CompactionJob { compaction, old: Vec::new() })
         })
         .await?;
+
     loop {
         let rate = || storage.config().cleaner().io_max_bytes_per_second;
         // Use smaller chunks at low rates, so that the limit also holds over short intervals.
         let piece = (rate() / 10.0).clamp(1.0, PIECE_BYTES as f64) as u64;
+
         let log = Arc::clone(partition);
         let on_disk = Arc::clone(directory);
         let moving = storage.moves.of(partition).is_some();
@@ -103,8 +107,10 @@ async fn run_compaction(
                 (under, step)
             })
             .await;
+
         under = came_back;
         remove_later(storage, chosen, std::mem::take(&mut under.old));
+
         match step? {
             Step::Moved(bytes) => {
                 storage
@@ -173,6 +179,7 @@ pub(super) fn failed(
         // or the node is shutting down.
         return;
     }
+
     match error {
         // Treat the error as a cancellation and not a disk failure, because a move between log
         // directories can remove files during compaction.
@@ -199,6 +206,7 @@ pub(super) fn failed(
                 "Unexpected error when cleaning log. Marking its partition as uncleanable"
             );
             let is_damaged = partition.locate_damage(error) && !partition.damage().is_empty();
+
             let mut state = storage.cleaner.state();
             state.uncleanable.insert(partition.id, directory.path.clone());
             if is_damaged {

@@ -34,6 +34,7 @@ pub(super) fn step(moving: &Move) -> Result<Option<u64>, Failure> {
     if matches!(copied, Copied::Closed) {
         return Err(Failure::Aborted(AbortCause::PartitionOffline));
     }
+
     with_log(moving, |log| match copied {
         Copied::Nothing | Copied::Closed => Ok(None),
         Copied::BeginsAt(start) => log.truncate_fully_and_start_at(start, 0).map(|()| Some(0)),
@@ -74,12 +75,14 @@ pub(super) fn settle(moving: &Move) -> Result<(), Failure> {
 /// paused.
 pub(super) fn finish(moving: &Move) -> Result<Swapped, Failure> {
     let partition = &moving.partition;
+
     // Block retention, compaction and truncation of the source log during the switch to the future
     // replica.
     let _reshaping = partition.reshaping();
     while step(moving)?.is_some() {}
     let (start, _) = partition.extent();
     let compacted_to = partition.compacted_to();
+
     // Hold the lock to the end, so that a concurrent cancellation cannot delete the directory that
     // is being renamed.
     let mut copy = moving.log();
@@ -91,6 +94,7 @@ pub(super) fn finish(moving: &Move) -> Result<Swapped, Failure> {
         log.copied_from_compacted(compacted_to)
     };
     settle(copy.as_mut().ok_or(Failure::Over)?).map_err(Failure::Target)?;
+
     let target = &moving.target;
     let name = partition.name.to_string();
     let mut renamed = false;
@@ -99,11 +103,13 @@ pub(super) fn finish(moving: &Move) -> Result<Swapped, Failure> {
         target.checkpoints.put_start(&*target.disk, &partition.name, start)?;
         dir::mark_deleted(&*target.disk, &moving.folder, &name)?;
         renamed = true;
+
         let topic_id = Some(partition.id.topic_id);
         let context = OpenContext { topic_id, log_start_offset: start, ..OpenContext::clean(0) };
         Log::open(Arc::clone(&target.disk), &name, partition.log_config(), &context)
             .map(|(log, _)| log)
     };
+
     let swapped = partition.exchange(target, open);
     if !matches!(swapped, Ok(Swapped::Done)) {
         *copy = undo_switch(moving, renamed);

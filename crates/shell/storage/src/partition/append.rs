@@ -227,6 +227,7 @@ impl Partition {
         let settings = self.settings.load();
         let now_ms = runtime.wall_clock_ms();
         let rules = settings.rules(&self.name, version, now_ms);
+
         let checked = SCRATCH.with_borrow_mut(|scratch| {
             validate::record_size::check_record_sizes(
                 request,
@@ -236,10 +237,12 @@ impl Partition {
             )?;
             validate::validate_in_place(request, &rules, scratch)
         });
+
         match checked {
             Ok(mut validated) => {
                 let stamped = validated.header.timestamp_type() == TimestampType::LogAppendTime;
                 let log_append_time_ms = if stamped { now_ms } else { -1 };
+
                 let ProduceOptions { verification, deferred, waiter } = terms;
                 let options = AppendOptions {
                     acks,
@@ -261,6 +264,7 @@ impl Partition {
             Err(refusal) => {
                 self.count_refused(refusal.error, request.len() as u64);
                 self.log_refused(refusal.error, &refusal.to_string());
+
                 let asked = !refusal.of_request;
                 let refused = Refused::from(refusal);
                 PendingAppend::Made(Err(if asked {
@@ -373,9 +377,11 @@ impl Partition {
             // Keep holding the queue's lock, so that no other append can overtake this one.
             return PendingAppend::Made(self.write(runtime, batch, log_append_time_ms, options));
         }
+
         if queue.waiting.len() >= MAX_QUEUED {
             return PendingAppend::Made(Err(Refused::code(ErrorCode::RequestTimedOut)));
         }
+
         let (done, result) = oneshot::channel();
         queue.waiting.push_back(QueuedAppend {
             batch: batch.to_vec(),
@@ -383,6 +389,7 @@ impl Partition {
             options,
             done,
         });
+
         if !std::mem::replace(&mut queue.worker_running, true) {
             match deferred {
                 Some(deferred) => deferred.0.push(Arc::clone(self)),
@@ -434,6 +441,7 @@ impl Partition {
                 Err(code) => (Err(Refused::code(code)), Wakes::default()),
             }
         };
+
         if let Err(refused) = &result {
             self.count_refused(refused.code, batch.len() as u64);
         }
@@ -454,12 +462,14 @@ impl Partition {
         if let Err(refused) = self.check_copy_mark(options) {
             return (Err(refused), Wakes::default());
         }
+
         let transaction = TransactionalBatch::of(batch);
         if let Some(transaction) = transaction
             && let Err(code) = state.check_transaction(transaction, options.verification)
         {
             return (Err(Refused::code(code).at(log_start_offset)), Wakes::default());
         }
+
         if options.acks == Acks::All
             && state.leading.as_ref().is_some_and(LeaderState::is_under_min_isr)
         {
@@ -476,6 +486,7 @@ impl Partition {
         if !self.directory().take_room(batch.len() as u64) {
             return (Err(Refused::code(ErrorCode::KafkaStorageError)), Wakes::default());
         }
+
         let appended = if options.is_copied {
             state.log.append_copied(batch, context).map(Append::Appended)
         } else {
@@ -493,6 +504,7 @@ impl Partition {
                 );
             }
         };
+
         if let Some(transaction) = transaction {
             state.verifications.written(transaction);
         }
@@ -506,6 +518,7 @@ impl Partition {
         if bytes > 0 {
             state.unflushed_since_ms.get_or_insert(context.now_ms);
         }
+
         let (commit, wakes) = self.start_commit(state, place.last_offset + 1, bytes, options);
         let base_offset = place.base_offset;
         (Ok(Appended { base_offset, log_append_time_ms, log_start_offset, commit }), wakes)
@@ -524,11 +537,13 @@ impl Partition {
     ) -> (Option<oneshot::Receiver<Committed>>, Wakes) {
         let AppendOptions { acks, waiter, .. } = options;
         let settings = self.settings.load();
+
         // The producer whose record reaches `flush.messages` waits until all records are synced,
         // even with acks=1.
         let unflushed = state.log.log_end_offset() - state.log.durable_offset();
         let flush = bytes > 0 && unflushed >= settings.topic.flush_messages;
         let on_disk = settings.acks_on_disk();
+
         if bytes > 0 && (on_disk || flush) {
             let urgency = match acks == Acks::All || flush || state.waiters.has_fetches() {
                 true if options.bulk => Urgency::Bulk,
@@ -539,11 +554,13 @@ impl Partition {
         } else if on_disk && (acks == Acks::All || state.waiters.has_fetches()) {
             self.expedite_sync(state);
         }
+
         let mut wakes =
             if on_disk { Wakes::default() } else { state.advance_to(state.log.log_end_offset()) };
         if bytes > 0 {
             state.waiters.appended(&mut wakes);
         }
+
         planted!(
             settings.planted,
             FlushForCommit,
@@ -593,6 +610,7 @@ impl Partition {
                 (ErrorCode::KafkaStorageError, error.to_string())
             }
         };
+
         self.log_refused(code, &why);
         if let AppendError::Log(corrupt @ LogError::Corrupt { .. }) = error {
             let partition = Arc::clone(self);
@@ -600,6 +618,7 @@ impl Partition {
                 .background
                 .submit_now(Box::new(move || _ = partition.locate_damage(&corrupt)));
         }
+
         Refused::code(code)
     }
 

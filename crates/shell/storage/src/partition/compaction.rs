@@ -61,12 +61,14 @@ impl Partition {
             }
             state.log.extent(state.high_watermark)
         };
+
         let found = match extent.cleanable(checkpoint, now_ms) {
             // Skip the log, because retention has deleted a segment concurrently. The cleaner's
             // next round tries again.
             Err(LogError::Replaced(_)) => Ok(None),
             found => found,
         };
+
         let state = self.state();
         if !state.log.is_dirty(SyncKind::Checkpoint) {
             // If the log is idle, close the files that the search for a cleanable range has opened.
@@ -181,6 +183,7 @@ mod tests {
         let node = sim.add_node("node", 1);
         let runtime = sim.start(node, |_| async {});
         let directory = directory(&runtime, "d");
+
         let settings = settings(&COMPACTED);
         let mut log =
             Log::create(Arc::clone(&directory.disk), "t-0", settings.log_config(), None, 1)
@@ -191,12 +194,15 @@ mod tests {
             log.append_as_leader(&mut builder.build(), &AppendContext::client(LeaderEpoch(0), 1))
                 .expect("appended");
         }
+
         let plan = log.dirty(SyncKind::Checkpoint).expect("a plan");
         plan.run(&*directory.disk).expect("synced");
         log.mark_durable(&plan);
+
         let name = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) };
         let id = TopicIdPartition { topic_id: Uuid(1), partition: PartitionIndex(0) };
         let partition = Partition::new(name, id, Arc::clone(&directory), log, settings);
+
         let terms = partition.compaction_settings();
         let range = partition.cleanable(None, 1).expect("a look").expect("segments");
         let mut compaction = partition.compaction(range, &terms, LIMITS, 1).expect("begun");
@@ -205,6 +211,7 @@ mod tests {
             let step = partition.compact(&mut compaction, &terms, 1, &mut old).expect("a piece");
             assert!(matches!(step, Step::Moved(_)));
         }
+
         // Run two more compaction steps, so that the test's compaction is partway through the next
         // segment.
         for _ in 0..2 {
@@ -229,9 +236,11 @@ mod tests {
             &[("delete.retention.ms", "5000")],
             &[("internal.segment.bytes", "500")],
         ];
+
         for changed in ending {
             let sim = Sim::new(1);
             let (directory, partition, terms, mut compaction) = half_compacted(&sim);
+
             assert!(
                 partition.configure(settings(&[&COMPACTED[..], changed].concat())),
                 "{changed:?}"
@@ -242,6 +251,7 @@ mod tests {
                 assert!(matches!(step, Err(LogError::Replaced(_))), "{changed:?}");
             }
             assert_eq!(bases(&partition), before, "{changed:?}");
+
             partition.give_up(&mut compaction);
             assert!(
                 !files(&directory).iter().any(
@@ -250,6 +260,7 @@ mod tests {
                 "{changed:?}"
             );
         }
+
         let sim = Sim::new(1);
         let (_, partition, terms, mut compaction) = half_compacted(&sim);
         let before = partition.size_bytes().expect("a size");

@@ -116,6 +116,7 @@ impl Partition {
         let most = self.log_config().segment_bytes as usize;
         let pieces = pieces(fetched, epoch, most).map_err(FollowError::Corrupt)?;
         let bytes: u64 = pieces.iter().map(|piece| piece.len() as u64).sum();
+
         let (outcome, wakes) = {
             self.check_not_moving()?;
             let mut state = self.state();
@@ -129,6 +130,7 @@ impl Partition {
             if bytes > 0 && !self.directory().take_room(bytes) {
                 return Err(FollowError::NoSpace);
             }
+
             let appended = |piece| {
                 state
                     .log
@@ -145,6 +147,7 @@ impl Partition {
             );
             (outcome, self.start_sync(&mut state, bytes, now_ms))
         };
+
         wakes.wake();
         outcome.map_err(|error| match error {
             AppendError::Log(error) if error.is_no_space() => {
@@ -201,9 +204,11 @@ impl Partition {
         } else {
             return self.cut(epoch, offset, |log| log.truncate_to(offset, now_ms));
         };
+
         self.cut(epoch, offset, |log| {
             let known = log.set_aside().len();
             log.truncate_and_set_aside(offset, kind, now_ms)?;
+
             let directory = self.directory();
             let files: Vec<&str> = log.set_aside()[known..].iter().map(|aside| aside.file.as_str()).collect();
             if kind == AsideKind::Committed {
@@ -244,17 +249,20 @@ impl Partition {
         let (_reshaping, _syncing, _cutting) =
             (self.reshaping(), self.syncing(), lock(&self.cutting));
         self.check_not_moving()?;
+
         let mut log = {
             let mut state = self.state();
             state.check_follows(self, epoch)?;
             if offset > state.log.log_end_offset() {
                 state.verifications.end_all();
             }
+
             debug_assert!(!state.is_being_cut(), "truncations do not overlap");
             state.cuts += 1;
             state.reconciliation.forget_proof();
             state.log.lend(offset)
         };
+
         let done = cut(&mut log);
         let wakes = {
             let mut state = self.state();
@@ -263,6 +271,7 @@ impl Partition {
         };
         wakes.wake();
         done.map_err(|error| self.disk_failed("a truncation", error))?;
+
         let directory = self.directory();
         let written = directory.checkpoints.write(&*directory.disk, &[Arc::clone(self)]);
         written.map_err(|error| self.disk_failed("a checkpoint", error))
@@ -343,6 +352,7 @@ fn pieces(fetched: &[u8], epoch: LeaderEpoch, most: usize) -> Result<Vec<&[u8]>,
     let mut pieces = Vec::new();
     let mut begin = 0;
     let mut end = 0;
+
     for batch in batches(fetched) {
         let batch = match batch {
             Ok(batch) if batch.header().leader_epoch <= epoch => batch,
@@ -357,6 +367,7 @@ fn pieces(fetched: &[u8], epoch: LeaderEpoch, most: usize) -> Result<Vec<&[u8]>,
         batch
             .verify_crc()
             .map_err(|cause| Corruption::Checksum { offset: batch.header().base_offset, cause })?;
+
         let size = batch.bytes().len();
         if end > begin && end - begin + size > most {
             pieces.push(&fetched[begin..end]);
@@ -364,6 +375,7 @@ fn pieces(fetched: &[u8], epoch: LeaderEpoch, most: usize) -> Result<Vec<&[u8]>,
         }
         end += size;
     }
+
     if end > begin {
         pieces.push(&fetched[begin..end]);
     }

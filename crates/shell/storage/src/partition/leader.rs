@@ -101,6 +101,7 @@ impl State {
             isr: registration.isr.iter().copied().collect(),
         };
         let is_alone = known.replicas.iter().all(|replica| *replica == node);
+
         match &mut self.leading {
             leading if is_alone => *leading = None,
             Some(leading) => leading.rules.registered(known, now_ms),

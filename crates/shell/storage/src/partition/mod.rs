@@ -189,6 +189,7 @@ impl Partition {
             .map_or(durable, |committed| committed.min(durable).max(log.local_start_offset()));
         let leader = committed
             .map(|high_watermark| LeaderOffsets { high_watermark, log_start_offset: start });
+
         let state = State {
             log,
             cuts: 0,
@@ -223,6 +224,7 @@ impl Partition {
             reshaping: Mutex::default(),
             cutting: Mutex::default(),
         });
+
         partition.sync_what_was_found();
         partition
     }

@@ -67,6 +67,7 @@ impl Partition {
             if state.is_being_cut() {
                 return Ok(Copied::Nothing);
             }
+
             if let Some(end) = state.truncated_to.take().filter(|end| *end < from) {
                 return Ok(Copied::EndsAt(end));
             }
@@ -78,6 +79,7 @@ impl Partition {
             if from < state.log.local_start_offset() && state.log.has_remote_prefix() {
                 return Ok(Copied::BeginsAfter(Box::new(state.log.remote_prefix()?)));
             }
+
             let end = state.log.log_end_offset();
             match state.log.plan_read(from, end) {
                 Ok(Some(plan)) => (plan.verifying(Verification::ByAge), state.cuts),
@@ -91,6 +93,7 @@ impl Partition {
                 Err(ReadError::Log(error)) => return Err(error),
             }
         };
+
         let copied = self.copy(&plan, max_bytes);
         if self.state().cuts == cuts { copied } else { Ok(Copied::Nothing) }
     }
@@ -179,10 +182,12 @@ impl Partition {
             }
             (state.log.log_start_offset(), state.log.log_end_offset())
         };
+
         let mut log = open()?;
         if (log.log_start_offset(), log.log_end_offset()) != expected {
             return Ok(Swapped::Refused("the copy is not the same"));
         }
+
         let mut state = self.state();
         if state.check_open(self).is_err() || state.log.is_claimed() {
             return Ok(Swapped::Refused("the partition is closed or being compacted"));
@@ -192,12 +197,14 @@ impl Partition {
         if (state.log.log_start_offset(), state.log.log_end_offset()) != expected {
             return Ok(Swapped::Refused("records were deleted meanwhile"));
         }
+
         log.on_high_watermark(state.high_watermark);
         log.set_config(self.settings.load().log_config());
         log.copy_epochs_of(&state.log);
         state.log = log;
         state.unflushed_since_ms = None;
         self.directory.store(Arc::clone(directory));
+
         Ok(Swapped::Done)
     }
 }
@@ -247,6 +254,7 @@ mod tests {
         let partition =
             Partition::new(name, id, Arc::clone(&from), log(&from, &settings), settings.clone());
         lead(&partition, 1);
+
         let swapped = partition.exchange(&to, || {
             assert_eq!(partition.delete_records(Offset(2)), Ok(Offset(2)));
             Ok(log(&to, &settings))
@@ -256,6 +264,7 @@ mod tests {
             "the client was told that they are gone"
         );
         assert_eq!(partition.extent(), (Offset(2), Offset(3)));
+
         // The move to another log directory succeeds once the copied log has the new log start
         // offset.
         let to = directory(&runtime, "again");

@@ -194,6 +194,7 @@ impl Partition {
             if let Some(fetch) = park {
                 state.waiters.park(fetch);
             }
+
             let client_epoch = request.current_leader_epoch;
             let allowed = match request.from_follower {
                 true => state.check_reads(self, client_epoch),
@@ -202,6 +203,7 @@ impl Partition {
             if let Err(error) = allowed {
                 return Ok(Some(PartitionRead::error(error)));
             }
+
             state.counts.fetch_requests += 1;
             let planned = match state.plan(request) {
                 Ok(planned) => planned,
@@ -215,11 +217,13 @@ impl Partition {
             }
             (planned.0, planned.1, state.cuts)
         };
+
         // Return without reading the log if the request's size limit is 0 and it does not require
         // at least one batch.
         let Some(plan) = plan.filter(|_| request.max_bytes > 0 || request.min_one_batch) else {
             return Ok(Some(read));
         };
+
         // Read indexes and batch headers without the lock, so that appends do not wait for a
         // reader's disk I/O.
         let found =
@@ -230,6 +234,7 @@ impl Partition {
                 }
                 Ok(found)
             });
+
         Ok(match found {
             Ok(Found { slice, available, goes_on }) => {
                 Some(PartitionRead { slice, available, goes_on, ..read })
@@ -476,6 +481,7 @@ impl State {
             FetchBound::LastStable => last_stable_offset,
             FetchBound::LogEnd => self.log.log_end_offset(),
         };
+
         let mut read = PartitionRead {
             high_watermark,
             last_stable_offset,
@@ -491,6 +497,7 @@ impl State {
                     .is_none_or(|leading| !leading.is_held(self.log.log_end_offset())),
             ..PartitionRead::error(ErrorCode::None)
         };
+
         if request.last_fetched_epoch != LeaderEpoch::NONE {
             match self.log.end_offset_for_epoch(request.last_fetched_epoch) {
                 None => return Ok((PartitionRead::error(ErrorCode::OffsetOutOfRange), None)),
@@ -509,6 +516,7 @@ impl State {
                 Some(_) => {}
             }
         }
+
         if request.from >= log_start_offset && request.from < self.remote_read_end(request.bound) {
             return Ok((
                 PartitionRead {
@@ -519,6 +527,7 @@ impl State {
                 None,
             ));
         }
+
         let verification = self.stalls.verification(request.from);
         let plan = self.log.plan_read(request.from, upper)?;
         // A partition's only replica cannot repair missing batches, so reads skip them.

@@ -133,6 +133,7 @@ impl Partition {
         if state.reconciliation.proof(epoch) == Some(Proof::Proven) {
             return Ok(true);
         }
+
         let settings = self.settings.load();
         let end = LogEnd {
             offset: state.log.log_end_offset(),
@@ -151,11 +152,13 @@ impl Partition {
             log_start_offset: leader.log_start_offset,
             high_watermark: leader.high_watermark,
         };
+
         let proof = tail.judge(&evidence, settings.planted);
         if proof != Proof::Refetch {
             state.reconciliation.proof = Some((epoch, proof));
             return Ok(proof == Proof::Proven);
         }
+
         // Round the high watermark up to a batch boundary. DeleteRecords can leave it inside a
         // batch, which is committed and must not be truncated.
         let boundary = state.log.batch_boundary(tail.high_watermark);
@@ -165,6 +168,7 @@ impl Partition {
         }
         drop(state);
         let offset = boundary.map_err(|error| self.disk_failed("a read", error))?;
+
         tracing::info!(partition = %self.name, %offset, log_end = %end.offset, leader_epoch = %epoch,
             "log truncated: a compacted log is fetched again from its high watermark");
         self.truncate_as_follower(epoch, offset, now_ms).map(|()| false)
@@ -223,6 +227,7 @@ impl Partition {
             state.check_follows(self, epoch)?;
             state.log.plan_repair(from).ok_or(FollowError::Outdated)?
         };
+
         let repaired = self.run_repair(&repair, fetched);
         match repaired.map_err(|error| self.disk_failed("a repair", error))? {
             Repaired::Not(why) => return Err(FollowError::Corrupt(Corruption::Repair(why))),
@@ -235,6 +240,7 @@ impl Partition {
                 self.state().handover.repaired(true);
             }
         }
+
         self.state().rejoin.progressed(self.now_ms());
         // The repair made progress, so undo the backoff and the failure count that
         // `postpone_refetch` applies before every attempt.

@@ -31,16 +31,19 @@ impl Partition {
         let _reshaping = self.reshaping();
         let directory = self.directory();
         let mut retired = Vec::new();
+
         for reason in Reason::ALL {
             let (deletable, removal, left) = {
                 let mut state = self.state();
                 if state.check_open(self).is_err() {
                     return Ok(retired);
                 }
+
                 let mut deletable = state.log.breached(reason, state.high_watermark, now_ms)?;
                 if deletable.is_empty() {
                     continue;
                 }
+
                 let removal = state.log.delete_segments(deletable.len(), now_ms)?;
                 if removal.segments == 0 {
                     continue;
@@ -48,6 +51,7 @@ impl Partition {
                 deletable.truncate(removal.segments);
                 (deletable, removal, state.log.size_bytes()?)
             };
+
             self.say(reason, &deletable, left);
             // Checkpoint the log start offset now: tiering may be enabled before the log is
             // reopened, and a tiered log reads that offset only from the checkpoint. Continue after
@@ -57,12 +61,14 @@ impl Partition {
             {
                 directory.checkpoint_failed(&error, "a checkpoint of the log starts");
             }
+
             removal
                 .rename(&*directory.disk)
                 .map_err(|source| LogError::Io { path: self.name.to_string(), source })?;
             let delay = self.delete_delay();
             retired.push(Retired { directory: Arc::clone(&directory), removal, delay });
         }
+
         let old = {
             let mut state = self.state();
             if !state.log.is_dirty(SyncKind::Checkpoint) {
@@ -89,6 +95,7 @@ impl Partition {
                 }
             }
         }
+
         Ok(retired)
     }
 
@@ -99,6 +106,7 @@ impl Partition {
             let state = self.state();
             (state.log.log_start_offset(), state.log.log_end_offset())
         };
+
         let mut left = left + deletable.iter().map(|segment| segment.bytes).sum::<u64>();
         for DeletableSegment { base_offset, bytes, largest_timestamp } in deletable {
             left -= bytes;
@@ -118,6 +126,7 @@ impl Partition {
                 }
                 Reason::Start => format!("log start offset {start} breach"),
             };
+
             tracing::info!(
                 partition = %self.name, %base_offset, bytes, largest_timestamp, log_start_offset = %start,
                 log_end_offset = %end, "Deleting segment due to {why}"

@@ -63,6 +63,7 @@ impl Partition {
         let leads = registration.leader == node;
         let settings = self.settings.load();
         let now_ms = self.directory().committer.now().as_millis() as i64;
+
         // When becoming leader, wait for any running truncation, because a leader needs the log
         // immediately. A follower need not wait.
         let _whole = leads.then(|| lock(&self.cutting));
@@ -72,6 +73,7 @@ impl Partition {
         state.handover.isr_changed(registration.isr.iter().filter(|id| **id != node).count());
         let min_isr = usize::try_from(settings.topic.min_insync_replicas).unwrap_or(1);
         state.rejoin.registered(node, registration, min_isr, now_ms.cast_unsigned());
+
         match state.role {
             // This node stays leader in the same epoch: apply the new replicas and ISR, and
             // recompute the high watermark.
@@ -90,10 +92,12 @@ impl Partition {
                     ElectionCommitsAll,
                     state.high_watermark = state.log.log_end_offset()
                 );
+
                 let latest = state.log.epochs().latest();
                 let epoch_start = latest.map_or(Offset::ZERO, |latest| latest.start_offset);
                 (state.leader, state.leading) = (None, None);
                 state.lead_replicas(node, registration, &settings, now_ms);
+
                 // Requests that wait for a commit keep waiting when this replica becomes the
                 // leader, because their records are still in the log.
                 let _ = state.assume(Role::Leader { epoch, epoch_start });
@@ -107,6 +111,7 @@ impl Partition {
                 });
                 let is_alone = registration.replicas.iter().all(|replica| *replica == node);
                 (state.leader, state.leading) = ((!is_alone).then_some(known), None);
+
                 planted!(
                     settings.planted,
                     DeposedAcknowledges,

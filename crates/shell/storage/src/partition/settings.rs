@@ -111,9 +111,11 @@ impl PartitionSettings {
         let unless_kept =
             |limit| if topic.cleanup_delete && !topic.headwater_copy { limit } else { -1 };
         let segment_bytes = u32::try_from(topic.segment_bytes).unwrap_or(u32::MAX);
+
         // The active segment is never compacted, so it must roll within `max.compaction.lag.ms`.
         let must_roll = topic.cleanup_compact && topic.max_compaction_lag_ms > 0;
         let most_ms = if must_roll { topic.max_compaction_lag_ms } else { i64::MAX };
+
         LogConfig {
             segment_bytes,
             segment_ms: topic.segment_ms.min(most_ms),

@@ -105,6 +105,7 @@ impl Partition {
             if state.check_open(self).is_err() {
                 return Ok(false);
             }
+
             if !state.log.is_dirty(SyncKind::Checkpoint) {
                 // The log needs no checkpoint. Only close the files that readers have opened since
                 // the last one; they reopen on demand.
@@ -113,6 +114,7 @@ impl Partition {
             }
             state.log.dirty(SyncKind::Checkpoint)?
         };
+
         if let Err(error) = self.run(&plan) {
             if !error.is_passing() {
                 // Take the log directory offline immediately after a failed sync, so that no other
@@ -121,11 +123,13 @@ impl Partition {
             }
             return Err(error);
         }
+
         let wakes = {
             let mut state = self.state();
             if state.check_open(self).is_err() {
                 return Ok(false);
             }
+
             state.log.mark_durable(&plan);
             if !state.log.is_dirty(SyncKind::Checkpoint) {
                 // An idle log keeps no file descriptors. Close them only after the sync, because
@@ -134,6 +138,7 @@ impl Partition {
             }
             state.now_durable()
         };
+
         wakes.wake();
         Ok(true)
     }

@@ -149,10 +149,12 @@ impl Partition {
         else {
             return Ok(None);
         };
+
         if self.state().log.recovery_point() < start {
             self.checkpoint()?;
         }
         self.checkpoint_log_start()?;
+
         let removal = {
             let mut state = self.state();
             if !state.matches(self, view) {
@@ -166,6 +168,7 @@ impl Partition {
             directory.checkpoint_failed(&error, "deleting copied segments");
             return Err(error);
         }
+
         if removal.segments > 0 {
             tracing::info!(partition = %self.name, segments = removal.segments, bytes = removal.bytes,
                 "deleted local segments that are in remote storage");

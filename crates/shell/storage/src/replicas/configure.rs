@@ -42,6 +42,7 @@ impl Replicas {
             .flat_map(|configs| configs.iter())
             .map(|(name, value)| (name.to_string(), value.to_string()))
             .collect();
+
         if topic == METADATA_TOPIC {
             // Sync remote log metadata before acknowledging it: local segments are deleted based on
             // it, so it must survive a power loss.
@@ -55,6 +56,7 @@ impl Replicas {
             // though its controller accepts it.
             overrides.remove("remote.storage.enable");
         }
+
         let is_disabled = overrides
             .get("remote.storage.enable")
             .is_some_and(|it| it.trim().eq_ignore_ascii_case("false"));
@@ -64,6 +66,7 @@ impl Replicas {
             // removed afterwards.
             overrides.insert("remote.log.delete.on.disable".to_owned(), "true".to_owned());
         }
+
         let node = self.storage.config();
         PartitionSettings {
             topic: node.topic_values(&overrides),

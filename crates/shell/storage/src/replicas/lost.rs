@@ -207,6 +207,7 @@ impl Storage {
     ) {
         let mut losses = lock(&self.losses);
         losses.found_any = true;
+
         let cause = match loss {
             Loss::Directory => "the partition's directory is missing".to_owned(),
             Loss::Rollback => "the log directory was restored from an old copy".to_owned(),
@@ -216,6 +217,7 @@ impl Storage {
                 format!("the log ends at offset {found}, before its checkpoint {expected}")
             }
         };
+
         if is_replicated {
             losses.unreported.insert(id);
             tracing::warn!(

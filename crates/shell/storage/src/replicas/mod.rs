@@ -49,10 +49,12 @@ impl Replicas {
         self.storage.detect_rollbacks(image);
         let local = changes.local(self.node_id(), base, image);
         self.remove(image, &local.removed).await;
+
         let LocalChanges { removed, leaders, followers, .. } = &local;
         let touched =
             removed.iter().chain(leaders).chain(followers).map(|changed| changed.topic_id);
         let mut touched: BTreeSet<Uuid> = touched.collect();
+
         let is_registered = self.is_registered(image);
         if !std::mem::replace(&mut self.was_registered, is_registered) && is_registered {
             // Retry the logs that could not be opened: once the broker is registered, a damaged log
@@ -60,6 +62,7 @@ impl Replicas {
             let (topics, _) = self.storage.partitions.topics();
             touched
                 .extend(topics.iter().filter(|topic| topic.unopened() > 0).map(|topic| topic.id));
+
             // Also reprocess topics whose local replica is assigned to `LOST`: the previous process
             // may have exited after reporting the loss, but before reporting the replica's new
             // directory.
@@ -71,6 +74,7 @@ impl Replicas {
             };
             touched.extend(topics.iter().map(|topic| topic.id).filter(has_lost_replica));
         }
+
         let opened = self.open_new(image, &touched).await;
         for topic in touched {
             if let Some(topic) = image.topics.by_id(topic) {
@@ -81,7 +85,9 @@ impl Replicas {
         if !opened.is_empty() {
             self.storage.replicas_opened.notify_one();
         }
+
         self.configure_topics(image, changes, configured).await;
+
         let Storage { marks, partitions, .. } = &*self.storage;
         let may_have_left = configured || !changes.configs.is_empty() || !removed.is_empty();
         if marks.in_memory_mode()

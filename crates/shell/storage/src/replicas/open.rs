@@ -70,6 +70,7 @@ impl Replicas {
         let node = self.node_id();
         let is_registered = self.is_registered(image);
         let checks_for_losses = self.storage.checks_for_losses();
+
         let mut openings = Vec::new();
         for topic in topics.iter().filter_map(|id| image.topics.by_id(*id)) {
             let known = self.storage.partitions.topic_by_id(topic.id);
@@ -81,6 +82,7 @@ impl Replicas {
                 if open.is_some() || !state.replicas.contains(&node) {
                     continue;
                 }
+
                 let name = TopicPartition { topic: topic.name.to_string(), partition: index };
                 let id = TopicIdPartition { topic_id: topic.id, partition: index };
                 let assigned = state.directory(node).unwrap_or(directory::UNASSIGNED);
@@ -88,12 +90,14 @@ impl Replicas {
                 if !is_reported_lost && self.storage.is_loss_unreported(id) {
                     continue;
                 }
+
                 let Some((directory, known)) = self.storage.data.place(&name, assigned, &config)
                 else {
                     tracing::error!(partition = %name, dir = %assigned,
                         "the partition is offline because its log directory is");
                     continue;
                 };
+
                 let settings = settings.clone();
                 let is_replicated = self.is_replicated(state);
                 let is_checked = checks_for_losses && !is_reported_lost;
@@ -107,12 +111,14 @@ impl Replicas {
                 if is_checked && known.has_folder && self.storage.is_rolled_back(directory.id) {
                     self.storage.note_loss(&name, id, is_replicated, Loss::Rollback);
                 }
+
                 if directory.id != assigned && !is_reported_lost && !is_reserved(directory.id) {
                     self.storage.data.place_differs(DirectoryAssignment {
                         partition: id,
                         directory: directory.id,
                     });
                 }
+
                 // Never discard a log before the broker has registered, because until then its
                 // metadata may not show the replica's latest role before the restart.
                 let is_replaceable = is_registered && is_replaceable(state, node);
@@ -129,6 +135,7 @@ impl Replicas {
                 });
             }
         }
+
         openings
     }
 
@@ -143,6 +150,7 @@ impl Replicas {
                 .filter_map(|opening| open(&self.storage, opening, now_ms))
                 .collect();
         }
+
         let threads = self.storage.config().num_recovery_threads_per_data_dir().max(1);
         let share = openings.len().div_ceil(threads);
         let mut running = Vec::new();
@@ -161,6 +169,7 @@ impl Replicas {
                     .spawn_local("open logs", async move { threads.run(work).await }),
             );
         }
+
         let mut opened = BTreeMap::new();
         for part in running {
             opened.extend(part.await.unwrap_or_default());
@@ -188,6 +197,7 @@ fn open(
     let opened = open_log(storage, &opening, now_ms);
     let Opening { name, id, directory, known, settings, is_replicated, .. } = opening;
     directory.note_opening(&name, opened.is_ok());
+
     match opened {
         Ok((log, report)) => {
             for line in report.lines() {
@@ -195,6 +205,7 @@ fn open(
                     partition = %name, dir = %directory.path, what = %line, "log recovered"
                 );
             }
+
             let stable = log.last_stable_offset(log.log_end_offset());
             let end = log.log_end_offset();
             if stable < end {
@@ -206,6 +217,7 @@ fn open(
                      until it is ended"
                 );
             }
+
             let partition = if is_replicated {
                 Partition::replicated(name, id, directory, log, settings, known.high_watermark)
             } else {
@@ -223,6 +235,7 @@ fn open(
                 // already reported, and that directory stays unchanged.
                 return None;
             }
+
             tracing::error!(
                 partition = %name, %error, "cannot open the log; the partition is offline"
             );
@@ -242,11 +255,13 @@ fn open_log(
 ) -> Result<(Log, RecoveryReport), LogError> {
     let Opening { name, id, directory, known, settings, .. } = opening;
     let Opening { is_replicated, is_replaceable, .. } = *opening;
+
     // Where possible, make recovery after a power loss truncate at the first gap between segments.
     // A follower that kept the records after a lost write would fetch from their end, and never
     // fill the gap.
     let gapless = known.own && (is_replicated || !settings.topic.cleanup_compact);
     let context = OpenContext { gapless, ..known.context(Some(id.topic_id), now_ms) };
+
     let folder = name.to_string();
     // Also check the disk for the partition's directory. An attempt to open the log in an earlier
     // leader epoch may have created it and then failed.
@@ -255,6 +270,7 @@ fn open_log(
         check_spelling(directory, &folder)?;
     }
     let has_folder = has_folder || recreate_lost_directory(opening)?;
+
     let create = || {
         directory.checkpoints.forget(&*directory.disk, &BTreeSet::from([name.clone()]))?;
         Log::create(
@@ -273,6 +289,7 @@ fn open_log(
             "the directory belongs to a deleted topic; it is renamed and kept");
         create()
     };
+
     if has_folder {
         match open_existing(opening, &context) {
             // Rename the directory as a stray and create a new log: it belongs to a deleted topic
@@ -355,6 +372,7 @@ fn check_for_losses(
     let Opening { id, is_replicated, is_checked, known, .. } = *opening;
     let found = log.log_end_offset();
     let expected = opening.checkpoint();
+
     if is_checked && found < expected {
         storage.note_loss(&opening.name, id, is_replicated, Loss::End { found, expected });
         if !is_replicated {
@@ -368,6 +386,7 @@ fn check_for_losses(
             log = log.skip_lost_end(found, now_ms)?;
         }
     }
+
     // If this is the only replica, continue without the lost records. A tiered log defers this
     // until it is the leader, because remote storage may still have those records and their leader
     // epochs.
@@ -381,6 +400,7 @@ fn check_for_losses(
         }
         log.accept_losses(now_ms)?;
     }
+
     Ok(log)
 }
 

@@ -29,6 +29,7 @@ impl Replicas {
         for partition in &partitions {
             partition.close(ErrorCode::UnknownTopicOrPartition).wake();
         }
+
         for gone in removed.iter().filter(|gone| !is_deleted(gone)) {
             if let Some(partition) = self.storage.partitions.take(gone.topic_id, gone.index) {
                 planted!(self.storage.runtime.planted(), ReassignedStays, continue);
@@ -40,9 +41,11 @@ impl Replicas {
                 partitions.push(partition);
             }
         }
+
         if partitions.is_empty() {
             return;
         }
+
         let runtime = self.storage.runtime.clone();
         let take = move || take_folders(&runtime, &partitions);
         for RemovedPartitions { directory, renamed, delay, .. } in
@@ -50,6 +53,7 @@ impl Replicas {
         {
             folders::remove_later(&self.storage.runtime, &directory, renamed, delay);
         }
+
         for topic in topics {
             tracing::info!(topic = %topic.name, id = %topic.id, "topic deleted");
         }
@@ -74,6 +78,7 @@ fn take_folders(runtime: &Runtime, partitions: &[Arc<Partition>]) -> Vec<Removed
         let directory = partition.directory();
         directory.replica_went();
         let delay = partition.delete_delay();
+
         let known =
             all.iter().position(|it| Arc::ptr_eq(&it.directory, &directory) && it.delay == delay);
         let at = known.unwrap_or_else(|| {
@@ -86,6 +91,7 @@ fn take_folders(runtime: &Runtime, partitions: &[Arc<Partition>]) -> Vec<Removed
             });
             all.len() - 1
         });
+
         let taken = &mut all[at];
         taken.names.insert(partition.name.clone());
         let folder = partition.name.to_string();
@@ -96,11 +102,13 @@ fn take_folders(runtime: &Runtime, partitions: &[Arc<Partition>]) -> Vec<Removed
             folders::unique(runtime),
         ));
     }
+
     for taken in &mut all {
         if !taken.renamed.is_empty() && !folders::settle_names(&taken.directory) {
             taken.renamed.clear();
         }
     }
+
     for RemovedPartitions { directory, names, .. } in
         all.iter().filter(|it| it.directory.failure().is_none())
     {

@@ -27,12 +27,14 @@ impl Replicas {
         let node = self.node_id();
         let mut partitions = vec![None; topic.partition_count()];
         let mut elsewhere = BTreeSet::new();
+
         for (index, registration) in topic.partitions() {
             let slot = index.0 as usize;
             if !registration.replicas.contains(&node) {
                 elsewhere.insert(slot);
                 continue;
             }
+
             let id = TopicIdPartition { topic_id: topic.id, partition: index };
             let before = known.as_ref().and_then(|known| known.partitions.get(slot)?.clone());
             let partition = before.or_else(|| opened.get(&id).cloned());
@@ -56,10 +58,12 @@ impl Replicas {
                     partition.follow_registration(node, registration).wake();
                 }
             }
+
             if let Some(slot) = partitions.get_mut(slot) {
                 *slot = partition;
             }
         }
+
         self.storage.partitions.put(TopicPartitions {
             name: Arc::clone(&topic.name),
             id: topic.id,

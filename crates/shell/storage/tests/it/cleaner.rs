@@ -20,6 +20,7 @@ fn compaction_keeps_the_last_value_of_each_key_during_appends() {
         let partition = node.create_topic(&configs).await;
         let _syncs = housekeeping::spawn_lazy_syncs(&node.storage);
         let _tasks = node.storage.spawn_tasks(&node.storage.config());
+
         let mut last = BTreeMap::new();
         let mut written = 0;
         for round in 0..40 {
@@ -32,6 +33,7 @@ fn compaction_keeps_the_last_value_of_each_key_during_appends() {
             }
             node.runtime.sleep(Duration::from_millis(100)).await;
         }
+
         node.runtime.sleep(Duration::from_secs(60)).await;
         let left = node.read_all();
         assert!(left.len() < 100, "{} of {written} records are left", left.len());

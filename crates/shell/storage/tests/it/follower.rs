@@ -109,16 +109,19 @@ fn only_what_continues_the_log_in_this_epoch_is_appended() {
     with_one(&[], |one| async move {
         follow(&one.partition, 2);
         let records = fetched(0, &[1, 2, 3]);
+
         let old = append(&one, 1, 0, &records, said(0, 0));
         assert!(matches!(old, Err(FollowError::Outdated)), "{old:?}");
         let gap = append(&one, 2, 5, &records, said(0, 0));
         assert!(matches!(gap, Err(FollowError::Outdated)), "{gap:?}");
+
         let mut damaged = records.clone();
         *damaged.last_mut().expect("bytes") ^= 1;
         // The third batch has a newer epoch than the fetch, so it is ignored, and so is its
         // corruption.
         append(&one, 2, 0, &damaged, said(0, 0)).expect("the others are appended");
         assert_eq!(position(&one.partition, 2).await.log_end_offset, Offset(2));
+
         let mut damaged = fetched(2, &[2]);
         *damaged.last_mut().expect("bytes") ^= 1;
         let corrupt = append(&one, 2, 2, &damaged, said(0, 0));
@@ -129,6 +132,7 @@ fn only_what_continues_the_log_in_this_epoch_is_appended() {
             ),
             "{corrupt:?}"
         );
+
         let cut_off = fetched(2, &[2, 2]);
         append(&one, 2, 2, &cut_off[..cut_off.len() - 3], said(0, 0))
             .expect("the first one is whole");
@@ -165,11 +169,13 @@ fn a_truncation_is_checkpointed_before_the_next_append() {
         follow(&one.partition, 2);
         append(&one, 2, 0, &fetched(0, &[1, 1, 2, 2]), said(4, 0)).expect("appended");
         position(&one.partition, 2).await;
+
         assert!(one.partition.checkpoint().expect("a checkpoint"));
         let directory = &one.directory;
         let partitions = [Arc::clone(&one.partition)];
         directory.checkpoints.write(&*directory.disk, &partitions).expect("written");
         assert_eq!(directory.checkpoints.recovery_point(&one.partition.name), Offset(4));
+
         follow(&one.partition, 3);
         assert_eq!(
             one.partition.end_of_known_epoch(LeaderEpoch(1)),
@@ -177,12 +183,14 @@ fn a_truncation_is_checkpointed_before_the_next_append() {
         );
         let old = one.partition.truncate_as_follower(LeaderEpoch(2), Offset(0), 1);
         assert!(matches!(old, Err(FollowError::Outdated)), "{old:?}");
+
         one.partition.truncate_as_follower(LeaderEpoch(3), Offset(3), 1).expect("cut");
         assert_eq!(directory.checkpoints.recovery_point(&one.partition.name), Offset(3));
         assert_eq!(
             (high_watermark(&one.partition), position(&one.partition, 3).await.log_end_offset),
             (3, Offset(3))
         );
+
         one.partition.restart_as_follower(LeaderEpoch(3), Offset(9), 1).expect("begun anew");
         let begun = FollowerPosition {
             log_start_offset: Offset(9),
@@ -259,12 +267,15 @@ fn a_replicated_batch_invalidates_a_pending_verification() {
         let verify = |batch: &[u8]| {
             one.partition.start_verification(TransactionalBatch::of(batch).unwrap(), false)
         };
+
         let old = verify(&batch(0));
         follow(&one.partition, 2);
         append(&one, 2, 0, &batch(0), said(0, 0)).expect("appended");
+
         // Truncate the transaction's only batch, which ends the open transaction as a transaction
         // marker would.
         one.partition.truncate_as_follower(LeaderEpoch(2), Offset(0), 1).expect("cut");
+
         sample::lead(&one.partition, 3);
         let verification = verify(&batch(1));
         assert_ne!(verification, old);
@@ -295,12 +306,14 @@ fn a_late_batch_does_not_bar_the_next_transaction() {
             let mut builder = BatchBuilder::new(options);
             builder.append(one.runtime.wall_clock_ms(), None, Some(b"value"), &[]);
             let mut batch = builder.build();
+
             let verification =
                 one.partition.start_verification(TransactionalBatch::of(&batch).unwrap(), false);
             let terms = ProduceOptions { verification, ..ProduceOptions::default() };
             let append = one.partition.append(&one.runtime, &mut batch, Acks::Leader, 9, terms);
             append.made().await.map(drop).map_err(|refused| refused.code)
         };
+
         for sequence in 0..10 {
             assert_eq!(write(sequence).await, Ok(()));
         }
@@ -312,6 +325,7 @@ fn a_late_batch_does_not_bar_the_next_transaction() {
             .made()
             .await
             .expect("ended");
+
         assert_eq!(write(1).await, Err(ErrorCode::OutOfOrderSequenceNumber));
         assert_eq!(write(11).await, Err(ErrorCode::OutOfOrderSequenceNumber));
         assert_eq!(write(10).await, Ok(()));

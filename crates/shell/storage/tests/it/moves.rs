@@ -17,6 +17,7 @@ fn a_partition_is_moved_while_records_are_appended() {
         for number in 0..50 {
             assert_eq!(node.write("k", &number.to_string()).await, Ok(number));
         }
+
         let target =
             node.storage.data.all().find(|it| it.path == "/b").cloned().expect("a directory");
         moves::alter(&node.storage, &partition, &target).await.expect("begun");
@@ -27,6 +28,7 @@ fn a_partition_is_moved_while_records_are_appended() {
                 assignment.answer(Ok(()));
             }
         });
+
         let mut next = 50;
         while !Arc::ptr_eq(&partition.directory(), &target) {
             assert_eq!(node.write("k", &next.to_string()).await, Ok(next));
@@ -34,9 +36,11 @@ fn a_partition_is_moved_while_records_are_appended() {
             assert!(next < 100_000, "it comes to an end");
         }
         assert_eq!(node.write("k", &next.to_string()).await, Ok(next));
+
         let expected: Vec<_> =
             (0..=next).map(|number| (number, "k".to_owned(), number.to_string())).collect();
         assert_eq!(node.read_all(), expected);
+
         node.runtime.sleep(Duration::from_secs(61)).await;
         assert_eq!((node.folders("/a"), node.folders("/b")), (Vec::new(), vec!["t-0".to_owned()]));
     });

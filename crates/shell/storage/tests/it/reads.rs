@@ -13,11 +13,13 @@ fn a_non_blocking_read_returns_the_same_result_or_not_cached() {
         for number in 0..200 {
             assert_eq!(node.write("key", &number.to_string()).await, Ok(number));
         }
+
         let (mut cached, mut cold) = (0, 0);
         for round in 0..5 {
             // Close the log's files, so that the next reads must open and read the indexes again.
             partition.checkpoint().expect("synced");
             partition.rest();
+
             for from in (0..200).rev() {
                 let bound =
                     if round % 2 == 0 { FetchBound::HighWatermark } else { FetchBound::LastStable };
@@ -32,6 +34,7 @@ fn a_non_blocking_read_returns_the_same_result_or_not_cached() {
                 }
             }
         }
+
         assert!(cached > 500 && cold > 20, "{cached} cached, {cold} cold");
         assert!(partition.directory().failure().is_none(), "nothing is wrong with the disk");
         assert_eq!(partition.counts().failed_fetch_requests, 0);

@@ -28,6 +28,7 @@ pub(super) fn read(
         .checked_sub(DIGEST_BYTES)
         .and_then(|at| bytes.split_at_checked(at))
         .ok_or(Unusable::CorruptJks)?;
+
     if let Some(password) = password {
         let expected = Sha1::new()
             .chain_update(utf16(password))
@@ -37,6 +38,7 @@ pub(super) fn read(
             return Err(Unusable::WrongPassword.at("key store"));
         }
     }
+
     let mut reader = Reader(content);
     let mut contents = entries(&mut reader).ok_or(Unusable::CorruptJks)?;
     for entry in &mut contents.keys {

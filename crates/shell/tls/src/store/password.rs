@@ -62,12 +62,14 @@ impl<'a> Password<'a> {
         if by != "1.2.840.113549.1.5.12" {
             return Err(Failed::Cipher(by));
         }
+
         let mut by = part(&mut derivation, SEQUENCE)?;
         let (salt, rounds) = salt_and_rounds(&mut by)?;
         if by.first() == Some(&INTEGER) {
             // Skip the key length, which the cipher implies.
             part(&mut by, INTEGER)?;
         }
+
         let hash = match by {
             [] => "1.2.840.113549.2.7".to_owned(),
             _ => object(&mut part(&mut by, SEQUENCE)?)?,
@@ -84,6 +86,7 @@ impl<'a> Password<'a> {
             derive(self.text.as_bytes(), salt, rounds, &mut key);
             key
         };
+
         let name = object(&mut cipher)?;
         let start = part(&mut cipher, OCTET_STRING)?;
         match &*name {
@@ -149,6 +152,7 @@ fn derived<D: Digest + BlockSizeUser>(
     let filled = |bytes: &[u8]| -> Vec<u8> {
         bytes.iter().copied().cycle().take(bytes.len().next_multiple_of(block)).collect()
     };
+
     let mut input = [filled(salt), filled(password)].concat();
     let mut derived = Vec::with_capacity(len + block);
     while derived.len() < len {
@@ -158,6 +162,7 @@ fn derived<D: Digest + BlockSizeUser>(
             digest = D::digest(&digest);
         }
         derived.extend_from_slice(&digest);
+
         // Add the digest plus one to each input block, as big-endian integers.
         for number in input.chunks_mut(block) {
             let mut carry = 1;
@@ -167,6 +172,7 @@ fn derived<D: Digest + BlockSizeUser>(
             }
         }
     }
+
     derived.truncate(len);
     derived
 }

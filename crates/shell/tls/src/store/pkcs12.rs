@@ -147,10 +147,12 @@ impl Safes {
         if object(&mut content)? != DATA {
             return Err(Failed::Damaged);
         }
+
         let whole = part(&mut part(&mut content, EXPLICIT)?, OCTET_STRING)?;
         if let Some(password) = password.filter(|_| !file.is_empty()) {
             password.check(part(&mut file, SEQUENCE)?, whole)?;
         }
+
         let mut safes = Self::default();
         let mut all = part(&mut &*whole, SEQUENCE)?;
         while !all.is_empty() {
@@ -172,6 +174,7 @@ impl Safes {
                 _ => return Err(Failed::Cipher(kind)),
             }
         }
+
         Ok(safes)
     }
 

@@ -52,6 +52,7 @@ fn unreadable_stores_report_the_reason() {
     let trusted = |bytes: &[u8], password| {
         Authorities::java(bytes, password).expect_err("refused").to_string()
     };
+
     for (said, why) in [
         (
             shown("keytool.jks", "wrong", None).expect_err("refused"),

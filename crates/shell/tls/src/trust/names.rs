@@ -124,6 +124,7 @@ pub(super) fn check_constraints(
         .name_constraints()
         .map_err(|_| ca.rejected("has nameConstraints that cannot be read"))?;
     let Some(constraints) = constraints.map(|extension| extension.value) else { return Ok(()) };
+
     let subject = certificate.x509.subject();
     let mut names: Vec<GeneralName<'_>> = certificate.alternative_names().cloned().collect();
     names.extend(subject.iter().next().map(|_| GeneralName::DirectoryName(subject.clone())));
@@ -134,6 +135,7 @@ pub(super) fn check_constraints(
         .common_name_as_host()
         .filter(|name| peer.is_some_and(|role| is_host_name(name, role)));
     names.extend(host.map(GeneralName::DNSName));
+
     for name in &names {
         let same_type =
             |subtrees: &Option<Vec<GeneralSubtree<'_>>>, test: Test| -> Vec<Option<bool>> {
@@ -143,6 +145,7 @@ pub(super) fn check_constraints(
                     .map(|base| test(name, base))
                     .collect()
             };
+
         let permitted = same_type(&constraints.permitted_subtrees, is_within);
         let excluded = same_type(&constraints.excluded_subtrees, overlaps);
         let is_permitted = permitted.is_empty() || permitted.contains(&Some(true));
@@ -153,6 +156,7 @@ pub(super) fn check_constraints(
             )));
         }
     }
+
     Ok(())
 }
 
@@ -162,6 +166,7 @@ type Test = fn(&GeneralName<'_>, &GeneralName<'_>) -> Option<bool>;
 
 fn is_within(name: &GeneralName<'_>, base: &GeneralName<'_>) -> Option<bool> {
     use GeneralName::{DNSName, DirectoryName, IPAddress, RFC822Name, URI};
+
     match (name, base) {
         (DirectoryName(name), DirectoryName(base)) => {
             Some(CanonicalName::of(name).0.starts_with(&CanonicalName::of(base).0))

@@ -259,6 +259,7 @@ fn validate(
             Some(issuer) => certificate.check_signature(issuer)?,
             None => certificate.check_signature(anchor)?,
         }
+
         certificate.check_time(now)?;
         certificate.check_extensions()?;
         if !is_peer {
@@ -266,6 +267,7 @@ fn validate(
                 path[1..index].iter().filter(|it| !it.is_self_issued()).count(),
             )?;
         }
+
         if is_peer || !certificate.is_self_issued() {
             // Unlike Java, enforce the trust anchor's name constraints. A client's CN is a user
             // name, so it is not checked against them as a host name.
@@ -274,5 +276,6 @@ fn validate(
             above.iter().try_for_each(|ca| check_constraints(ca, certificate, peer))?;
         }
     }
+
     check_policies(path)
 }

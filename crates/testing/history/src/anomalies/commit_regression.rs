@@ -42,12 +42,14 @@ fn find(history: &History) -> Vec<String> {
             commits.entry((group, partition)).or_default().push(committed);
         }
     }
+
     let mut found = Vec::new();
     for (operation, step) in history.steps() {
         let Step::Fetched { group, partition, offset } = step else { continue };
         let Some(commits) = commits.get(&(group, partition)) else { continue };
         let before = commits.iter().filter(|it| it.ended_ms < operation.began_ms);
         let Some(last) = before.max_by_key(|it| it.began_ms) else { continue };
+
         // Allow a lower offset if it comes from a concurrent commit, which may have been applied
         // last.
         let explained =
@@ -59,5 +61,6 @@ fn find(history: &History) -> Vec<String> {
             ));
         }
     }
+
     found
 }

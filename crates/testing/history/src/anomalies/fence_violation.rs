@@ -34,6 +34,7 @@ fn find(history: &History) -> Vec<String> {
             ));
         }
     }
+
     let mut found = Vec::new();
     for operation in
         history.operations.iter().filter(|it| it.transaction && it.outcome == Outcome::Done)
@@ -51,5 +52,6 @@ fn find(history: &History) -> Vec<String> {
             found.push(format!("client {client} began at {at_ms}, and {id} was client {by}'s"));
         }
     }
+
     found
 }

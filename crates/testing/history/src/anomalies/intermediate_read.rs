@@ -41,6 +41,7 @@ fn find(history: &History) -> Vec<String> {
             _ => {}
         }
     }
+
     let mut found = Vec::new();
     for ((client, partition), values) in earlier.into_iter().chain(given) {
         let Some(writes) = history.writes.get(partition) else { continue };
@@ -51,6 +52,7 @@ fn find(history: &History) -> Vec<String> {
             .filter_map(|value| writes.get(value))
             .map(|write| write.operation)
             .collect();
+
         // Report only records missed between the consumer's first and last offsets, because it may
         // start or stop in the middle of a transaction.
         let missed = writes.iter().filter(|(value, write)| {
@@ -62,5 +64,6 @@ fn find(history: &History) -> Vec<String> {
                 .map(|(value, _)| format!("client {client} was not given {value} of {partition}")),
         );
     }
+
     found
 }

@@ -29,6 +29,7 @@ fn find(history: &History) -> Vec<String> {
             last.insert((group, partition), (operation.began_ms, *offset));
         }
     }
+
     let mut found = Vec::new();
     for ((group, partition), (at_ms, offset)) in last {
         let commits = history.steps().filter_map(|(operation, step)| match step {
@@ -39,6 +40,7 @@ fn find(history: &History) -> Vec<String> {
         });
         let all: Vec<(&Operation, i64)> =
             commits.filter(|(operation, _)| operation.transaction).collect();
+
         let is_over = all.iter().all(|(it, _)| it.ended_ms <= at_ms || it.ended_ms == u64::MAX);
         let known = all.iter().all(|(operation, _)| is_there(history, operation).is_some());
         let there = all.iter().filter(|(operation, _)| is_there(history, operation) == Some(true));
@@ -49,6 +51,7 @@ fn find(history: &History) -> Vec<String> {
         if all.is_empty() || !is_over || !grows {
             continue;
         }
+
         let expected = there.last().copied().unwrap_or(-1);
         if known && expected != offset {
             found.push(format!(
@@ -56,6 +59,7 @@ fn find(history: &History) -> Vec<String> {
             ));
         }
     }
+
     found
 }
 

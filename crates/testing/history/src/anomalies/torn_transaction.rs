@@ -27,6 +27,7 @@ fn find(history: &History) -> Vec<String> {
             (partition, records.iter().map(|record| record.value).collect())
         })
         .collect();
+
     // Split each transaction's records into those that are present in the final logs and those that
     // are missing.
     let mut halves: BTreeMap<usize, [Vec<String>; 2]> = BTreeMap::new();
@@ -40,6 +41,7 @@ fn find(history: &History) -> Vec<String> {
                 .push(format!("{value} of {partition}"));
         }
     }
+
     let torn = halves.into_iter().filter(|(operation, [there, missing])| {
         let asked = history.operations[*operation].outcome != Outcome::Failed;
         asked && !there.is_empty() && !missing.is_empty()

@@ -93,6 +93,7 @@ pub async fn read(cluster: &Cluster, mut recorder: Recorder) -> Result<()> {
 pub async fn finish(cluster: &Cluster, mut recorder: Recorder, ids: &[String]) -> Result<()> {
     let committed = cluster.consumer("read_committed")?;
     let all = cluster.consumer("read_uncommitted")?;
+
     let mut ends = cluster.ends(&all).await?;
     for tries in 0.. {
         let stable = cluster.ends(&committed).await?;
@@ -106,6 +107,7 @@ pub async fn finish(cluster: &Cluster, mut recorder: Recorder, ids: &[String]) -
         }
         cluster.runtime.sleep(Duration::from_millis(100)).await;
     }
+
     recorder.begin(false, Vec::new());
     let places = cluster.places().into_iter();
     let mut logs: BTreeMap<String, Vec<Placed>> =
@@ -122,6 +124,7 @@ pub async fn finish(cluster: &Cluster, mut recorder: Recorder, ids: &[String]) -
             break;
         }
     }
+
     let mut steps: Vec<Step> =
         logs.into_iter().map(|(partition, records)| Step::Log { partition, records }).collect();
     steps.extend(
@@ -131,6 +134,7 @@ pub async fn finish(cluster: &Cluster, mut recorder: Recorder, ids: &[String]) -
     for id in ids {
         steps.extend(cluster.fetch_offset(&admin, id).await?);
     }
+
     recorder.write(EventKind::Done, steps);
     Ok(())
 }

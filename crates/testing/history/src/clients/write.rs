@@ -19,6 +19,7 @@ pub async fn write(cluster: &Cluster, mut recorder: Recorder, id: &str) -> Resul
         ("request.timeout.ms", "5000"),
         ("linger.ms", "2"),
     ]);
+
     let taken = vec![Step::Producer { id: id.to_owned() }];
     recorder.begin(false, taken.clone());
     let mut producer = match TransactionalProducer::from_properties(&cluster.runtime, &given).await
@@ -30,12 +31,14 @@ pub async fn write(cluster: &Cluster, mut recorder: Recorder, id: &str) -> Resul
         }
     };
     recorder.write(EventKind::Done, taken);
+
     // Create a consumer only to obtain its group metadata. The group has no members and only stores
     // offsets.
     let named = cluster.with(&[("group.id", id), ("enable.auto.commit", "false")]);
     let group = Consumer::from_properties(&cluster.runtime, &named)?.group_metadata()?;
     let mut next = u64::from(recorder.client()) * NUMBERS;
     let admin = Admin::from_properties(&cluster.runtime, &cluster.with(&[]))?;
+
     loop {
         if !cluster.pause.is_zero() {
             cluster.runtime.sleep(cluster.pause).await;
@@ -47,6 +50,7 @@ pub async fn write(cluster: &Cluster, mut recorder: Recorder, id: &str) -> Resul
                 Err(_) => recorder.write(EventKind::Failed, Vec::new()),
             }
         }
+
         let transaction = match producer.begin().await {
             Ok(transaction) => transaction,
             Err(error) if error.is_fenced() => return Ok(()),
@@ -55,6 +59,7 @@ pub async fn write(cluster: &Cluster, mut recorder: Recorder, id: &str) -> Resul
                 continue;
             }
         };
+
         recorder.begin(true, Vec::new());
         let outcome = one(cluster, &mut recorder, &group, transaction, &mut next).await;
         if outcome.is_err_and(|error| error.is_fenced()) {
@@ -124,6 +129,7 @@ async fn fill(
         let value = *next;
         let index = cluster.below(cluster.partitions.unsigned_abs().into()) as i32;
         let partition = format!("{}-{index}", cluster.topic);
+
         recorder.write(
             EventKind::Add,
             vec![Step::Send { partition: partition.clone(), value, offset: None }],
@@ -131,10 +137,12 @@ async fn fill(
         let record = Record::new(&cluster.topic, value.to_string()).with_partition(index);
         sent.push((partition, value, transaction.enqueue(record).await?));
     }
+
     for (partition, value, delivery) in sent {
         let offset = Some(delivery.await?.offset).filter(|offset| *offset >= 0);
         steps.push(Step::Send { partition, value, offset });
     }
+
     // Add an offset commit to the transaction, as if the client had consumed from a source topic.
     let partition = format!("{}-0", cluster.topic);
     let offset = i64::try_from(*next).unwrap_or(i64::MAX);

@@ -81,6 +81,7 @@ impl Clients {
             tasks: Rc::default(),
             next_prober: Rc::new(Cell::new(PROBING_PRODUCERS)),
         };
+
         for server in servers.iter().filter(|server| plan.roles.brokers.contains(&server.id().0)) {
             let routes = client.routes.clone().expect("clients of a cluster");
             client.runtime.spawn_detached(
@@ -91,6 +92,7 @@ impl Clients {
                 ),
             );
         }
+
         for topic in &plan.topics {
             all.spawn(
                 "topic creation",
@@ -100,6 +102,7 @@ impl Clients {
         if plan.idle_topic {
             all.spawn("topic creation", all.clone().idle());
         }
+
         let mut offsets = random.chance(2).then(|| faults::offsets_topic(random));
         if let Some(topic) = &mut offsets {
             keep_tombstones(&mut topic.configs);
@@ -120,6 +123,7 @@ impl Clients {
                 ),
             );
         }
+
         if let Some(mut plan) = plan.transactions.clone() {
             plan.internal_topics.extend(offsets);
             all.spawn(
@@ -132,6 +136,7 @@ impl Clients {
                 ),
             );
         }
+
         if plan.churn {
             all.spawn(
                 "a short-lived topic",
@@ -144,6 +149,7 @@ impl Clients {
                 reassign(client.clone(), all.reassigning.clone(), plan.roles.brokers.clone()),
             );
         }
+
         all
     }
 
@@ -156,11 +162,13 @@ impl Clients {
         let Self { client, switch, .. } = &self;
         let mut random = Random::new(client.runtime.random_u64());
         let Some(mut topic) = create(client, switch, &new).await else { return };
+
         // Require every acks=all record to survive. Topics acknowledge before fsync (memory mode)
         // only in runs whose faults cannot lose such records.
         topic.on_disk = true;
         client.history.borrow_mut().topics.entry(topic.id).and_modify(|it| it.on_disk = true);
         self.kept.borrow_mut().push(topic.clone());
+
         let topics = std::slice::from_ref(&topic);
         // Start two idempotent producers, and one with acks=1 so that replica logs can diverge.
         for (number, idempotent) in [(0, true), (1, true), (2, false)] {
@@ -179,6 +187,7 @@ impl Clients {
                 Producer::new(client.clone(), plan, switch.clone(), topics).run(),
             );
         }
+
         for partition in 0..topic.partitions {
             let mut plan = consumer_plan(&mut random);
             let rewind_one_in =
@@ -189,6 +198,7 @@ impl Clients {
                 Consumer::new(client.clone(), plan, switch.clone(), topics).only(partition).run(),
             );
         }
+
         if deletions && new.configs.get("cleanup.policy").is_none_or(|policy| policy != "compact") {
             self.spawn(
                 "a deletion of records",
@@ -230,11 +240,13 @@ impl Clients {
             think: Duration::from_millis(50),
             max_batches: 1,
         };
+
         let mut probes = Vec::new();
         for topic in self.kept.borrow().iter() {
             let Some(new) = planned.iter().find(|new| new.name == topic.name) else { continue };
             let configured =
                 new.configs.get("min.insync.replicas").and_then(|count| count.parse().ok());
+
             for partition in 0..topic.partitions {
                 let topics = std::slice::from_ref(topic);
                 let producer =
@@ -248,6 +260,7 @@ impl Clients {
                 });
             }
         }
+
         probes
     }
 

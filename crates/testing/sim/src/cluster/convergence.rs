@@ -84,6 +84,7 @@ pub(super) fn differences(servers: &[Server]) -> Option<String> {
         let Some(registered) = image.topics.partition(id.topic_id, id.partition) else {
             return Some(format!("{name} is deleted and has replicas"));
         };
+
         let ends = replicas
             .values()
             .flat_map(|it| [Some(it.extent().1), it.standing().map(|it| it.high_watermark)]);
@@ -94,6 +95,7 @@ pub(super) fn differences(servers: &[Server]) -> Option<String> {
                 replicas.keys()
             ));
         }
+
         for server in servers {
             let folders =
                 server.disks().iter().filter(|disk| disk.exists(&name).unwrap_or(false)).count();
@@ -106,5 +108,6 @@ pub(super) fn differences(servers: &[Server]) -> Option<String> {
             }
         }
     }
+
     None
 }

@@ -130,9 +130,11 @@ pub(super) fn roll_back(world: &mut World, server: &Server) {
     let id = server.id();
     let index = world.random.below(server.disks().len() as u64) as usize;
     server.kill();
+
     let Some(backup) = world.backups.remove(&id) else { return };
     let disk = &backup.disks[index];
     disk.heal();
+
     let registration = world.image.as_ref().and_then(|image| image.cluster.broker(id));
     let has_run_since = registration.is_some_and(|it| {
         Some(it.epoch) > backup.epoch && it.directories.len() == backup.disks.len()
@@ -150,6 +152,7 @@ pub(super) fn roll_back(world: &mut World, server: &Server) {
     {
         return;
     }
+
     world.client.tell(format_args!("node {id}: log directory {index} is rolled back"));
     server.restore_disk(index, disk);
     if world.plan.faults.contains(&Fault::FullDisk) {

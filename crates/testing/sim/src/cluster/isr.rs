@@ -52,12 +52,14 @@ impl IsrWatch {
                 let replica = open.get(&id).and_then(|replicas| replicas.get(&node));
                 let is_silent =
                     is_off || replica.is_some_and(|it| it.directory().failure().is_some());
+
                 let is_in_sync = state.isr.contains(&node);
                 let first = Member { is_in_sync, last_in_sync: now, last_fetching: now };
                 let member = self.replicas.entry((id, node)).or_insert(first);
                 if !is_silent || may_delay {
                     member.last_fetching = now;
                 }
+
                 // Check that a replica joins the ISR only after a fetch. The leader is exempt,
                 // because an election adds it without one.
                 if is_in_sync && !member.is_in_sync && state.leader != node {
@@ -78,12 +80,14 @@ impl IsrWatch {
                         },
                     )?;
                 }
+
                 member.is_in_sync = is_in_sync;
                 if is_in_sync {
                     member.last_in_sync = now;
                 }
             }
         }
+
         Ok(())
     }
 }

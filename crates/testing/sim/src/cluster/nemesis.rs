@@ -34,6 +34,7 @@ pub(super) async fn inject_faults(world: &mut World, clients: &Clients) -> Resul
     let mut schedule = Schedule::default();
     let kinds = world.plan.faults.clone();
     let in_rounds = world.plan.in_rounds;
+
     for number in 0..world.plan.count as usize {
         let position = number % kinds.len();
         let fault = if in_rounds { kinds[position] } else { world.random.pick(&kinds) };
@@ -42,6 +43,7 @@ pub(super) async fn inject_faults(world: &mut World, clients: &Clients) -> Resul
             alone(world, fault).await?;
             continue;
         }
+
         let outages = strike(world, fault).await?;
         let end = world.sim.elapsed() + duration(world);
         if in_rounds && position == 0 {
@@ -53,9 +55,11 @@ pub(super) async fn inject_faults(world: &mut World, clients: &Clients) -> Resul
             let held = std::mem::take(&mut schedule.held);
             schedule.end_around(world, end, held);
         }
+
         if world.random.chance(PROBE_ONE_IN) {
             writable::probe(world, clients).await?;
         }
+
         let gap = Duration::from_millis(world.random.below(world.plan.gap.as_millis() as u64));
         // When faults are injected in a fixed sequence, wait with 50% probability for this fault to
         // end before injecting the next.
@@ -64,6 +68,7 @@ pub(super) async fn inject_faults(world: &mut World, clients: &Clients) -> Resul
         schedule.mend_until(world, next).await?;
         world.pass(next.saturating_sub(world.sim.elapsed())).await?;
     }
+
     schedule.mend_all(world).await
 }
 

@@ -81,6 +81,7 @@ async fn elect(client: &Client, partition: Assigned, best: NodeId) -> Result<(),
         client.history.borrow_mut().counts.unclean_elections += 1;
         return Ok(());
     }
+
     client.tell(format_args!(
         "the operator makes node {best} the first replica of {}",
         partition.folder
@@ -93,6 +94,7 @@ async fn elect(client: &Client, partition: Assigned, best: NodeId) -> Result<(),
         allow_replication_factor_change: true,
         topics: vec![ReassignableTopic { name: partition.topic, partitions }],
     };
+
     let _: AlterPartitionReassignmentsResponse = client.ask(1, &request).await?;
     Ok(())
 }

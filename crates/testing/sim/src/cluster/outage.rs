@@ -23,9 +23,11 @@ impl Outage {
         // Check the invariants before injecting the fault: once the process ends, its commits since
         // the last check can no longer be observed.
         world.look()?;
+
         world.client.tell(format_args!("{fault:?} of node {} begins", server.id()));
         world.outages.push((server.id(), fault));
         world.count(|counts| counts.faults += 1);
+
         match fault {
             Fault::Kill | Fault::KillAll => {
                 world.count(|counts| counts.kills += 1);
@@ -76,17 +78,20 @@ impl Outage {
                 world.sim.set_wall_clock_offset(server.node(), offset_ms);
             }
         }
+
         Ok(Self { fault, server })
     }
 
     pub(super) fn revert(self, world: &mut World) -> Result<(), Abort> {
         world.look()?;
+
         let Self { fault, server } = self;
         let id = server.id();
         let node = server.node();
         world.client.tell(format_args!("{fault:?} of node {id} ends"));
         let index = world.outages.iter().position(|outage| *outage == (id, fault));
         world.outages.remove(index.expect("the outage was recorded at its start"));
+
         match fault {
             Fault::Kill
             | Fault::KillAll
@@ -127,6 +132,7 @@ impl Outage {
             Fault::SlowDisk => world.sim.set_disk_delay(node, Duration::ZERO),
             Fault::Resets | Fault::ClockJump | Fault::FlippedBit | Fault::FlippedIndexBit => {}
         }
+
         Ok(())
     }
 }

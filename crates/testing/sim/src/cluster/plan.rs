@@ -68,6 +68,7 @@ impl Plan {
             shrinks: random.chance(4),
             ..Swarm::none(0)
         };
+
         let mut shape = faults::shape(random);
         faults::reshape(&swarm, random, &mut shape);
         let transactions = random.chance(2).then(|| swarm.transaction_plan(random));
@@ -75,10 +76,12 @@ impl Plan {
             faults::transact(plan, random, &mut shape);
         }
         shape.overrides.extend(settings(random));
+
         let loses_memory = faults.iter().any(|fault| fault.loses_memory());
         let mut topics: Vec<_> = (0..random.pick(&[1, 1, 2]))
             .map(|index| topic(random, index, &swarm, loses_memory))
             .collect();
+
         let lies = faults.contains(&Fault::LyingDisk);
         if lies {
             // Disable recovery point checkpoints when a disk ignores syncs: data lost below the
@@ -92,12 +95,14 @@ impl Plan {
             let moves_it = ["cleanup.", "retention.", "segment."];
             topics[0].configs.retain(|name, _| !moves_it.iter().any(|word| name.contains(word)));
         }
+
         let step_one_in = if random.chance(8) { 2 + random.below(8) } else { 0 };
         let mut ground = SimConfig { step_one_in, ..faults::sim_config(random) };
         // Cap the disk and network delays, so that healthy nodes meet the simulation's short
         // timeouts.
         ground.slow_job_delay = ground.slow_job_delay.min(Duration::from_millis(40));
         ground.network_delay.1 = ground.network_delay.1.min(Duration::from_millis(5));
+
         Self {
             ground,
             roles: roles(random),
@@ -210,6 +215,7 @@ fn settings(random: &mut Random) -> BTreeMap<String, String> {
         ("log.flush.offset.checkpoint.interval.ms", random.pick(&[200, 1_000, 60_000])),
         ("log.flush.start.offset.checkpoint.interval.ms", random.pick(&[200, 60_000])),
     ];
+
     numbers.into_iter().map(|(name, value)| (name.to_owned(), value.to_string())).collect()
 }
 

@@ -46,6 +46,7 @@ impl QuorumWatch {
 
     fn look_at(&mut self, server: &Server) -> Result<(), Violation> {
         let Some(broker) = server.broker() else { return Ok(()) };
+
         let node = server.id();
         let image = broker.image();
         let same = Arc::downgrade(&broker);
@@ -58,9 +59,11 @@ impl QuorumWatch {
         if last == before {
             return Ok(());
         }
+
         require("image_never_goes_back", last > before, || {
             format!("node {node}: from {before} to {last}")
         })?;
+
         // Compare the node's new metadata log batches with those of the other nodes. Skip the
         // comparison if its disk is unreadable.
         for segment in segments(&server.disks()[0], METADATA_DIR).unwrap_or_default() {
@@ -74,6 +77,7 @@ impl QuorumWatch {
                 })?;
             }
         }
+
         let first = self.images.entry(last).or_insert_with(|| image.clone());
         require("images_agree", first.same_content(&image), || {
             format!("node {node} at {last}: {:?}", image.changes_since(first))

@@ -70,12 +70,14 @@ impl ReplicaWatch {
         history: &History,
     ) -> Result<(), Violation> {
         let Some(image) = newest_image(servers) else { return Ok(()) };
+
         for (id, replicas) in open {
             let known = self.partitions.entry(*id).or_default();
             let told = history
                 .partitions
                 .get(&PartitionId { topic: id.topic_id, partition: id.partition.0 });
             let acknowledged = Offset(told.map_or(0, |it| it.acknowledged_end));
+
             for (node, replica) in replicas {
                 let is_damaged = damaged.get(id).is_some_and(|damage| damage.node == *node);
                 let outcome = known.look(*node, replica, is_damaged);
@@ -90,6 +92,7 @@ impl ReplicaWatch {
                 })?;
             }
         }
+
         Ok(())
     }
 
@@ -139,12 +142,14 @@ impl ObservedPartition {
         else {
             return Ok(());
         };
+
         let watermark = standing.high_watermark;
         (self.start, self.is_in_memory) =
             (self.start.max(standing.log_start_offset), !replica.settings().acks_on_disk());
         self.is_tiered = replica.settings().tier.is_enabled;
         let highest = self.committed.entry(epoch).or_default();
         *highest = watermark.max(*highest);
+
         if replica.leads() {
             let first = *self.leaders.entry(epoch).or_insert(node);
             require("one_leader_an_epoch", first == node, || {
@@ -158,10 +163,12 @@ impl ObservedPartition {
                 format!("ends at {end} in epoch {epoch}, and {committed} was committed")
             })?;
         }
+
         if is_damaged {
             self.compared.remove(&node);
             return Ok(());
         }
+
         let same = Arc::downgrade(replica);
         let before = self
             .compared
@@ -171,12 +178,14 @@ impl ObservedPartition {
         require("watermark_never_falls", watermark >= before, || {
             format!("from {before} to {watermark}")
         })?;
+
         let start = tiered_local_start(replica).unwrap_or(standing.log_start_offset);
         let reached = self.compare(node, replica, before.max(start), watermark)?;
         self.compared.insert(node, (same, reached.min(watermark)));
         if reached > before {
             self.compare_producers(replica, watermark)?;
         }
+
         let Ok(offsets) = replica.offsets(epoch) else { return Ok(()) };
         self.markers.check_stable(offsets.log_start, offsets.last_stable, offsets.log_end)
     }
@@ -247,6 +256,7 @@ impl ObservedPartition {
         while from < end {
             let compacted = replica.settings().topic.cleanup_compact;
             let Some(bytes) = read(replica, from) else { return Ok(from) };
+
             let before = from;
             for batch in batches(&bytes).map_while(Result::ok) {
                 if batch.base_offset > from && !compacted {
@@ -261,10 +271,12 @@ impl ObservedPartition {
                 self.markers.follow(&batch)?;
                 from = batch.next_offset();
             }
+
             if from == before {
                 break;
             }
         }
+
         Ok(from)
     }
 }
@@ -370,9 +382,11 @@ pub(super) fn look_at_disks(
     random: &mut Random,
 ) -> Result<(), Violation> {
     let Some(image) = newest_image(servers) else { return Ok(()) };
+
     let server = &servers[random.below(servers.len() as u64) as usize];
     let disks: Vec<MemDisk> = server.disks().iter().map(MemDisk::fork).collect();
     disks.iter().for_each(|disk| disk.power_loss(random.next_u64()));
+
     for replicas in replicas(servers).values() {
         for (node, replica, committed) in
             replicas.values().flat_map(|leader| holders(leader, replicas, &image))
@@ -386,6 +400,7 @@ pub(super) fn look_at_disks(
             {
                 continue;
             }
+
             let name = replica.name.to_string();
             let mut found = disks.iter().flat_map(|disk| segments(disk, &name).unwrap_or_default());
             let is_there = found.any(|bytes| {
@@ -402,5 +417,6 @@ pub(super) fn look_at_disks(
             })?;
         }
     }
+
     Ok(())
 }

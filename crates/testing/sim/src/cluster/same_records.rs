@@ -92,6 +92,7 @@ enum ReadError {
 /// The committed records from `start` on.
 fn records(replica: &Arc<Partition>, start: Offset) -> Result<Vec<ServedRecord>, ReadError> {
     let end = replica.standing().ok_or(ReadError::Offline)?.high_watermark;
+
     let mut served = Vec::new();
     let mut from = start;
     let mut scratch = Scratch::new();
@@ -107,6 +108,7 @@ fn records(replica: &Arc<Partition>, start: Offset) -> Result<Vec<ServedRecord>,
             if batch.is_control() {
                 continue;
             }
+
             for record in batch.records(&mut scratch, &mut space, MAX_BATCH)? {
                 let record = record?;
                 let key = record.key.map(crc32c);
@@ -115,10 +117,12 @@ fn records(replica: &Arc<Partition>, start: Offset) -> Result<Vec<ServedRecord>,
                 served.push(ServedRecord { offset: record.offset, key, value, is_transactional });
             }
         }
+
         if from <= before {
             return Err(ReadError::NoBatch(before));
         }
     }
+
     served.retain(|record| record.offset >= start);
     Ok(served)
 }

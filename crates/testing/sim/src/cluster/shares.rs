@@ -17,6 +17,7 @@ pub fn run_shares(seed: u64, change: impl FnOnce(&mut Plan, &mut SharePlan)) -> 
     let mut random = Random::new(seed ^ 0x5A_A2E5_5EED);
     let mut plan = Plan::roll(&mut random);
     let mut shares = SharePlan::roll(&mut random);
+
     // Keep one topic outside the share group, because some faults and the write availability checks
     // need one.
     plan.topics.truncate(1);
@@ -25,6 +26,7 @@ pub fn run_shares(seed: u64, change: impl FnOnce(&mut Plan, &mut SharePlan)) -> 
     plan.shape.overrides.extend(SharePlan::broker_settings(&mut random));
     change(&mut plan, &mut shares);
     plan.fit_to_faults();
+
     let mut world = World::new(seed, plan, random);
     let sim = world.sim.clone();
     let _logs = story::with_logs(&sim);
@@ -32,10 +34,12 @@ pub fn run_shares(seed: u64, change: impl FnOnce(&mut Plan, &mut SharePlan)) -> 
         world.client.tell(format_args!("{:?} {shares:?}", world.plan));
         let group = ShareClients::start(&world.client, shares, &world.servers);
         let outcome = play(&mut world, &group).await;
+
         let trace_hash = world.sim.trace_hash();
         let trace_events = world.sim.trace_events();
         world.end();
         world.count(|counts| counts.seen = group.deliveries());
+
         let mut violations = violations(&world, &group);
         match outcome {
             Ok(()) => {}
@@ -45,6 +49,7 @@ pub fn run_shares(seed: u64, change: impl FnOnce(&mut Plan, &mut SharePlan)) -> 
                 violations.clear();
             }
         }
+
         let counts = world.client.history.borrow().counts;
         Report { seed, trace_hash, trace_events, counts, violations }
     })

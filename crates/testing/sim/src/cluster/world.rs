@@ -100,6 +100,7 @@ impl World {
             .into_iter()
             .map(|id| Server::member(&sim, &plan.shape, &plan.roles, id).with_store(store.clone()))
             .collect();
+
         for server in &servers {
             sim.set_clock_drift(
                 server.node(),
@@ -109,6 +110,7 @@ impl World {
         if plan.faults.contains(&Fault::FullDisk) {
             servers.iter().for_each(disks::clear);
         }
+
         let clients = sim.add_node("clients", 1);
         let brokers = servers
             .iter()
@@ -125,6 +127,7 @@ impl World {
                 ..History::default()
             })),
         };
+
         Self {
             sim,
             plan,
@@ -324,6 +327,7 @@ impl World {
                 }
                 _ => {}
             }
+
             let Some(broker) = server.broker().filter(|_| !self.ailing.contains(&id)) else {
                 continue;
             };
@@ -338,6 +342,7 @@ impl World {
                 });
             }
         }
+
         Ok(())
     }
 

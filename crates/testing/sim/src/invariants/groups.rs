@@ -80,6 +80,7 @@ fn wrong_offset(group: &GroupHistory, fetched: &FetchedOffset) -> Option<String>
             format!("{place} has no offset in incarnation {incarnation}, and {floor:?}")
         });
     }
+
     let Some(sent) = group.sent.get(&fetched.metadata) else {
         return Some(format!("{place}: {:?} was never committed", fetched.metadata));
     };
@@ -94,6 +95,7 @@ fn wrong_offset(group: &GroupHistory, fetched: &FetchedOffset) -> Option<String>
             fetched.offset, fetched.metadata
         ));
     }
+
     let floor = floor.filter(|floor| sent.order < floor.order)?;
     // Allow an older offset if its commit got no response, because that commit may take effect at
     // any time until the node restarts.

@@ -45,6 +45,7 @@ fn too_early(
     if start <= asked {
         return None;
     }
+
     match history.retention(place) {
         Retention::All => {
             Some(format!("the log starts at {start}, but DeleteRecords requested at most {asked}"))

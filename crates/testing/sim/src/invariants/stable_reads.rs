@@ -82,6 +82,7 @@ pub(super) fn clean_stop_changes_nothing(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
     for (place, partition) in kept(history) {
         let [before, after] = partition.last_reads.as_slice() else { continue };
+
         // Allow different log start offsets before and after the restart, because retention keeps
         // running, independently on each replica.
         let moves_on = history.retention(*place) != Retention::All
@@ -92,6 +93,7 @@ pub(super) fn clean_stop_changes_nothing(history: &History) -> Vec<String> {
             |start| (partition.deletions.told..=partition.deletions.asked).contains(&start);
         let moves_on =
             moves_on || history.replicated && is_in_doubt(before.start) && is_in_doubt(after.start);
+
         let contents = |records: &[ConsumedRecord]| -> Vec<(i64, u32)> {
             let left = records.iter().filter(|seen| seen.offset >= after.start.max(before.start));
             left.map(|seen| (seen.offset, seen.checksum)).collect()
@@ -105,6 +107,7 @@ pub(super) fn clean_stop_changes_nothing(history: &History) -> Vec<String> {
                 true => history.replicated || is.iter().all(|record| was.contains(record)),
                 false => was == is,
             };
+
         if !same {
             violations.push(format!(
                 "{place}: {}..{} with {} records before, {}..{} with {} after",
@@ -117,5 +120,6 @@ pub(super) fn clean_stop_changes_nothing(history: &History) -> Vec<String> {
             ));
         }
     }
+
     violations
 }

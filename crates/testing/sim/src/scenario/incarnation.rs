@@ -64,6 +64,7 @@ pub(super) async fn run(world: &mut World) {
         let offset_ms = world.random.below(3_600_000) as i64 - 1_800_000;
         world.sim.set_wall_clock_offset(world.server.node(), offset_ms);
     }
+
     begin(world, true);
     world.tell(format_args!("begins, lasts {lasts:?}, then {termination:?}"));
     let trouble = run_with_faults(world, lasts).await;
@@ -72,6 +73,7 @@ pub(super) async fn run(world: &mut World) {
             format!("incarnation {}: the node failed: {why}", world.history.borrow().incarnation());
         world.history.borrow_mut().unexplained.push(what);
     }
+
     terminate(world, termination, trouble).await;
     for disk in world.server.disks() {
         disk.heal();
@@ -84,6 +86,7 @@ pub(super) async fn run(world: &mut World) {
             world.history.borrow_mut().damaged = true;
         }
     }
+
     world.sim.set_link(world.server.node(), world.clients, true);
     // Leave the node down for a random time before its restart.
     let off = Duration::from_micros(world.random.below(20_000));
@@ -101,6 +104,7 @@ async fn run_with_faults(world: &mut World, lasts: Duration) -> bool {
             break;
         }
         driver.sleep(POLL_INTERVAL).await;
+
         let swarm = world.swarm.clone();
         let random = &mut world.random;
         if swarm.resets && random.chance(10) {
@@ -110,6 +114,7 @@ async fn run_with_faults(world: &mut World, lasts: Duration) -> bool {
             let works = random.chance(2);
             world.sim.set_link(world.server.node(), world.clients, works);
         }
+
         if swarm.disk_errors && random.chance(20) {
             let fault = faults::disk_error(random);
             world.tell(format_args!("{fault:?}"));
@@ -118,6 +123,7 @@ async fn run_with_faults(world: &mut World, lasts: Duration) -> bool {
             world.history.borrow_mut().counts.disk_faults += 1;
             trouble = true;
         }
+
         if swarm.full_disk && world.random.chance(20) {
             for disk in world.server.disks() {
                 let room = if world.random.chance(2) {
@@ -132,6 +138,7 @@ async fn run_with_faults(world: &mut World, lasts: Duration) -> bool {
             trouble = true;
         }
     }
+
     trouble
 }
 

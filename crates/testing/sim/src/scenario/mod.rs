@@ -165,6 +165,7 @@ pub fn run_with(seed: u64, planted: Planted, choose: impl FnOnce(Swarm) -> Swarm
     let rolled =
         rolled.stepping(&mut Random::new(seed ^ 0x5EED_0F5E_ED02)).transacting(&mut transacting);
     let swarm = choose(rolled);
+
     let sim = Sim::with_config(
         seed,
         SimConfig {
@@ -177,12 +178,14 @@ pub fn run_with(seed: u64, planted: Planted, choose: impl FnOnce(Swarm) -> Swarm
             ..faults::sim_config(&mut random)
         },
     );
+
     let mut shape = faults::shape(&mut random);
     faults::reshape(&swarm, &mut reshaping, &mut shape);
     let transactions = swarm.transactions.then(|| swarm.transaction_plan(&mut transacting));
     if let Some(plan) = &transactions {
         faults::transact(plan, &mut transacting, &mut shape);
     }
+
     let server = Server::new(&sim, &shape);
     plant_in_disks(planted, &server);
     let clients = sim.add_node("clients", 1);
@@ -203,6 +206,7 @@ pub fn run_with(seed: u64, planted: Planted, choose: impl FnOnce(Swarm) -> Swarm
         transactions,
         transactional: Rc::default(),
     };
+
     let trace = sim.run_until(async move {
         let sim = world.sim.clone();
         let node = world.server.node();
@@ -215,6 +219,7 @@ pub fn run_with(seed: u64, planted: Planted, choose: impl FnOnce(Swarm) -> Swarm
         sim.kill(clients);
         trace
     });
+
     let mut history = history.borrow_mut();
     history.counts.meetings = sim.meetings();
     history.counts.lost_rightly = invariants::lost::lost_rightly(&history);
@@ -267,8 +272,10 @@ async fn rest(
     let runtime = world.sim.driver();
     let transacts = world.transactions.is_some();
     let topics_at_least = workloads.len() - usize::from(transacts);
+
     incarnation::begin(world, false);
     serving(world).await?;
+
     let ending = async {
         // Wait until all topics exist, so that workloads that are still creating theirs also get
         // time to run.
@@ -285,8 +292,10 @@ async fn rest(
     };
     let ended = runtime.timeout(REST, ending).await;
     ended.map_err(|_| Stuck::Clients(world.server.phase()))?;
+
     let topics = kept.borrow().clone();
     read(world, &topics).await?;
+
     incarnation::stop(world).await?;
     incarnation::begin(world, false);
     serving(world).await?;
@@ -359,6 +368,7 @@ fn start_workloads(
             }
             _ => {}
         }
+
         let new = NewTopic {
             name: format!("steady{index}"),
             partitions: 1 + world.random.below(3) as i32,
@@ -378,6 +388,7 @@ fn start_workloads(
         let steady = steady.run(world.client.clone(), switch.clone(), kept.clone());
         workloads.push(runtime.spawn_local("steady", steady));
     }
+
     let offsets = (!world.random.chance(3)).then(|| faults::offsets_topic(&mut world.random));
     for number in 0..world.swarm.groups {
         let plan = groups::Plan::roll(&mut world.random, number);
@@ -391,6 +402,7 @@ fn start_workloads(
         );
         workloads.push(runtime.spawn_local("group", group));
     }
+
     if let Some(plan) = &world.transactions {
         let mut plan = plan.clone();
         plan.internal_topics.extend(offsets);
@@ -399,10 +411,12 @@ fn start_workloads(
             transactions::transactions(world.client.clone(), switch.clone(), plan, written);
         workloads.push(runtime.spawn_local("transactions", transacting));
     }
+
     if world.random.chance(2) {
         let churning = churn(world.client.clone(), switch.clone(), PASSING_PRODUCERS, kept.clone());
         workloads.push(runtime.spawn_local("churn", churning));
     }
+
     workloads
 }
 
@@ -438,6 +452,7 @@ impl LongLivedTopic {
         let Some(mut topic) = create(&client, &switch, &self.new).await else { return };
         kept.borrow_mut().push(topic.clone());
         plant(self.planted, &client, &mut topic);
+
         let topics = std::slice::from_ref(&topic);
         let runtime = &client.runtime;
         let mut tasks = Vec::new();
@@ -448,6 +463,7 @@ impl LongLivedTopic {
         let consumer =
             consumer::Consumer::new(client.clone(), self.consumer, switch.clone(), topics);
         tasks.push(runtime.spawn_local("consumer", consumer.run()));
+
         // Send no DeleteRecords to a compact-only topic, which rejects it as in Apache Kafka.
         let only_compacted =
             self.new.configs.get("cleanup.policy").is_some_and(|policy| policy == "compact");
@@ -462,6 +478,7 @@ impl LongLivedTopic {
                 moves::move_about(client.clone(), switch, topic.clone(), directories, astray);
             tasks.push(runtime.spawn_local("mover", moving));
         }
+
         for task in tasks {
             let _ = task.await;
         }

@@ -42,6 +42,7 @@ pub(super) async fn consume(workload: Rc<Workload>, number: u64) {
     let mut random = Random::new(workload.client.runtime.random_u64());
     let mut member_epoch = 0;
     let mut assigned = Vec::new();
+
     for session in 0.. {
         if workload.switch.stage() == Stage::Over {
             return;
@@ -56,6 +57,7 @@ pub(super) async fn consume(workload: Rc<Workload>, number: u64) {
                     .collect();
             }
         }
+
         if !assigned.is_empty() {
             // Use a new member id for each share session, so that the session does not inherit the
             // previous one's record locks.
@@ -65,6 +67,7 @@ pub(super) async fn consume(workload: Rc<Workload>, number: u64) {
                 client.tell(format_args!("share consumer {number}, partition {partition}: {lost}"));
             }
         }
+
         client.pause(Duration::from_millis(20)).await;
     }
 }
@@ -132,6 +135,7 @@ impl<'a> Session<'a> {
         connection.turn_to(Destination::Partition(TOPIC, workload.topic_id, partition)).await?;
         let mut session =
             Self { workload, connection, broker: leader.address, member, partition, next_epoch: 0 };
+
         for _ in 0..random.between(2, 15) {
             let delivered = session.fetch(random).await?;
             if delivered.is_empty() {
@@ -140,6 +144,7 @@ impl<'a> Session<'a> {
             if random.chance(25) {
                 return Ok(());
             }
+
             let work = if random.chance(40) {
                 LOCK + LOCK / 4
             } else {
@@ -148,6 +153,7 @@ impl<'a> Session<'a> {
             workload.client.runtime.sleep(work).await;
             session.acknowledge(delivered, random).await?;
         }
+
         Ok(())
     }
 
@@ -191,10 +197,12 @@ impl<'a> Session<'a> {
             topics: vec![FetchTopic { topic_id: self.workload.topic_id, partitions }],
             ..ShareFetchRequest::default()
         };
+
         let requested = self.workload.now();
         let epoch = self.true_epoch();
         let response: ShareFetchResponse = self.connection.ask(2, &request).await?;
         self.check("ShareFetch", response.error_code, &[])?;
+
         let data = response
             .responses
             .into_iter()
@@ -204,6 +212,7 @@ impl<'a> Session<'a> {
         self.check("ShareFetch", data.error_code, &[])?;
         let mut deliveries =
             self.deliveries(&data, requested, epoch.filter(|_| epoch == self.true_epoch()))?;
+
         let mut history = self.workload.history.borrow_mut();
         let acquired: i64 =
             data.acquired_records.iter().map(|it| it.last_offset - it.first_offset + 1).sum();
@@ -212,6 +221,7 @@ impl<'a> Session<'a> {
                 .unexpected
                 .push(format!("{:?} acquired, {deliveries:?} sent", data.acquired_records));
         }
+
         let first = history.deliveries.len();
         history.deliveries.append(&mut deliveries);
         Ok(first..history.deliveries.len())
@@ -226,6 +236,7 @@ impl<'a> Session<'a> {
         let (received, wall_ms) =
             (self.workload.now(), self.workload.client.runtime.wall_clock_ms());
         let mut deliveries = Vec::new();
+
         each_record(&data.records, |record| {
             let mut ranges = data.acquired_records.iter();
             let range =
@@ -246,6 +257,7 @@ impl<'a> Session<'a> {
                 }
             }));
         })?;
+
         Ok(deliveries)
     }
 
@@ -271,6 +283,7 @@ impl<'a> Session<'a> {
                 acknowledge_types: vec![kind as i8],
             });
         }
+
         let partitions =
             vec![AcknowledgePartition { partition_index: self.partition, acknowledgement_batches }];
         let request = ShareAcknowledgeRequest {
@@ -280,9 +293,11 @@ impl<'a> Session<'a> {
             is_renew_ack: false,
             topics: vec![AcknowledgeTopic { topic_id: self.workload.topic_id, partitions }],
         };
+
         let response: ShareAcknowledgeResponse = self.connection.ask(2, &request).await?;
         self.check("ShareAcknowledge", response.error_code, &[])?;
         let code = response.responses[0].partitions[0].error_code;
+
         let now = self.workload.now();
         let epoch = self.true_epoch();
         for delivery in &mut self.workload.history.borrow_mut().deliveries[delivered] {
@@ -292,6 +307,7 @@ impl<'a> Session<'a> {
             acknowledgement.lock_was_valid =
                 is_same_epoch && now < delivery.requested + LOCK - LOCK / 10;
         }
+
         let also = [
             ErrorCode::InvalidRecordState,
             ErrorCode::InvalidRequest,

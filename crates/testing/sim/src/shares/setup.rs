@@ -43,6 +43,7 @@ pub(super) async fn run(mut workload: Workload) {
     // Configure the share group before creating its topics, so that any broker that knows the
     // topics also has the settings.
     retry(&workload.client, async || configure(&workload).await).await;
+
     let dead_letter_topic = create_topic(&workload, DEAD_LETTER_TOPIC, 1).await.id;
     let mut topic = create_topic(&workload, TOPIC, workload.plan.partitions).await;
     workload.topic_id = topic.id;
@@ -50,6 +51,7 @@ pub(super) async fn run(mut workload: Workload) {
     let client = &workload.client;
     let runtime = &workload.client.runtime;
     retry(client, async || find_coordinator(client).await).await;
+
     for number in 0..workload.plan.consumers {
         runtime.spawn_detached("share consumer", consume(Rc::clone(&workload), number));
     }
@@ -58,18 +60,21 @@ pub(super) async fn run(mut workload: Workload) {
     let mut producers: Vec<_> = (0..workload.plan.partitions).map(producer).collect();
     let partitions = add_partitions(&workload, &mut topic).await;
     producers.extend((workload.plan.partitions..partitions).map(producer));
+
     for producer in producers {
         producer.await.expect("producers are not aborted");
     }
     while workload.switch.stage() == Stage::Running {
         runtime.sleep(RETRY_PAUSE).await;
     }
+
     let mut end_offsets = BTreeMap::new();
     for partition in 0..partitions {
         end_offsets
             .insert(partition, retry(client, async || end_offset(client, partition).await).await);
     }
     retry(client, async || has_no_lag(&workload, partitions).await).await;
+
     workload.switch.set(Stage::Over);
     let dead_letters = retry(client, async || dead_letters(client, dead_letter_topic).await).await;
     workload.history.borrow_mut().end = Some(End { end_offsets, dead_letters });
@@ -121,6 +126,7 @@ async fn configure(Workload { client, plan, .. }: &Workload) -> Result<(), Lost>
         ),
         ("errors.deadletterqueue.copy.record.enable", "true".to_owned()),
     ];
+
     let set = |(name, value): (&str, String)| configs::AlterableConfig {
         name: name.to_owned(),
         config_operation: 0,
@@ -133,6 +139,7 @@ async fn configure(Workload { client, plan, .. }: &Workload) -> Result<(), Lost>
     };
     let request =
         configs::IncrementalAlterConfigsRequest { resources: vec![resource], validate_only: false };
+
     let response: IncrementalAlterConfigsResponse = client.ask(1, &request).await?;
     succeeded("IncrementalAlterConfigs", response.responses[0].error_code)
 }
@@ -165,6 +172,7 @@ async fn produce(workload: Rc<Workload>, partition: i32) {
     let mut random = Random::new(workload.client.runtime.random_u64());
     let delete_at = workload.plan.deletes_records.then(|| random.between(5, 30));
     let mut batches = 0;
+
     // With `share.auto.offset.reset=latest`, keep producing until the first delivery, because the
     // group gets only records written after its first fetch.
     let awaits_group = || workload.plan.starts_at_latest && !workload.has_begun();
@@ -184,6 +192,7 @@ async fn produce(workload: Rc<Workload>, partition: i32) {
             timeout_ms: 1_000,
             topic_data,
         };
+
         let response: Result<ProduceResponse, Lost> = client.ask(13, &request).await;
         let result =
             response.as_ref().ok().map(|response| &response.responses[0].partition_responses[0]);
@@ -193,6 +202,7 @@ async fn produce(workload: Rc<Workload>, partition: i32) {
                 delete_records(&workload, partition, result.base_offset).await;
             }
         }
+
         client.pause(Duration::from_millis(80)).await;
     }
 }
@@ -248,6 +258,7 @@ async fn end_offset(client: &Client, partition_index: i32) -> Result<i64, Lost> 
 async fn dead_letters(client: &Client, topic_id: Uuid) -> Result<BTreeSet<RecordId>, Lost> {
     let mut letters = BTreeSet::new();
     let mut fetch_offset = 0;
+
     loop {
         let partitions = vec![fetch::FetchPartition {
             fetch_offset,
@@ -259,6 +270,7 @@ async fn dead_letters(client: &Client, topic_id: Uuid) -> Result<BTreeSet<Record
             client.ask(13, &fetch::FetchRequest { topics, ..Default::default() }).await?;
         let data = &response.responses[0].partitions[0];
         succeeded("Fetch", data.error_code)?;
+
         each_record(&data.records, |record| {
             let number = |name: &str| -> Option<i64> {
                 str::from_utf8(record.headers().find(|it| it.key == name.as_bytes())?.value?)
@@ -270,6 +282,7 @@ async fn dead_letters(client: &Client, topic_id: Uuid) -> Result<BTreeSet<Record
             letters.extend(source.map(|(partition, offset)| (partition as i32, offset)));
             fetch_offset = record.offset.0 + 1;
         })?;
+
         if fetch_offset >= data.high_watermark {
             return Ok(letters);
         }

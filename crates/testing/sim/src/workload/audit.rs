@@ -18,12 +18,15 @@ pub async fn audit(client: &Client) -> Result<(), Lost> {
         let history = client.history.borrow();
         (history.incarnation(), history.topics.clone())
     };
+
     let request = MetadataRequest { topics: None, ..MetadataRequest::default() };
     let answer: MetadataResponse = client.ask(12, &request).await?;
+
     let mut history = client.history.borrow_mut();
     if history.incarnation() != incarnation {
         return Ok(());
     }
+
     let found: BTreeMap<Uuid, &MetadataResponseTopic> =
         answer.topics.iter().map(|topic| (topic.topic_id, topic)).collect();
     for (id, topic) in &expected {
@@ -38,6 +41,7 @@ pub async fn audit(client: &Client) -> Result<(), Lost> {
                 .push(MetadataFault { incarnation, what: format!("{} {id}: {what}", topic.name) });
         }
     }
+
     for (id, topic) in found {
         note_epochs(&mut history, incarnation, id, topic);
     }

@@ -26,10 +26,12 @@ pub async fn churn(
 ) {
     let mut random = Random::new(client.runtime.random_u64());
     let mut producer = first_producer;
+
     for round in 0..ROUNDS {
         if switch.stage() != Stage::Running {
             return;
         }
+
         let configs =
             BTreeMap::from([("file.delete.delay.ms".to_owned(), random.below(100).to_string())]);
         let new = NewTopic {
@@ -38,6 +40,7 @@ pub async fn churn(
             configs,
         };
         let Some(mut topic) = create(&client, &switch, &new).await else { return };
+
         while random.chance(2) {
             fill(&client, producer, &topic).await;
             producer += 1;
@@ -49,6 +52,7 @@ pub async fn churn(
                 None => return,
             }
         }
+
         if random.chance(2) {
             // Add partitions while a producer writes to the existing ones.
             let writer = client.clone();
@@ -64,6 +68,7 @@ pub async fn churn(
                 return;
             }
         }
+
         fill(&client, producer, &topic).await;
         producer += 1;
         kept.borrow_mut().push(topic);

@@ -166,6 +166,7 @@ impl Consumer {
                 false
             }
         };
+
         for response in &answer.responses {
             for data in &response.partitions {
                 let entry =
@@ -190,6 +191,7 @@ impl Consumer {
                 }
             }
         }
+
         (!good).then_some(lost)
     }
 
@@ -288,6 +290,7 @@ pub fn take(
             return FetchOutcome::Retry;
         }
     }
+
     let bytes = match &data.records {
         Records::Bytes(bytes) => bytes.as_slice(),
         _ => &[],
@@ -298,6 +301,7 @@ pub fn take(
             // Batches are returned whole, so drop the records before the fetch offset.
             seen.retain(|record| record.offset >= *position);
             history.counts.seen += seen.len() as u64;
+
             let beyond = seen.iter().find(|record| record.offset >= data.high_watermark);
             let fault = beyond.map(|record| {
                 format!(
@@ -312,6 +316,7 @@ pub fn take(
                     format!("{place}: got offset {} instead of {due}", it.offset)
                 }));
             }
+
             *position = next.max(*position);
             let partition = history.partition(place);
             partition.high_watermarks.push((incarnation, data.high_watermark));

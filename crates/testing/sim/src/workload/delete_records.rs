@@ -44,6 +44,7 @@ async fn once(
     let Some(end) = list_offsets(client, &mut connection, topic, place, LATEST).await? else {
         return Ok(());
     };
+
     let offset = match random.below(10) {
         0 => ALL,
         1 => end + 1 + random.below(1_000) as i64,
@@ -52,6 +53,7 @@ async fn once(
     let before = client.history.borrow().partitions.get(&place).map_or(0, |it| it.deletions.asked);
     let asked = if offset == ALL { i64::MAX } else { before.max(offset) };
     client.history.borrow_mut().partition(place).deletions.asked = asked;
+
     let wanted = DeleteRecordsPartition { partition_index: place.partition, offset };
     let topics = vec![DeleteRecordsTopic { name: topic.name.clone(), partitions: vec![wanted] }];
     let answer: DeleteRecordsResponse =
@@ -59,6 +61,7 @@ async fn once(
     let Some(found) = answer.topics.first().and_then(|topic| topic.partitions.first()) else {
         return Err(Lost("an empty response".to_owned()));
     };
+
     client.tell(format_args!("{place} deletes up to {offset}: {found:?}"));
     let mut history = client.history.borrow_mut();
     let code = ErrorCode::from_code(found.error_code);
@@ -78,6 +81,7 @@ async fn once(
         }
         code => !is_passing(code),
     };
+
     if fault {
         let what = format!(
             "DeleteRecords up to {offset} of {end} returned {} and {}",

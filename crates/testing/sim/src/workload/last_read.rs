@@ -86,6 +86,7 @@ async fn read_from(
         think: Duration::ZERO,
         rewind_one_in: 0,
     };
+
     let mut position = start;
     let mut idle = 0;
     let mut bytes = 0;
@@ -103,6 +104,7 @@ async fn read_from(
             topic_id: topic.id,
             partitions: vec![partition],
         }];
+
         let answer: FetchResponse =
             connection.ask(plan.version, &fetch_request(&plan, topics)).await?;
         let data = answer.responses.iter().flat_map(|topic| &topic.partitions).next();
@@ -114,6 +116,7 @@ async fn read_from(
         }
         idle = if position > before { 0 } else { idle + 1 };
     }
+
     let records = client.history.borrow_mut().partition(place).seen[first_seen..].to_vec();
     let by_time = ask_times(client, &mut *connection, topic, place, &records).await?;
     Ok(LastRead { start, end, records, by_time, bytes, at_ms })

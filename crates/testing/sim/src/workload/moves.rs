@@ -52,9 +52,11 @@ async fn once(
     path: String,
 ) -> Result<(), Lost> {
     let mut connection = client.connect().await?;
+
     let incarnation = client.history.borrow().incarnation();
     let moved = Move { incarnation, directory: directory.to_owned(), taken: false };
     client.history.borrow_mut().partition(place).moved = Some(moved.clone());
+
     let topics = vec![AlterReplicaLogDirTopic {
         name: topic.name.clone(),
         partitions: vec![place.partition],
@@ -66,6 +68,7 @@ async fn once(
         return Err(Lost("an empty response".to_owned()));
     };
     let code = ErrorCode::from_code(found.error_code);
+
     client.tell(format_args!("{place} moves to {}: {}", moved.directory, code.name()));
     let mut history = client.history.borrow_mut();
     match code {
@@ -82,6 +85,7 @@ async fn once(
             history.unexplained.push(what);
         }
     }
+
     Ok(())
 }
 

@@ -107,11 +107,13 @@ impl Producer {
             }
             queue.rewind();
         }
+
         let identity = match self.identity {
             Some(identity) => identity,
             None => self.ask_identity(&mut connection).await?,
         };
         self.identity = Some(identity);
+
         loop {
             while self.under_way.len() < self.plan.max_under_way
                 && self.send(&mut connection, identity).await?
@@ -126,6 +128,7 @@ impl Producer {
                 }
                 continue;
             }
+
             let answer: ProduceResponse = connection.receive().await?;
             let (incarnation, parts) =
                 self.under_way.pop_front().expect("one entry for each request");
@@ -163,12 +166,14 @@ impl Producer {
             self.client.pause(self.plan.think).await;
         }
         self.make_batches();
+
         let most = 1 + self.random.below(3) as usize;
         let start = self.random.below(self.queues.len() as u64) as usize;
         let mut topics: Vec<TopicProduceData> = Vec::new();
         let mut parts = Vec::new();
         let leader = |queue: &Queue| self.client.leader(queue.place).map(|leader| leader.address);
         let mut broker = None;
+
         for step in 0..self.queues.len() {
             let index = (start + step) % self.queues.len();
             let queue = &mut self.queues[index];
@@ -180,14 +185,17 @@ impl Producer {
             if !parts.is_empty() && leader(queue) != broker {
                 continue;
             }
+
             let Some((first, bytes)) = queue.take(identity) else { continue };
             broker = leader(queue);
             parts.push((index, first));
             add(&mut topics, queue, bytes);
         }
+
         if parts.is_empty() {
             return Ok(false);
         }
+
         let acks = if self.plan.idempotent { -1 } else { 1 };
         let request =
             ProduceRequest { transactional_id: None, acks, timeout_ms: 1_500, topic_data: topics };
@@ -200,6 +208,7 @@ impl Producer {
     /// Generates batches so that most queues have one to send.
     fn make_batches(&mut self) {
         let now_ms = self.client.runtime.wall_clock_ms();
+
         for index in 0..self.queues.len() {
             let wanted = self.switch.stage() == Stage::Running && self.made < self.plan.max_batches;
             let queue = &mut self.queues[index];
@@ -207,6 +216,7 @@ impl Producer {
             if !wanted || full || queue.rewinding || self.random.chance(3) {
                 continue;
             }
+
             let count = 1 + self.random.below(self.plan.max_records);
             let mut drafts = Vec::with_capacity(count as usize);
             let mut history = self.client.history.borrow_mut();
@@ -227,6 +237,7 @@ impl Producer {
                 partition.sent.insert(id, sent);
                 drafts.push(draft);
             }
+
             queue.push(drafts, random_codec(&mut self.random, self.plan.version >= ZSTD_FROM));
             self.made += 1;
         }
@@ -242,6 +253,7 @@ impl Producer {
     ) -> Result<bool, Lost> {
         let mut failed = None;
         let mut all = true;
+
         for &(index, first) in parts {
             let queue = &self.queues[index];
             let Some(found) = find(answer, queue, self.plan.version) else {
@@ -263,6 +275,7 @@ impl Producer {
                 }
             }
         }
+
         self.start_over();
         failed.map_or(Ok(all), Err)
     }
@@ -310,12 +323,14 @@ impl Producer {
             queue.place.partition,
             code.name()
         ));
+
         let was_rewinding = std::mem::replace(&mut queue.rewinding, true);
         if !self.plan.idempotent {
             // Allow duplicates of the failed batch: it may have been appended, and will be resent
             // without idempotence.
             mark_repeated(&self.client, queue, self.plan.number, 1);
         }
+
         match code {
             ErrorCode::OutOfOrderSequenceNumber | ErrorCode::UnknownProducerId
                 if is_first && !was_rewinding =>

@@ -34,6 +34,7 @@ async fn once(client: &Client, mut brokers: Vec<i32>, random: &mut Random) -> Re
     if topics.is_empty() {
         return Ok(());
     }
+
     let topic = random.pick(&topics);
     let replicas = (0..REPLICAS)
         .map(|_| brokers.swap_remove(random.below(brokers.len() as u64) as usize))
@@ -43,6 +44,7 @@ async fn once(client: &Client, mut brokers: Vec<i32>, random: &mut Random) -> Re
         replicas: (!random.chance(6)).then_some(replicas),
     };
     client.tell(format_args!("reassigning {}: {partition:?}", topic.name));
+
     let request = AlterPartitionReassignmentsRequest {
         timeout_ms: 1_000,
         allow_replication_factor_change: true,
@@ -52,6 +54,7 @@ async fn once(client: &Client, mut brokers: Vec<i32>, random: &mut Random) -> Re
     let taken =
         answer.responses.iter().flat_map(|topic| &topic.partitions).filter(|it| it.error_code == 0);
     client.history.borrow_mut().counts.reassignments += taken.count() as u64;
+
     if random.chance(2) {
         let preferred =
             ElectLeadersRequest { election_type: 0, topic_partitions: None, timeout_ms: 1_000 };

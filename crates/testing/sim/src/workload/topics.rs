@@ -77,6 +77,7 @@ pub async fn create(client: &Client, switch: &Switch, new: &NewTopic) -> Option<
                     deleting: false,
                     deleted: false,
                 };
+
                 client.tell(format_args!("created {} {id} {:?}", topic.name, new.configs));
                 client.history.borrow_mut().topics.insert(id, history);
                 return Some(topic);
@@ -87,6 +88,7 @@ pub async fn create(client: &Client, switch: &Switch, new: &NewTopic) -> Option<
             }
         }
     }
+
     None
 }
 
@@ -108,10 +110,12 @@ async fn try_create(client: &Client, new: &NewTopic) -> Result<Option<Uuid>, Los
         timeout_ms: 2_000,
         validate_only: false,
     };
+
     let answer: CreateTopicsResponse = client.ask(7, &request).await?;
     let Some(result) = answer.topics.first() else {
         return Err(Lost("an empty response".to_owned()));
     };
+
     match ErrorCode::from_code(result.error_code) {
         ErrorCode::None => Ok(Some(result.topic_id)),
         // Look up the existing topic's id: an earlier CreateTopics request succeeded, but its

@@ -67,6 +67,7 @@ fn c2_offsets_by_time_are_right_after_the_clock_went_back() {
     sim.run_until(async move {
         bench.start().await;
         let topic = bench.topic("t").await;
+
         let mut times = Vec::new();
         for offset_ms in [0, -HOUR_MS, 2 * HOUR_MS, HOUR_MS] {
             bench.sim.set_wall_clock_offset(bench.server.node(), offset_ms);
@@ -76,6 +77,7 @@ fn c2_offsets_by_time_are_right_after_the_clock_went_back() {
             }
         }
         assert!(times.windows(2).any(|pair| pair[1] < pair[0]), "the clock went back: {times:?}");
+
         for incarnation in 0..3 {
             for around in times.clone().into_iter().flat_map(|time| [time - 1, time, time + 1]) {
                 // Compute the expected offset by a linear search of all record timestamps.

@@ -33,6 +33,7 @@ async fn fill(runtime: Runtime, client: Properties, topic_id: Uuid, offsets: Vec
     let admin = Admin::from_properties(&runtime, &client).unwrap();
     let log = PartitionLog { runtime: &runtime, admin: &admin, name: &partition(), topic_id };
     exact::mark(&runtime, &admin, &[(TOPIC.to_owned(), ORIGIN)]).await.unwrap();
+
     let producer = Producer::from_properties(&runtime, &client).unwrap();
     assert!(
         producer
@@ -41,6 +42,7 @@ async fn fill(runtime: Runtime, client: Properties, topic_id: Uuid, offsets: Vec
             .unwrap_err()
             .is(ErrorCode::PolicyViolation)
     );
+
     let mut buffer = CopyBuffer::starting_at(0);
     for chunk in offsets.chunks(3) {
         for offset in chunk {
@@ -56,11 +58,13 @@ async fn fill(runtime: Runtime, client: Properties, topic_id: Uuid, offsets: Vec
     buffer.skip_to(end);
     log.append_copied(&mut buffer).await.unwrap();
     log.start_at(offsets[0]).await.unwrap();
+
     let mut stale = CopyBuffer::starting_at(end - 1);
     stale.skip_to(end + 1);
     assert!(
         log.append_copied(&mut stale).await.unwrap_err().to_string().contains("another writer")
     );
+
     let origins = TopicOrigins::default().of_copy(ORIGIN, &[end]);
     exact::promote(&runtime, &admin, &[(TOPIC.to_owned(), origins)]).await.unwrap();
     buffer.skip_to(end + 1);

@@ -50,9 +50,11 @@ fn x7_a_node_that_fails_at_every_start_says_why_and_leaves_its_data() {
             bench.write(&topic, key).await;
         }
         bench.server.kill();
+
         let disk = &bench.server.disks()[0];
         let data = || [files(disk, "t-0"), files(disk, METADATA_DIR)];
         let before = data();
+
         for _ in 0..5 {
             let path = format!("{METADATA_DIR}/0");
             let error = std::io::ErrorKind::Other;
@@ -67,6 +69,7 @@ fn x7_a_node_that_fails_at_every_start_says_why_and_leaves_its_data() {
             bench.server.kill();
             assert!(data() == before, "a start that failed has changed the logs");
         }
+
         bench.start().await;
         assert_eq!(bench.offsets(&topic).await, [0, 1, 2]);
     });
@@ -110,6 +113,7 @@ fn c3_a_clock_that_jumps_ahead_deletes_only_what_the_policy_covers() {
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;
+
         let day = DAY_MS.to_string();
         let week = (7 * DAY_MS).to_string();
         let compacted = |lag| {
@@ -129,6 +133,7 @@ fn c3_a_clock_that_jumps_ahead_deletes_only_what_the_policy_covers() {
             ("compacted-after-a-day", compacted(day.as_str()), &[1, 2]),
             ("compacted-after-a-week", compacted(week.as_str()), &[0, 1, 2]),
         ];
+
         let mut topics = Vec::new();
         for (name, configs, left) in cases {
             let topic = bench.topic_with(name, &configs).await;
@@ -139,6 +144,7 @@ fn c3_a_clock_that_jumps_ahead_deletes_only_what_the_policy_covers() {
             assert_eq!(bench.offsets(&topic).await, [0, 1, 2], "{name}");
             topics.push((topic, left));
         }
+
         for offset_ms in [2 * DAY_MS, 0] {
             bench.sim.set_wall_clock_offset(bench.server.node(), offset_ms);
             bench.sim.driver().sleep(Duration::from_secs(5)).await;
@@ -163,6 +169,7 @@ fn r9_the_producer_writes_each_record_to_its_own_partition() {
             ..NewTopic::new(name)
         });
     }
+
     let runtime = three.clients.clone();
     let config = three.client();
     let nodes = three.nodes.clone();
@@ -185,6 +192,7 @@ fn r9_the_producer_writes_each_record_to_its_own_partition() {
             runtime.sleep(Duration::from_secs(10)).await;
         }
     });
+
     for (node, (topic, index)) in
         three.nodes.iter().flat_map(|node| places.map(|place| (node, place)))
     {
@@ -223,6 +231,7 @@ async fn change_acl(client: &Client, topic: &str, creates: bool) {
     };
     let create = CreateAclsRequest { creations: vec![creation] };
     let delete = DeleteAclsRequest { filters: vec![filter] };
+
     for _ in 0..100 {
         let code = match creates {
             true => {
@@ -238,6 +247,7 @@ async fn change_acl(client: &Client, topic: &str, creates: bool) {
         }
         client.runtime.sleep(Duration::from_millis(500)).await;
     }
+
     panic!("the ACL of {topic} does not change");
 }
 
@@ -275,9 +285,11 @@ fn s2_all_nodes_have_the_same_acls_after_restarts() {
         static_voters: false,
         features: BTreeMap::new(),
     };
+
     let nodes: Vec<Server> = (1..=3).map(|id| Server::member(&sim, &shape, &roles, id)).collect();
     nodes.iter().for_each(start);
     let runtime = sim.start(sim.add_node("clients", 1), |_| async {});
+
     sim.run_until(async move {
         let of = |node: &Server| Client {
             runtime: runtime.clone(),
@@ -289,6 +301,7 @@ fn s2_all_nodes_have_the_same_acls_after_restarts() {
         for round in 0..9 {
             let down = &nodes[round % 3];
             let client = of(&nodes[(round + 1) % 3]);
+
             if round % 2 == 0 {
                 down.kill()
             } else {
@@ -301,6 +314,7 @@ fn s2_all_nodes_have_the_same_acls_after_restarts() {
                 change_acl(&client, &topic, true).await;
                 expected.insert(topic);
             }
+
             start(down);
             runtime.sleep(Duration::from_secs(20)).await;
             for node in &nodes {

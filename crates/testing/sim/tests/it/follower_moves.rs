@@ -23,6 +23,7 @@ fn every_replica_of_a_broker_moves_to_each_of_its_directories_under_load() {
     three.create_topic();
     (0..3).for_each(|partition| three.write(partition));
     three.pause_ms();
+
     let node = &three.nodes[0];
     for (path, disk) in node.directories().into_iter().zip(node.disks()) {
         let clients = three.clients.clone();
@@ -37,6 +38,7 @@ fn every_replica_of_a_broker_moves_to_each_of_its_directories_under_load() {
             Admin::from_properties(&clients, &config).unwrap().alter_replica_log_dirs(moves).await
         });
         assert!(outcomes.iter().all(|(_, outcome)| outcome.is_ok()), "{outcomes:?}");
+
         three.until(|it| {
             (0..3).all(|index| disk.exists(&format!("{TOPIC}-{index}")).unwrap())
                 && it.all_in_sync()

@@ -93,6 +93,7 @@ fn an_active_controller_that_cannot_append_makes_way_for_another() {
         times: 1_000_000,
         error,
     });
+
     let clients = three.clients.clone();
     let config = three.client();
     let is_created = three.sim.run_until(async move {
@@ -110,6 +111,7 @@ fn an_active_controller_that_cannot_append_makes_way_for_another() {
         }
         false
     });
+
     assert!(is_created);
     assert_ne!(three.find(true).unwrap().id(), full.id());
 }

@@ -109,6 +109,7 @@ fn a_late_commit_does_not_end_the_next_transaction() {
 fn a_marker_after_a_long_silence_has_to_be_sent_again() {
     let three = ThreeNodes::new(1, &[]);
     three.create_topic();
+
     let image = three.image().unwrap();
     let leader = image.topics.by_name(TOPIC).unwrap().partitions().next().unwrap().1.leader;
     let address = three.nodes.iter().find(|node| node.id() == leader).unwrap().address();
@@ -118,9 +119,11 @@ fn a_marker_after_a_long_silence_has_to_be_sent_again() {
         routes: None,
         history: Default::default(),
     };
+
     three.sim.run_until(async move {
         let mut connection = client.connect().await.unwrap();
         let refused = ErrorCode::NotLeaderOrFollower;
+
         // Each case: the seconds idle before sending WriteTxnMarkers, the marker's
         // `transaction.version`, and the expected error.
         let cases = [
@@ -140,6 +143,7 @@ fn a_marker_after_a_long_silence_has_to_be_sent_again() {
                 ..Default::default()
             };
             let request = WriteTxnMarkersRequest { markers: vec![marker] };
+
             let answer: WriteTxnMarkersResponse = connection.ask(2, &request).await.unwrap();
             let code = ErrorCode::from_code(answer.markers[0].topics[0].partitions[0].error_code);
             assert_eq!(code, expected, "case {producer_epoch}");

@@ -120,14 +120,17 @@ fn p2_a_first_request_that_does_not_come_ends_the_connection() {
             client_software_name: "sim".to_owned(),
             client_software_version: "1".to_owned(),
         };
+
         let mut known = bench.client.connect().await.unwrap();
         let _: ApiVersionsResponse = known.ask(4, &request).await.unwrap();
+
         let mut slow = Vec::new();
         for _ in 0..200 {
             let mut connection = bench.client.connect().await.unwrap();
             connection.write(&(100 * 1024 * 1024i32).to_be_bytes()).await.unwrap();
             slow.push(connection);
         }
+
         let frame = known.frame(4, &request);
         let begun_ms = runtime.now().as_millis();
         let mut sent = 0;
@@ -145,6 +148,7 @@ fn p2_a_first_request_that_does_not_come_ends_the_connection() {
             }
             slow = left;
         }
+
         assert!(took() + Duration::from_secs(1) >= IDLE, "that was early");
         known.write(&frame[sent..]).await.unwrap();
         let answer: ApiVersionsResponse = known.receive().await.unwrap();

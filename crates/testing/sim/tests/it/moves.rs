@@ -46,6 +46,7 @@ fn a_compacted_partition_that_was_moved_survives_a_power_loss() {
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;
+
         // Small indexes prevent the cleaner from merging several segments into one.
         let compacted = [
             ("cleanup.policy", "compact"),
@@ -55,6 +56,7 @@ fn a_compacted_partition_that_was_moved_survives_a_power_loss() {
             ("index.interval.bytes", "1"),
         ];
         let topic = bench.topic_with("t", &compacted).await;
+
         for number in 0..RECORDS {
             // Give every fifth record a unique key, so that it survives compaction. The others
             // share a key and are compacted away.
@@ -63,6 +65,7 @@ fn a_compacted_partition_that_was_moved_survives_a_power_loss() {
             bench.client.runtime.sleep(Duration::from_millis(5)).await;
         }
         assert_eq!(end(&bench, &topic).await, RECORDS);
+
         for directory in ["/data0", "/data1", "/data0"] {
             move_to(&bench, directory).await;
             moves::look(&bench.client, std::slice::from_ref(&topic)).await.unwrap();
@@ -114,6 +117,7 @@ fn a_move_is_always_reported_as_in_progress_or_done() {
         bench.start().await;
         let topic = bench.topic("t").await;
         bench.write(&topic, "key").await;
+
         for number in 0..60 {
             let wanted = format!("/data{}", number % 3);
             move_to(&bench, &wanted).await;
@@ -131,6 +135,7 @@ fn a_move_is_always_reported_as_in_progress_or_done() {
                         (directory.log_dir.as_str(), topic.partitions[0].is_future_key)
                     })
                     .collect();
+
                 if lies == [(wanted.as_str(), false)] {
                     break;
                 }

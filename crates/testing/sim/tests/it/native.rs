@@ -343,11 +343,13 @@ fn play(seed: u64, planted: Planted) -> SeedResult {
     if planted == Planted::SyncsLie {
         world.server.disks().iter().for_each(|disk| disk.ignore_syncs("t-"));
     }
+
     let sim = world.sim.clone();
     sim.clone().run_until(async move {
         let driver = world.sim.driver();
         world.server.start(|_, _| async {});
         serving(&world).await;
+
         let admin =
             Admin::from_properties(&world.runtime, &world.with(&[])).expect("a configuration");
         let new = NewTopic {
@@ -356,6 +358,7 @@ fn play(seed: u64, planted: Planted) -> SeedResult {
             ..NewTopic::new(TOPIC)
         };
         admin.create_topics(vec![new], false).await.expect("a node").remove(0).1.expect("a topic");
+
         let sequences = if planted == Planted::NoSequences { "false" } else { "true" };
         let pairs = [
             ("delivery.timeout.ms", "600000"),
@@ -368,6 +371,7 @@ fn play(seed: u64, planted: Planted) -> SeedResult {
         let random = Random::new(world.random.next_u64());
         let writing = produce(world.runtime.clone(), producer, random, world.story.clone());
         let writing = world.runtime.spawn_local("writing", writing);
+
         let mut reading = Vec::new();
         for _ in 0..1 + world.random.below(3) {
             let pairs = [
@@ -382,8 +386,10 @@ fn play(seed: u64, planted: Planted) -> SeedResult {
             let task = read(world.runtime.clone(), config, random, world.story.clone());
             reading.push(world.runtime.spawn_local("reading", task));
         }
+
         break_things(&mut world).await;
         serving(&world).await;
+
         let story = world.story.clone();
         let all_read = || {
             let story = story.borrow();
@@ -405,11 +411,13 @@ fn play(seed: u64, planted: Planted) -> SeedResult {
         if driver.timeout(REST, ending).await.is_err() {
             story.borrow_mut().wrong.push("clients do not finish".to_owned());
         }
+
         let found = read_all(&world).await;
         let mut story = story.borrow_mut();
         check(&mut story, &found);
         let failed = std::mem::take(&mut story.failed);
         story.wrong.extend(failed.into_iter().filter(|failed| !failed.starts_with("poll: ")));
+
         let trace = world.sim.trace_hash();
         world.sim.kill(world.clients);
         world.sim.kill(world.server.node());

@@ -252,9 +252,11 @@ fn play<F: Future<Output = ()> + 'static>(
     let machine = sim.add_node("clients", 1);
     let runtime = sim.start(machine, |_| async {});
     let world = Rc::new(World { sim: sim.clone(), server, machine, runtime });
+
     sim.run_until(async move {
         world.server.start(|_, _| async {});
         world.serving().await;
+
         let clients = world.clients();
         let new =
             NewTopic { partitions: Some(2), replication_factor: Some(1), ..NewTopic::new(TOPIC) };
@@ -264,6 +266,7 @@ fn play<F: Future<Output = ()> + 'static>(
             clients.producer.send(record).await.unwrap();
         }
         drop(clients);
+
         scenario(world.clone()).await;
         world.sim.kill(world.machine);
         world.server.kill();
@@ -326,6 +329,7 @@ fn a_call_outlives_its_node() {
                     let (outcome, _) = world.begin(&clients, *call).await;
                     assert_eq!(outcome, Ok(()), "{}", call.0);
                 }
+
                 let driver = world.sim.driver();
                 let running = world.begin(&clients, *call);
                 driver.sleep(Duration::from_micros(world.sim.random_u64() % 4_000)).await;
@@ -335,12 +339,14 @@ fn a_call_outlives_its_node() {
                 } else {
                     world.server.kill();
                 }
+
                 driver.sleep(Duration::from_millis(world.sim.random_u64() % 2_500)).await;
                 if silent {
                     world.sim.set_link(world.server.node(), world.machine, true);
                 } else {
                     world.server.start(|_, _| async {});
                 }
+
                 let (outcome, _) = running.await;
                 assert_eq!(outcome, Ok(()), "seed {seed}: {}, silent: {silent}", call.0);
                 world.serving().await;
@@ -364,6 +370,7 @@ fn without_a_node_a_call_ends_in_time() {
                         let (outcome, _) = world.begin(&clients, *call).await;
                         assert_eq!(outcome, Ok(()), "{}", call.0);
                     }
+
                     if silent {
                         world.sim.set_link(world.server.node(), world.machine, false);
                     } else {
@@ -379,6 +386,7 @@ fn without_a_node_a_call_ends_in_time() {
                     assert!(error.retriable(), "{}: {error:#}", call.0);
                     let late = Duration::from_millis(ALLOWED_MS + 500);
                     assert!(took < late, "{} took {took:?}: {error:#}", call.0);
+
                     if silent {
                         world.sim.set_link(world.server.node(), world.machine, true);
                     } else {
@@ -439,6 +447,7 @@ fn a_consumer_overtaken_by_retention_does_not_busy_loop() {
             drop(clients.producer.enqueue(record).await.unwrap());
         }
         clients.producer.flush().await;
+
         let pairs = [
             ("auto.offset.reset", "earliest"),
             ("max.partition.fetch.bytes", "20000"),
@@ -448,6 +457,7 @@ fn a_consumer_overtaken_by_retention_does_not_busy_loop() {
         consumer.assign(vec![at(0)]);
         assert_eq!(consumer.poll(Duration::from_secs(5)).await.unwrap().len(), 5);
         clients.runtime.sleep(Duration::from_secs(1)).await;
+
         all(clients.admin.delete_records(vec![(at(0), 300)]).await).unwrap();
         loop {
             let before = world.sim.trace_events();
@@ -456,6 +466,7 @@ fn a_consumer_overtaken_by_retention_does_not_busy_loop() {
             // Detect a busy loop from the number of simulation events per second: an idle node and
             // consumer cause about 1,200, and a request loop ten times as many.
             assert!(events < 3_000, "{events} events in a second");
+
             let batch = consumer.poll(Duration::from_secs(5)).await.unwrap();
             if batch.records().any(|record| record.offset() >= 300) {
                 break;

@@ -187,6 +187,7 @@ async fn sink(
         let patience = Duration::from_micros(runtime.random_u64() % 20_000);
         let Ok(event) = runtime.timeout(patience, consumer.next_event()).await else { continue };
         runtime.sleep(Duration::from_millis(runtime.random_u64() % 60)).await;
+
         match event.unwrap() {
             ConsumerEvent::Assigned(added) => {
                 for partition in added {

@@ -239,6 +239,7 @@ fn an_offset_reset_stays_inside_the_log_and_refuses_an_active_group() {
             reset(&admin, OffsetReset::ShiftBy(1)).await.unwrap_err().kind(),
             ErrorKind::NoOffset
         );
+
         for (to, expected) in [
             (OffsetReset::Current, 10),
             (OffsetReset::ShiftBy(-3), 7),
@@ -252,6 +253,7 @@ fn an_offset_reset_stays_inside_the_log_and_refuses_an_active_group() {
         ] {
             assert_eq!(reset(&admin, to).await, Ok(expected), "{to:?}");
         }
+
         let mut consumer = member(&base).await;
         assert_eq!(consumer.next().await.unwrap().offset, 2);
         assert_eq!(

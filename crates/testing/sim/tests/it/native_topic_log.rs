@@ -208,6 +208,7 @@ fn batches_are_applied_whole_and_once_while_the_node_is_killed() {
         play(seed, &[], async move |scene| {
             let (log, seen) = open(scene.base.topic_log("table").partitions(2)).await;
             let mut writer = log.transactional_writer("leader").await.unwrap();
+
             let crashes = scene.crash_repeatedly(4);
             let mut rounds = 0;
             while crashes.is_running() {
@@ -224,6 +225,7 @@ fn batches_are_applied_whole_and_once_while_the_node_is_killed() {
                 rounds = seen.entries().len() / 4;
                 scene.runtime.sleep(Duration::from_millis(30)).await;
             }
+
             let mut counts: BTreeMap<String, usize> = BTreeMap::new();
             for entry in [
                 seen.entries(),

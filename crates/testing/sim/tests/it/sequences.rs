@@ -43,6 +43,7 @@ async fn send(
         timestamp: bench.client.runtime.wall_clock_ms(),
     };
     let bytes = encode(&vec![draft; count], identity, base_sequence, Codec::None);
+
     let data = PartitionProduceData { index: 0, records: Records::Bytes(bytes) };
     let topic_data = TopicProduceData {
         name: topic.name.clone(),
@@ -55,6 +56,7 @@ async fn send(
         timeout_ms: 1_000,
         topic_data: vec![topic_data],
     };
+
     let answer: ProduceResponse = bench.client.ask(13, &request).await.unwrap();
     let found = &answer.responses[0].partition_responses[0];
     (ErrorCode::from_code(found.error_code), found.base_offset)
@@ -73,6 +75,7 @@ fn r6_sequences_are_remembered() {
                 let sent = send(&bench, &topic, one, batch * 2, 2).await;
                 assert_eq!(sent, (ErrorCode::None, i64::from(batch) * 2));
             }
+
             for incarnation in 0..3 {
                 // Retries of the last five batches get their original responses.
                 for batch in 2..7 {
@@ -95,6 +98,7 @@ fn r6_sequences_are_remembered() {
                 assert_eq!(gap, ErrorCode::OutOfOrderSequenceNumber, "incarnation {incarnation}");
                 bench.power_cycle().await;
             }
+
             assert_eq!(send(&bench, &topic, one, 14, 1).await, (ErrorCode::None, 14));
             let other = identity(&bench).await;
             assert!(other.producer_id > one.producer_id, "producer ids are never given twice");
@@ -118,8 +122,10 @@ fn d1_a_kill_does_not_take_the_high_watermark_back() {
                     (ErrorCode::None, batch * 2)
                 );
             }
+
             bench.server.kill();
             bench.start().await;
+
             let partition = FetchPartition {
                 partition: 0,
                 partition_max_bytes: 1_000,

@@ -148,6 +148,7 @@ mod tests {
             acl("*", PatternType::Literal),
             acl("bar", PatternType::Literal),
         ];
+
         let taken = |name: Option<&str>, pattern_type| {
             let filter = AclBindingFilter {
                 resource_type: AclResourceType::Any,
@@ -160,6 +161,7 @@ mod tests {
             };
             (0..acls.len()).filter(|at| filter.matches(&acls[*at])).collect::<Vec<_>>()
         };
+
         assert_eq!(taken(Some("foo"), PatternType::Match), [0, 1, 2, 3]);
         assert_eq!(taken(Some("foo"), PatternType::Any), [0, 2]);
         assert_eq!(taken(Some("foo"), PatternType::Literal), [0]);

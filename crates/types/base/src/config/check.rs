@@ -10,6 +10,7 @@ use super::value::{ConfigError, Value, double_text};
 /// messages.
 pub(super) fn check(definition: &Definition, name: &str, value: &Value) -> Result<(), ConfigError> {
     let invalid = |what: String| Err(ConfigError::invalid(name, value.in_message(), what));
+
     match definition.check {
         Check::Any => Ok(()),
         Check::AtLeast(least) => range(name, value, least, f64::INFINITY),

@@ -89,6 +89,7 @@ fn is_expression(text: &str) -> bool {
     let mut classes = 0_usize;
     let mut repeatable = false;
     let mut chars = text.chars();
+
     while let Some(c) = chars.next() {
         match c {
             '\\' => match chars.next() {
@@ -118,6 +119,7 @@ fn is_expression(text: &str) -> bool {
             _ => repeatable = true,
         }
     }
+
     groups == 0 && classes == 0
 }
 
@@ -133,6 +135,7 @@ mod tests {
     fn refusals_are_the_references() {
         let config = |text: &str| Some(Refusal::Config(text.to_owned()));
         let request = |text: &str| Some(Refusal::Request(text.to_owned()));
+
         assert_eq!(refusal("interval.ms", "100"), None);
         let message =
             "Invalid value 50 for interval.ms, interval must be between 100 and 3600000 (1 hour)";
@@ -140,6 +143,7 @@ mod tests {
         let message = "Invalid value x for configuration interval.ms: Not a number of type INT";
         assert_eq!(refusal("interval.ms", "x"), config(message));
         assert_eq!(refusal("nope", "x"), request("Unknown client metrics configuration: nope"));
+
         for bad in [
             "x",
             "x=y",
@@ -161,6 +165,7 @@ mod tests {
         ] {
             assert_eq!(refusal("match", good), None, "{good}");
         }
+
         let unnamed = validate_all("", &BTreeMap::new());
         assert_eq!(unnamed.err(), request("Subscription name can't be empty"));
     }

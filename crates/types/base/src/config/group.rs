@@ -108,6 +108,7 @@ pub fn validate_all(
     {
         return Err(GroupConfigError::DuplicateTags);
     }
+
     let mut values = BTreeMap::new();
     for row in definitions() {
         let value = match configs.get(row.name) {
@@ -116,6 +117,7 @@ pub fn validate_all(
         };
         values.insert(row.name.to_owned(), value);
     }
+
     let number = |name: &str| match values.get(name) {
         Some(Value::Integer(number)) => *number,
         other => unreachable!("{name} is a number with a default, not {other:?}"),
@@ -127,6 +129,7 @@ pub fn validate_all(
             check_bounds(&name, number(&name), &min, &max)?;
         }
     }
+
     if let Some(assignor) = configs.get(ASSIGNOR).map(|name| name.trim())
         && let Value::List(registered) = node(ASSIGNORS)
         && !registered.iter().any(|name| name == assignor)
@@ -143,6 +146,7 @@ pub fn validate_all(
             return Err(GroupConfigError::SessionTimeoutTooShort { session, heartbeat });
         }
     }
+
     check_dead_letter_topic(&values[DEAD_LETTER_TOPIC].to_string(), node)
 }
 
@@ -208,6 +212,7 @@ mod tests {
         assert_eq!(refusal(&[("consumer.session.timeout.ms", "50000")]), None);
         let said = |text: &str| Some(text.to_owned());
         assert_eq!(refusal(&[("nope", "1")]), said("Unknown group config name: nope"));
+
         for (name, value, message) in [
             ("consumer.session.timeout.ms", "5", "must be in the range 45000 to 60000 inclusive."),
             (
@@ -229,6 +234,7 @@ mod tests {
         ] {
             assert_eq!(refusal(&[(name, value)]), Some(format!("{name} {message}")));
         }
+
         let message = "Invalid value x for configuration share.isolation.level: String must be one \
                        of: read_committed, read_uncommitted";
         assert_eq!(refusal(&[("share.isolation.level", "x")]), said(message));

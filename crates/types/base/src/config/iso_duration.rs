@@ -70,6 +70,7 @@ mod tests {
     #[test]
     fn durations_are_read_as_java_reads_them() {
         let seconds = |text| nanoseconds(text).map(|length| length as f64 / 1e9);
+
         for (text, expected) in [
             ("PT20.345S", 20.345),
             ("PT15M", 900.0),
@@ -83,6 +84,7 @@ mod tests {
         ] {
             assert_eq!(seconds(text), Some(expected), "{text}");
         }
+
         for text in [
             "",
             "P",

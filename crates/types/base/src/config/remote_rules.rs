@@ -66,6 +66,7 @@ pub(super) fn check_tiered_topic(
     ) {
         return Err(TieredConfigError::Compacted);
     }
+
     let long = |name: &str, unit: &str| match topic(&format!("{name}.{unit}")) {
         Value::Integer(value) => value,
         other => unreachable!("{name}.{unit} is a number with a default, not {other:?}"),
@@ -74,6 +75,7 @@ pub(super) fn check_tiered_topic(
         let (local, total) = (long("local.retention", unit), long("retention", unit));
         (unit, if local == -2 { total } else { local }, total)
     });
+
     // Check both local retention limits before the copy lags, so that the first error reported is
     // the same as Kafka's.
     for (unit, local, total) in retentions {
@@ -85,6 +87,7 @@ pub(super) fn check_tiered_topic(
             return Err(TieredConfigError::CopyLagTooLarge { unit, lag, local });
         }
     }
+
     for (unit, local, total) in retentions {
         if local != total && topic("remote.log.copy.disable") == Value::Boolean(true) {
             return Err(TieredConfigError::RetentionsDifferWithoutCopy { unit });
@@ -166,6 +169,7 @@ mod tests {
         ] {
             assert_eq!(validate(valid), Ok(()), "{valid}");
         }
+
         for (invalid, message) in [
             ("cleanup.policy=delete,compact", "only supports topics with cleanup.policy=delete"),
             ("local.retention.ms=-1", "must not be -1 as retention.ms value is set as 604800000."),

@@ -98,12 +98,14 @@ pub fn key_store(texts: Texts<'_>) -> Result<Option<Store>, ConfigError> {
     let path = set("ssl.keystore.location");
     let password = texts("ssl.keystore.password");
     let key_password = set("ssl.key.password");
+
     if key.is_none() && certificates.is_none() && path.is_none() {
         if password.is_some_and(|it| !it.is_empty()) {
             return refused("SSL key store is not specified, but key store password is specified.");
         }
         return Ok(None);
     }
+
     let is_pem = is_pem(texts, "keystore")?;
     if is_pem && password.as_ref().is_some_and(|it| !it.is_empty()) {
         return refused(
@@ -111,6 +113,7 @@ pub fn key_store(texts: Texts<'_>) -> Result<Option<Store>, ConfigError> {
              specified.",
         );
     }
+
     match (key, certificates, path) {
         (Some(_), _, _) if !is_pem => refused(
             "SSL private key can be specified only for PEM, but key store type is another one: set \
@@ -150,6 +153,7 @@ pub fn trust_store(texts: Texts<'_>) -> Result<Option<Store>, ConfigError> {
     let (certificates, path) = (set("ssl.truststore.certificates"), set("ssl.truststore.location"));
     let password = texts("ssl.truststore.password");
     let has_password = password.as_ref().is_some_and(|it| !it.is_empty());
+
     if certificates.is_none() && path.is_none() {
         if has_password {
             return refused(
@@ -158,10 +162,12 @@ pub fn trust_store(texts: Texts<'_>) -> Result<Option<Store>, ConfigError> {
         }
         return Ok(None);
     }
+
     let is_pem = is_pem(texts, "truststore")?;
     if is_pem && has_password {
         return refused("SSL trust store password cannot be specified for PEM format.");
     }
+
     match (certificates, path) {
         (Some(_), _) if !is_pem => refused(
             "SSL trust store certs can be specified only for PEM, but trust store type is another \

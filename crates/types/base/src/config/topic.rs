@@ -143,11 +143,13 @@ pub fn validate_all(
     if let Some(name) = overrides.keys().find(|name| definition(name).is_none()) {
         return Err(TopicConfigError::Unknown { name: name.clone() });
     }
+
     let mut values = BTreeMap::new();
     for (name, value) in overrides {
         let value = parse(name, value.as_deref().unwrap_or_default())?;
         values.insert(name.as_str(), value);
     }
+
     let effective =
         |name: &str| values.get(name).cloned().unwrap_or_else(|| default(name, defaults));
     if let (Value::Integer(least), Value::Integer(most)) =

@@ -135,6 +135,7 @@ impl TopicConfigValues {
         let it = Effective { overrides, node };
         let policies = it.list("cleanup.policy");
         let has = |policy: &str| policies.iter().any(|it| it == policy);
+
         Self {
             // Never compact a tiered topic: despite validation, it can inherit `compact` from a
             // later `log.cleanup.policy` change.

@@ -85,6 +85,7 @@ fn padded(number: i64, width: usize) -> String {
 
 fn date_field(date: Date, letter: char, count: usize) -> Option<String> {
     let year = |year: i64| if count == 2 { year.abs() % 100 } else { year };
+
     // Weeks are those of the United States: they start on Sunday, and the first one contains
     // January 1.
     let weekday = weekday(date.days);
@@ -92,6 +93,7 @@ fn date_field(date: Date, letter: char, count: usize) -> Option<String> {
     let day_of_year = || date.days - days_from_civil(date.year, 1, 1) + 1;
     let is_in_next_year = || day_of_year() + 6 - weekday > days_in_year(date.year);
     let quarter = (date.month as usize).div_ceil(3);
+
     let number = match (letter, count) {
         ('G', _) => {
             let names = if date.year > 0 {
@@ -158,6 +160,7 @@ fn zone_field(
     let hours = offset.abs() / 3600;
     let minutes = offset.abs() / 60 % 60;
     let seconds = offset.abs() % 60;
+
     let numeric = |style: usize| {
         let colon = if style == 3 || style == 5 { ":" } else { "" };
         let minutes =
@@ -167,6 +170,7 @@ fn zone_field(
         format!("{sign}{hours:02}{minutes}{seconds}")
     };
     let abbreviation = || zone.rules.abbreviation(epoch_ms).unwrap_or_else(|| zone.id.clone());
+
     Some(match (letter, count) {
         ('V', _) => zone.id.clone(),
         ('z', 4) => {

@@ -94,6 +94,7 @@ impl<R: ZoneRules> Reader<'_, R> {
                             available.saturating_sub(reserved).clamp(least.min(most), most)
                         }
                     };
+
                     let number =
                         self.rest.get(..length).filter(|_| length <= available)?.parse().ok()?;
                     self.rest = &self.rest[length..];
@@ -102,6 +103,7 @@ impl<R: ZoneRules> Reader<'_, R> {
                 (&Item::Field(letter, _), None) => self.text(letter)?,
             }
         }
+
         Some(())
     }
 
@@ -110,6 +112,7 @@ impl<R: ZoneRules> Reader<'_, R> {
         let is_lenient = self.is_lenient;
         let within =
             |least, most| Some(number).filter(|it| is_lenient || (least..=most).contains(it));
+
         match letter {
             'y' | 'u' | 'Y' if count == 2 && number < 100 => {
                 fields.year = Some(number + if is_lenient && number >= 50 { 1900 } else { 2000 });

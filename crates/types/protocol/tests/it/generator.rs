@@ -224,6 +224,7 @@ impl<'a> Generator<'a> {
             None if given.is_empty() => 0,
             None => given.parse().expect("a default is a number"),
         };
+
         match field.ty.as_str() {
             _ if given == "null" => self.null(field, &mut bytes),
             "bool" => bytes.push(u8::from(given == "true")),
@@ -248,6 +249,7 @@ impl<'a> Generator<'a> {
             }
             _ => self.length(field, 0, &mut bytes),
         }
+
         bytes
     }
 }

@@ -107,6 +107,7 @@ fn malicious_lengths_are_safe_at_every_position() {
 fn the_view_of_produce_refuses_what_the_owned_form_refuses() {
     let messages = messages();
     let message = &messages["ProduceRequest"];
+
     for version in ProduceRequest::MIN_VERSION..=ProduceRequest::MAX_VERSION {
         for round in 0..rounds(2000) {
             let bytes = hostile(message, version, round);
@@ -115,12 +116,14 @@ fn the_view_of_produce_refuses_what_the_owned_form_refuses() {
                 peak <= BYTES_PER_BYTE * bytes.len() + FREE_BYTES,
                 "version {version} round {round}: {peak}"
             );
+
             let owned = ProduceRequest::decode(&mut Reader::new(&bytes), version);
             assert_eq!(
                 view.as_ref().err(),
                 owned.as_ref().err(),
                 "version {version} round {round}"
             );
+
             let (Ok(view), Ok(owned)) = (view, owned) else { continue };
             assert_eq!(view.topics.len(), owned.topic_data.len());
             for (view, owned) in view.topics.iter().zip(&owned.topic_data) {

@@ -24,6 +24,7 @@ pub const EVIL: &[&[u8]] = &[
 /// Applies a random mutation: a truncation, a bit flip, a repetition or a false length.
 pub fn mutate(bytes: &mut Vec<u8>, random: &mut Random) {
     let at = random.below(bytes.len() + 1);
+
     match random.below(8) {
         0 => bytes.truncate(at),
         1 if at < bytes.len() => bytes[at] ^= 1 << random.below(8),

@@ -158,6 +158,7 @@ impl Oracle {
         let what = format!("{} version {version} round {round}", entry.name);
         let bytes = hostile(message, version, round);
         let ours = (entry.recode)(&bytes, version);
+
         self.ask(3, entry.name, version, &[&bytes]);
         if !self.is_yes() {
             let reason = self.reason();
@@ -167,10 +168,12 @@ impl Oracle {
             );
             return (false, None);
         }
+
         let left = self.number();
         let mut is_written = [0];
         self.output.read_exact(&mut is_written).expect("the oracle answers");
         let theirs = (is_written == [1]).then(|| self.bytes());
+
         match ours {
             Err(error) => return (true, Some(error)),
             Ok(ours) => {
@@ -293,6 +296,7 @@ fn frames_of_coordinator_records_are_the_references() {
         if value.kind != "coordinator-value" {
             return;
         }
+
         let kind = value.key.expect("every coordinator record has a kind");
         let key = &messages[&entry.name.replace("Value", "Key")];
         let log = ["Transaction", "ShareSnapshot", "ShareUpdate"]
@@ -301,11 +305,13 @@ fn frames_of_coordinator_records_are_the_references() {
         let name = ["transaction", "share", "share", "group"][log.unwrap_or(3)];
         let key = [kind.to_be_bytes().to_vec(), sample(key, 0, 0).bytes].concat();
         let bytes = [version.to_be_bytes().to_vec(), sample(value, version, 0).bytes].concat();
+
         let (ours_key, ours) = match name {
             "group" => coordinator!(group, kind, version, &key, &bytes),
             "share" => coordinator!(share, kind, version, &key, &bytes),
             _ => coordinator!(transaction, kind, version, &key, &bytes),
         };
+
         oracle.ask(5, name, version, &[&ours_key, &ours]);
         assert!(oracle.is_yes(), "{} version {version}: {}", entry.name, oracle.reason());
         assert_eq!(

@@ -87,6 +87,7 @@ impl<'a> Stream<'a> {
                 self.in_member = true;
                 self.members += 1;
             }
+
             let before_in = self.state.total_in();
             let before_out = self.state.total_out();
             let status = self.state.decompress(self.input, out, FlushDecompress::None);
@@ -95,6 +96,7 @@ impl<'a> Stream<'a> {
             self.input = &self.input[used..];
             self.crc.update(&out[..made]);
             self.size = self.size.wrapping_add(made as u32);
+
             match status {
                 Ok(Status::StreamEnd) => self.end_member()?,
                 Ok(_) if used == 0 && made == 0 => return Err("unexpected end of input"),

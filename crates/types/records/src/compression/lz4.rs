@@ -76,6 +76,7 @@ fn u32_at(bytes: &[u8]) -> Option<(u32, &[u8])> {
 impl<'a> Stream<'a> {
     pub(super) fn new(input: &'a [u8], block: &'a mut Vec<u8>) -> Result<Stream<'a>, &'static str> {
         const CUT: &str = "stream ended prematurely";
+
         let descriptor = input.strip_prefix(&MAGIC).ok_or("invalid magic bytes")?;
         let &[flags, sizes, ..] = descriptor else { return Err(CUT) };
         if flags >> 6 != 1 || flags & 0x03 != 0 || sizes & 0x8f != 0 {
@@ -84,6 +85,7 @@ impl<'a> Stream<'a> {
         if flags & 0x20 == 0 {
             return Err("dependent block stream is unsupported");
         }
+
         let max_block = match sizes >> 4 {
             4 => 64 << 10,
             5 => 256 << 10,
@@ -91,11 +93,13 @@ impl<'a> Stream<'a> {
             7 => 4 << 20,
             _ => return Err("block size is unsupported"),
         };
+
         let length = descriptor_length(flags);
         let hash = *descriptor.get(length).ok_or(CUT)?;
         if (xxh32(&descriptor[..length]) >> 8) as u8 != hash {
             return Err("frame descriptor corrupted");
         }
+
         Ok(Stream {
             input: &descriptor[length + 1..],
             block_checksums: flags & 0x10 != 0,

@@ -259,6 +259,7 @@ impl BatchHeader {
                 Err(BatchError::UnsupportedMagic(magic as i8))
             };
         }
+
         let Some(bytes) = bytes.first_chunk::<HEADER_SIZE>() else {
             return Err(BatchError::Truncated { needed: HEADER_SIZE, available: bytes.len() });
         };
@@ -277,6 +278,7 @@ impl BatchHeader {
             base_sequence: i32_at(bytes, at::BASE_SEQUENCE),
             record_count: i32_at(bytes, at::RECORD_COUNT),
         };
+
         if header.batch_length < (HEADER_SIZE - LOG_OVERHEAD) as i32 {
             return Err(BatchError::Length(header.batch_length));
         }

@@ -72,6 +72,7 @@ fn check_request(bytes: &[u8], version: i16) -> Result<&[u8], Refusal> {
              with magic version 2"
         )));
     }
+
     let (batch, rest) = bytes.split_at(size);
     if version < 7 {
         let attributes =
@@ -86,6 +87,7 @@ fn check_request(bytes: &[u8], version: i16) -> Result<&[u8], Refusal> {
             ));
         }
     }
+
     if first_batch(rest)?.is_some() {
         return Err(invalid(format!(
             "Produce requests with version {version} are only allowed to contain exactly one \
@@ -106,6 +108,7 @@ fn check_append<'a>(bytes: &'a [u8], rules: &Rules<'_>) -> Result<BatchView<'a>,
              is {base_offset}"
         )));
     }
+
     if bytes.len() as i64 > i64::from(rules.max_message_bytes) {
         return Err(Refusal::new(
             ErrorCode::MessageTooLarge,
@@ -117,6 +120,7 @@ fn check_append<'a>(bytes: &'a [u8], rules: &Rules<'_>) -> Result<BatchView<'a>,
             ),
         ));
     }
+
     let corrupt = |stored: u32| {
         let message =
             format!("Record is corrupt (stored crc = {stored}) in topic partition {partition}.");
@@ -137,6 +141,7 @@ fn check_header(header: &BatchHeader, rules: &Rules<'_>) -> Result<(), Refusal> 
     let base = header.base_offset;
     let last = header.last_offset();
     let count = header.record_count;
+
     if header.last_offset_delta < 0 {
         return Err(invalid(format!(
             "Batch has an invalid offset range: [{base}, {last}] in topic partition {partition}"
@@ -153,6 +158,7 @@ fn check_header(header: &BatchHeader, rules: &Rules<'_>) -> Result<(), Refusal> 
              topic partition {partition}"
         )));
     }
+
     if header.is_control() {
         return Err(invalid(format!(
             "Clients are not allowed to write control records in topic partition {partition}"
@@ -169,5 +175,6 @@ fn check_header(header: &BatchHeader, rules: &Rules<'_>) -> Result<(), Refusal> 
         let message = "Record was not part of an ongoing transaction".to_owned();
         return Err(Refusal::new(ErrorCode::InvalidTxnState, message));
     }
+
     Ok(())
 }

@@ -113,6 +113,7 @@ pub fn validate_in_place(
     let (batch, source_codec) = frame::check(bytes, rules)?;
     let header = *batch.header();
     let target = rules.compression.filter(|target| target.codec != source_codec);
+
     let mut plain = Vec::new();
     let walk = match (source_codec, target) {
         (Codec::None, _) => Walk::slice(batch.payload(), &header, rules)?,
@@ -124,6 +125,7 @@ pub fn validate_in_place(
             Walk::slice(&plain, &header, rules)?
         }
     };
+
     let mut validated = Validated {
         header,
         size: header.size(),
@@ -135,6 +137,7 @@ pub fn validate_in_place(
     if in_place && source_codec == Codec::None && walk.max_timestamp == -1 {
         validated.max_timestamp_offset_delta = -1;
     }
+
     let max_timestamp = match rules.timestamp_type {
         TimestampType::CreateTime => walk.max_timestamp,
         TimestampType::LogAppendTime => {
@@ -156,6 +159,7 @@ pub fn validate_in_place(
         patch::set_max_timestamp_and_type(batch, rules.timestamp_type, max_timestamp);
         validated.header = BatchHeader::parse(batch).expect("was parsed before");
     }
+
     Ok(validated)
 }
 
@@ -175,9 +179,11 @@ fn recompress(
     } else {
         target.compress_into(records, &mut out);
     }
+
     let attributes = Attributes(i16::from_be_bytes([out[at::ATTRIBUTES], out[at::ATTRIBUTES + 1]]));
     let attributes = attributes.with_codec(target.codec);
     out[at::ATTRIBUTES..][..2].copy_from_slice(&attributes.0.to_be_bytes());
+
     let size = out.len();
     if i64::try_from(size).unwrap_or(i64::MAX) > i64::from(rules.max_message_bytes) {
         return Err(Refusal::new(
@@ -189,6 +195,7 @@ fn recompress(
             ),
         ));
     }
+
     let length = (size - crate::header::LOG_OVERHEAD) as i32;
     out[at::BATCH_LENGTH..][..4].copy_from_slice(&length.to_be_bytes());
     Ok(out)

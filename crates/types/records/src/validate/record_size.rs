@@ -21,10 +21,12 @@ pub fn check_record_sizes(
     if max_bytes >= rules.max_decompressed_bytes {
         return Ok(());
     }
+
     let (batch, codec) = frame::check(bytes, rules)?;
     if codec == Codec::None {
         return Ok(());
     }
+
     scratch.with_window(codec, batch.payload(), rules.max_decompressed_bytes, |window| {
         loop {
             if let Some((size, start)) = get_i32(window.bytes()) {

@@ -64,6 +64,7 @@ impl<'a> Walk<'a> {
     fn new(header: &'a BatchHeader, rules: &'a Rules<'a>) -> Walk<'a> {
         let append_time = (header.timestamp_type() == TimestampType::LogAppendTime)
             .then_some(header.max_timestamp);
+
         // Producers must not send `LogAppendTime` batches. As in Kafka, this is checked only if the
         // timestamp range check does not apply: on a `LogAppendTime` topic, or for a timestamp of
         // -1.
@@ -77,6 +78,7 @@ impl<'a> Walk<'a> {
         } else {
             (i64::MIN, i64::MAX)
         };
+
         Walk {
             header,
             rules,
@@ -225,6 +227,7 @@ impl<'a> Walk<'a> {
                 return Err(Stop::refused(malformed(self.next, what)));
             }
         };
+
         if let Some(last) = &mut self.sparse_delta {
             if fields.offset_delta <= *last || fields.offset_delta > self.header.last_offset_delta {
                 return Err(Stop::refused(malformed(
@@ -236,6 +239,7 @@ impl<'a> Walk<'a> {
         } else if fields.offset_delta != self.next {
             return Err(Stop::refused(malformed(self.next, "offsets are not consecutive")));
         }
+
         let created = self.header.base_timestamp.wrapping_add(fields.timestamp_delta);
         let timestamp = self.append_time.unwrap_or(created);
         let keyless = self.rules.compacted && fields.key.is_none();
@@ -245,6 +249,7 @@ impl<'a> Walk<'a> {
             self.faulty = true;
             self.write_down(&fields, timestamp, keyless, early_or_late);
         }
+
         self.max_timestamp = self.max_timestamp.max(timestamp);
         self.next += 1;
         Ok(size)

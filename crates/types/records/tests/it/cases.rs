@@ -97,6 +97,7 @@ impl Case {
             },
             now_ms: NOW,
         };
+
         let mut request = self.request.clone();
         let mut scratch = Scratch::new();
         let mut out = Vec::new();
@@ -118,6 +119,7 @@ impl Case {
                 );
             }
         }
+
         out
     }
 }
@@ -193,6 +195,7 @@ fn compressed_and_uncompressed_records_validate_alike() {
             .collect();
         let noise = random.bytes(300_000);
         let keyless = round % 60;
+
         let build = |codec| {
             let mut builder = BatchBuilder::new(options(codec));
             for (index, size) in sizes.iter().enumerate() {
@@ -209,9 +212,11 @@ fn compressed_and_uncompressed_records_validate_alike() {
                 })
                 .judge()
         };
+
         let (plain, refused) = (judge(Codec::None, false), judge(Codec::None, true));
         assert_eq!(plain.len(), 61);
         assert!(refused[1].starts_with(&format!(" {keyless}: Compacted topic")));
+
         let codec = Codec::ALL[1 + round % 4];
         assert_eq!(judge(codec, false)[1..], plain[1..]);
         assert_eq!(judge(codec, true), refused);
@@ -323,6 +328,7 @@ fn accepted() -> Vec<Case> {
                 }));
             }
         }
+
         let producer = BatchOptions {
             producer_id: 44.into(),
             producer_epoch: 2.into(),
@@ -333,10 +339,12 @@ fn accepted() -> Vec<Case> {
         cases.push(Case::new(&format!("idempotent {codec:?}"), idempotent, "batch 0..299"));
         let untimed = batch_of(options(codec), &[-1, -1], true);
         cases.push(Case::new(&format!("untimed {codec:?}"), untimed, "batch 0..1"));
+
         // A batch with a wrong max timestamp is accepted; validation corrects the timestamp and the
         // checksum.
         let lying = edit(sample(codec), 35, &77i64.to_be_bytes());
         cases.push(Case::new(&format!("wrong max {codec:?}"), lying, "batch 0..4"));
+
         // A `LogAppendTime` batch is accepted if its timestamp is in bounds, and becomes
         // `CreateTime`.
         let typed = BatchOptions { log_append_time: Some(NOW - 9), ..options(codec) };
@@ -349,6 +357,7 @@ fn accepted() -> Vec<Case> {
         let other = if codec == Codec::Zstd { "uncompressed" } else { "zstd" };
         let name = format!("append time in bounds {codec:?} to {other}");
         cases.push(Case::new(&name, typed, "batch 0..2").with(|case| case.compression = other));
+
         let mut torn = sample(codec);
         torn.extend(&sample(codec)[..50]);
         cases.push(Case::new(&format!("torn tail {codec:?}"), torn, "batch 0..4"));
@@ -356,6 +365,7 @@ fn accepted() -> Vec<Case> {
         short_tail.extend([0; 11]);
         cases.push(Case::new(&format!("short tail {codec:?}"), short_tail, "batch 0..4"));
     }
+
     cases
 }
 
@@ -384,6 +394,7 @@ fn r2() -> Vec<Case> {
         bytes
     };
     let exact = good.len() as i32 - 12;
+
     let mut two = good.clone();
     two.extend(&good);
     let mut garbage = good.clone();
@@ -392,6 +403,7 @@ fn r2() -> Vec<Case> {
     small.truncate(42);
     let mut smallest = length(14);
     smallest.truncate(26);
+
     const NONE: &str = "refused INVALID_RECORD: Produce requests with version 12 must have at \
                         least one record batch";
     vec![
@@ -462,6 +474,7 @@ fn r3() -> Vec<Case> {
             "refused INVALID_RECORD: Inconsistent",
         ),
     ];
+
     const STORES: Reference = Reference::Differs("batch");
     const GIVES_UP: Reference = Reference::Differs("refused UNKNOWN_SERVER_ERROR");
     for codec in Codec::ALL {
@@ -472,13 +485,16 @@ fn r3() -> Vec<Case> {
             let name = format!("r3 {codec:?} {name}");
             cases.push(Case::new(&name, request, "refused INVALID_RECORD").reference(reference));
         };
+
         let pair = [record(0, 0, &[0]), record(1, 0, &[0])];
         add("one too few", 3, &pair, Reference::Same);
         add("one too many", 1, &pair, Reference::Same);
+
         let not_sequential = if plain { STORES } else { GIVES_UP };
         add("same delta twice", 2, &[record(0, 0, &[0]), record(0, 0, &[0])], not_sequential);
         add("deltas from 1", 2, &[record(1, 0, &[0]), record(2, 0, &[0])], not_sequential);
         add("negative delta", 2, &[record(0, 0, &[0]), record(-1, 0, &[0])], not_sequential);
+
         let sizes = if plain { Reference::SameCode } else { STORES };
         add("size too small", 2, &[record(0, -1, &[0]), record(1, 0, &[0])], sizes);
         add("size negative", 2, &[record(0, 0, &[0]), record(1, -100, &[0])], Reference::SameCode);
@@ -489,6 +505,7 @@ fn r3() -> Vec<Case> {
         let endless = if plain { GIVES_UP } else { Reference::SameCode };
         add("endless varint", 1, &[vec![0xff; 12]], endless);
     }
+
     cases
 }
 
@@ -553,11 +570,13 @@ fn r8() -> Vec<Case> {
             let name = format!("r8 {codec:?} {count} without keys");
             cases.push(Case::new(&name, request, expect).with(|case| case.compacted = true));
         }
+
         let mixed = batch_of(options(codec), &[NOW, NOW + 2 * HOUR], false);
         let name = format!("r8 {codec:?} keys and timestamps");
         cases.push(
             Case::new(&name, mixed, "refused INVALID_RECORD").with(|case| case.compacted = true),
         );
+
         let size = sample(codec).len() as i32;
         let expect = "refused MESSAGE_TOO_LARGE: The record batch size in the append to topic-3 is";
         let large = Case::new(&format!("r8 {codec:?} one too large"), sample(codec), expect);
@@ -565,12 +584,14 @@ fn r8() -> Vec<Case> {
         let exact = Case::new(&format!("r8 {codec:?} largest"), sample(codec), "batch");
         cases.push(exact.with(|case| case.max_bytes = size));
     }
+
     let packed = batch_of(options(Codec::Zstd), &[NOW; 200], true);
     let expect = "refused MESSAGE_TOO_LARGE: Message batch size is";
     cases.push(Case::new("r8 too large uncompressed", packed, expect).with(|case| {
         case.compression = "uncompressed";
         case.max_bytes = case.request.len() as i32;
     }));
+
     for magic in [-1i8, 0, 1, 3, 127] {
         let mut request = sample(Codec::None);
         request[16] = magic as u8;
@@ -583,5 +604,6 @@ fn r8() -> Vec<Case> {
         };
         cases.push(Case::new(&format!("r8 magic {magic}"), request, expect));
     }
+
     cases
 }

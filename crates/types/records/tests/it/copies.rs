@@ -80,6 +80,7 @@ fn a_copy_of_any_range_has_its_records_and_no_gap() {
         let mut random = Random::new(seed);
         let mut log = Vec::new();
         let mut next = 0;
+
         for _ in 0..8 {
             let widest_gap = if random.one_in(8) { 1 << 33 } else { 3 };
             next += random.below(widest_gap) as i64;
@@ -92,6 +93,7 @@ fn a_copy_of_any_range_has_its_records_and_no_gap() {
                 delete_horizon_ms: random.one_in(4).then_some(500),
                 ..BatchOptions::default()
             });
+
             let mut delta = -1;
             for _ in 0..=random.below(4) {
                 delta += 1 + i32::from(random.one_in(4));
@@ -106,6 +108,7 @@ fn a_copy_of_any_range_has_its_records_and_no_gap() {
             next += i64::from(delta) + 1;
             log.extend(batch.build());
         }
+
         check_copy(&log, &mut random);
     }
 }
@@ -127,6 +130,7 @@ fn malformed_copied_batches_are_refused() {
     builder.append_at(4, 5, None, None, &[]);
     let good = builder.build();
     assert_eq!(validate(&mut good.clone()), Ok(()));
+
     let changes = [
         ("negative base offset", 0, 0x80),
         ("huge base offset", 0, 0x7f),
@@ -148,6 +152,7 @@ fn malformed_copied_batches_are_refused() {
             "{name}"
         );
     }
+
     for position in 17..good.len() {
         let mut bad = good.clone();
         assert_eq!(validate(&mut bad[..position]), Err(ErrorCode::CorruptMessage));

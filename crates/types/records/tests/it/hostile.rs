@@ -194,6 +194,7 @@ fn r4_bombs_are_refused_at_the_limit() {
     let topic_partition = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) };
     let mut random = Random::new(1);
     let bombs = bombs();
+
     for (codec, payload) in &bombs {
         for compression in [None, Some(Compression::default())] {
             let mut bytes = wrap(*codec, payload);
@@ -205,11 +206,13 @@ fn r4_bombs_are_refused_at_the_limit() {
                 compression,
                 ..rules(&topic_partition, &mut random)
             };
+
             let begin = computed();
             let mut scratch = Scratch::new();
             let (refusal, peak) =
                 peak(|| validate_in_place(&mut bytes, &rules, &mut scratch).unwrap_err());
             let taken = computed() - begin;
+
             // A bomb of repeated 0xff bytes is rejected as a malformed record before it reaches the
             // size limit.
             let name = refusal.error.name();

@@ -30,6 +30,7 @@ fn their_records_are_those_that_the_reference_reads() {
     for magic in 0..2 {
         let segment = file(&format!("format-{magic}.log"));
         let expected = String::from_utf8(file(&format!("format-{magic}.txt"))).unwrap();
+
         let (mut found, mut renewed, mut codecs) = (Vec::new(), Vec::new(), Vec::new());
         let mut end = 0;
         for batch in batches(&segment) {
@@ -42,11 +43,13 @@ fn their_records_are_those_that_the_reference_reads() {
             assert!(batch.base_offset.0 >= end, "the last offset stands for the first");
             end = batch.next_offset().0;
             codecs.extend(batch.codec());
+
             let before = found.len();
             show(&batch, &mut found);
             let sums = checksums(&batch, &mut Scratch::new(), LIMIT).unwrap();
             assert_eq!(sums.len(), found.len() - before);
             assert!(sums.iter().all(|(_, valid)| *valid));
+
             let current = batch.to_current_format(&mut Scratch::new(), LIMIT).unwrap();
             let current = BatchView::parse(&current).unwrap();
             current.verify_crc().unwrap();
@@ -57,6 +60,7 @@ fn their_records_are_those_that_the_reference_reads() {
             assert_eq!(current.max_timestamp, batch.max_timestamp);
             show(&current, &mut renewed);
         }
+
         assert_eq!(found, expected.lines().collect::<Vec<_>>());
         assert_eq!(renewed, found);
         assert!(Codec::ALL[..4].iter().all(|codec| codecs.contains(codec)), "{codecs:?}");
@@ -73,6 +77,7 @@ fn damage_is_an_error_and_never_a_panic() {
                 let mut flipped = whole.to_vec();
                 flipped[at] ^= 0x41;
                 let Ok(batch) = BatchView::parse(&flipped) else { continue };
+
                 let mut space = Vec::new();
                 let records = batch.records(&mut Scratch::new(), &mut space, LIMIT);
                 let _ = records.map(|records| records.filter(Result::is_err).count());
@@ -81,6 +86,7 @@ fn damage_is_an_error_and_never_a_panic() {
                 assert!(BatchView::parse(&whole[..at]).is_err());
             }
         }
+
         // Corrupt each byte that the checksum protects, which is everything after the 12 bytes of
         // offset and length.
         let first = batches(&segment).next().unwrap().unwrap().bytes();

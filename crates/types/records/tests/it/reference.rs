@@ -140,6 +140,7 @@ fn random_batch(random: &mut Random, codec: Codec, out: &mut Vec<String>) -> Vec
         log_append_time: random.one_in(4).then_some(now),
         delete_horizon_ms: None,
     };
+
     let mut builder = BatchBuilder::new(options.clone());
     let count = 1 + random.below(20);
     let mut delta = 0;
@@ -156,6 +157,7 @@ fn random_batch(random: &mut Random, codec: Codec, out: &mut Vec<String>) -> Vec
             .iter()
             .map(|(key, value)| Header { key: key.as_bytes(), value: value.as_deref() })
             .collect();
+
         if index > 0 {
             delta += if random.one_in(20) { 7 } else { 1 };
         }
@@ -169,6 +171,7 @@ fn random_batch(random: &mut Random, codec: Codec, out: &mut Vec<String>) -> Vec
             &show::headers(headers.into_iter()),
         ));
     }
+
     let batch = builder.build();
     out.push(show::header(BatchView::parse(&batch).unwrap().header()));
     out.extend(body);

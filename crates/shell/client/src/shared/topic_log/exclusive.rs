@@ -142,6 +142,7 @@ async fn produce(admin: &Admin, topic: &str, batch: Vec<u8>) -> Result<i64> {
             ..TopicProduceData::default()
         }],
     };
+
     let deadline = cluster.after_ms(cluster.config().api_timeout_ms);
     let send = async || {
         let link = cluster.route(&leader, deadline).await?;
@@ -158,6 +159,7 @@ async fn produce(admin: &Admin, topic: &str, batch: Vec<u8>) -> Result<i64> {
             code => Err(Error::api(code, partition.error_message)),
         }
     };
+
     let mut may_be_written = false;
     let attempt = async || {
         let outcome = send().await;

@@ -203,11 +203,13 @@ impl Log {
                 let Some((key, end)) = ends.iter().find(|(key, end)| position(key) < **end) else {
                     return Ok(());
                 };
+
                 let cause =
                     progress.last_error.as_ref().filter(|_| progress.failures > earlier_failures);
                 if let Some(error) = cause.filter(|error| !error.retriable()) {
                     return Err(error.clone());
                 }
+
                 if self.runtime().now() >= deadline {
                     let ms = self.admin.cluster.config().api_timeout_ms;
                     let reached = position(key);
@@ -218,6 +220,7 @@ impl Log {
                     return Err(cause.into_iter().fold(error, Error::caused_by));
                 }
             }
+
             // Ignore a timeout here; the next iteration checks the deadline and returns the error.
             let _ = self.runtime().timeout_at(deadline, changed).await;
         }

@@ -35,6 +35,7 @@ fn extend_plan(plan: &mut Plan, random: &mut Random) {
     let mut faults: Vec<_> = StoreFault::ALL.into_iter().filter(|_| random.chance(2)).collect();
     faults.push(random.pick(&StoreFault::ALL));
     plan.store_faults = Some(faults);
+
     let mut set = |name: &str, value: &dyn ToString| {
         plan.shape.overrides.insert(name.to_owned(), value.to_string())
     };
@@ -46,6 +47,7 @@ fn extend_plan(plan: &mut Plan, random: &mut Random) {
     set("follower.fetch.last.tiered.offset.enable", &random.chance(3));
     set("headwater.remote.cache.bytes", &random.pick(&[48_000, 128_000]));
     set("headwater.remote.request.timeout.ms", &500);
+
     // Leave the first topic untiered if a disk may ignore fsyncs: that fault needs the topic's log
     // to stay in one segment.
     let first = usize::from(plan.faults.contains(&Fault::LyingDisk));
@@ -60,6 +62,7 @@ fn extend_plan(plan: &mut Plan, random: &mut Random) {
     if plan.topics[first..].iter().all(is_compacted) {
         plan.topics[first].configs.remove("cleanup.policy");
     }
+
     let transactional = plan.transactions.iter_mut().map(|it| &mut it.topic);
     for topic in
         plan.topics[first..].iter_mut().chain(transactional).filter(|topic| !is_compacted(topic))

@@ -137,6 +137,7 @@ fn check_replica(
     let status =
         world.server(node).broker().and_then(|broker| broker.remote.as_ref()?.status(replica));
     let status = status.filter(|it| it.tiered_end.is_some()).ok_or(ReplicaLag::MetadataUnread)?;
+
     let segments = catalog.partition(replica.id);
     let local = replica.view().ok_or(ReplicaLag::Offline)?;
     let copied = RemoteLog::new(&segments, &local.offsets, local.epochs.entries())
@@ -144,6 +145,7 @@ fn check_replica(
     if copied < local.local_start {
         return Err(ReplicaLag::Gap { offset: copied, local: Box::new(local) });
     }
+
     if !replica.leads() {
         return Ok(());
     }
@@ -154,6 +156,7 @@ fn check_replica(
             local: Box::new(local),
         });
     }
+
     let expired = segments.iter().find(|(segment, state)| {
         *state == SegmentState::DeleteStarted
             || *state == SegmentState::CopyFinished && segment.offsets.end <= local.offsets.start

@@ -34,6 +34,7 @@ pub(super) fn assign_round_robin(
     twice: bool,
 ) -> Vec<SyncGroupRequestAssignment> {
     let mut given: Vec<BTreeMap<&str, Vec<i32>>> = vec![BTreeMap::new(); members.len()];
+
     let places = topics
         .iter()
         .flat_map(|topic| (0..topic.partitions).map(move |index| (&*topic.name, index)));
@@ -44,6 +45,7 @@ pub(super) fn assign_round_robin(
             given[members.len() - 1].entry(topic).or_default().push(index);
         }
     }
+
     let assignment = |topics: BTreeMap<&str, Vec<i32>>| ConsumerProtocolAssignment {
         assigned_partitions: topics
             .into_iter()

@@ -79,6 +79,7 @@ impl Member {
         };
         let instance_less = number >= plan.statics;
         let instance = (!instance_less).then(|| format!("static{number}"));
+
         Self {
             client,
             plan,
@@ -202,6 +203,7 @@ impl Member {
             protocols: vec![protocol],
             reason: None,
         };
+
         let (incarnation, newest, count) = {
             let mut history = self.client.history.borrow_mut();
             let incarnation = history.incarnation();
@@ -209,6 +211,7 @@ impl Member {
             (incarnation, group.newest(incarnation), group.count())
         };
         let answer: JoinGroupResponse = connection.ask(self.versions.join, &request).await?;
+
         match ErrorCode::from_code(answer.error_code) {
             ErrorCode::None => {
                 let mut history = self.client.history.borrow_mut();
@@ -221,6 +224,7 @@ impl Member {
                     true => -1,
                 };
                 group.told(incarnation, floor, answer.generation_id);
+
                 self.count = count;
                 self.id.clone_from(&answer.member_id);
                 self.generation = answer.generation_id;
@@ -235,6 +239,7 @@ impl Member {
                 self.client.pause(RETRY_PAUSE).await;
             }
         }
+
         Ok(None)
     }
 
@@ -262,6 +267,7 @@ impl Member {
                     assign::assign_round_robin(&members, &topics, self.plan.assigns_twice);
             }
         }
+
         let named = self.versions.sync >= 5;
         let request = SyncGroupRequest {
             group_id: self.group.id.clone(),
@@ -273,6 +279,7 @@ impl Member {
             assignments,
         };
         let answer: SyncGroupResponse = connection.ask(self.versions.sync, &request).await?;
+
         match ErrorCode::from_code(answer.error_code) {
             ErrorCode::None => {
                 let topics = self.group.topics.borrow().clone();
@@ -280,6 +287,7 @@ impl Member {
                     self.note("SyncGroup", ErrorCode::CorruptMessage);
                     return Ok(None);
                 };
+
                 {
                     let mut history = self.client.history.borrow_mut();
                     history.counts.assignments += 1;
@@ -304,6 +312,7 @@ impl Member {
             code if is_passing(code) => self.client.pause(RETRY_PAUSE).await,
             code => self.note("SyncGroup", code),
         }
+
         Ok(None)
     }
 
@@ -404,6 +413,7 @@ impl Member {
         let asked = self.client.runtime.now();
         let mut answer: HeartbeatResponse =
             connection.ask(self.versions.heartbeat, &request).await?;
+
         let places: Vec<PartitionId> = self.positions.keys().copied().collect();
         if answer.error_code == 0
             && !self.group.given_away(self.number, asked, places.iter().copied()).is_empty()
@@ -426,6 +436,7 @@ impl Member {
                 Err(code) => answer.error_code = code.code(),
             }
         }
+
         match ErrorCode::from_code(answer.error_code) {
             ErrorCode::None => {
                 self.group.confirmed(self.number, asked, places.into_iter());
@@ -485,9 +496,11 @@ impl Member {
         *position += self.random.below(5) as i64;
         let place = *place;
         let position = *position;
+
         let topic =
             self.group.topics.borrow().iter().find(|topic| topic.id == place.topic).cloned();
         let Some(topic) = topic else { return Ok(ErrorCode::None) };
+
         self.commits += 1;
         let by = Committer {
             group: &self.group.id,

@@ -198,6 +198,7 @@ pub async fn group(
     {
         return;
     }
+
     let mut random = Random::new(client.runtime.random_u64());
     let new = |name: String, partitions: u64| {
         let configs = BTreeMap::from([("file.delete.delay.ms".to_owned(), "10".to_owned())]);
@@ -212,6 +213,7 @@ pub async fn group(
         released: Cell::new(false),
     });
     client.history.borrow_mut().group(&group.id);
+
     let steady = new(format!("grouped{}", plan.number), 1 + random.below(4));
     let Some(mut steady) = create(&client, &switch, &steady).await else { return };
     group.topics.borrow_mut().push(steady.clone());
@@ -221,10 +223,12 @@ pub async fn group(
         }
         client.pause(POLL_INTERVAL).await;
     }
+
     let modern =
         (plan.modern || plan.mixed) && !plan.assigns_twice && offers_modern(&client, &switch).await;
     let plan = Plan { mixed: plan.mixed && modern, ..plan };
     let members = start_members(&client, &switch, &plan, &group, modern);
+
     if random.chance(2) {
         run_temporary_topic(
             &client,
@@ -242,6 +246,7 @@ pub async fn group(
         }
     }
     kept.borrow_mut().push(steady);
+
     while switch.stage() == Stage::Running {
         client.runtime.sleep(POLL_INTERVAL).await;
     }

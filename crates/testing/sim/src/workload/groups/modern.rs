@@ -181,6 +181,7 @@ impl Member {
             topic_partitions: (epoch >= JOINS).then(|| owned(&self.owned)),
             ..ConsumerGroupHeartbeatRequest::default()
         };
+
         let incarnation = self.client.history.borrow().incarnation();
         let asked = self.client.runtime.now();
         let said = self.owned.clone();
@@ -189,6 +190,7 @@ impl Member {
         let answer: ConsumerGroupHeartbeatResponse = connection.ask(HEARTBEAT, &request).await?;
         self.client.history.borrow_mut().group(&self.group.id).newcomers.1 += newcomer;
         self.full = answer.error_code != 0;
+
         match ErrorCode::from_code(answer.error_code) {
             ErrorCode::None if epoch < JOINS => {
                 self.abandon();
@@ -227,6 +229,7 @@ impl Member {
                 self.client.pause(RETRY_PAUSE).await;
             }
         }
+
         Ok(())
     }
 
@@ -249,6 +252,7 @@ impl Member {
                         .map(move |partition| PartitionId { topic, partition: *partition })
                 })
                 .collect();
+
             let revoked = self.owned.keys().any(|place| !places.contains(place));
             if revoked && self.random.chance(2) {
                 self.commit(connection).await?;
@@ -258,6 +262,7 @@ impl Member {
                     return Ok(());
                 }
             }
+
             self.owned.retain(|place, _| places.contains(place));
             let new: Vec<PartitionId> =
                 places.iter().copied().filter(|place| !self.owned.contains_key(place)).collect();
@@ -272,6 +277,7 @@ impl Member {
                 return Ok(());
             }
         }
+
         let topics = self.group.topics.borrow();
         // Omit partitions of deleted topics, which the coordinator may not have revoked yet.
         let places = self
@@ -291,6 +297,7 @@ impl Member {
         new: &[PartitionId],
     ) -> Result<bool, Lost> {
         let topics = self.group.topics.borrow().clone();
+
         // Start at offset 0, and fetch committed offsets only for known topics: a topic may be
         // assigned before its creator has received the CreateTopics response.
         let positions: BTreeMap<PartitionId, i64> = new.iter().map(|place| (*place, 0)).collect();
@@ -300,6 +307,7 @@ impl Member {
             .filter(|place| topics.iter().any(|topic| topic.id == place.topic))
             .collect();
         self.owned.extend(positions);
+
         loop {
             match offsets::fetch(&self.client, connection, 9, &self.group.id, &topics, &known)
                 .await?
@@ -324,9 +332,11 @@ impl Member {
         *position += self.random.below(5) as i64;
         let place = *place;
         let position = *position;
+
         let topic =
             self.group.topics.borrow().iter().find(|topic| topic.id == place.topic).cloned();
         let Some(topic) = topic else { return Ok(()) };
+
         self.commits += 1;
         let by = Committer {
             group: &self.group.id,
@@ -351,6 +361,7 @@ impl Member {
             code if is_passing(code) => self.client.pause(RETRY_PAUSE).await,
             code => self.note("OffsetCommit", code),
         }
+
         Ok(())
     }
 

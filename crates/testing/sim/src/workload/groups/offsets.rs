@@ -54,6 +54,7 @@ pub(super) async fn commit(
 ) -> Result<ErrorCode, Lost> {
     let place = PartitionId { topic: topic.id, partition };
     let metadata = format!("{}-{}", by.name, by.number);
+
     let (incarnation, newest) = {
         let mut history = client.history.borrow_mut();
         let incarnation = history.incarnation();
@@ -67,6 +68,7 @@ pub(super) async fn commit(
         group.sent.insert(metadata.clone(), sent);
         (incarnation, group.newest(incarnation))
     };
+
     let part = OffsetCommitRequestPartition {
         partition_index: partition,
         committed_offset: offset,
@@ -86,10 +88,12 @@ pub(super) async fn commit(
         topics,
         ..OffsetCommitRequest::default()
     };
+
     let answer: OffsetCommitResponse = connection.ask(version, &request).await?;
     let found = answer.topics.first().and_then(|topic| topic.partitions.first());
     let code =
         found.map_or(ErrorCode::UnknownServerError, |found| ErrorCode::from_code(found.error_code));
+
     let mut history = client.history.borrow_mut();
     let group = history.group(by.group);
     if matches!(
@@ -110,6 +114,7 @@ pub(super) async fn commit(
             group.late.push(LateCommit { incarnation, generation: by.generation, newest });
         }
     }
+
     Ok(code)
 }
 
@@ -163,6 +168,7 @@ pub(super) async fn fetch(
         let mut history = client.history.borrow_mut();
         (history.incarnation(), history.group(id).acknowledged.clone())
     };
+
     let asked = topics.iter().filter_map(|topic| {
         let of_topic = places.iter().filter(|place| place.topic == topic.id);
         let partition_indexes: Vec<i32> = of_topic.map(|place| place.partition).collect();
@@ -179,11 +185,13 @@ pub(super) async fn fetch(
         ..OffsetFetchRequestGroup::default()
     };
     let request = OffsetFetchRequest { groups: vec![asked], ..OffsetFetchRequest::default() };
+
     let answer: OffsetFetchResponse = connection.ask(version, &request).await?;
     let Some(group) = answer.groups.first() else { return Ok(Err(ErrorCode::UnknownServerError)) };
     if group.error_code != 0 {
         return Ok(Err(ErrorCode::from_code(group.error_code)));
     }
+
     let mut positions: BTreeMap<PartitionId, i64> =
         places.iter().map(|place| (*place, 0)).collect();
     for found in &group.topics {
@@ -194,6 +202,7 @@ pub(super) async fn fetch(
             }
             let place = PartitionId { topic: topic.id, partition: part.partition_index };
             positions.insert(place, part.committed_offset.max(0));
+
             let mut history = client.history.borrow_mut();
             // Do not check the offsets of a topic that may be deleted, because deleting it also
             // deletes its committed offsets.
@@ -209,5 +218,6 @@ pub(super) async fn fetch(
             });
         }
     }
+
     Ok(Ok(positions))
 }

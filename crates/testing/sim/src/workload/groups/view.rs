@@ -78,6 +78,7 @@ async fn offsets(
         ..OffsetFetchRequestGroup::default()
     };
     let request = OffsetFetchRequest { groups: vec![asked], ..OffsetFetchRequest::default() };
+
     let mut code = ErrorCode::None;
     for _ in 0..MAX_TRIES {
         let answer: OffsetFetchResponse = connection.ask(9, &request).await?;
@@ -93,8 +94,10 @@ async fn offsets(
             });
             return Ok(parts.collect());
         }
+
         client.runtime.sleep(RETRY_PAUSE).await;
     }
+
     Err(Lost(format!("offsets of {id}: {}", code.name())))
 }
 

@@ -27,6 +27,7 @@ const MAX_TRIES: usize = 500;
 pub async fn last_committed(client: &Client, topic: &Topic) -> Result<(), Lost> {
     let mut connection = client.connect().await?;
     let mut last = LastCommitted::default();
+
     for partition in 0..topic.partitions {
         let place = PartitionId { topic: topic.id, partition };
         let end = stable_end(client, &mut connection, topic, partition).await?;
@@ -46,11 +47,13 @@ pub async fn last_committed(client: &Client, topic: &Topic) -> Result<(), Lost> 
                 }
             }
         }
+
         if position < end {
             let what = format!("{place} cannot be read from {position} on, and ends at {end}");
             client.history.borrow_mut().transactions.hanging.push(what);
         }
     }
+
     let ids: Vec<u32> = client.history.borrow().transactions.newest.keys().copied().collect();
     for id in ids {
         let mut tries = 0;
@@ -68,6 +71,7 @@ pub async fn last_committed(client: &Client, topic: &Topic) -> Result<(), Lost> 
             last.offsets.extend(fetched.transaction.map(|transaction| (id, transaction)));
         }
     }
+
     client.history.borrow_mut().transactions.last.push(last);
     Ok(())
 }

@@ -103,6 +103,7 @@ pub async fn transactions(
     }
     let Some(topic) = create(&client, &switch, &plan.topic).await else { return };
     *written.borrow_mut() = Some(topic.clone());
+
     let mut random = Random::new(client.runtime.random_u64());
     let mut tasks: Vec<TaskHandle<()>> = Vec::new();
     for id in 0..plan.ids {
@@ -118,6 +119,7 @@ pub async fn transactions(
             reader::follow(client.clone(), switch.clone(), topic.clone(), isolation_level);
         tasks.push(client.runtime.spawn_local("transactional reader", reading));
     }
+
     let mut ids: Vec<u32> = (0..plan.ids).collect();
     while switch.stage() == Stage::Running {
         // Ignore a failed OffsetFetch; the next iteration retries it.
@@ -127,6 +129,7 @@ pub async fn transactions(
         ids.rotate_left(1);
         client.pause(Duration::from_millis(60)).await;
     }
+
     for task in tasks {
         let _ = task.await;
     }

@@ -162,6 +162,7 @@ impl Producer {
     async fn transaction(&mut self) -> Result<(), Ended> {
         self.began = self.client.runtime.now();
         let number = self.client.history.borrow_mut().transactions.begin(self.plan.id);
+
         let writes = 1 + self.random.below(2);
         let with_offsets = !self.random.chance(3);
         let offsets_before = self.random.below(writes + 1);
@@ -174,6 +175,7 @@ impl Producer {
             }
             self.client.pause(self.plan.think).await;
         }
+
         match self.random.below(14) {
             0 => return Err(Ended::Gone),
             1 => {
@@ -236,11 +238,13 @@ impl Producer {
             producer_epoch: -1,
             ..InitProducerIdRequest::default()
         };
+
         while self.switch.stage() == Stage::Running {
             if !self.finds_coordinators().await {
                 self.client.pause(RETRY_PAUSE).await;
                 continue;
             }
+
             // Record whether this is the only pending InitProducerId request for the transactional
             // id, because the coordinator may handle concurrent ones in any order.
             let (number, asks_alone) = {
@@ -249,6 +253,7 @@ impl Producer {
                 counts.0 += 1;
                 (counts.0, counts.0 == counts.1 + 1)
             };
+
             let answer =
                 self.try_ask::<_, InitProducerIdResponse>(self.plan.versions.initialize, &request);
             let Some(answer) = answer.await else { continue };
@@ -258,6 +263,7 @@ impl Producer {
                 counts.1 += 1;
                 *counts
             };
+
             match self.verdict("InitProducerId", answer.error_code) {
                 Verdict::Done => {
                     self.initializations =
@@ -268,6 +274,7 @@ impl Producer {
                 Verdict::Again | Verdict::Gone => self.client.pause(RETRY_PAUSE).await,
             }
         }
+
         Err(Ended::Over)
     }
 
@@ -358,6 +365,7 @@ impl Producer {
         if committed {
             self.set_outcome(number, Outcome::Unknown);
         }
+
         // `may_be_over` is set after a lost EndTxn response, because that request may have ended
         // the transaction.
         let (mut may_be_over, mut changed) = (false, false);
@@ -369,6 +377,7 @@ impl Producer {
                 producer_epoch: self.identity.1,
                 committed,
             };
+
             let Some(answer) =
                 self.try_ask::<_, EndTxnResponse>(self.plan.versions.end, &request).await
             else {
@@ -383,11 +392,13 @@ impl Producer {
                 }
                 continue;
             };
+
             if changed && answer.error_code == ErrorCode::InvalidTxnState.code() {
                 // The abort was rejected because the earlier commit, whose response was lost, had
                 // succeeded. Reinitialize the producer.
                 return Err(Ended::Gone);
             }
+
             match self.verdict("EndTxn", answer.error_code) {
                 Verdict::Done => {
                     self.note_taken("EndTxn", was_fenced);
@@ -412,6 +423,7 @@ impl Producer {
                 }
             }
         }
+
         Err(Ended::Over)
     }
 

@@ -25,6 +25,7 @@ const MAX_WAIT_MS: i32 = 100;
 pub(super) async fn follow(client: Client, switch: Switch, topic: Topic, isolation_level: i8) {
     let mut random = Random::new(client.runtime.random_u64());
     let mut positions = vec![0; topic.partitions as usize];
+
     while switch.stage() == Stage::Running {
         let Ok(mut connection) = client.connect().await else {
             client.pause(RETRY_PAUSE).await;
@@ -37,6 +38,7 @@ pub(super) async fn follow(client: Client, switch: Switch, topic: Topic, isolati
             if random.chance(20) {
                 *position = random.below(*position as u64 + 1) as i64;
             }
+
             let max_bytes = 500 + random.below(20_000) as i32;
             let place = PartitionId { topic: topic.id, partition: partition as i32 };
             let asked = FetchOptions { isolation_level, max_wait_ms: MAX_WAIT_MS, max_bytes };
@@ -51,6 +53,7 @@ pub(super) async fn follow(client: Client, switch: Switch, topic: Topic, isolati
                 Err(_) => break,
             }
         }
+
         client.pause(RETRY_PAUSE).await;
     }
 }
@@ -93,10 +96,12 @@ pub(super) async fn fetch(
         }],
         ..FetchRequest::default()
     };
+
     let answer: FetchResponse = connection.ask(17, &request).await?;
     let Some(data) = answer.responses.iter().flat_map(|topic| &topic.partitions).next() else {
         return Ok(None);
     };
+
     match ErrorCode::from_code(data.error_code) {
         ErrorCode::None => {}
         code if is_passing(code) => return Ok(None),
@@ -106,6 +111,7 @@ pub(super) async fn fetch(
             return Ok(None);
         }
     }
+
     match given(data, place, incarnation, from, asked.isolation_level == 1) {
         Ok(read) => Ok(Some(read)),
         Err(why) => {
@@ -142,10 +148,12 @@ fn given(
         Records::Bytes(bytes) => bytes.as_slice(),
         _ => &[],
     };
+
     let mut aborted = data.aborted_transactions.clone().unwrap_or_default();
     aborted.sort_by_key(|transaction| std::cmp::Reverse(transaction.first_offset));
     let mut aborting = BTreeSet::new();
     let mut beyond = None;
+
     let choose = |batch: &BatchView<'_>| {
         let header = batch.header();
         if committed && header.last_offset().0 >= data.last_stable_offset {
@@ -160,6 +168,7 @@ fn given(
         }
         !(committed && header.is_transactional() && aborting.contains(&header.producer_id.0))
     };
+
     let (seen, next) = decode_chosen(bytes, place, incarnation, choose)?;
     if let Some(beyond) = beyond {
         return Err(InvalidResponse::Unstable {
@@ -167,6 +176,7 @@ fn given(
             last_stable: data.last_stable_offset,
         });
     }
+
     let seen = seen.into_iter().filter(|seen| seen.offset >= from);
     let known = |seen: crate::history::ConsumedRecord| {
         seen.id.map(|id| (seen.offset, id)).ok_or(InvalidResponse::UnknownRecord(seen.offset))

@@ -58,6 +58,7 @@ pub(super) async fn fetch_offsets(
             ids.iter().map(|id| history.transactions.last_with_offsets(*id)).collect();
         (history.incarnation(), floors)
     };
+
     let partitions = OffsetFetchRequestTopics {
         name: topic.name.clone(),
         topic_id: topic.id,
@@ -74,6 +75,7 @@ pub(super) async fn fetch_offsets(
         ..OffsetFetchRequest::default()
     };
     let answer: OffsetFetchResponse = connection.ask(9, &request).await?;
+
     let mut unstable = Vec::new();
     for (id, floor) in ids.iter().copied().zip(floors) {
         let found = answer.groups.iter().find(|found| found.group_id == group(id)).and_then(offset);
@@ -86,6 +88,7 @@ pub(super) async fn fetch_offsets(
             None => unstable.push(id),
         }
     }
+
     Ok(unstable)
 }
 

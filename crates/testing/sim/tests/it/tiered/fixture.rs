@@ -216,6 +216,7 @@ impl Tiered {
         let mut value = vec![0; value_bytes];
         value[..8].copy_from_slice(&number.to_be_bytes());
         batch.append(self.timestamp(number), None, Some(&value), &[]);
+
         let partition_data = vec![produce::PartitionProduceData {
             index: 0,
             records: Records::Bytes(batch.build()),
@@ -231,6 +232,7 @@ impl Tiered {
             timeout_ms: 1_900,
             topic_data,
         };
+
         let response: ProduceResponse = self.send(topic, 12, request);
         let result = &response.responses[0].partition_responses[0];
         (ErrorCode::from_code(result.error_code), result.base_offset)

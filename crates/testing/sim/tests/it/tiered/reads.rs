@@ -14,10 +14,12 @@ fn a_hanging_store_delays_neither_produce_nor_local_reads() {
     let (sim, store) = (&tiered.three.sim, &tiered.three.store);
     tiered.create_topic("local", &[2, 1], &[]);
     tiered.produce("local", [7]);
+
     store.inject(&[StoreFault::Hang], 1, "");
     // Add node 1 as a replica. It waits for the hung object store, which must not stall its fetches
     // of the topic `local`.
     tiered.reassign(&[2, 3, 1]);
+
     for number in 55..85 {
         sim.run_for(TASK_INTERVAL / 2);
         let began = sim.elapsed();
@@ -36,6 +38,7 @@ fn a_hanging_store_delays_neither_produce_nor_local_reads() {
             sim.elapsed() - began
         );
     }
+
     assert_eq!(tiered.offset(TOPIC, -4), 50);
     store.heal();
     tiered.await_local_start(&[1, 2, 3], 80);

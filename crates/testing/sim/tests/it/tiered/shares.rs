@@ -58,6 +58,7 @@ fn remote_records_are_delivered_and_copied_into_dead_letters() {
     // rejected records again.
     FILLED.for_each(|number| tiered.produce_sized(TOPIC, number, 750));
     tiered.await_local_start(&[2], 54);
+
     tiered.create_topic(DEAD_LETTERS, &[3], &[("errors.deadletterqueue.group.enable", "true")]);
     let settings = [
         ("share.auto.offset.reset", "earliest"),
@@ -66,6 +67,7 @@ fn remote_records_are_delivered_and_copied_into_dead_letters() {
     ];
     tiered.configure(ConfigResource::new(ResourceType::Group, GROUP), &settings);
     join(&tiered);
+
     let client = tiered.client(TOPIC);
     let topic_id = tiered.replica(2, TOPIC).id.topic_id;
     tiered.three.sim.run_until(async move {
@@ -92,6 +94,7 @@ fn remote_records_are_delivered_and_copied_into_dead_letters() {
                 .flat_map(|it| numbers(&it.records))
                 .collect::<Vec<_>>()
         };
+
         let mut delivered = Vec::new();
         while delivered.len() < FILLED.count() {
             delivered.extend(fetch(Vec::new()).await);
@@ -99,6 +102,7 @@ fn remote_records_are_delivered_and_copied_into_dead_letters() {
         assert_eq!(delivered, Vec::from_iter(FILLED.zip(FILLED)));
         assert_eq!(fetch(delivered.iter().map(acknowledge).collect()).await, []);
     });
+
     tiered.three.until(|_| tiered.stored_records(3, DEAD_LETTERS) >= 3);
     tiered.assert_reads(DEAD_LETTERS, REJECTED);
 }

@@ -73,6 +73,7 @@ impl NodeConfig {
     ) -> (Self, Vec<String>) {
         let mut config = self.clone();
         let mut passed_over = Vec::new();
+
         for (entries, of_one) in [(all, false), (own, true)] {
             for (name, text) in entries {
                 if encryption::obeys(name) {
@@ -103,6 +104,7 @@ impl NodeConfig {
                 }
             }
         }
+
         match rules::check_numbers(&config.values).and_then(|()| network(&config.values)) {
             Ok(network) => config.network = network,
             Err(error) => {
@@ -110,6 +112,7 @@ impl NodeConfig {
                 config = self.clone();
             }
         }
+
         let mut texts = self.texts.0.clone();
         texts.extend(all.iter().chain(own).map(|(name, text)| (name.clone(), text.clone())));
         match logins::read(&config.values, &texts, &config.listeners) {
@@ -128,6 +131,7 @@ impl NodeConfig {
             Ok(limits) => config.listener_limits = limits,
             Err(error) => passed_over.push(error.to_string()),
         }
+
         (config, passed_over)
     }
 }

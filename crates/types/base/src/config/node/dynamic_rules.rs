@@ -89,11 +89,13 @@ fn check_names(change: &BrokerChange<'_>) -> Result<(), BrokerChangeError> {
         change.entries.keys().map(String::as_str).filter(|name| matches(name)).collect()
     };
     let of_scope = |name: &str, scope| definition(name).is_some_and(|row| row.scope == scope);
+
     refuse(BrokerChangeError::ReadOnly, named(&|name| of_scope(name, Scope::ReadOnly)))?;
     refuse(
         BrokerChangeError::NeedsListenerPrefix,
         named(&|name| FOR_ONE_LISTENER.contains(&name)),
     )?;
+
     for (name, text) in change.entries {
         // Only the listener prefix is stripped, so a setting with a mechanism prefix is not
         // type-checked.
@@ -105,6 +107,7 @@ fn check_names(change: &BrokerChange<'_>) -> Result<(), BrokerChangeError> {
             row.parse(text)?;
         }
     }
+
     let own = |name: &str| match base_name(name) {
         Some(base) => !FOR_ALL_BROKERS.contains(&base),
         None => of_scope(name, Scope::PerBroker),
@@ -162,6 +165,7 @@ fn reconfigurable(values: &Values, change: &BrokerChange<'_>) -> Result<(), Reco
         wanted.extend(for_listeners(change.entries, key));
         wanted.into_iter().try_for_each(|new| threads(key, old.long(key), new))?;
     }
+
     let cleaners = values.long("log.cleaner.threads");
     let before = old.long("log.cleaner.threads");
     if cleaners < before / 2 {
@@ -170,6 +174,7 @@ fn reconfigurable(values: &Values, change: &BrokerChange<'_>) -> Result<(), Reco
     if cleaners > before * 2 {
         return Err(ReconfigurationError::TooManyCleanerThreads { old: before });
     }
+
     for key in ["max.connections", "max.connection.creation.rate"] {
         let changed = differs(key).then(|| values.long(key));
         if changed.into_iter().chain(for_listeners(change.entries, key)).any(|limit| limit <= 0) {
@@ -179,6 +184,7 @@ fn reconfigurable(values: &Values, change: &BrokerChange<'_>) -> Result<(), Reco
     if values != old {
         remote::check_local_retention(values)?;
     }
+
     let reporter = "org.apache.kafka.common.metrics.JmxReporter";
     if differs("metric.reporters")
         && values.list("metric.reporters").iter().any(|class| class != reporter)
@@ -220,6 +226,7 @@ fn check_support(values: &Values, change: &BrokerChange<'_>) -> Result<(), Broke
             return Err(BrokerChangeError::ListenersChanged);
         }
     }
+
     let restricts = |row: &Definition, text: &str| {
         row.support == Support::Restricts && !support::is_default(row, text)
     };
@@ -234,6 +241,7 @@ fn check_support(values: &Values, change: &BrokerChange<'_>) -> Result<(), Broke
     if let Some(key) = change.entries.keys().find(|key| key.starts_with("ssl.")) {
         return Err(BrokerChangeError::TlsForAllListeners { name: key.clone() });
     }
+
     let mut texts = change.file.texts.0.clone();
     let (all, own) =
         if change.of_one { (change.other, change.entries) } else { (change.entries, change.other) };
@@ -241,6 +249,7 @@ fn check_support(values: &Values, change: &BrokerChange<'_>) -> Result<(), Broke
     if let Some(name) = change.entries.keys().find(|name| name.contains(".oauthbearer.")) {
         return Err(BrokerChangeError::OAuthBearerSetting { name: name.clone() });
     }
+
     encryption::read(values, &texts, &change.file.listeners)?;
     links::read(values, &texts, &change.file.listeners, change.file.roles, &change.file.quorum)?;
     logins::read(values, &texts, &change.file.listeners)?;

@@ -151,6 +151,7 @@ pub(super) fn without_effect(
         let is_named = |it: &str| name.is_none_or(|name| it.eq_ignore_ascii_case(name));
         encryptions.keys().any(|it| is_named(it)) || linked.is_some_and(is_named)
     };
+
     let mut warnings = Vec::new();
     for (name, text) in texts {
         let of_listener = name.strip_prefix("listener.name.").and_then(|rest| rest.split_once('.'));
@@ -159,6 +160,7 @@ pub(super) fn without_effect(
         if !obeys(key) || definition(key).is_none_or(|row| support::is_default(row, text)) {
             continue;
         }
+
         if !is_encrypted(listener) {
             warnings.push(format!("{name} has no effect: no such listener uses SSL or SASL_SSL"));
         } else if name == CLIENT_AUTH {
@@ -176,6 +178,7 @@ pub(super) fn without_effect(
             }));
         }
     }
+
     warnings
 }
 
@@ -229,6 +232,7 @@ impl Keys<'_> {
                     .to_owned(),
             ));
         };
+
         // On a SASL listener, Kafka honors only the listener-prefixed `ssl.client.auth`.
         let client_auth = match self.text(CLIENT_AUTH)? {
             Some(text) if !has_logins || self.own(CLIENT_AUTH).is_some() => text,
@@ -246,6 +250,7 @@ impl Keys<'_> {
                 Some(ClientCertificates { trust_store, are_required: other == "required" })
             }
         };
+
         Ok(ListenerEncryption {
             key_store,
             versions: self.list("ssl.enabled.protocols")?,

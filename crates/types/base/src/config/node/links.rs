@@ -109,6 +109,7 @@ mod tests {
         );
         let (node, warnings) = broker(&more).expect("valid");
         assert_eq!(warnings, Vec::<String>::new());
+
         let NodeLinks { brokers, controllers } = &node.links;
         let login = |link: &NodeLink| match link.login.clone() {
             Some(Login::Password(login)) => login,
@@ -122,12 +123,14 @@ mod tests {
             (login(controllers).user, login(controllers).mechanism),
             ("node".into(), SaslMechanism::Plain)
         );
+
         let encryption = |link: &NodeLink| link.encryption.clone().expect("encrypted");
         assert!(encryption(brokers).checks_names && !encryption(controllers).checks_names);
         assert_eq!(encryption(brokers).trust_store, None);
         let path = "/controllers.jks".to_owned();
         let store = Store::Java { path, password: None, key_password: None };
         assert_eq!(encryption(controllers).trust_store, Some(store));
+
         let shown = format!("{node:?}");
         assert!(
             !shown.contains("broker-secret") && !shown.contains("node-secret"),

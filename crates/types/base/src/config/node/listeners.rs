@@ -119,6 +119,7 @@ pub(super) fn read(values: &Values, roles: Roles) -> Result<Listeners, ConfigErr
         values.list("controller.listener.names").iter().map(|name| name.to_uppercase()).collect();
     let protocols = protocols(values, &controller_names)?;
     let bound = parse(&values.list("listeners"), &protocols, true)?;
+
     let is_controller = |listener: &Listener| controller_names.contains(&listener.name);
     let all_advertised = match values.is_null("advertised.listeners") {
         true => bound.clone(),
@@ -126,6 +127,7 @@ pub(super) fn read(values: &Values, roles: Roles) -> Result<Listeners, ConfigErr
     };
     let advertised: Vec<Listener> =
         all_advertised.iter().filter(|it| !is_controller(it)).cloned().collect();
+
     let mut advertised_controller = Vec::new();
     for name in &controller_names {
         let told = all_advertised.iter().find(|it| it.name == *name);
@@ -142,6 +144,7 @@ pub(super) fn read(values: &Values, roles: Roles) -> Result<Listeners, ConfigErr
             advertised_controller.push(listener);
         }
     }
+
     let inter_broker = inter_broker(values, &protocols)?;
     let listeners =
         Listeners { bound, advertised, advertised_controller, controller_names, inter_broker };
@@ -250,10 +253,12 @@ fn check_distinct<'a>(
     if !distinct_ports {
         return Ok(());
     }
+
     let mut by_port: BTreeMap<u16, Vec<&str>> = BTreeMap::new();
     for listener in listeners.iter().filter(|listener| listener.address.port != 0) {
         by_port.entry(listener.address.port).or_default().push(&listener.address.host);
     }
+
     for (port, hosts) in by_port.iter().filter(|(_, hosts)| hosts.len() > 1) {
         let is_v4 = |host: &&str| host.parse::<std::net::Ipv4Addr>().is_ok();
         let is_v6 = |host: &&str| host.parse::<std::net::Ipv6Addr>().is_ok();
@@ -267,6 +272,7 @@ fn check_distinct<'a>(
             return Err(Conflict::SameIpVersion { all, port: *port });
         }
     }
+
     Ok(())
 }
 
@@ -297,6 +303,7 @@ fn check_controller(
     let error = |text: &str| Err(ConfigError(text.to_owned()));
     let bound_controllers =
         listeners.bound.iter().filter(|it| listeners.is_controller(&it.name)).count();
+
     if !roles.controller {
         if bound_controllers > 0 {
             return error(
@@ -314,6 +321,7 @@ fn check_controller(
             ))),
         };
     }
+
     if !roles.broker && listeners.advertised_controller.len() != listeners.bound.len() {
         return error(
             "The listeners config must only contain KRaft controller listeners from \
@@ -335,6 +343,7 @@ fn check_controller(
              'listeners' configuration when running the KRaft controller role",
         );
     }
+
     let is_bound = |name: &String| listeners.bound.iter().any(|it| it.name == *name);
     if !listeners.controller_names.iter().all(is_bound) {
         return error(
@@ -348,6 +357,7 @@ fn check_controller(
 fn check_broker(listeners: &Listeners, roles: Roles) -> Result<(), ConfigError> {
     let names =
         |them: &[Listener]| them.iter().map(|it| it.name.as_str()).collect::<Vec<_>>().join(",");
+
     if roles.broker {
         if listeners.advertised.is_empty() {
             return Err(ConfigError(
@@ -378,6 +388,7 @@ fn check_broker(listeners: &Listeners, roles: Roles) -> Result<(), ConfigError> 
             )));
         }
     }
+
     let told = listeners.advertised.iter().chain(&listeners.advertised_controller);
     if told.into_iter().any(|it| it.address.host == "0.0.0.0") {
         return Err(ConfigError(

@@ -190,6 +190,7 @@ fn of_listener(
         (Some(text), Some(row)) => row.parse(text),
         _ => Ok(values.value(key)),
     };
+
     let mut names = match value("sasl.enabled.mechanisms")? {
         Value::List(names) => names,
         _ => Vec::new(),
@@ -203,6 +204,7 @@ fn of_listener(
             listener.name
         )));
     }
+
     let mut logins = ListenerLogins {
         mechanisms: Vec::new(),
         max_receive_bytes: match value("sasl.server.max.receive.size")? {
@@ -224,6 +226,7 @@ fn of_listener(
         })?;
         enable(&mut logins, mechanism, &settings(values, texts, &listener.name, mechanism)?)?;
     }
+
     Ok(logins)
 }
 

@@ -201,6 +201,7 @@ impl NodeConfig {
         let node_id = rules::node_id(&values)?;
         group_rules::check_protocols(&values)?;
         rules::check_numbers(&values)?;
+
         let roles = roles(&values);
         let quorum = rules::quorum(&values, roles, node_id)?;
         let listeners = listeners::read(&values, roles)?;
@@ -208,12 +209,14 @@ impl NodeConfig {
         rules::check_early_start(&values, &known)?;
         let network = network(&values)?;
         support::check_prefixes(texts, &listeners)?;
+
         // Read the TLS settings before the generic check for unsupported settings, because the TLS
         // errors explain how to fix settings meant for another key store type.
         let encryptions = encryption::read(&values, texts, &listeners)?;
         let authorizer = authorizer::read(&values, texts)?;
         let mut warnings = support::check(&values, texts)?;
         remote::check(&values, texts)?;
+
         logins::check_nodes(&values, texts, &listeners, roles)?;
         let links = links::read(&values, texts, &listeners, roles, &quorum)?;
         let linked = links.controllers.encryption.as_ref().and(listeners.controller_names.first());
@@ -224,12 +227,14 @@ impl NodeConfig {
             linked.map(String::as_str),
         ));
         let logins = logins::read(&values, texts, &listeners)?;
+
         let log_dirs = rules::log_dirs(&values);
         rules::cordoned_log_dirs(&values, &log_dirs)?;
         let metadata_log_dir =
             values.maybe_text("metadata.log.dir").unwrap_or_else(|| log_dirs[0].clone());
         let rack = values.maybe_text("broker.rack");
         let metadata_log = metadata_log(&values);
+
         let config = Self {
             node_id,
             roles,

@@ -67,6 +67,7 @@ fn metadata_topic(
             },
         )
     };
+
     let replicas = number(
         "replication.factor",
         values.long("offsets.topic.replication.factor"),

@@ -62,6 +62,7 @@ pub(super) fn check_numbers(values: &Values) -> Result<(), ConfigError> {
         values.topic_long("retention.ms") != 0,
         "log.retention.ms must be unlimited (-1) or, greater than or equal to 1",
     )?;
+
     let per_cleaner = values
         .long("log.cleaner.dedupe.buffer.size")
         .checked_div(values.long("log.cleaner.threads"))
@@ -70,6 +71,7 @@ pub(super) fn check_numbers(values: &Values) -> Result<(), ConfigError> {
         per_cleaner > 1024 * 1024,
         "log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.",
     )?;
+
     let fetch_wait = values.int("replica.fetch.wait.max.ms");
     require(
         fetch_wait <= values.int("replica.socket.timeout.ms"),
@@ -105,6 +107,7 @@ pub(super) fn quorum(
          of bootstrap controllers or controller.quorum.voters must contain a parseable set of \
          controllers.",
     )?;
+
     let ids: BTreeSet<NodeId> = voters.iter().map(|(id, _)| *id).collect();
     let set = ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
     if roles.controller {
@@ -129,6 +132,7 @@ pub(super) fn quorum(
              'controller' role.",
         )?;
     }
+
     let ms = |key: &str| u64::try_from(values.int(key)).unwrap_or(0);
     Ok(Quorum {
         voters,

@@ -68,6 +68,7 @@ pub(super) fn check(
             None => warnings.push(format!("{name} is not a setting of Apache Kafka or Headwater")),
         }
     }
+
     Ok(warnings)
 }
 

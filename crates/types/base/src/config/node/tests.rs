@@ -27,6 +27,7 @@ fn outcome(text: &str) -> String {
         Ok(parsed) => parsed,
         Err(error) => return format!("error {error}"),
     };
+
     let list = |them: &[Listener]| {
         let texts: Vec<String> = them
             .iter()
@@ -42,6 +43,7 @@ fn outcome(text: &str) -> String {
             .collect();
         texts.join(" ")
     };
+
     let roles = [("broker", config.roles.broker), ("controller", config.roles.controller)];
     let roles: Vec<&str> = roles.iter().filter(|(_, is)| *is).map(|(name, _)| *name).collect();
     [
@@ -164,6 +166,7 @@ fn encryption_is_read_for_each_listener() {
              listener.name.both.ssl.client.auth",
         ]
     );
+
     let trust_store = Store::PemTexts {
         certificates: "authority".to_owned(),
         key: String::new(),
@@ -179,6 +182,7 @@ fn encryption_is_read_for_each_listener() {
         may_change_alternative_names: false,
     };
     assert_eq!(node.encryption("TLS").map(|it| &**it), Some(&tls));
+
     let both = ListenerEncryption { versions: vec!["TLSv1.2".to_owned()], clients: None, ..tls };
     assert_eq!(node.encryption("BOTH").map(|it| &**it), Some(&both));
     assert_eq!(node.encryption("CONTROLLER"), None);
@@ -188,6 +192,7 @@ fn encryption_is_read_for_each_listener() {
 #[test]
 fn invalid_tls_settings_are_errors_that_name_the_cause() {
     const PEM: &str = "ssl.keystore.type=PEM\nssl.keystore.location=/x";
+
     for (more, why) in [
         (
             "ssl.keystore.location=/x",
@@ -390,6 +395,7 @@ fn per_broker_entries_override_cluster_defaults() {
         ("max.connections", "8"),
     ]);
     let own = texts(&[("message.max.bytes", "7000"), ("cordoned.log.dirs", "")]);
+
     let (over, passed_over) = node.with_dynamic(&all, &own);
     assert_eq!(passed_over, Vec::<String>::new());
     assert_eq!(over.value("message.max.bytes"), Value::Integer(7000));
@@ -400,9 +406,11 @@ fn per_broker_entries_override_cluster_defaults() {
         (7000, 1000, 7_200_000)
     );
     assert_eq!(node.with_dynamic(&BTreeMap::new(), &BTreeMap::new()).0, node);
+
     let (_, passed_over) =
         node.with_dynamic(&texts(&[("cordoned.log.dirs", "")]), &BTreeMap::new());
     assert_eq!(passed_over.len(), 1, "only a broker can have it");
+
     let together = texts(&[("max.connections.per.ip", "0"), ("message.max.bytes", "1")]);
     let (over, passed_over) = node.with_dynamic(&together, &BTreeMap::new());
     assert_eq!(

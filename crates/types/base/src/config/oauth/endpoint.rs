@@ -57,6 +57,7 @@ impl Endpoint {
     ) -> Result<Self, ConfigError> {
         let url = settings.required(key)?;
         let refused = |why: &str| Err(ConfigError(format!("{} {why}", settings.name(key))));
+
         let (scheme, rest) = url.split_once(':').unwrap_or_default();
         let scheme = scheme.to_ascii_lowercase();
         let host = rest.strip_prefix("//").and_then(|rest| rest.split('/').next());
@@ -71,6 +72,7 @@ impl Endpoint {
             ("http" | "https", Some(host)) if !host.is_empty() => {}
             _ => return refused("must begin with https://, http:// or file:///"),
         }
+
         let timeout_ms =
             |key| settings.unsigned(key).map(|ms| if ms == 0 { TIMEOUT_MS } else { ms });
         let of_module = |error: ConfigError| settings.wrong_module(&error.0);

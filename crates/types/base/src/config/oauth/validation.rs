@@ -73,6 +73,7 @@ impl Validation {
             "sasl.oauthbearer.jwt.validator.class",
             &["DefaultJwtValidator", "BrokerJwtValidator"],
         )?;
+
         if settings.class(SERVER_HANDLER, &["OAuthBearerValidatorCallbackHandler", UNSECURED])?
             == Some(UNSECURED)
         {
@@ -86,6 +87,7 @@ impl Validation {
                 settings.name(SERVER_HANDLER)
             )));
         }
+
         let claims = SignedClaims {
             subject_claim: settings.required("sasl.oauthbearer.sub.claim.name")?,
             scope_claim: settings.required("sasl.oauthbearer.scope.claim.name")?,

@@ -11,12 +11,14 @@ pub(super) fn r7() -> Vec<Case> {
     const LATE: i64 = 253_402_300_799_000;
     const EXPECT: &str = "refused INVALID_TIMESTAMP: One or more records have been rejected due to \
                           invalid timestamp";
+
     let mut cases = Vec::new();
     for codec in Codec::ALL {
         let mut add = |name: &str, timestamps: &[i64], change: fn(&mut Case)| {
             let request = batch_of(options(codec), timestamps, true);
             cases.push(Case::new(&format!("r7 {codec:?} {name}"), request, EXPECT).with(change));
         };
+
         add("year 9999", &[NOW, LATE], |_| {});
         add("just too late", &[NOW, NOW + HOUR + 1, NOW], |_| {});
         add("just in time", &[NOW, NOW + HOUR], |case| case.expect = "batch");
@@ -38,6 +40,7 @@ pub(super) fn r7() -> Vec<Case> {
             case.before = 1;
             case.expect = "batch";
         });
+
         add("before 1970", &[NOW, -5, YEAR_1, -1], |case| case.expect = "batch 0..3");
         add("before 1970 alone", &[YEAR_1], |case| case.expect = "batch");
         add("before 1970 and too early", &[NOW, -5], |case| case.before = NOW);
@@ -50,6 +53,7 @@ pub(super) fn r7() -> Vec<Case> {
             case.expect = "batch";
             case.reference = Reference::Differs("refused UNKNOWN_SERVER_ERROR");
         });
+
         let typed = BatchOptions { log_append_time: Some(NOW), ..options(codec) };
         let request = batch_of(typed, &[NOW; 2], codec != Codec::Gzip);
         let name = format!("r7 {codec:?} type set by the client");
@@ -58,5 +62,6 @@ pub(super) fn r7() -> Vec<Case> {
         let name = format!("r7 {codec:?} type set without a time");
         cases.push(Case::new(&name, batch_of(typed, &[NOW; 2], false), EXPECT));
     }
+
     cases
 }

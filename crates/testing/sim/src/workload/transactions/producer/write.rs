@@ -43,12 +43,14 @@ impl Producer {
         if !self.plan.second {
             self.add_partitions(&partitions).await?;
         }
+
         let mut waiting = Vec::new();
         for partition in partitions {
             for _ in 0..1 + u64::from(self.random.chance(3)) {
                 waiting.push(self.make(number, partition));
             }
         }
+
         while !waiting.is_empty() {
             if self.switch.stage() == Stage::Over {
                 return Err(Ended::Over);
@@ -66,6 +68,7 @@ impl Producer {
                 self.client.pause(RETRY_PAUSE).await;
             }
         }
+
         Ok(())
     }
 
@@ -101,6 +104,7 @@ impl Producer {
             Some(connection) => connection,
             None => self.client.connect().await.ok()?,
         };
+
         let version = self.plan.versions.produce;
         let by_id = version >= TOPIC_IDS_FROM;
         for batch in batches {
@@ -121,10 +125,12 @@ impl Producer {
             };
             connection.send(version, &request).await.ok()?;
         }
+
         let mut answers = Vec::new();
         for _ in batches {
             answers.push(connection.receive().await.ok()?);
         }
+
         self.connection = Some(connection);
         Some(answers)
     }
@@ -145,6 +151,7 @@ impl Producer {
                 .and_then(|topic| topic.partition_responses.first())
                 .map(|part| part.error_code);
             let code = code.unwrap_or(ErrorCode::UnknownServerError.code());
+
             // Resend a batch whose sequence number is out of order only because an earlier batch
             // for the partition failed.
             let is_behind = code == ErrorCode::OutOfOrderSequenceNumber.code()
@@ -159,6 +166,7 @@ impl Producer {
                 Verdict::Gone => return Err(Ended::Gone),
             }
         }
+
         Ok(again)
     }
 
@@ -203,6 +211,7 @@ impl Producer {
         if !self.plan.second {
             self.add_offsets().await?;
         }
+
         let partition = TxnOffsetCommitRequestPartition {
             partition_index: 0,
             committed_offset: i64::from(number),
@@ -221,6 +230,7 @@ impl Producer {
             }],
             ..TxnOffsetCommitRequest::default()
         };
+
         loop {
             let was_fenced = self.is_fenced();
             let version = self.plan.versions.commit_offsets;
