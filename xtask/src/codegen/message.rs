@@ -86,8 +86,8 @@ fn structure(out: &mut String, layouts: &Layouts<'_>, layout: &Layout<'_>) -> Re
         versions: layout.versions,
         flexible: When::within(layouts.message.flexible, layout.versions),
     };
-    let get = reading(layout, &place, &defaults)?;
-    let put = writing(layout, &place)?;
+    let get = decoder_body(layout, &place, &defaults)?;
+    let put = encoder_body(layout, &place)?;
     let (gr, gv) = parameters(&get, "r");
     let (pw, pv) = parameters(&put, "w");
 
@@ -157,7 +157,7 @@ fn when_tagged(field: &Field, layout: &Layout<'_>, place: &FieldContext<'_>) -> 
     When::within(Some(field.versions), flexible.unwrap_or(layout.versions))
 }
 
-fn reading(
+fn decoder_body(
     layout: &Layout<'_>,
     place: &FieldContext<'_>,
     defaults: &[String],
@@ -224,7 +224,7 @@ fn reading_tags(tagged: &[&Field], layout: &Layout<'_>, place: &FieldContext<'_>
     out
 }
 
-fn writing(layout: &Layout<'_>, place: &FieldContext<'_>) -> Result<String, String> {
+fn encoder_body(layout: &Layout<'_>, place: &FieldContext<'_>) -> Result<String, String> {
     let mut body = String::new();
     for field in &layout.fields {
         let when = When::within(Some(field.versions), layout.versions);

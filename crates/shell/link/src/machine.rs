@@ -321,16 +321,16 @@ impl ConnectionMachine {
             return Err(LinkError::new(LinkErrorKind::Protocol, message));
         }
         if request.token == NEGOTIATION {
-            return self.negotiated(&request, body);
+            return self.handle_api_versions(&request, body);
         }
         if request.token == LOGIN {
-            return self.logged_in(&request, &mut reader);
+            return self.handle_sasl_response(&request, &mut reader);
         }
         let body = 4 + reader.position();
         Ok(Incoming::Answer { token: request.token, version: request.version, body })
     }
 
-    fn negotiated(&mut self, request: &InFlight, body: &[u8]) -> Result<Incoming> {
+    fn handle_api_versions(&mut self, request: &InFlight, body: &[u8]) -> Result<Incoming> {
         let decode = |version| {
             let mut reader = Reader::new(body);
             header::read_response_header(&mut reader, ApiKey::ApiVersions, version)?;
@@ -369,7 +369,11 @@ impl ConnectionMachine {
     }
 
     /// Handles a SaslHandshake or SaslAuthenticate response.
-    fn logged_in(&mut self, request: &InFlight, reader: &mut Reader<'_>) -> Result<Incoming> {
+    fn handle_sasl_response(
+        &mut self,
+        request: &InFlight,
+        reader: &mut Reader<'_>,
+    ) -> Result<Incoming> {
         let unreadable = |error| {
             let message = format!("{} response: {error}", request.key.row().name);
             LinkError::new(LinkErrorKind::Protocol, message)

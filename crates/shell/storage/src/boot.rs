@@ -132,7 +132,7 @@ mod tests {
     /// Fails the sync of a partition directory or its parent, kills and restarts the process, and
     /// acknowledges a record. Returns the number of `seeds` for which a power loss then loses that
     /// record.
-    fn losses(failing: &str, renews: bool, seeds: std::ops::Range<u64>) -> usize {
+    fn count_seeds_with_loss(failing: &str, renews: bool, seeds: std::ops::Range<u64>) -> usize {
         let lost = |seed: &u64| {
             let disk = MemDisk::new();
             let shared: Arc<dyn Disk> = Arc::new(disk.clone());
@@ -177,9 +177,9 @@ mod tests {
     #[test]
     fn d4_names_that_a_failed_sync_left_in_memory_are_written_again() {
         for failing in [DIR, ""] {
-            assert_eq!(losses(failing, true, 0..50), 0, "{failing:?}");
+            assert_eq!(count_seeds_with_loss(failing, true, 0..50), 0, "{failing:?}");
             assert!(
-                losses(failing, false, 0..50) > 0,
+                count_seeds_with_loss(failing, false, 0..50) > 0,
                 "without the renewal the same test finds losses"
             );
         }

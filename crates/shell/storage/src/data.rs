@@ -169,7 +169,7 @@ impl DataDirectories {
 
         for path in &config.log_dirs {
             let opened = open_root(runtime, path, config.node_id).and_then(|(lock, disk, meta)| {
-                agree(&mut cluster_id, path, &meta)?;
+                check_same_cluster(&mut cluster_id, path, &meta)?;
                 Directory::open(runtime, path, lock, disk, &meta, config)
             });
             match opened {
@@ -189,7 +189,7 @@ impl DataDirectories {
             None => {
                 let path = &config.metadata_log_dir;
                 let (lock, disk, meta) = open_root(runtime, path, config.node_id)?;
-                agree(&mut cluster_id, path, &meta)?;
+                check_same_cluster(&mut cluster_id, path, &meta)?;
                 let id = meta.directory_id.unwrap_or(Uuid::ZERO);
                 (shared(runtime, path, id, disk, config)?, Some(lock))
             }
@@ -444,11 +444,11 @@ impl Directory {
             partitions.filter(|name| name.topic != headwater_base::METADATA_TOPIC).collect();
         let own = unclaimed.is_empty() || own_logs::are_marked(&*disk).map_err(failed)?;
 
-        let recovery_points = offsets(&*disk, path, Checkpoint::RecoveryPoint)?;
-        let log_starts = offsets(&*disk, path, Checkpoint::LogStartOffset)?;
-        let high_watermarks = offsets(&*disk, path, Checkpoint::HighWatermark)?;
+        let recovery_points = read_checkpoint(&*disk, path, Checkpoint::RecoveryPoint)?;
+        let log_starts = read_checkpoint(&*disk, path, Checkpoint::LogStartOffset)?;
+        let high_watermarks = read_checkpoint(&*disk, path, Checkpoint::HighWatermark)?;
         let shared = shared(runtime, path, meta.directory_id.unwrap_or(Uuid::ZERO), disk, config)?;
-        let cleaner_offsets = offsets(&*shared.disk, path, Checkpoint::CleanerOffset)?;
+        let cleaner_offsets = read_checkpoint(&*shared.disk, path, Checkpoint::CleanerOffset)?;
         shared.checkpoints.found(&recovery_points, &log_starts, &high_watermarks, cleaner_offsets);
 
         Ok(Self {
@@ -587,7 +587,7 @@ fn open_root(
     Ok((lock, disk, meta))
 }
 
-fn agree(
+fn check_same_cluster(
     cluster_id: &mut Option<String>,
     path: &str,
     meta: &MetaProperties,
@@ -603,7 +603,11 @@ fn agree(
     }
 }
 
-fn offsets(disk: &dyn Disk, path: &str, file: Checkpoint) -> Result<OffsetsByPartition, DataError> {
+fn read_checkpoint(
+    disk: &dyn Disk,
+    path: &str,
+    file: Checkpoint,
+) -> Result<OffsetsByPartition, DataError> {
     let (offsets, damage) =
         file.read(disk).map_err(|source| DataError::Log(path.to_owned(), source))?;
     if let Some(error) = damage {

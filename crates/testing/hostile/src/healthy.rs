@@ -105,7 +105,7 @@ impl Healthy {
             while !until.load(Ordering::Relaxed) {
                 let begun = Instant::now();
                 let mut produced = begun;
-                let outcome = round(&mut stream, number, &mut produced);
+                let outcome = produce_and_fetch(&mut stream, number, &mut produced);
                 let ms = |time: Duration| time.as_secs_f64() * 1_000.0;
                 let took = Longest {
                     produce_ms: ms(produced - begun),
@@ -150,7 +150,7 @@ impl Healthy {
 
 /// Produces one record with acks=all and fetches it. Sets `produced` to the time of the
 /// acknowledgement.
-fn round(
+fn produce_and_fetch(
     stream: &mut impl wire::Socket,
     number: i64,
     produced: &mut Instant,

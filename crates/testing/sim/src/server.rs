@@ -235,7 +235,7 @@ impl Server {
         self.sim.start(self.node, move |runtime| async move {
             let object_store = store.map(|store| store.client(&runtime));
             let options = StartOptions { object_store, ..StartOptions::default() };
-            let ended = live(&runtime, config, options, &phase, disturb).await;
+            let ended = run_node(&runtime, config, options, &phase, disturb).await;
             *phase.borrow_mut() = ended;
         });
     }
@@ -261,7 +261,7 @@ impl Server {
 }
 
 /// Runs the node from start to exit, as the command-line binary does.
-async fn live<F>(
+async fn run_node<F>(
     runtime: &Runtime,
     config: NodeConfig,
     options: StartOptions,

@@ -54,7 +54,7 @@ fn start_server(sim: &Sim, node: Node) {
 
 /// Appends while the server crashes repeatedly. Every acknowledged value must be at its
 /// acknowledged position.
-fn run_deaths(seed: u64, power: bool) -> u64 {
+fn run_with_crashes(seed: u64, power: bool) -> u64 {
     // For odd seeds, let I/O jobs pause midway, so that a crash can also interrupt a sync.
     let step_one_in = seed % 2;
     let sim = Sim::with_config(seed, SimConfig { step_one_in, ..SimConfig::default() });
@@ -113,16 +113,16 @@ fn run_deaths(seed: u64, power: bool) -> u64 {
 #[test]
 fn synced_and_acknowledged_data_survives_crashes() {
     for seed in 0..60 {
-        run_deaths(seed, false);
-        run_deaths(seed, true);
+        run_with_crashes(seed, false);
+        run_with_crashes(seed, true);
     }
 }
 
 #[test]
 fn equal_seeds_give_equal_traces_and_others_do_not() {
     for seed in 0..10 {
-        assert_eq!(run_deaths(seed, true), run_deaths(seed, true), "seed {seed}");
-        assert_ne!(run_deaths(seed, true), run_deaths(seed + 1, true), "seed {seed}");
+        assert_eq!(run_with_crashes(seed, true), run_with_crashes(seed, true), "seed {seed}");
+        assert_ne!(run_with_crashes(seed, true), run_with_crashes(seed + 1, true), "seed {seed}");
     }
 }
 

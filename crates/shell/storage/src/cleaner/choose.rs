@@ -36,8 +36,10 @@ pub(super) async fn next(storage: &Arc<Storage>) -> Option<SelectedLog> {
             .collect();
         let on_disk = Arc::clone(&directory);
         let storage_of_job = Arc::clone(storage);
-        let ranges =
-            directory.background.run(move || look(&storage_of_job, &on_disk, here, now_ms)).await;
+        let ranges = directory
+            .background
+            .run(move || find_cleanable_ranges(&storage_of_job, &on_disk, here, now_ms))
+            .await;
 
         for (partition, range, terms) in ranges {
             most_dirty = range.dirty_ratio().max(most_dirty);
@@ -95,7 +97,7 @@ pub(super) fn candidates(storage: &Storage) -> Vec<(Arc<Partition>, Arc<LogDirec
 }
 
 /// Computes the cleanable ranges of these logs. Runs on an I/O thread.
-fn look(
+fn find_cleanable_ranges(
     storage: &Storage,
     directory: &Arc<LogDirectory>,
     partitions: Vec<Arc<Partition>>,

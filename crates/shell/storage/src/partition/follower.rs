@@ -114,7 +114,7 @@ impl Partition {
         now_ms: i64,
     ) -> Result<(), FollowError> {
         let most = self.log_config().segment_bytes as usize;
-        let pieces = pieces(fetched, epoch, most).map_err(FollowError::Corrupt)?;
+        let pieces = split_into_appends(fetched, epoch, most).map_err(FollowError::Corrupt)?;
         let bytes: u64 = pieces.iter().map(|piece| piece.len() as u64).sum();
 
         let (outcome, wakes) = {
@@ -348,7 +348,11 @@ impl State {
 
 /// Splits the complete, valid fetched batches up to leader epoch `epoch` into chunks that fit into
 /// a segment of `most` bytes.
-fn pieces(fetched: &[u8], epoch: LeaderEpoch, most: usize) -> Result<Vec<&[u8]>, Corruption> {
+fn split_into_appends(
+    fetched: &[u8],
+    epoch: LeaderEpoch,
+    most: usize,
+) -> Result<Vec<&[u8]>, Corruption> {
     let mut pieces = Vec::new();
     let mut begin = 0;
     let mut end = 0;

@@ -52,7 +52,7 @@ impl Partition {
                 (deletable, removal, state.log.size_bytes()?)
             };
 
-            self.say(reason, &deletable, left);
+            self.log_deletions(reason, &deletable, left);
             // Checkpoint the log start offset now: tiering may be enabled before the log is
             // reopened, and a tiered log reads that offset only from the checkpoint. Continue after
             // a failure, so that retention still frees space.
@@ -100,7 +100,7 @@ impl Partition {
     }
 
     /// Logs each deleted segment with the retention limit that it breached.
-    fn say(&self, reason: Reason, deletable: &[DeletableSegment], left: u64) {
+    fn log_deletions(&self, reason: Reason, deletable: &[DeletableSegment], left: u64) {
         let settings = self.settings.load();
         let (start, end) = {
             let state = self.state();

@@ -58,14 +58,14 @@ impl Replicas {
         image: &Image,
         topics: &BTreeSet<Uuid>,
     ) -> BTreeMap<TopicIdPartition, Arc<Partition>> {
-        let openings = self.openings(image, topics);
+        let openings = self.plan_openings(image, topics);
         if openings.iter().any(|opening| !opening.settings.acks_on_disk()) {
             self.storage.enter_memory_mode().await;
         }
         self.open_all(openings).await
     }
 
-    fn openings(&self, image: &Image, topics: &BTreeSet<Uuid>) -> Vec<Opening> {
+    fn plan_openings(&self, image: &Image, topics: &BTreeSet<Uuid>) -> Vec<Opening> {
         let config = self.storage.config();
         let node = self.node_id();
         let is_registered = self.is_registered(image);

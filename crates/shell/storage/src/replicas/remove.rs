@@ -47,7 +47,7 @@ impl Replicas {
         }
 
         let runtime = self.storage.runtime.clone();
-        let take = move || take_folders(&runtime, &partitions);
+        let take = move || rename_for_deletion(&runtime, &partitions);
         for RemovedPartitions { directory, renamed, delay, .. } in
             self.storage.data.any().background.run(take).await
         {
@@ -70,7 +70,7 @@ struct RemovedPartitions {
 }
 
 /// Renames the directories of deleted partitions and takes them out of the checkpoints.
-fn take_folders(runtime: &Runtime, partitions: &[Arc<Partition>]) -> Vec<RemovedPartitions> {
+fn rename_for_deletion(runtime: &Runtime, partitions: &[Arc<Partition>]) -> Vec<RemovedPartitions> {
     let mut all: Vec<RemovedPartitions> = Vec::new();
     for partition in partitions {
         // Wait until no other thread renames or writes files by path in this partition's directory.

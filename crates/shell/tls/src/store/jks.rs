@@ -44,7 +44,7 @@ pub(super) fn read(
     for entry in &mut contents.keys {
         entry.key = match key_password {
             None => Vec::new(),
-            Some(password) => unprotected(&entry.key, password).ok_or_else(|| {
+            Some(password) => decrypt_key(&entry.key, password).ok_or_else(|| {
                 Unusable::WrongPassword.at(&format!("private key {}", entry.alias))
             })?,
         };
@@ -73,7 +73,7 @@ fn entries(reader: &mut Reader<'_>) -> Option<Contents> {
 }
 
 /// Decrypts a private key, which is XORed with a keystream derived from the password and a salt.
-fn unprotected(mut protected: &[u8], password: &str) -> Option<Vec<u8>> {
+fn decrypt_key(mut protected: &[u8], password: &str) -> Option<Vec<u8>> {
     let mut info = Element::read(&mut protected, SEQUENCE)?.content;
     let _algorithm = Element::read(&mut info, SEQUENCE)?;
     let (salt, rest) =

@@ -61,7 +61,7 @@ pub async fn write(cluster: &Cluster, mut recorder: Recorder, id: &str) -> Resul
         };
 
         recorder.begin(true, Vec::new());
-        let outcome = one(cluster, &mut recorder, &group, transaction, &mut next).await;
+        let outcome = run_transaction(cluster, &mut recorder, &group, transaction, &mut next).await;
         if outcome.is_err_and(|error| error.is_fenced()) {
             return Ok(());
         }
@@ -80,7 +80,7 @@ async fn current_offset(cluster: &Cluster, admin: &Admin, group: &str) -> Result
 }
 
 /// Runs one transaction to completion.
-async fn one(
+async fn run_transaction(
     cluster: &Cluster,
     recorder: &mut Recorder,
     group: &GroupMetadata,
@@ -88,7 +88,9 @@ async fn one(
     next: &mut u64,
 ) -> Result<()> {
     let mut steps = Vec::new();
-    if let Err(error) = fill(cluster, recorder, group, &transaction, next, &mut steps).await {
+    if let Err(error) =
+        fill_transaction(cluster, recorder, group, &transaction, next, &mut steps).await
+    {
         // Record the transaction as failed: no commit was requested, so it cannot take effect.
         recorder.write(EventKind::Failed, Vec::new());
         // Ignore an abort error, because the outcome is the same if the transaction is aborted
@@ -115,7 +117,7 @@ fn is_refusal(error: &Error) -> bool {
     !error.may_have_been_written() && !error.is_fenced()
 }
 
-async fn fill(
+async fn fill_transaction(
     cluster: &Cluster,
     recorder: &mut Recorder,
     group: &GroupMetadata,

@@ -96,7 +96,11 @@ impl Clients {
         for topic in &plan.topics {
             all.spawn(
                 "topic creation",
-                all.clone().steady(topic.clone(), plan.deletions, servers[0].directories()),
+                all.clone().start_long_lived_topic(
+                    topic.clone(),
+                    plan.deletions,
+                    servers[0].directories(),
+                ),
             );
         }
         if plan.idle_topic {
@@ -158,7 +162,12 @@ impl Clients {
     }
 
     /// Creates a long-lived topic and starts its producers and consumers.
-    async fn steady(self, new: NewTopic, deletions: bool, directories: Vec<String>) {
+    async fn start_long_lived_topic(
+        self,
+        new: NewTopic,
+        deletions: bool,
+        directories: Vec<String>,
+    ) {
         let Self { client, switch, .. } = &self;
         let mut random = Random::new(client.runtime.random_u64());
         let Some(mut topic) = create(client, switch, &new).await else { return };

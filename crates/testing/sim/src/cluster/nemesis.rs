@@ -40,11 +40,11 @@ pub(super) async fn inject_faults(world: &mut World, clients: &Clients) -> Resul
         let fault = if in_rounds { kinds[position] } else { world.random.pick(&kinds) };
         if fault.comes_alone() {
             schedule.mend_all(world).await?;
-            alone(world, fault).await?;
+            inject_exclusive_fault(world, fault).await?;
             continue;
         }
 
-        let outages = strike(world, fault).await?;
+        let outages = inject_fault(world, fault).await?;
         let end = world.sim.elapsed() + duration(world);
         if in_rounds && position == 0 {
             schedule.held.extend(outages);
@@ -79,7 +79,7 @@ fn duration(world: &mut World) -> Duration {
 
 /// Injects a fault into one random node or, for a cluster-wide fault, into all nodes in random
 /// order. Returns the outages that it started.
-async fn strike(world: &mut World, fault: Fault) -> Result<Vec<Outage>, Abort> {
+async fn inject_fault(world: &mut World, fault: Fault) -> Result<Vec<Outage>, Abort> {
     let Some(of_each) = fault.of_each_node() else {
         let server = world.random.pick(&world.servers);
         return Ok(vec![Outage::begin(world, fault, server)?]);
@@ -126,7 +126,7 @@ impl Schedule {
     }
 }
 
-async fn alone(world: &mut World, fault: Fault) -> Result<(), Abort> {
+async fn inject_exclusive_fault(world: &mut World, fault: Fault) -> Result<(), Abort> {
     let server = world.random.pick(&world.servers);
     let lasts = duration(world);
     world.wait_until_healthy().await?;

@@ -27,14 +27,14 @@ pub(super) fn nothing_goes_too_early(history: &History) -> Vec<String> {
         let early = partition
             .last_reads
             .iter()
-            .find_map(|read| too_early(history, *place, partition, read));
+            .find_map(|read| find_premature_deletion(history, *place, partition, read));
         violations.extend(early.map(|what| format!("{place}: {what}")));
     }
     violations
 }
 
 /// Describes the violation if the log start offset has advanced too far.
-fn too_early(
+fn find_premature_deletion(
     history: &History,
     place: PartitionId,
     partition: &PartitionHistory,

@@ -254,7 +254,7 @@ async fn play(mut world: World) {
     for _ in 0..world.swarm.incarnations {
         incarnation::run(&mut world).await;
     }
-    let rested = rest(&mut world, &switch, workloads, &kept).await;
+    let rested = finish_without_faults(&mut world, &switch, workloads, &kept).await;
     if let Err(what) = rested {
         world.history.borrow_mut().stuck.push(what.to_string());
     }
@@ -263,7 +263,7 @@ async fn play(mut world: World) {
 
 /// Lets the workloads finish without further faults, then reads everything before and after a clean
 /// restart.
-async fn rest(
+async fn finish_without_faults(
     world: &mut World,
     switch: &Switch,
     workloads: Vec<TaskHandle<()>>,

@@ -28,13 +28,13 @@ pub async fn delete_records(client: Client, switch: Switch, topic: Topic) {
         client.pause(PAUSE).await;
         let partition = random.below(topic.partitions as u64) as i32;
         let place = PartitionId { topic: topic.id, partition };
-        // Ignore a lost response. The deletion may still take effect, so `once` records it in the
-        // history before sending it.
-        let _ = once(&client, &topic, place, &mut random).await;
+        // Ignore a lost response. The deletion may still take effect, so `delete_random_prefix`
+        // records it in the history before sending it.
+        let _ = delete_random_prefix(&client, &topic, place, &mut random).await;
     }
 }
 
-async fn once(
+async fn delete_random_prefix(
     client: &Client,
     topic: &Topic,
     place: PartitionId,

@@ -40,11 +40,11 @@ pub async fn move_about(
         let path = directories[(chosen + usize::from(astray)) % directories.len()].clone();
         // Ignore a lost AlterReplicaLogDirs response; the history then treats the partition's log
         // directory as unknown.
-        let _ = once(&client, &topic, place, &directories[chosen], path).await;
+        let _ = request_move(&client, &topic, place, &directories[chosen], path).await;
     }
 }
 
-async fn once(
+async fn request_move(
     client: &Client,
     topic: &Topic,
     place: PartitionId,

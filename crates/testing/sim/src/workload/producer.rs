@@ -132,7 +132,7 @@ impl Producer {
             let answer: ProduceResponse = connection.receive().await?;
             let (incarnation, parts) =
                 self.under_way.pop_front().expect("one entry for each request");
-            if !self.settle(incarnation, &parts, &answer)? {
+            if !self.handle_response(incarnation, &parts, &answer)? {
                 self.client.pause(RETRY_PAUSE).await;
             }
         }
@@ -245,7 +245,7 @@ impl Producer {
 
     /// Applies a Produce response to the simulated producer's per-partition batch queues. Returns
     /// false if a batch must be resent.
-    fn settle(
+    fn handle_response(
         &mut self,
         incarnation: usize,
         parts: &[(usize, u64)],
@@ -271,7 +271,8 @@ impl Producer {
                 }
                 code => {
                     all = false;
-                    failed = self.refused(incarnation, index, first, code).or(failed);
+                    failed =
+                        self.handle_partition_error(incarnation, index, first, code).or(failed);
                 }
             }
         }
@@ -307,7 +308,7 @@ impl Producer {
     }
 
     /// Handles a rejected batch. Returns an error if the connection must be abandoned.
-    fn refused(
+    fn handle_partition_error(
         &mut self,
         incarnation: usize,
         index: usize,

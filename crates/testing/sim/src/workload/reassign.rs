@@ -23,12 +23,16 @@ pub async fn reassign(client: Client, switch: Switch, brokers: Vec<i32>) {
     while switch.stage() == Stage::Running {
         // Ignore the result, because no record may be lost whether or not the reassignment or
         // election succeeds.
-        let _ = once(&client, brokers.clone(), &mut random).await;
+        let _ = reassign_random_partition(&client, brokers.clone(), &mut random).await;
         client.pause(PAUSE).await;
     }
 }
 
-async fn once(client: &Client, mut brokers: Vec<i32>, random: &mut Random) -> Result<(), Lost> {
+async fn reassign_random_partition(
+    client: &Client,
+    mut brokers: Vec<i32>,
+    random: &mut Random,
+) -> Result<(), Lost> {
     let topics: Vec<_> =
         client.history.borrow().topics.values().filter(|topic| !topic.deleted).cloned().collect();
     if topics.is_empty() {

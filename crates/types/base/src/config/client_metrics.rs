@@ -71,7 +71,7 @@ fn matching(pattern: &str) -> Result<(), Refusal> {
     // Ignore trailing `=` characters, because Java's `String.split` drops trailing empty strings.
     let valid = match pattern.trim_end_matches('=').split('=').collect::<Vec<_>>()[..] {
         [attribute, expression] => {
-            ATTRIBUTES.contains(&attribute.trim()) && is_expression(expression.trim())
+            ATTRIBUTES.contains(&attribute.trim()) && is_regular_expression(expression.trim())
         }
         _ => false,
     };
@@ -84,7 +84,7 @@ fn matching(pattern: &str) -> Result<(), Refusal> {
 
 /// A rough regex syntax check: brackets and parentheses are balanced, and every quantifier has an
 /// operand.
-fn is_expression(text: &str) -> bool {
+fn is_regular_expression(text: &str) -> bool {
     let mut groups = 0_usize;
     let mut classes = 0_usize;
     let mut repeatable = false;

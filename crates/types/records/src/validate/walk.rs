@@ -174,7 +174,7 @@ impl<'a> Walk<'a> {
             if self.next >= self.header.record_count {
                 return Ok(at);
             }
-            at += self.one(bytes, at)?;
+            at += self.check_record(bytes, at)?;
         }
     }
 
@@ -219,7 +219,7 @@ impl<'a> Walk<'a> {
 
     /// The slow path: validates any one record and returns its size.
     #[inline(never)]
-    fn one(&mut self, bytes: &[u8], at: usize) -> Result<usize, Stop> {
+    fn check_record(&mut self, bytes: &[u8], at: usize) -> Result<usize, Stop> {
         let (fields, size) = match parse(&bytes[at..]) {
             Ok(read) => read,
             Err(RecordParseError::More) => return Err(Stop::More(at)),
@@ -247,7 +247,7 @@ impl<'a> Walk<'a> {
             timestamp != -1 && (timestamp < self.earliest || timestamp > self.latest);
         if keyless || early_or_late || self.wrong_type {
             self.faulty = true;
-            self.write_down(&fields, timestamp, keyless, early_or_late);
+            self.report_record_error(&fields, timestamp, keyless, early_or_late);
         }
 
         self.max_timestamp = self.max_timestamp.max(timestamp);
@@ -256,7 +256,7 @@ impl<'a> Walk<'a> {
     }
 
     #[cold]
-    fn write_down(
+    fn report_record_error(
         &mut self,
         fields: &Fields<'_>,
         timestamp: i64,

@@ -207,7 +207,7 @@ impl Member {
                 // Check for double ownership of all partitions in the heartbeat, including those
                 // that the response revokes, because the member owned them until now.
                 self.group.confirmed(self.number, asked, said.into_keys());
-                self.take(connection, answer.assignment).await?;
+                self.apply_assignment(connection, answer.assignment).await?;
             }
             ErrorCode::UnknownMemberId | ErrorCode::FencedMemberEpoch => self.abandon(),
             // Drop the membership: this member was removed, and the group then became a classic
@@ -235,7 +235,7 @@ impl Member {
 
     /// Applies an assignment: releases revoked partitions, and resumes new ones from their
     /// committed offsets.
-    async fn take(
+    async fn apply_assignment(
         &mut self,
         connection: &mut Connection,
         assigned: Option<Assignment>,
@@ -273,7 +273,7 @@ impl Member {
                     history.group(&self.group.id).assigned(self.epoch, &self.who(), &places);
                 }
             }
-            if !new.is_empty() && !self.begin(connection, &new).await? {
+            if !new.is_empty() && !self.fetch_start_offsets(connection, &new).await? {
                 return Ok(());
             }
         }
@@ -291,7 +291,7 @@ impl Member {
         Ok(())
     }
 
-    async fn begin(
+    async fn fetch_start_offsets(
         &mut self,
         connection: &mut Connection,
         new: &[PartitionId],

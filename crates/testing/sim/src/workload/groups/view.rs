@@ -36,7 +36,7 @@ pub async fn view_all(client: &Client) -> Result<(), Lost> {
     for id in ids {
         connection.turn_to(Destination::Group(&id)).await?;
         let states = list(client, &mut connection).await?;
-        let offsets = offsets(client, &mut connection, &id).await?;
+        let offsets = fetch_committed_offsets(client, &mut connection, &id).await?;
         note_offsets(client, &id, &offsets);
         let view = GroupView { state: states.get(&id).cloned(), offsets };
         client.history.borrow_mut().group(&id).views.push(view);
@@ -67,7 +67,7 @@ async fn list(
     states
 }
 
-async fn offsets(
+async fn fetch_committed_offsets(
     client: &Client,
     connection: &mut Connection,
     id: &str,

@@ -112,7 +112,7 @@ pub(super) async fn fetch(
         }
     }
 
-    match given(data, place, incarnation, from, asked.isolation_level == 1) {
+    match decode_visible_records(data, place, incarnation, from, asked.isolation_level == 1) {
         Ok(read) => Ok(Some(read)),
         Err(why) => {
             client
@@ -137,7 +137,7 @@ enum InvalidResponse {
 }
 
 /// Extracts the records that a consumer would deliver from a response.
-fn given(
+fn decode_visible_records(
     data: &PartitionData,
     place: PartitionId,
     incarnation: usize,

@@ -73,7 +73,7 @@ pub fn check_broker_change(change: &BrokerChange<'_>) -> Result<(), BrokerChange
     check_names(change)?;
     let values = resulting(change)?;
     check_together(&values, change.file)?;
-    reconfigurable(&values, change).map_err(BrokerChangeError::Reconfiguration)?;
+    check_reconfigurable(&values, change).map_err(BrokerChangeError::Reconfiguration)?;
     check_support(&values, change)
 }
 
@@ -157,13 +157,16 @@ fn check_together(values: &Values, file: &NodeConfig) -> Result<(), ConfigError>
 
 /// Validates a dynamic broker configuration change against component-specific rules, such as that a
 /// thread count may at most double or halve.
-fn reconfigurable(values: &Values, change: &BrokerChange<'_>) -> Result<(), ReconfigurationError> {
+fn check_reconfigurable(
+    values: &Values,
+    change: &BrokerChange<'_>,
+) -> Result<(), ReconfigurationError> {
     let old = &change.current.values;
     let differs = |key: &str| values.value(key) != old.value(key);
     for key in THREADS {
         let mut wanted = vec![values.long(key)];
         wanted.extend(for_listeners(change.entries, key));
-        wanted.into_iter().try_for_each(|new| threads(key, old.long(key), new))?;
+        wanted.into_iter().try_for_each(|new| check_thread_count(key, old.long(key), new))?;
     }
 
     let cleaners = values.long("log.cleaner.threads");
@@ -201,7 +204,7 @@ fn for_listeners(entries: &Entries, key: &str) -> Vec<i64> {
     of_listeners.filter_map(|(_, text)| text.trim().parse().ok()).collect()
 }
 
-fn threads(name: &'static str, old: i64, new: i64) -> Result<(), ReconfigurationError> {
+fn check_thread_count(name: &'static str, old: i64, new: i64) -> Result<(), ReconfigurationError> {
     if new == old {
         Ok(())
     } else if new < old / 2 {

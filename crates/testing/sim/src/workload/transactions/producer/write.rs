@@ -47,7 +47,7 @@ impl Producer {
         let mut waiting = Vec::new();
         for partition in partitions {
             for _ in 0..1 + u64::from(self.random.chance(3)) {
-                waiting.push(self.make(number, partition));
+                waiting.push(self.make_batch(number, partition));
             }
         }
 
@@ -63,7 +63,7 @@ impl Producer {
                 }
                 continue;
             };
-            waiting = self.settle(waiting, &answers, was_fenced)?;
+            waiting = self.handle_produce_responses(waiting, &answers, was_fenced)?;
             if !waiting.is_empty() {
                 self.client.pause(RETRY_PAUSE).await;
             }
@@ -79,7 +79,7 @@ impl Producer {
         Err(Ended::Gone)
     }
 
-    fn make(&mut self, number: u32, partition: i32) -> Batch {
+    fn make_batch(&mut self, number: u32, partition: i32) -> Batch {
         let now_ms = self.client.runtime.wall_clock_ms();
         let place = PartitionId { topic: self.topic.id, partition };
         let mut drafts = Vec::new();
@@ -137,7 +137,7 @@ impl Producer {
 
     /// Handles the Produce responses for a transaction's `batches`, and returns the batches that
     /// must be resent.
-    fn settle(
+    fn handle_produce_responses(
         &mut self,
         batches: Vec<Batch>,
         answers: &[ProduceResponse],
