@@ -114,7 +114,7 @@ impl Tokens {
                 Ok(token)
             }
             (Err(why), Some(Ok(token))) if known.ask_again_ms < known.expires_ms => {
-                tracing::warn!(%why, "no new token; the previous one is used");
+                tracing::warn!(%why, "cannot refresh the OAuth token; using the previous one");
                 Ok(token)
             }
             (Err(why), _) => Err(why),

@@ -487,7 +487,7 @@ impl Directory {
         for folder in &self.deleting {
             dir::remove_folder(disk, folder)?;
             tracing::info!(
-                dir = %self.shared.path, %folder, "deleted what an interrupted deletion had left"
+                dir = %self.shared.path, %folder, "completed an interrupted deletion"
             );
         }
         Ok(())

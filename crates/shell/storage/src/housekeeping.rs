@@ -226,8 +226,8 @@ async fn close_files(storage: Arc<Storage>) {
     if most < FEW_FILES {
         tracing::warn!(
             most,
-            "few files may be open at once (ulimit -n); with many partitions, opening them over \
-             and over costs time"
+            "the open file limit is low (ulimit -n); with many partitions, reopening files \
+             reduces performance"
         );
     }
     let lines = LineLimit::new();

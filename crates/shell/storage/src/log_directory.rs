@@ -199,7 +199,7 @@ impl LogDirectory {
             tracing::warn!(
                 dir = %self.path,
                 %error,
-                "not enough free space for {what}; the next one will try again"
+                "not enough free space for {what}; retrying later"
             );
         } else {
             self.fail(&format!("{what} failed: {error}"));

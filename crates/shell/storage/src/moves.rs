@@ -523,7 +523,7 @@ async fn drive(storage: &Arc<Storage>, moving: &Arc<Move>) -> Result<(), Failure
                 tracing::info!(
                     partition = %moving.partition.name,
                     %why,
-                    "retrying to replace the current replica"
+                    "cannot replace the current replica yet; retrying"
                 );
                 storage.runtime.sleep(RETRY).await;
             }

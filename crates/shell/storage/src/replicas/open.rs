@@ -94,7 +94,7 @@ impl Replicas {
                 let Some((directory, known)) = self.storage.data.place(&name, assigned, &config)
                 else {
                     tracing::error!(partition = %name, dir = %assigned,
-                        "the partition is offline because its log directory is");
+                        "the partition is offline because its log directory is offline");
                     continue;
                 };
 
@@ -213,8 +213,8 @@ fn open(
                     partition = %name,
                     offset = %stable,
                     %end,
-                    "a transaction is open: read_committed consumers read up to its first record, \
-                     until it is ended"
+                    "a transaction is open: read_committed consumers stop before its first record \
+                     until it ends"
                 );
             }
 
