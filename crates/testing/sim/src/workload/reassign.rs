@@ -23,17 +23,22 @@ pub async fn reassign(client: Client, switch: Switch, brokers: Vec<i32>) {
     while switch.stage() == Stage::Running {
         // Ignore the result, because no record may be lost whether or not the reassignment or
         // election succeeds.
-        let _ = once(&client, brokers.clone(), &mut random).await;
+        let _ = reassign_random_partition(&client, brokers.clone(), &mut random).await;
         client.pause(PAUSE).await;
     }
 }
 
-async fn once(client: &Client, mut brokers: Vec<i32>, random: &mut Random) -> Result<(), Lost> {
+async fn reassign_random_partition(
+    client: &Client,
+    mut brokers: Vec<i32>,
+    random: &mut Random,
+) -> Result<(), Lost> {
     let topics: Vec<_> =
         client.history.borrow().topics.values().filter(|topic| !topic.deleted).cloned().collect();
     if topics.is_empty() {
         return Ok(());
     }
+
     let topic = random.pick(&topics);
     let replicas = (0..REPLICAS)
         .map(|_| brokers.swap_remove(random.below(brokers.len() as u64) as usize))
@@ -43,6 +48,7 @@ async fn once(client: &Client, mut brokers: Vec<i32>, random: &mut Random) -> Re
         replicas: (!random.chance(6)).then_some(replicas),
     };
     client.tell(format_args!("reassigning {}: {partition:?}", topic.name));
+
     let request = AlterPartitionReassignmentsRequest {
         timeout_ms: 1_000,
         allow_replication_factor_change: true,
@@ -52,6 +58,7 @@ async fn once(client: &Client, mut brokers: Vec<i32>, random: &mut Random) -> Re
     let taken =
         answer.responses.iter().flat_map(|topic| &topic.partitions).filter(|it| it.error_code == 0);
     client.history.borrow_mut().counts.reassignments += taken.count() as u64;
+
     if random.chance(2) {
         let preferred =
             ElectLeadersRequest { election_type: 0, topic_partitions: None, timeout_ms: 1_000 };

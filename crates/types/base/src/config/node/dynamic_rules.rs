@@ -73,7 +73,7 @@ pub fn check_broker_change(change: &BrokerChange<'_>) -> Result<(), BrokerChange
     check_names(change)?;
     let values = resulting(change)?;
     check_together(&values, change.file)?;
-    reconfigurable(&values, change).map_err(BrokerChangeError::Reconfiguration)?;
+    check_reconfigurable(&values, change).map_err(BrokerChangeError::Reconfiguration)?;
     check_support(&values, change)
 }
 
@@ -89,11 +89,13 @@ fn check_names(change: &BrokerChange<'_>) -> Result<(), BrokerChangeError> {
         change.entries.keys().map(String::as_str).filter(|name| matches(name)).collect()
     };
     let of_scope = |name: &str, scope| definition(name).is_some_and(|row| row.scope == scope);
+
     refuse(BrokerChangeError::ReadOnly, named(&|name| of_scope(name, Scope::ReadOnly)))?;
     refuse(
         BrokerChangeError::NeedsListenerPrefix,
         named(&|name| FOR_ONE_LISTENER.contains(&name)),
     )?;
+
     for (name, text) in change.entries {
         // Only the listener prefix is stripped, so a setting with a mechanism prefix is not
         // type-checked.
@@ -105,6 +107,7 @@ fn check_names(change: &BrokerChange<'_>) -> Result<(), BrokerChangeError> {
             row.parse(text)?;
         }
     }
+
     let own = |name: &str| match base_name(name) {
         Some(base) => !FOR_ALL_BROKERS.contains(&base),
         None => of_scope(name, Scope::PerBroker),
@@ -154,14 +157,18 @@ fn check_together(values: &Values, file: &NodeConfig) -> Result<(), ConfigError>
 
 /// Validates a dynamic broker configuration change against component-specific rules, such as that a
 /// thread count may at most double or halve.
-fn reconfigurable(values: &Values, change: &BrokerChange<'_>) -> Result<(), ReconfigurationError> {
+fn check_reconfigurable(
+    values: &Values,
+    change: &BrokerChange<'_>,
+) -> Result<(), ReconfigurationError> {
     let old = &change.current.values;
     let differs = |key: &str| values.value(key) != old.value(key);
     for key in THREADS {
         let mut wanted = vec![values.long(key)];
         wanted.extend(for_listeners(change.entries, key));
-        wanted.into_iter().try_for_each(|new| threads(key, old.long(key), new))?;
+        wanted.into_iter().try_for_each(|new| check_thread_count(key, old.long(key), new))?;
     }
+
     let cleaners = values.long("log.cleaner.threads");
     let before = old.long("log.cleaner.threads");
     if cleaners < before / 2 {
@@ -170,6 +177,7 @@ fn reconfigurable(values: &Values, change: &BrokerChange<'_>) -> Result<(), Reco
     if cleaners > before * 2 {
         return Err(ReconfigurationError::TooManyCleanerThreads { old: before });
     }
+
     for key in ["max.connections", "max.connection.creation.rate"] {
         let changed = differs(key).then(|| values.long(key));
         if changed.into_iter().chain(for_listeners(change.entries, key)).any(|limit| limit <= 0) {
@@ -179,6 +187,7 @@ fn reconfigurable(values: &Values, change: &BrokerChange<'_>) -> Result<(), Reco
     if values != old {
         remote::check_local_retention(values)?;
     }
+
     let reporter = "org.apache.kafka.common.metrics.JmxReporter";
     if differs("metric.reporters")
         && values.list("metric.reporters").iter().any(|class| class != reporter)
@@ -195,7 +204,7 @@ fn for_listeners(entries: &Entries, key: &str) -> Vec<i64> {
     of_listeners.filter_map(|(_, text)| text.trim().parse().ok()).collect()
 }
 
-fn threads(name: &'static str, old: i64, new: i64) -> Result<(), ReconfigurationError> {
+fn check_thread_count(name: &'static str, old: i64, new: i64) -> Result<(), ReconfigurationError> {
     if new == old {
         Ok(())
     } else if new < old / 2 {
@@ -220,6 +229,7 @@ fn check_support(values: &Values, change: &BrokerChange<'_>) -> Result<(), Broke
             return Err(BrokerChangeError::ListenersChanged);
         }
     }
+
     let restricts = |row: &Definition, text: &str| {
         row.support == Support::Restricts && !support::is_default(row, text)
     };
@@ -234,6 +244,7 @@ fn check_support(values: &Values, change: &BrokerChange<'_>) -> Result<(), Broke
     if let Some(key) = change.entries.keys().find(|key| key.starts_with("ssl.")) {
         return Err(BrokerChangeError::TlsForAllListeners { name: key.clone() });
     }
+
     let mut texts = change.file.texts.0.clone();
     let (all, own) =
         if change.of_one { (change.other, change.entries) } else { (change.entries, change.other) };
@@ -241,6 +252,7 @@ fn check_support(values: &Values, change: &BrokerChange<'_>) -> Result<(), Broke
     if let Some(name) = change.entries.keys().find(|name| name.contains(".oauthbearer.")) {
         return Err(BrokerChangeError::OAuthBearerSetting { name: name.clone() });
     }
+
     encryption::read(values, &texts, &change.file.listeners)?;
     links::read(values, &texts, &change.file.listeners, change.file.roles, &change.file.quorum)?;
     logins::read(values, &texts, &change.file.listeners)?;
