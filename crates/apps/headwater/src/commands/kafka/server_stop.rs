@@ -76,8 +76,12 @@ pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     }
 
     let signal = std::env::var("SIGNAL").unwrap_or_else(|_| "TERM".to_owned());
-    let sent =
-        Command::new("kill").args(["-s", &signal]).args(chosen.iter().map(u32::to_string)).status();
+    // A minimal system has `kill` only as a built-in of the shell, which may refuse the prefix SIG.
+    let signal = signal.to_ascii_uppercase();
+    let sent = Command::new("/bin/sh")
+        .args(["-c", "kill -s \"$@\"", "kill", signal.trim_start_matches("SIG")])
+        .args(chosen.iter().map(u32::to_string))
+        .status();
     match sent {
         Ok(status) => status.code().unwrap_or(1),
         Err(error) => {
