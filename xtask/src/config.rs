@@ -21,7 +21,7 @@ const CASES: &str = "crates/types/base/testdata/node_config.txt";
 
 pub fn run(arguments: &[String]) -> Outcome {
     let jars =
-        reference_jars().ok_or("the reference's jars are not there; `./test` fetches them")?;
+        reference_jars().ok_or("Kafka's jars are missing: run `conformance/lib/install kafka`")?;
     let cases = ask(&jars, "NodeChecks.java", &[CASES])?;
     let file = workspace_root().join(CASES);
     if arguments.iter().any(|argument| argument == "--update") {
@@ -42,7 +42,7 @@ pub fn run(arguments: &[String]) -> Outcome {
     Err(format!("{} differences\n{}", differences.len(), differences.join("\n")))
 }
 
-/// The directory where `./test` installs Kafka's jars, if it exists.
+/// The directory with Kafka's jars, if it exists.
 pub fn reference_jars() -> Option<PathBuf> {
     let cache = match std::env::var_os("HEADWATER_CACHE") {
         Some(cache) => PathBuf::from(cache),
@@ -195,11 +195,8 @@ mod tests {
     use super::*;
 
     #[test]
+    #[ignore = "needs Apache Kafka"]
     fn the_settings_table_matches_the_reference() {
-        if reference_jars().is_none() {
-            eprintln!("skipped: the reference's jars are not there; `./test` fetches them");
-            return;
-        }
         let said = run(&[]).expect("the reference agrees");
         let answers: usize =
             said.split(' ').next().and_then(|count| count.parse().ok()).expect("a count");

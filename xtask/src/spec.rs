@@ -102,22 +102,10 @@ fn write(path: &Path, text: &str) -> Result<(), String> {
 
 #[cfg(test)]
 mod tests {
-    use std::path::PathBuf;
-
     #[test]
+    #[ignore = "needs Apache Kafka"]
     fn the_committed_specification_matches_the_reference() {
-        let cache = std::env::var_os("HEADWATER_CACHE").map(PathBuf::from);
-        let cache = cache
-            .or_else(|| Some(PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater")));
-        let Some(jars) =
-            cache.map(|cache| cache.join("kafka-4.4.0/libs")).filter(|jars| jars.is_dir())
-        else {
-            let required =
-                std::env::var("HEADWATER_REQUIRE_REFERENCE").is_ok_and(|required| required == "1");
-            assert!(!required, "the reference is required, but its jars are not in the cache");
-            eprintln!("skipped: no reference");
-            return;
-        };
+        let jars = headwater_testkit::kafka_jars();
         let folder = crate::workspace_root().join(super::SPEC);
         for (path, text) in super::facts(&jars).expect("the jars can be read") {
             let committed = std::fs::read_to_string(folder.join(&path)).unwrap_or_default();

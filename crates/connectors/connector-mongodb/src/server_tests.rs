@@ -123,7 +123,7 @@ async fn next_records(task: &mut dyn SourceTask, offsets: &mut SourceOffsets) ->
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MongoDB"]
 async fn the_connectors_pass_the_shared_suite() {
     check_source(&DebeziumSource, &mut Items::new("debezium", &[]).await).await;
     check_source(&MongoSource, &mut Items::new("native", &[]).await).await;
@@ -131,7 +131,7 @@ async fn the_connectors_pass_the_shared_suite() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MongoDB"]
 async fn a_snapshot_continues_after_each_batch_across_types_of_id() {
     let items = Items::new("resumed", &[]).await;
     let ids = [
@@ -163,7 +163,7 @@ async fn a_snapshot_continues_after_each_batch_across_types_of_id() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MongoDB"]
 async fn an_event_over_16_mib_arrives_whole() {
     let settings = [
         ("capture.mode", "change_streams_update_full_with_pre_image"),
@@ -195,7 +195,7 @@ async fn an_event_over_16_mib_arrives_whole() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MongoDB"]
 async fn a_stream_continues_after_its_collection_was_dropped() {
     let mut items = Items::new("dropped", &[]).await;
     let mut offsets = SourceOffsets::new();
@@ -208,7 +208,7 @@ async fn a_stream_continues_after_its_collection_was_dropped() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MongoDB"]
 async fn a_warning_names_the_topic_partition_and_offset_of_a_skipped_record() {
     let items = Items::new("skipped", &[("mongo.errors.tolerance", "data")]).await;
     items.run(doc! { "create": "items", "validator": { "n": 1 } }).await;

@@ -134,7 +134,7 @@ impl SinkFixture for Hashes {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs Redis"]
 async fn the_sink_passes_the_shared_suite() {
     let uri = std::env::var("REDIS_URI").expect("REDIS_URI is set");
     for name in ["pipelined", "transactional"] {

@@ -2,13 +2,17 @@
 //! dev-dependency.
 
 pub mod http;
+mod kafka;
 mod ports;
 mod random;
 pub mod script;
+mod signals;
 mod temp_dir;
 mod wait;
 
-pub use ports::unused_address;
+pub use kafka::{kafka_jars, kafka_jars_of};
+pub use ports::{test_host, unused_address, unused_host};
 pub use random::{Random, seed_count, seeds};
+pub use signals::kill_command;
 pub use temp_dir::TempDir;
 pub use wait::{eventually, wait_for, wait_until};

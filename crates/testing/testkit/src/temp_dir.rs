@@ -12,10 +12,20 @@ impl TempDir {
     /// Creates a temporary directory. `label` becomes part of its name, and need not be unique.
     #[must_use]
     pub fn new(label: &str) -> TempDir {
+        TempDir::inside(&std::env::temp_dir(), label)
+    }
+
+    /// Creates a temporary directory in `/var/tmp`, for a test of the page cache. Many systems keep
+    /// `/tmp` in memory, where no page can be evicted.
+    #[must_use]
+    pub fn on_disk(label: &str) -> TempDir {
+        TempDir::inside(Path::new("/var/tmp"), label)
+    }
+
+    fn inside(parent: &Path, label: &str) -> TempDir {
         static NEXT: AtomicU32 = AtomicU32::new(0);
         let number = NEXT.fetch_add(1, Ordering::Relaxed);
-        let path =
-            std::env::temp_dir().join(format!("headwater-{label}-{}-{number}", std::process::id()));
+        let path = parent.join(format!("headwater-{label}-{}-{number}", std::process::id()));
         // Remove any directory left by a killed process that had the same process id.
         let _ = std::fs::remove_dir_all(&path);
         std::fs::create_dir_all(&path).expect("the temporary directory is writable");

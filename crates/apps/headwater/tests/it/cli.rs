@@ -48,7 +48,7 @@ fn ready(child: &mut Child, port_file: &Path) -> u16 {
 /// Sends SIGTERM, and returns the process's standard output.
 fn stop(mut child: Child) -> String {
     let pid = child.id().to_string();
-    assert!(Command::new("kill").args(["-TERM", &pid]).status().unwrap().success());
+    assert!(headwater_testkit::kill_command().args(["-TERM", &pid]).status().unwrap().success());
     assert!(child.wait().unwrap().success());
     let mut printed = String::new();
     child.stdout.take().unwrap().read_to_string(&mut printed).unwrap();

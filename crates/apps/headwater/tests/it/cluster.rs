@@ -1,7 +1,7 @@
 //! Tests of a cluster of several nodes, one of which is the controller.
 
 use std::collections::BTreeMap;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -19,11 +19,9 @@ const TOPIC: &str = "replicated";
 const PATIENCE: Duration = Duration::from_secs(120);
 const LOOK: Duration = Duration::from_millis(50);
 
-/// An address that is always free: each test process derives a loopback IP from its pid, and other
-/// programs use 127.0.0.1.
+/// An address that is always free, because each test has a loopback IP address of its own.
 fn controller_address(port: u16) -> SocketAddr {
-    let [_, high, middle, low] = std::process::id().to_be_bytes();
-    SocketAddr::from((Ipv4Addr::new(127, 64 + high % 64, middle, low), port))
+    SocketAddr::from((headwater_testkit::test_host(), port))
 }
 
 /// A formatted node that is not started.

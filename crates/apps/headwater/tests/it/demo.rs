@@ -73,8 +73,9 @@ impl Demo {
     }
 
     fn signal_group(&self, signal: &str) {
-        let _ =
-            Command::new("kill").args([signal, "--", &format!("-{}", self.process.id())]).output();
+        let _ = headwater_testkit::kill_command()
+            .args([signal, "--", &format!("-{}", self.process.id())])
+            .output();
     }
 }
 

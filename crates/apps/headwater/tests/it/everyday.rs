@@ -143,7 +143,7 @@ fn input_before_ctrl_c_is_produced() {
         let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:")).unwrap();
         u64::from_str_radix(caught.trim(), 16).unwrap() & 2 != 0
     });
-    assert!(Command::new("kill").args(["-INT", &pid]).status().unwrap().success());
+    assert!(headwater_testkit::kill_command().args(["-INT", &pid]).status().unwrap().success());
     assert_eq!(producer.wait().unwrap().code(), Some(130));
     assert_eq!(run(&server, "consume typed", ""), (0, "typed\n".to_owned()));
     drop(input);

@@ -69,7 +69,13 @@ impl Home {
 }
 
 pub fn signal(name: &str, pid: u32) {
-    assert!(Command::new("kill").args([name, &pid.to_string()]).status().unwrap().success());
+    assert!(
+        headwater_testkit::kill_command()
+            .args([name, &pid.to_string()])
+            .status()
+            .unwrap()
+            .success()
+    );
 }
 
 fn port_of(banner: &str) -> String {

@@ -1,7 +1,5 @@
 //! Tests the messages that a node logs at startup and when it rejects requests.
 
-use std::process::Command;
-
 use crate::client::{batch, sequenced};
 use crate::node::{Node, TestDir, command_logging, log_of};
 
@@ -71,7 +69,11 @@ fn every_log_line_can_be_json() {
     }
 
     assert!(
-        Command::new("kill").args(["-TERM", &node.id().to_string()]).status().unwrap().success()
+        headwater_testkit::kill_command()
+            .args(["-TERM", &node.id().to_string()])
+            .status()
+            .unwrap()
+            .success()
     );
     let mut log = String::new();
     std::io::Read::read_to_string(&mut node.stderr.take().unwrap(), &mut log).unwrap();

@@ -1,11 +1,9 @@
 //! Starting, growing and shrinking clusters from the command line.
 
 use std::io::Write as _;
-use std::net::Ipv4Addr;
 use std::ops::RangeInclusive;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
-use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::{Duration, Instant};
 
 use crate::administration::finalized;
@@ -21,28 +19,19 @@ const ELIGIBLE: &str = "eligible.leader.replicas.version is 1";
 /// started. The nodes are killed on drop.
 pub struct User {
     pub folder: TestDir,
-    /// A loopback address unique to this process, so that tests can use fixed ports. It replaces
+    /// A loopback address unique to this test, so that it can use fixed ports. It replaces
     /// `HOST` in commands.
     pub host: String,
 }
 
 impl User {
     pub fn new() -> Self {
-        let [_, high, middle, low] = std::process::id().to_be_bytes();
-        Self {
-            folder: TestDir::new(),
-            host: Ipv4Addr::new(127, 64 + high % 64, middle, low).to_string(),
-        }
+        Self { folder: TestDir::new(), host: headwater_testkit::test_host().to_string() }
     }
 
-    /// Creates a test environment with a loopback IP address that no other test in this process
-    /// uses, so that it can bind fixed ports.
+    /// Creates a user whose loopback address differs from those of the other users of this test.
     pub fn with_own_address() -> Self {
-        static NEXT: AtomicU8 = AtomicU8::new(128);
-        let [.., middle, low] = std::process::id().to_be_bytes();
-        let host =
-            Ipv4Addr::new(127, NEXT.fetch_add(1, Ordering::Relaxed), middle, low).to_string();
-        Self { folder: TestDir::new(), host }
+        Self { folder: TestDir::new(), host: headwater_testkit::unused_host().to_string() }
     }
 
     pub fn spawn(&self, words: &str) -> Child {
@@ -121,7 +110,7 @@ impl User {
     /// Sends SIGKILL to the nodes whose data directories have this suffix.
     pub fn kill(&self, folder: &str) {
         while let alive @ [_, ..] = self.pids(folder).as_slice() {
-            Command::new("kill").arg("-KILL").args(alive).output().unwrap();
+            headwater_testkit::kill_command().arg("-KILL").args(alive).output().unwrap();
         }
     }
 }

@@ -20,6 +20,11 @@ impl TestDir {
         TestDir(TempDir::new("it"))
     }
 
+    /// Creates a directory whose files can be evicted from the page cache.
+    pub fn on_disk() -> TestDir {
+        TestDir(TempDir::on_disk("it"))
+    }
+
     pub fn path(&self) -> &Path {
         &self.0
     }
@@ -169,7 +174,9 @@ impl Node {
     /// Stops the node with SIGTERM, and asserts that it exits successfully.
     pub fn stop(mut self) {
         let pid = self.child.id().to_string();
-        assert!(Command::new("kill").args(["-TERM", &pid]).status().unwrap().success());
+        assert!(
+            headwater_testkit::kill_command().args(["-TERM", &pid]).status().unwrap().success()
+        );
         let status = self.child.wait().unwrap();
         assert!(status.success(), "stopped with {status}");
     }

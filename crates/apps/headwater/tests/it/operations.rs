@@ -3,7 +3,7 @@
 
 use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
@@ -154,14 +154,15 @@ fn a_fourth_node_gets_its_share_although_the_command_is_killed() {
 
 /// Runs a command on a pseudo-terminal, and types one line.
 fn on_terminal(user: &User, words: &str, typed: &str) -> String {
-    let mut script = std::process::Command::new("script");
-    script.args(["-qc", &format!("'{}' {words}", env!("CARGO_BIN_EXE_headwater")), "/dev/null"]);
-    script.env("HEADWATER_RUN_DIR", user.folder.path().join("run"));
-    let mut child =
-        script.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-    writeln!(child.stdin.as_ref().unwrap(), "{typed}").unwrap();
-    let _open = child.stdin.take();
-    ended(child).1
+    let terminal = user.folder.path().join("terminal");
+    let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/terminal.c");
+    let compiler = std::env::var("CC").unwrap_or_else(|_| "cc".to_owned());
+    assert!(Command::new(compiler).args([source, "-o"]).arg(&terminal).status().unwrap().success());
+
+    let mut command = Command::new(terminal);
+    command.args([typed, env!("CARGO_BIN_EXE_headwater")]).args(words.split(' '));
+    command.env("HEADWATER_RUN_DIR", user.folder.path().join("run"));
+    ended(command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()).1
 }
 
 #[test]

@@ -125,6 +125,7 @@ fn when_complete(column: usize, read: impl Fn() -> String) -> String {
 }
 
 #[test]
+#[ignore = "needs user namespaces"]
 fn the_services_continue_from_the_state_of_a_release() {
     in_namespace("released_platform::the_services_continue_from_the_state_of_a_release", || {
         let platform = Platform::unpack();
@@ -148,6 +149,7 @@ fn the_services_continue_from_the_state_of_a_release() {
 }
 
 #[test]
+#[ignore = "needs user namespaces"]
 fn the_services_continue_from_the_backup_of_a_release() {
     in_namespace("released_platform::the_services_continue_from_the_backup_of_a_release", || {
         let platform = Platform::unpack();
@@ -172,6 +174,7 @@ fn the_services_continue_from_the_backup_of_a_release() {
 }
 
 #[test]
+#[ignore = "needs user namespaces"]
 fn the_backup_of_a_release_is_continued() {
     in_namespace("released_platform::the_backup_of_a_release_is_continued", || {
         let platform = Platform::unpack();

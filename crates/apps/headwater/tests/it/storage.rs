@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::io::Write as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Stdio};
 
 use crate::node::TestDir;
@@ -187,24 +187,10 @@ fn meta(root: &Path, directory: &str) -> BTreeSet<String> {
         .collect()
 }
 
-fn jars() -> Option<PathBuf> {
-    let cache = match std::env::var_os("HEADWATER_CACHE") {
-        Some(cache) => PathBuf::from(cache),
-        None => PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater"),
-    };
-    let libs = cache.join("kafka-4.3.1/libs");
-    let required =
-        std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
-    assert!(libs.is_dir() || !required, "the reference's jars are required but absent");
-    libs.is_dir().then_some(libs)
-}
-
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn reference_storage_commands_say_and_write_the_same() {
-    let Some(jars) = jars() else {
-        eprintln!("skipped: the reference's jars are absent");
-        return;
-    };
+    let jars = headwater_testkit::kafka_jars_of("4.3.1");
     // Run both tools at the same path, one after the other, because the reported directory depends
     // on the hashes of the paths.
     let folder = TestDir::new();

@@ -77,7 +77,9 @@ impl Terminal {
     /// the exit code and standard error.
     fn interrupt(mut self) -> (Option<i32>, String) {
         let id = self.child.id().to_string();
-        assert!(Command::new("kill").args(["-INT", &id, &id]).status().unwrap().success());
+        assert!(
+            headwater_testkit::kill_command().args(["-INT", &id, &id]).status().unwrap().success()
+        );
         let mut said = String::new();
         std::io::Read::read_to_string(&mut self.child.stderr.take().unwrap(), &mut said).unwrap();
         (self.child.wait().unwrap().code(), said)

@@ -1,8 +1,6 @@
 //! Tests the operator commands when part of the cluster's state is unknown: a node is unresponsive,
 //! ACLs hide a topic, or a broker dies while replicas are balanced.
 
-use std::process::Command;
-
 use crate::membership::{User, says};
 
 const SERVER: &str = "--bootstrap-server HOST:9092";
@@ -30,7 +28,14 @@ fn a_frozen_node_is_named_before_its_session_expires() {
     user.ok(&format!("kafka-topics {SERVER} --create --topic orders --replica-assignment 4:2:1"));
     user.wait_for_metadata(9092..=9095);
     user.ok("cluster can-stop 2 --wait 100");
-    assert!(Command::new("kill").arg("-STOP").args(user.pids("four")).status().unwrap().success());
+    assert!(
+        headwater_testkit::kill_command()
+            .arg("-STOP")
+            .args(user.pids("four"))
+            .status()
+            .unwrap()
+            .success()
+    );
     std::thread::scope(|scope| {
         for command in ["cluster can-stop 2", "status", "doctor --interval-s 0", "cluster balance"]
         {

@@ -32,13 +32,13 @@ async fn failure(database: &mut Database, settings: &[(&str, &str)]) -> String {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn it_passes_the_shared_suite() {
     check_source(&BinlogConnector::MariaDb, &mut Database::create("suite").await).await;
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn a_restart_after_each_batch_repeats_no_row_of_a_snapshot_or_a_transaction() {
     let mut database = Database::create("restarts").await;
     let mut found = Vec::new();
@@ -55,7 +55,7 @@ async fn a_restart_after_each_batch_repeats_no_row_of_a_snapshot_or_a_transactio
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn old_rows_are_decoded_with_the_definition_of_their_time() {
     let mut database = streaming("history").await;
     database
@@ -90,7 +90,7 @@ async fn old_rows_are_decoded_with_the_definition_of_their_time() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn an_offset_without_definitions_uses_the_catalog_only_for_tables_that_have_not_changed_since()
  {
     let mut database = streaming("foreign_offset").await;
@@ -115,7 +115,7 @@ async fn an_offset_without_definitions_uses_the_catalog_only_for_tables_that_hav
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn a_purged_log_stops_the_task_unless_a_snapshot_is_allowed() {
     let mut database = streaming("purged").await;
     database.run("UPDATE t SET id = 1; FLUSH BINARY LOGS").await;
@@ -138,7 +138,7 @@ async fn a_purged_log_stops_the_task_unless_a_snapshot_is_allowed() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn after_a_failover_the_stream_continues_by_gtids_whatever_the_file() {
     let mut database = streaming("failover").await;
     let key = partition("failover");
@@ -155,7 +155,7 @@ async fn after_a_failover_the_stream_continues_by_gtids_whatever_the_file() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn writers_continue_during_a_snapshot_and_their_changes_follow_it() {
     let mut database = Database::create("unlocked").await;
     database.append(0..3).await;
@@ -174,7 +174,7 @@ async fn writers_continue_during_a_snapshot_and_their_changes_follow_it() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn settings_that_lose_data_are_named() {
     let mut database = streaming("minimal").await;
     database
@@ -218,7 +218,7 @@ async fn settings_that_lose_data_are_named() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn snapshot_and_stream_give_the_same_values() {
     let mut database = Database::create("same").await;
     let (columns, values, setting) = match database.is_mariadb().await {
@@ -260,7 +260,7 @@ async fn snapshot_and_stream_give_the_same_values() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn a_user_with_a_password_and_without_the_global_lock_can_capture() {
     let mut database = Database::create("restricted").await;
     // Require TLS only on MySQL, which generates its own server certificate.
@@ -290,7 +290,7 @@ async fn a_user_with_a_password_and_without_the_global_lock_can_capture() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn a_table_that_is_swapped_during_the_snapshot_is_read_again() {
     let mut database = Database::create("swapped").await;
     database.run("INSERT INTO t VALUES (1); CREATE TABLE ghost LIKE t").await;
@@ -308,7 +308,7 @@ async fn a_table_that_is_swapped_during_the_snapshot_is_read_again() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn the_metadata_in_the_log_corrects_a_definition() {
     let mut database = Database::create("unlogged").await;
     let special = if database.is_mariadb().await { "uuid" } else { "vector(2)" };
@@ -324,7 +324,7 @@ async fn the_metadata_in_the_log_corrects_a_definition() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn the_key_follows_changes_of_unique_indexes() {
     let mut database = streaming("unique_keys").await;
     database
@@ -369,7 +369,7 @@ async fn next_records(task: &mut dyn SourceTask, database: &mut Database) -> Vec
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn only_statements_about_captured_tables_give_warnings() {
     let mut database = streaming("warned").await;
     database
@@ -392,7 +392,7 @@ async fn only_statements_about_captured_tables_give_warnings() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn a_table_that_is_swapped_during_the_stream_is_named_in_a_warning() {
     let mut database = streaming("renamed").await;
     database.run("CREATE TABLE ghost LIKE t; INSERT INTO ghost VALUES (7)").await;
@@ -404,7 +404,7 @@ async fn a_table_that_is_swapped_during_the_stream_is_named_in_a_warning() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn a_logged_statement_from_another_database_gives_a_warning() {
     let mut database = streaming("qualified").await;
     database
@@ -422,7 +422,7 @@ async fn a_logged_statement_from_another_database_gives_a_warning() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn a_file_position_of_another_server_is_refused() {
     let mut database = streaming("other_server").await;
     let key = partition("other_server");
@@ -439,7 +439,7 @@ async fn a_file_position_of_another_server_is_refused() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn an_incremental_snapshot_gives_each_row_despite_changes_ddl_and_restarts() {
     for (name, ignores_gtids) in [("incremental", "false"), ("incremental_by_file", "true")] {
         let mut database = Database::create(name).await;
@@ -499,7 +499,7 @@ async fn an_incremental_snapshot_gives_each_row_despite_changes_ddl_and_restarts
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn a_server_that_leaves_changes_out_of_its_log_is_refused() {
     let mut database = Database::create("ignored").await;
     database.append(0..1).await;
@@ -524,7 +524,7 @@ async fn a_server_that_leaves_changes_out_of_its_log_is_refused() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn a_table_that_is_added_to_the_lists_is_named_in_a_warning() {
     let mut database = Database::create("added").await;
     database.run("CREATE TABLE u (id int PRIMARY KEY); INSERT INTO t VALUES (1)").await;
@@ -538,7 +538,7 @@ async fn a_table_that_is_added_to_the_lists_is_named_in_a_warning() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn a_definition_that_was_stored_without_unique_indexes_gets_them() {
     let mut database = Database::create("completed").await;
     database.run("CREATE TABLE u (a int NOT NULL, UNIQUE one (a)); INSERT INTO u VALUES (1)").await;

@@ -3,7 +3,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
-use std::path::PathBuf;
 use std::process::Command;
 use std::sync::Arc;
 use std::time::Instant;
@@ -295,8 +294,9 @@ fn a_large_group_is_assigned_quickly() {
 }
 
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn reference_assigns_the_same() {
-    let Some(jars) = jars() else { return };
+    let jars = headwater_testkit::kafka_jars();
 
     let cases = rounds(2, 500);
     let mut text = String::new();
@@ -353,22 +353,4 @@ fn reference_assigns_the_same() {
         theirs.next().is_none() && equal > 1_000 && similar > 300,
         "{equal} equal, {similar} similar"
     );
-}
-
-/// The directory of Apache Kafka's jars. If it is missing, returns `None`, or panics with
-/// `HEADWATER_REQUIRE_REFERENCE=1`.
-pub fn jars() -> Option<PathBuf> {
-    let cache = match std::env::var_os("HEADWATER_CACHE") {
-        Some(cache) => PathBuf::from(cache),
-        None => PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater"),
-    };
-    let libs = cache.join("kafka-4.4.0/libs");
-    if libs.is_dir() {
-        return Some(libs);
-    }
-    let required =
-        std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
-    assert!(!required, "the reference's jars are required but absent");
-    eprintln!("skipped: the reference's jars are absent");
-    None
 }

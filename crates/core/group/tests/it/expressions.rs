@@ -5,7 +5,7 @@ use std::process::Command;
 
 use headwater_group::regex::Pattern;
 
-use crate::assignors::{Rng, jars};
+use crate::assignors::Rng;
 
 const NAMES: [&str; 9] = ["foo", "foo-1", "bar.baz", "a", "aaa", "FOO", "x_y", "", "a{"];
 
@@ -122,8 +122,9 @@ fn an_expression_that_costs_too_much_is_refused() {
 }
 
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn reference_takes_the_same_expressions() {
-    let Some(jars) = jars() else { return };
+    let jars = headwater_testkit::kafka_jars();
 
     let mut rng = Rng(7);
     let mut texts: Vec<String> = KNOWN

@@ -15,7 +15,7 @@ use headwater_records::{
 use headwater_testkit::TempDir;
 
 use crate::compaction::{compact, durable, read_all_sparse};
-use crate::reference::{jars_of, oracle, quiet, run};
+use crate::reference::{oracle, quiet, run};
 use crate::std_disk::StdDisk;
 use crate::support::{Rng, marker};
 
@@ -336,10 +336,11 @@ fn play(jars: &Path, root: &Path, cases: &mut [Case]) {
 }
 
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn compaction_retains_the_same_records_as_the_reference() {
     // Compare with Kafka 4.3.1: our cleaner keeps the header of the last batch of each compaction,
     // whereas Kafka 4.4 does so only at the high watermark.
-    let Some(jars) = jars_of("4.3.1") else { return };
+    let jars = headwater_testkit::kafka_jars_of("4.3.1");
     let folder = TempDir::new("log-compact");
     let count = headwater_testkit::seed_count(8);
     let mut cases: Vec<Case> = (0..count.min(150)).map(Case::new).collect();

@@ -21,28 +21,6 @@ use crate::support::{NOW, Rng, marker};
 
 pub const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../..");
 
-/// Finds the directory with Apache Kafka's jars. If they are missing, returns `None`, or fails the
-/// test if they are required.
-pub fn jars() -> Option<PathBuf> {
-    jars_of("4.4.0")
-}
-
-pub fn jars_of(release: &str) -> Option<PathBuf> {
-    let cache = match std::env::var_os("HEADWATER_CACHE") {
-        Some(cache) => PathBuf::from(cache),
-        None => PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater"),
-    };
-    let libs = cache.join(format!("kafka-{release}/libs"));
-    if libs.is_dir() {
-        return Some(libs);
-    }
-    let required =
-        std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
-    assert!(!required, "the reference's jars are required but absent");
-    eprintln!("skipped: the reference's jars are absent");
-    None
-}
-
 pub fn java(jars: &Path, args: &[&str]) -> String {
     run(jars, args).0
 }
@@ -182,8 +160,9 @@ fn lines(log: &Log, committed_only: bool) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn kafka_dump_log_finds_nothing_wrong() {
-    let Some(jars) = jars() else { return };
+    let jars = headwater_testkit::kafka_jars();
 
     let folder = TempDir::new("log-dump");
     let disk = Arc::new(StdDisk(folder.to_path_buf()));
@@ -283,11 +262,11 @@ impl Broker {
     }
 
     fn alive(&self) -> bool {
-        Command::new("kill").args(["-0", &self.pid]).output().unwrap().status.success()
+        headwater_testkit::kill_command().args(["-0", &self.pid]).output().unwrap().status.success()
     }
 
     fn stop(self) {
-        Command::new("kill").arg(&self.pid).output().unwrap();
+        headwater_testkit::kill_command().arg(&self.pid).output().unwrap();
         for _ in 0..600 {
             if !self.alive() {
                 return;
@@ -301,7 +280,7 @@ impl Broker {
 impl Drop for Broker {
     fn drop(&mut self) {
         if self.alive() {
-            let _ = Command::new("kill").args(["-9", &self.pid]).output();
+            let _ = headwater_testkit::kill_command().args(["-9", &self.pid]).output();
         }
     }
 }
@@ -348,8 +327,9 @@ fn close_in_order(mut log: Log, data: &Path) {
 }
 
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn partition_directories_round_trip_through_apache_kafka() {
-    let Some(jars) = jars() else { return };
+    let jars = headwater_testkit::kafka_jars();
     let folder = TempDir::new("log-crossing");
     let data = folder.join("data");
     let broker = Broker::start(&folder);

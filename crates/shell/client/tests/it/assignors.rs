@@ -4,7 +4,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
-use std::path::PathBuf;
 use std::process::Command;
 
 use headwater_base::{PartitionIndex, TopicPartition};
@@ -248,8 +247,9 @@ fn a_large_group_is_assigned_quickly() {
 }
 
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn reference_assigns_the_same() {
-    let Some(jars) = jars() else { return };
+    let jars = headwater_testkit::kafka_jars();
 
     let cases = rounds(5, 600);
     let mut text = String::new();
@@ -324,23 +324,6 @@ fn reference_assigns_the_same() {
         equal > 2_500 && better > more_moves && more_moves < 20 && cooperative < 400,
         "{counts}"
     );
-}
-
-/// The directory of Apache Kafka's jars. Panics if they are required and absent.
-fn jars() -> Option<PathBuf> {
-    let cache = match std::env::var_os("HEADWATER_CACHE") {
-        Some(cache) => PathBuf::from(cache),
-        None => PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater"),
-    };
-    let libs = cache.join("kafka-4.4.0/libs");
-    if libs.is_dir() {
-        return Some(libs);
-    }
-    let required =
-        std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
-    assert!(!required, "the reference's jars are required but absent");
-    eprintln!("skipped: the reference's jars are absent");
-    None
 }
 
 #[test]

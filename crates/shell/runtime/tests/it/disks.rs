@@ -208,8 +208,9 @@ fn simulated_files_are_cold_by_chance() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn what_was_dropped_from_the_page_cache_is_cold() {
-    let folder = TempDir::new("runtime");
+    let folder = TempDir::on_disk("runtime");
     let root: PathBuf = folder.to_path_buf();
     on_real(move |runtime| {
         let disk: Arc<dyn Disk> = runtime.disk(&root).unwrap();
@@ -219,9 +220,7 @@ fn what_was_dropped_from_the_page_cache_is_cold() {
             file.sync_data().unwrap();
 
             let real = file.as_any().downcast_ref::<headwater_runtime::RealFile>().unwrap();
-            if !real.drop_from_cache() {
-                return;
-            }
+            headwater_testkit::wait_until("the pages are evicted", || real.drop_from_cache());
 
             let mut byte = [0; 1];
             let mut look =

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io::{BufReader, BufWriter, Read as _, Write as _};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 
 use headwater_protocol::api::Listener;
@@ -17,21 +17,6 @@ use crate::random::rounds;
 use crate::specification::{for_every_version, messages};
 
 const ORACLE: &str = "../../../conformance/oracles/codec/CodecOracle.java";
-
-/// Apache Kafka's jars; `None` if they are missing and not required.
-fn jars() -> Option<PathBuf> {
-    let cache = std::env::var_os("HEADWATER_CACHE").map(PathBuf::from);
-    let cache =
-        cache.or_else(|| Some(PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater")));
-    let jars = cache.map(|cache| cache.join("kafka-4.4.0/libs")).filter(|jars| jars.is_dir());
-    let required =
-        std::env::var("HEADWATER_REQUIRE_REFERENCE").is_ok_and(|required| required == "1");
-    assert!(
-        jars.is_some() || !required,
-        "the reference is required, but its jars are not in the cache"
-    );
-    jars
-}
 
 /// Decodes and re-encodes a coordinator record's key and value with the module's `RecordKey` and
 /// `RecordValue`.
@@ -55,11 +40,8 @@ struct Oracle {
 }
 
 impl Oracle {
-    fn start() -> Option<Self> {
-        let Some(jars) = jars() else {
-            eprintln!("skipped: no reference");
-            return None;
-        };
+    fn start() -> Self {
+        let jars = headwater_testkit::kafka_jars();
         let mut child = Command::new("java")
             .args([
                 "-Xmx512m",
@@ -76,7 +58,7 @@ impl Oracle {
             .expect("java can be started");
         let input = child.stdin.take().map(BufWriter::new);
         let output = BufReader::new(child.stdout.take().expect("it was asked for"));
-        Some(Self { child, input, output })
+        Self { child, input, output }
     }
 
     fn ask(&mut self, operation: u8, name: &str, version: i16, parts: &[&[u8]]) {
@@ -198,8 +180,9 @@ impl Drop for Oracle {
 }
 
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn the_reference_writes_the_same_bytes() {
-    let Some(mut oracle) = Oracle::start() else { return };
+    let mut oracle = Oracle::start();
     for_every_version(|entry, message, version| {
         for round in 0..rounds(40) {
             oracle.check_ours(entry, message, version, round);
@@ -209,8 +192,9 @@ fn the_reference_writes_the_same_bytes() {
 }
 
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn p6_the_reference_refuses_the_same_bytes() {
-    let Some(mut oracle) = Oracle::start() else { return };
+    let mut oracle = Oracle::start();
     let mut accepted = 0;
     let mut refused = 0;
     let mut only_we_refuse: BTreeMap<String, usize> = BTreeMap::new();
@@ -237,8 +221,9 @@ fn p6_the_reference_refuses_the_same_bytes() {
 }
 
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn the_table_of_apis_is_the_references() {
-    let Some(mut oracle) = Oracle::start() else { return };
+    let mut oracle = Oracle::start();
     oracle.ask(4, "", 0, &[]);
     assert!(oracle.is_yes(), "{}", oracle.reason());
     let theirs = String::from_utf8(oracle.bytes()).expect("the oracle writes text");
@@ -266,8 +251,9 @@ fn the_table_of_apis_is_the_references() {
 }
 
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn frames_of_metadata_records_are_the_references() {
-    let Some(mut oracle) = Oracle::start() else { return };
+    let mut oracle = Oracle::start();
     for_every_version(|entry, message, version| {
         let Some(key) = message.key.filter(|_| message.kind == "metadata") else { return };
         // Skip the tiered storage records, which use the same framing but have their own record
@@ -289,8 +275,9 @@ fn frames_of_metadata_records_are_the_references() {
 }
 
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn frames_of_coordinator_records_are_the_references() {
-    let Some(mut oracle) = Oracle::start() else { return };
+    let mut oracle = Oracle::start();
     let messages = messages();
     for_every_version(|entry, value, version| {
         if value.kind != "coordinator-value" {

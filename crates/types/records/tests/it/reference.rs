@@ -1,10 +1,7 @@
 //! Compatibility tests against Apache Kafka's Java classes: each side reads the other's record
 //! batches, and both validate the same input.
-//!
-//! Runs where the reference's jars are (`$HEADWATER_CACHE/kafka-4.4.0/libs`); with
-//! `HEADWATER_REQUIRE_REFERENCE=1` their absence is a failure.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
 use headwater_base::{LeaderEpoch, Offset};
@@ -18,25 +15,10 @@ use crate::cases::{self, Reference};
 use crate::random::Random;
 use crate::show;
 
-fn jars() -> Option<PathBuf> {
-    let cache = match std::env::var_os("HEADWATER_CACHE") {
-        Some(cache) => PathBuf::from(cache),
-        None => PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater"),
-    };
-    let libs = cache.join("kafka-4.4.0/libs");
-    libs.is_dir().then_some(libs)
-}
-
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn agrees_with_the_reference() {
-    let Some(jars) = jars() else {
-        assert!(
-            std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_none_or(|value| value != "1"),
-            "the reference's jars are required but absent"
-        );
-        eprintln!("skipped: the reference's jars are absent");
-        return;
-    };
+    let jars = headwater_testkit::kafka_jars();
     let seed = 20_261_121;
     let folder = headwater_testkit::TempDir::new("records");
     let expected = write_ours(&folder, seed);

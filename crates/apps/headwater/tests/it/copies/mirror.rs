@@ -18,7 +18,7 @@ struct Running(Child);
 
 impl Drop for Running {
     fn drop(&mut self) {
-        std::process::Command::new("kill").arg(self.0.id().to_string()).status().unwrap();
+        headwater_testkit::kill_command().arg(self.0.id().to_string()).status().unwrap();
         self.0.wait().unwrap();
     }
 }

@@ -33,7 +33,7 @@ fn compare(cordoned: &str, walk: fn(&mut Steps)) {
     let [theirs, ours] = [0, 1].map(|number| overrides(&folders[number], cordoned));
     let theirs: Vec<&str> = theirs.iter().map(String::as_str).collect();
     let ours: Vec<&str> = ours.iter().map(String::as_str).collect();
-    let Some(reference) = ReferenceNode::start(&theirs) else { return };
+    let reference = ReferenceNode::start(&theirs);
     let own = TestDir::new();
     let node = Node::start_with(&own, &ours);
     let run = |address: SocketAddr, folder: &TestDir| {
@@ -186,6 +186,7 @@ impl Steps {
 }
 
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn same_cordons_as_the_reference() {
     compare("", |steps| {
         steps.describe();
@@ -240,6 +241,7 @@ fn same_cordons_as_the_reference() {
 }
 
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn same_cordons_of_the_file_as_the_reference() {
     compare("~/a", |steps| {
         // Change an unrelated setting first. Kafka's log manager applies `cordoned.log.dirs` from

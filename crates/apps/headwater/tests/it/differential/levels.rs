@@ -53,8 +53,9 @@ const HOSTS: &[&str] = &[
 ];
 
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn same_levels_as_the_reference() {
-    let Some(reference) = ReferenceNode::start(OVERRIDES) else { return };
+    let reference = ReferenceNode::start(OVERRIDES);
     let folder = TestDir::new();
     let node = Node::start_with(&folder, OVERRIDES);
     let [expected, found] = [reference.address, node.address].map(|address| {

@@ -122,8 +122,9 @@ const OVERRIDES: &[&str] = &[
 ];
 
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn same_answers_as_the_reference() {
-    let Some(reference) = ReferenceNode::start(OVERRIDES) else { return };
+    let reference = ReferenceNode::start(OVERRIDES);
     let folder = TestDir::new();
     let node = Node::start_with(&folder, OVERRIDES);
     let begun = Instant::now();

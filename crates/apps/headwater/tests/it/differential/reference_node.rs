@@ -1,7 +1,7 @@
 //! Runs Apache Kafka in a separate process, as the reference for the differential tests.
 
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
 use crate::node::TestDir;
@@ -15,25 +15,10 @@ pub struct ReferenceNode {
     folder: TestDir,
 }
 
-fn jars() -> Option<PathBuf> {
-    let cache = match std::env::var_os("HEADWATER_CACHE") {
-        Some(cache) => PathBuf::from(cache),
-        None => PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater"),
-    };
-    let libs = cache.join("kafka-4.4.0/libs");
-    libs.is_dir().then_some(libs)
-}
-
 impl ReferenceNode {
-    /// Starts Kafka. If its jars are absent and not required, prints a notice and returns `None`.
-    pub fn start(overrides: &[&str]) -> Option<ReferenceNode> {
-        if jars().is_none() {
-            let required =
-                std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
-            assert!(!required, "the reference's jars are required but absent");
-            eprintln!("skipped: the reference's jars are absent");
-            return None;
-        }
+    /// Starts Kafka. Panics if its jars are missing.
+    pub fn start(overrides: &[&str]) -> ReferenceNode {
+        let jars = headwater_testkit::kafka_jars();
         let folder = TestDir::new();
         let start =
             Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../conformance/lib/start-kafka-4.4");
@@ -47,8 +32,8 @@ impl ReferenceNode {
             .expect("the launcher runs");
         let said = String::from_utf8_lossy(&output.stderr);
         let node = ReferenceNode { address, folder };
-        assert!(output.status.success(), "the reference did not start: {said}");
-        Some(node)
+        assert!(output.status.success(), "Kafka did not start from {}: {said}", jars.display());
+        node
     }
 }
 
@@ -56,6 +41,6 @@ impl Drop for ReferenceNode {
     fn drop(&mut self) {
         let Ok(pid) = std::fs::read_to_string(self.folder.path().join("pid")) else { return };
         // Kill Kafka without a clean shutdown, because its data directory is deleted anyway.
-        let _ = Command::new("kill").args(["-KILL", pid.trim()]).status();
+        let _ = headwater_testkit::kill_command().args(["-KILL", pid.trim()]).status();
     }
 }

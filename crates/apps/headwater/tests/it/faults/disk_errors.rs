@@ -124,9 +124,6 @@ fn d5_a_failed_read_takes_the_directory_offline() {
     let disk = RealDisk::open(&it.folder.path().join(format!("b/t-{in_b}"))).unwrap();
     let log = disk.open("00000000000000000000.log", OpenMode::Existing).unwrap();
     let log = log.as_any().downcast_ref::<RealFile>().unwrap();
-    if !log.drop_from_cache() {
-        return;
-    }
     // A cache miss makes the kernel start reading the page. If that completes at once, the injected
     // error is not hit, so retry.
     wait_until("the disk is asked", || {

@@ -1,7 +1,7 @@
 //! Tests a running node on a real file system that is full or read-only (failure case D6).
 //!
 //! The node gets a small in-memory file system in its own mount namespace, so that nothing is left
-//! over. If the system does not allow that, the tests print a notice and are skipped.
+//! over.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -21,14 +21,13 @@ struct OnSmallDisk {
 
 impl OnSmallDisk {
     /// Starts a node whose data directory is on a tmpfs of `size`, in its own mount namespace.
-    /// Returns `None` if mount namespaces are unavailable, except in CI, where it panics.
-    fn start(size: &str, overrides: &[&str]) -> Option<OnSmallDisk> {
+    fn start(size: &str, overrides: &[&str]) -> OnSmallDisk {
         let allowed = Command::new("unshare").args(["-Urm", "true"]).stderr(Stdio::null()).status();
-        if !allowed.is_ok_and(|status| status.success()) {
-            assert!(std::env::var_os("CI").is_none(), "no mount namespaces here");
-            eprintln!("skipped: this system gives no mount namespaces");
-            return None;
-        }
+        assert!(
+            allowed.is_ok_and(|status| status.success()),
+            "`unshare -Urm` fails on this system"
+        );
+
         let folder = TestDir::new();
         let disk = folder.path().join("disk");
         std::fs::create_dir(&disk).unwrap();
@@ -45,7 +44,7 @@ impl OnSmallDisk {
         }
         command.stdin(Stdio::null()).stdout(Stdio::null());
         let node = Node::start_as(&folder, command);
-        Some(OnSmallDisk { folder, node })
+        OnSmallDisk { folder, node }
     }
 
     /// The path of `name` on the small test disk, reached through the node's mount namespace.
@@ -82,11 +81,9 @@ impl OnSmallDisk {
 }
 
 #[test]
+#[ignore = "needs user namespaces"]
 fn d6_a_full_disk_refuses_records_and_serves_other_requests() {
-    let Some(it) = OnSmallDisk::start("16m", &["log.flush.offset.checkpoint.interval.ms=300"])
-    else {
-        return;
-    };
+    let it = OnSmallDisk::start("16m", &["log.flush.offset.checkpoint.interval.ms=300"]);
 
     let mut client = it.node.client();
     client.create_topic("t", 1, &[]);
@@ -135,9 +132,10 @@ fn d6_a_full_disk_refuses_records_and_serves_other_requests() {
 /// On a full disk only the commit fails: the member stays in the group, and the coordinator does
 /// not reload.
 #[test]
+#[ignore = "needs user namespaces"]
 fn d6_a_full_disk_refuses_commits_and_keeps_group_members() {
     let few = ["offsets.topic.num.partitions=1", "log.flush.offset.checkpoint.interval.ms=300"];
-    let Some(it) = OnSmallDisk::start("16m", &few) else { return };
+    let it = OnSmallDisk::start("16m", &few);
 
     let mut client = it.node.client();
     client.create_topic("t", 1, &[]);
@@ -173,13 +171,10 @@ fn d6_a_full_disk_refuses_commits_and_keeps_group_members() {
 }
 
 #[test]
+#[ignore = "needs user namespaces"]
 fn d6_without_a_reserve_the_last_byte_is_refused_and_it_recovers_as_well() {
     let reserve = "headwater.log.dir.reserve.bytes=0";
-    let Some(it) =
-        OnSmallDisk::start("8m", &[reserve, "log.flush.offset.checkpoint.interval.ms=300"])
-    else {
-        return;
-    };
+    let it = OnSmallDisk::start("8m", &[reserve, "log.flush.offset.checkpoint.interval.ms=300"]);
     let mut client = it.node.client();
     client.create_topic("t", 1, &[]);
     let taken = it.fill(&mut client, &"x".repeat(30_000));
@@ -201,8 +196,9 @@ fn d6_without_a_reserve_the_last_byte_is_refused_and_it_recovers_as_well() {
 }
 
 #[test]
+#[ignore = "needs user namespaces"]
 fn doctor_predicts_a_full_disk_and_its_command_prevents_it() {
-    let Some(it) = OnSmallDisk::start("256m", &[]) else { return };
+    let it = OnSmallDisk::start("256m", &[]);
     let run = |words: &str| {
         let output =
             Command::new(env!("CARGO_BIN_EXE_headwater")).args(words.split(' ')).output().unwrap();

@@ -47,7 +47,7 @@ impl TwoDirectories {
     }
 
     fn start_with(start: impl Fn(&TestDir, &Shim) -> Node) -> TwoDirectories {
-        let folder = TestDir::new();
+        let folder = TestDir::on_disk();
         let shim = Shim::new(&folder);
         // Start and stop the node once: a first startup is followed by a checkpoint that syncs and
         // closes the log files, but a startup after a clean shutdown is not.

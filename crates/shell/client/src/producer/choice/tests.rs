@@ -1,7 +1,6 @@
 //! Tests of the partitioner, including a comparison with the Java client.
 
 use std::io::Write as _;
-use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use headwater_base::Uuid;
@@ -108,24 +107,9 @@ fn fewer_records_go_where_many_batches_wait() {
     assert_eq!(count(&mut choice), [40; 3]);
 }
 
-fn jars() -> Option<PathBuf> {
-    let cache = match std::env::var_os("HEADWATER_CACHE") {
-        Some(cache) => PathBuf::from(cache),
-        None => PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater"),
-    };
-    let libs = cache.join("kafka-4.4.0/libs");
-    libs.is_dir().then_some(libs)
-}
-
-/// Runs `conformance/clients/native/Choices.java` on the input lines; `None` without Kafka's jars.
-fn ask(questions: &str) -> Option<Vec<String>> {
-    let Some(jars) = jars() else {
-        let required =
-            std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
-        assert!(!required, "the reference's jars are required but absent");
-        eprintln!("skipped: the reference's jars are absent");
-        return None;
-    };
+/// Runs `conformance/clients/native/Choices.java` on the input lines.
+fn ask(questions: &str) -> Vec<String> {
+    let jars = headwater_testkit::kafka_jars();
 
     let program =
         concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/clients/native/Choices.java");
@@ -167,10 +151,11 @@ fn ask(questions: &str) -> Option<Vec<String>> {
     writer.join().unwrap();
 
     assert!(output.status.success());
-    Some(String::from_utf8(output.stdout).unwrap().lines().map(str::to_owned).collect())
+    String::from_utf8(output.stdout).unwrap().lines().map(str::to_owned).collect()
 }
 
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn reference_chooses_the_same_partitions() {
     let mut random = Random::new(20_261_121);
     let mut questions = String::new();
@@ -227,7 +212,7 @@ fn reference_chooses_the_same_partitions() {
         }
     }
 
-    let Some(found) = ask(&questions) else { return };
+    let found = ask(&questions);
     let asked: Vec<&str> = questions
         .lines()
         .filter(|line| !line.starts_with("topic") && !line.starts_with("loads"))
