@@ -1,6 +1,7 @@
 //! Test utilities for all crates. This crate has no dependencies, so every crate can use it as a
 //! dev-dependency.
 
+mod cpu;
 pub mod http;
 mod kafka;
 mod ports;
@@ -10,6 +11,7 @@ mod signals;
 mod temp_dir;
 mod wait;
 
+pub use cpu::CpuTimer;
 pub use kafka::{kafka_jars, kafka_jars_of};
 pub use ports::{test_host, unused_address, unused_host};
 pub use random::{Random, seed_count, seeds};
