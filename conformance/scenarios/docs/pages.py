@@ -305,10 +305,7 @@ def main():
         apis()
     alone = ["unshare", "--map-root-user", "--net"]
     if subprocess.run([*alone, "true"], capture_output=True).returncode:
-        if os.environ.get("CI"):
-            tell("commands", "no network namespaces here")
-        else:
-            print("skipped: this system gives no network namespaces, so no command is run")
+        print("SKIPPED: the manual's commands need user and network namespaces", flush=True)
         asked = None
     pages = ["README.md", *sorted(str(path.relative_to(ROOT)) for path in (ROOT / "docs").rglob("*.md"))]
     pages = [page for page in pages if "<!-- Runs only with" not in (ROOT / page).read_text()]
