@@ -25,23 +25,11 @@ die() { say "$*"; exit 1; }
 # `./test` reads these two lines. It repeats a ring only after the first, and reports a ring as skipped after the second.
 setup_failed() { die "SETUP FAILED: $*"; }
 skip() { say "SKIPPED: $*"; exit 77; }
+# Reports checks that cannot run on this machine, and lets the script continue.
+skip_part() { say "SKIPPED: $*"; }
 
-# A TCP port nobody listens on, below the range that outgoing connections take theirs from, so that a
-# broker that is killed finds its port free again.
-free_port() {
-  python3 -c '
-import random, socket, sys
-low = int(open("/proc/sys/net/ipv4/ip_local_port_range").read().split()[0])
-for _ in range(1000):
-    port = random.randrange(max(10000, low - 12000), low)
-    try:
-        with socket.socket() as probe:
-            probe.bind(("127.0.0.1", port))
-        print(port); sys.exit(0)
-    except OSError:
-        pass
-sys.exit("SETUP FAILED: no free port")'
-}
+# Prints an unused TCP port, which no other suite gets until this script exits.
+free_port() { python3 -I "$conformance/lib/harness/ports.py" $$; }
 
 # broker_start headwater|apache DIR [PORT] [key=value…]: starts a broker on DIR and waits until it answers.
 # Sets BOOTSTRAP (exported) and broker_pid. Both launchers write DIR/pid and DIR/broker.log.

@@ -15,6 +15,7 @@ from confluent_kafka import (OFFSET_BEGINNING, OFFSET_END, TIMESTAMP_CREATE_TIME
                              IsolationLevel, KafkaError, KafkaException, Producer, TopicPartition)
 from confluent_kafka.admin import AdminClient, NewTopic, OffsetSpec
 from confluent_kafka import TopicCollection
+from harness.propagation import wait_for_metadata
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import administration
@@ -37,6 +38,7 @@ def create(word, partitions=1, **config):
     name = fresh("cf-" + word)
     config = {key.replace("_", "."): value for key, value in config.items()}
     admin().create_topics([NewTopic(name, partitions, 1, config=config)])[name].result(30)
+    wait_for_metadata(BOOTSTRAP)
     return name
 
 

@@ -15,6 +15,7 @@ from checks import (BOOTSTRAP, CODECS, CrossingReader, check, check_each, crossi
                     run, true)
 from kafka import KafkaAdminClient, KafkaConsumer, KafkaProducer, TopicPartition, errors
 from kafka.admin import OffsetSpec
+from harness.propagation import wait_for_metadata
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import administration
@@ -37,6 +38,7 @@ def create(word, partitions=1, **config):
     configs = {key.replace("_", "."): str(value) for key, value in config.items()}
     admin().create_topics({name: {"num_partitions": partitions, "replication_factor": 1, "configs": configs}},
                           timeout_ms=30000)
+    wait_for_metadata(BOOTSTRAP)
     return name
 
 

@@ -9,5 +9,7 @@
 | `databases` | PostgreSQL, MariaDB, Redis and MongoDB |
 | `minio` | an S3 server; `tiered` has the settings of brokers that use it |
 
+`ports` reserves ports, and `propagation` waits until a change has reached every broker.
+
 `lib/env.sh` puts this package on `PYTHONPATH`.
 """

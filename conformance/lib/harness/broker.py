@@ -6,7 +6,7 @@ import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from harness.network import free_port
+from harness.ports import free_port
 from harness.paths import CONFORMANCE
 from harness.processes import end_process
 

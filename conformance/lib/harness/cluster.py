@@ -10,6 +10,7 @@ from harness import metadata
 from harness.network import Loopback
 from harness.paths import HEADWATER, KAFKA_LIBS
 from harness.processes import Process
+from harness.propagation import wait_for_metadata
 from harness.results import eventually, must
 from harness.server import CLASS_PATH, format_command, server_command
 
@@ -183,11 +184,18 @@ class Cluster:
     def tool(self, broker: Node | None, name: str, *arguments: str, stdin: str | None = None, at: str = "--bootstrap-server",
              address: str = "") -> str:
         """One of the reference's command-line tools, by its class."""
-        return output_of([*self.java(name), at, broker.address if broker else address, *arguments], stdin)
+        return self.run_tool([*self.java(name), at, broker.address if broker else address, *arguments], stdin)
 
     def ours(self, name: str, *arguments: str) -> str:
         """Headwater's twin of a tool, which needs no JVM."""
-        return output_of([HEADWATER, name, "--bootstrap-server", self.bootstrap, *arguments])
+        return self.run_tool([HEADWATER, name, "--bootstrap-server", self.bootstrap, *arguments])
+
+    def run_tool(self, command: Sequence[str], stdin: str | None = None) -> str:
+        """If the tool changes topics, ACLs, users or configurations, this returns once every broker has the change."""
+        output = output_of(command, stdin)
+        if {"--create", "--alter", "--delete", "--add", "--remove"}.intersection(command):
+            wait_for_metadata(self.bootstrap)
+        return output
 
     def replication(self, broker: Node) -> dict[int, tuple[int, str]]:
         """What `kafka-metadata-quorum describe --replication` says, asked of a broker: node → (lag, status)."""

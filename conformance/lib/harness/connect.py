@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, Self
 
-from harness.network import free_port
+from harness.ports import free_port
 from harness.paths import CACHE, CONFORMANCE, HEADWATER, KAFKA_LIBS
 from harness.processes import Process
 from harness.results import eventually, must

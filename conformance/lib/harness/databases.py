@@ -9,7 +9,7 @@ from abc import ABC, abstractmethod
 from pathlib import Path
 from typing import ClassVar, Self
 
-from harness.network import free_port
+from harness.ports import free_port
 from harness.paths import CACHE
 from harness.processes import Process
 from harness.results import eventually, must

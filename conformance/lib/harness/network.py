@@ -1,40 +1,13 @@
 """Where nodes listen: side by side on the loopback, or each in a network namespace of its own, so that it can be cut off."""
-import collections
-import random
-import socket
 import subprocess
 from collections.abc import Iterable, Iterator
 from contextlib import ExitStack, contextmanager
-from pathlib import Path
 
+from harness.ports import free_port
 from harness.results import must
 
 # In the place of a node's id: where the clients and this script are.
 CLIENTS = 254
-
-
-# Every port that `free_port` has returned in this process: its node may be down or not yet started.
-RESERVED: set[int] = set()
-# UDP sockets with the numbers of the latest ports, which keep the suites that run beside this one from choosing them.
-LOCKS: collections.deque[socket.socket] = collections.deque(maxlen=200)
-
-
-def free_port() -> int:
-    """An unused port below the ephemeral range, so that it stays free while its server is down."""
-    low = int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
-    for port in random.sample(range(max(10000, low - 12000), low), 1000):
-        lock = socket.socket(type=socket.SOCK_DGRAM)
-        with socket.socket() as probe:
-            try:
-                lock.bind(("127.0.0.1", port))
-                probe.bind(("127.0.0.1", port))
-            except OSError:
-                continue
-        if port not in RESERVED:
-            RESERVED.add(port)
-            LOCKS.append(lock)
-            return port
-    raise OSError("no free port")
 
 
 class Loopback:

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from harness.network import free_port
+from harness.ports import free_port
 from harness.paths import HEADWATER
 from harness.processes import Process
 from harness.results import eventually, must

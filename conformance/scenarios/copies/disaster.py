@@ -25,7 +25,7 @@ from confluent_kafka import Producer, ShareConsumer, TopicPartition
 from workers import TIMEOUT_S, Worker, client, command, consumer, create, read, running
 
 from harness.connect import STRING_CONVERTER
-from harness.network import free_port
+from harness.ports import free_port
 from harness.results import Checks, Failed, eventually, must, wait_for
 
 SALES, CITIES = 1_000, 7

@@ -19,9 +19,10 @@ from workers import TIMEOUT_S, client, command, create, read, running
 
 from harness.broker import Broker
 from harness.cluster import BOTH, SMALL_JVM
-from harness.network import free_port
+from harness.ports import free_port
 from harness.paths import CACHE, CONFORMANCE, HEADWATER, KAFKA_LIBS
 from harness.processes import Process
+from harness.propagation import wait_for_metadata
 from harness.results import Checks, Failed, eventually, must
 
 PARTITIONS = 3
@@ -84,6 +85,7 @@ def read_as_queue(bootstrap: str, count: int) -> list[Any]:
 def configure_queue(bootstrap: str) -> None:
     command("kafka-configs", "--bootstrap-server", bootstrap, "--alter", "--group", "queue", "--add-config",
             "share.auto.offset.reset=earliest,share.isolation.level=read_committed")
+    wait_for_metadata(bootstrap)
 
 
 class Migration:

@@ -9,6 +9,7 @@ from typing import Any
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, TopicPartition
 
 from harness.paths import HEADWATER
+from harness.propagation import wait_for_metadata
 from harness.results import must
 
 TIMEOUT_S = 240
@@ -25,6 +26,7 @@ def command(*words: object, codes: Sequence[int] = (0,)) -> subprocess.Completed
 
 def create(bootstrap: str, topic: str, partitions: int, *settings: str) -> None:
     command("kafka-topics", "--bootstrap-server", bootstrap, "--create", "--topic", topic, "--partitions", partitions, *(f"--config={it}" for it in settings))
+    wait_for_metadata(bootstrap)
 
 
 def client(bootstrap: str) -> dict[str, Any]:

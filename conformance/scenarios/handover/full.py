@@ -19,6 +19,7 @@ from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, KafkaExcepti
 from confluent_kafka.admin import (AclBinding, AdminClient, AclOperation, AclPermissionType, AlterConfigOpType, ConfigEntry, ConfigResource,
                                    ConfigSource, NewPartitions, ResourcePatternType, ResourceType,
                                    ScramCredentialInfo, ScramMechanism, UserScramCredentialUpsertion)
+from harness.propagation import wait_for_metadata
 
 from nodes import Nodes
 from steps import (START_MS, admin, apache_begins, committed_offset, create, difference, everything, fill,
@@ -37,6 +38,7 @@ def alter(nodes, kind, name, **configs):
     entries = [ConfigEntry(key.replace("_", "."), value, incremental_operation=AlterConfigOpType.SET) for key, value in configs.items()]
     resource = ConfigResource(kind, name, incremental_configs=entries)
     admin(nodes).incremental_alter_configs([resource])[resource].result(30)
+    wait_for_metadata(nodes.bootstrap)
 
 
 def set_restrictions(nodes):
@@ -52,6 +54,7 @@ def set_restrictions(nodes):
     acl = AclBinding(ResourceType.TOPIC, "ours", ResourcePatternType.PREFIXED, "User:alice", "*", AclOperation.READ, AclPermissionType.ALLOW)
     for done in admin(nodes).create_acls([acl]).values():
         done.result(30)
+    wait_for_metadata(nodes.bootstrap)
 
 
 def acls(nodes):

@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 from harness.broker import Broker
-from harness.network import free_port
+from harness.ports import free_port
 from harness.processes import Process
 from harness.server import CLASS_PATH, JAVA, format_command, server_command, wait_ready
 

@@ -6,6 +6,7 @@ import time
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
+from harness.propagation import wait_for_markers, wait_for_metadata
 
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 FILLED = [f"codec-{codec}" for codec in CODECS] + ["segments", "append-time", "compacted", "deleted", "transactions"]
@@ -29,6 +30,7 @@ def admin(nodes):
 def create(nodes, name, partitions=1, **config):
     config = {key.replace("_", "."): value for key, value in config.items()}
     admin(nodes).create_topics([NewTopic(name, partitions, 1, config=config)])[name].result(30)
+    wait_for_metadata(nodes.bootstrap)
 
 
 def producer(nodes, **config):
@@ -71,6 +73,7 @@ def write_transactions(nodes, who):
         writer.flush(30)
         write(nodes, "transactions", [(b"plain", f"{who} {number}".encode(), None, START_MS)])
         end(30)
+    wait_for_markers(nodes.bootstrap)
 
 
 def fill(nodes, who):

@@ -8,6 +8,7 @@ import time
 
 from confluent_kafka import Producer
 from confluent_kafka.admin import AdminClient, NewTopic
+from harness.propagation import wait_for_metadata
 
 # What librdkafka may have unanswered at a time; more only makes the run longer after each restart.
 UNANSWERED = 20_000
@@ -90,6 +91,7 @@ def verdict(judging, said=""):
 def create(bootstrap, topic, partitions, config=None):
     admin = AdminClient({"bootstrap.servers": bootstrap})
     admin.create_topics([NewTopic(topic, partitions, 1, config=config or {})])[topic].result(30)
+    wait_for_metadata(bootstrap)
 
 
 class Results:

@@ -17,6 +17,7 @@ from harness import metadata
 from harness.cluster import output_of
 from harness.paths import CONFORMANCE, HEADWATER
 from harness.processes import Process
+from harness.propagation import wait_for_metadata
 from harness.results import Checks, Failed, eventually, must
 from harness.server import CLUSTER_ID
 
@@ -78,6 +79,7 @@ class Cluster:
         if self.nodes[0].style == "start":
             eventually(lambda: must("survives the loss" in self.nodes[2].said(), "the cluster does not grow"), 120)
         self.command("kafka-topics", "--create", "--topic", TOPIC, "--partitions", str(PARTITIONS))
+        wait_for_metadata(PLAIN["bootstrap.servers"])
 
     def roll(self, workload: Workload, binary: str = HEADWATER, settings: Sequence[str] = ()) -> None:
         """Restarts the nodes one by one, as the pages say. The clients must make progress with each node down, and after its return."""
@@ -141,6 +143,7 @@ def add_user(cluster: Cluster, name: str) -> dict[str, Any]:
     cluster.command("kafka-configs", "--alter", "--entity-type", "users", "--entity-name", name, "--add-config", "SCRAM-SHA-256=[password=secret]")
     cluster.command("kafka-acls", "--add", "--allow-principal", f"User:{name}", "--producer", "--consumer", "--topic", TOPIC, "--group", name,
                     "--transactional-id", name)
+    wait_for_metadata(PLAIN["bootstrap.servers"])
     eventually(lambda: must(name in cluster.command("kafka-acls", "--list"), "no ACL"), 30)
     return {"bootstrap.servers": PLAIN["bootstrap.servers"].replace("9092", "9094"), "security.protocol": "SASL_SSL", "ssl.ca.location": "ca.pem",
             "sasl.mechanism": "SCRAM-SHA-256", "sasl.username": name, "sasl.password": "secret"}

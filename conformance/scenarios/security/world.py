@@ -7,7 +7,7 @@ from functools import cached_property
 from pathlib import Path
 
 from harness import server
-from harness.network import free_port
+from harness.ports import free_port
 from harness.paths import HEADWATER
 from harness.processes import Process
 from keys import make_certificates

@@ -13,6 +13,7 @@ from typing import Any
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 
 from harness.cluster import Cluster, Node
+from harness.propagation import wait_for_markers
 from harness.results import eventually, must
 from harness.tiered import EARLIEST, EARLIEST_LOCAL, LAST_TIERED, LATEST, PLUGIN_JARS, Listed, list_offset, tier_settings
 
@@ -106,6 +107,7 @@ class Topic:
         producer.begin_transaction()
         yield functools.partial(self.send, producer, commits)
         retry(producer.commit_transaction if commits else producer.abort_transaction)
+        wait_for_markers(self.cluster.bootstrap)
 
     def send(self, producer: Producer, commits: bool, count: int) -> None:
         reports: list[Any] = []

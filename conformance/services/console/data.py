@@ -19,6 +19,7 @@ from typing import Any
 from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 from confluent_kafka.cimpl import NewTopic
+from harness.propagation import wait_for_markers, wait_for_metadata
 from harness.results import eventually, must
 from harness.services import OPENER
 
@@ -45,6 +46,7 @@ def create_topics(bootstrap: str, partitions: Mapping[str, int], settings: Mappi
     topics = [NewTopic(name, count, 1, config=dict(settings or {})) for name, count in partitions.items()]
     for created in admin.create_topics(topics, request_timeout=300, operation_timeout=300).values():
         created.result()
+    wait_for_metadata(bootstrap)
 
 
 def new_producer(bootstrap: str, settings: Mapping[str, Any] | None = None) -> Producer:
@@ -151,6 +153,7 @@ def write_transactions(bootstrap: str) -> None:
             producer.commit_transaction(60)
         elif outcome == "refused":
             producer.abort_transaction(60)
+    wait_for_markers(bootstrap)
 
 
 def new_consumer(bootstrap: str, group: str, commits: bool = False) -> Consumer:

@@ -12,7 +12,7 @@ import data
 import providers
 from harness.broker import Broker
 from harness.cluster import BOTH, Cluster
-from harness.network import free_port
+from harness.ports import free_port
 from harness.paths import HEADWATER
 from harness.processes import Process
 from harness.results import eventually, must

@@ -6,7 +6,7 @@ import zipfile
 from dataclasses import dataclass
 from pathlib import Path
 
-from harness.network import free_port
+from harness.ports import free_port
 
 KEYCLOAK_VERSION = "26.7.3"
 SECRET = "s3cret+/:="

@@ -2,7 +2,7 @@
 import signal
 
 from harness.databases import PostgreSQL
-from harness.network import free_port
+from harness.ports import free_port
 
 
 def shut_down(database: PostgreSQL) -> None:

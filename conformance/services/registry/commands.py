@@ -5,7 +5,7 @@ from pathlib import Path
 
 import records
 from harness.broker import Broker
-from harness.network import free_port
+from harness.ports import free_port
 from harness.paths import HEADWATER
 from harness.processes import Process
 from harness.results import Checks, eventually, must

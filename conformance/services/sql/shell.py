@@ -10,7 +10,7 @@ import termios
 from pathlib import Path
 
 from harness.broker import Broker
-from harness.network import free_port
+from harness.ports import free_port
 from harness.paths import HEADWATER
 from harness.processes import Process
 from harness.results import Checks, eventually, must, wait_for

@@ -8,7 +8,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any, Self
 
-from harness.network import free_port
+from harness.ports import free_port
 from harness.processes import Process
 from harness.results import eventually
 

@@ -14,7 +14,7 @@ from pathlib import Path
 from fixture import STRINGS, Connect
 from harness.connect import SMALL_JVM, Worker, debezium
 from harness.databases import PostgreSQL
-from harness.network import free_port
+from harness.ports import free_port
 from harness.paths import CACHE, HEADWATER
 from harness.processes import has_ended
 from harness.results import eventually, must, wait_for

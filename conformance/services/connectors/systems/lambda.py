@@ -9,7 +9,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from fixture import PLAIN_JSON, Connect, must_match, restart
-from harness.network import free_port
+from harness.ports import free_port
 from harness.paths import CACHE
 from harness.processes import Process
 from harness.results import eventually, must

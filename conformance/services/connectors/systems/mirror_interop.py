@@ -4,7 +4,7 @@ from pathlib import Path
 
 from fixture import Connect, must_match
 from harness.connect import SMALL_JVM, Worker, write_properties
-from harness.network import free_port
+from harness.ports import free_port
 from harness.paths import CACHE, CONFORMANCE, HEADWATER
 from harness.processes import Process
 from harness.results import eventually, must, wait_for

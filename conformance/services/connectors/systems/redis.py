@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from fixture import PLAIN_JSON, STATIC_MEMBER, STRINGS, Connect, must_match, restart
 from harness import certificates
 from harness.databases import Redis
-from harness.network import free_port
+from harness.ports import free_port
 from harness.results import must
 
 INSTALL = ("redis",)

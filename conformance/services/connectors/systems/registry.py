@@ -4,7 +4,7 @@ import ssl
 from pathlib import Path
 
 from fixture import Connect
-from harness.network import free_port
+from harness.ports import free_port
 from harness.results import eventually, must
 
 from systems.java_plugins import status_of

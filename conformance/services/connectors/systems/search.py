@@ -11,7 +11,7 @@ from typing import Any
 from confluent_kafka.admin import AdminClient
 from fixture import NO_RETENTION, PLAIN_JSON, Connect, must_match, restart
 from harness.databases import Database
-from harness.network import free_port
+from harness.ports import free_port
 from harness.results import eventually, must
 from harness.services import OPENER
 
