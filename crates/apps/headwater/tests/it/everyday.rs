@@ -105,7 +105,7 @@ fn a_refused_connection_is_named_at_once() {
             "{line}: {said}"
         );
     }
-    assert!(begun.elapsed() < Duration::from_secs(20));
+    assert!(begun.elapsed() < Duration::from_secs(60), "a command awaited default.api.timeout.ms");
 }
 
 #[test]

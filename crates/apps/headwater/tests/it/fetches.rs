@@ -1,8 +1,6 @@
 //! The size and timing of fetch responses: whole batches within the limits (KIP-74), as soon as
 //! there are enough bytes.
 
-use std::time::{Duration, Instant};
-
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
 use headwater_protocol::messages::fetch_response::FetchResponse;
@@ -119,15 +117,11 @@ fn a_fetch_waits_for_missing_bytes_but_not_for_bytes_over_its_limit() {
     let mut quick = |topic, offset, max_bytes| {
         let patient = FetchRequest {
             min_bytes: 1 << 20,
-            max_wait_ms: 30_000,
+            // A broker that waits this long exceeds the client's read timeout.
+            max_wait_ms: 600_000,
             ..request(topic, &[(0, offset, max_bytes)])
         };
-        let begun = Instant::now();
         let (_, found) = fetch(&mut client, 12, &patient);
-        assert!(
-            begun.elapsed() < Duration::from_secs(15),
-            "{topic}: it waited for what could not come"
-        );
         found[0].1 / LARGE
     };
 

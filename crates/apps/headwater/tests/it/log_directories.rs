@@ -399,11 +399,10 @@ fn moves_follow_changes_of_the_throttle() {
     assert_eq!(copied(&mut client), before);
 
     throttle(&mut client, None);
-    let lifted = Instant::now();
+    // If the previous throttle still applied, the moves would take weeks.
     wait_until("the moves", || {
         place_of(&mut client, "t") == "d1" && place_of(&mut client, "u") == "d0"
     });
-    assert!(lifted.elapsed() < Duration::from_secs(15));
     assert_eq!(client.read_all("t", 0).len(), 6);
 }
 

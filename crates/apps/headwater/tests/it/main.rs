@@ -39,6 +39,7 @@ mod panics;
 mod pipelining;
 #[cfg(feature = "services")]
 mod platform;
+mod propagation;
 mod queues;
 mod quotas;
 mod recover;

@@ -6,9 +6,9 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::administration::finalized;
 use crate::client::Client;
 use crate::node::TestDir;
+use crate::propagation;
 use crate::released::{KEEP_OFFSETS, unpack};
 
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -48,9 +48,30 @@ impl User {
         command.spawn().unwrap()
     }
 
+    /// Runs a command that must succeed. If it changes metadata, waits until every broker has the
+    /// change.
     #[track_caller]
     pub fn ok(&self, words: &str) -> String {
-        succeeded(self.spawn(words))
+        let said = succeeded(self.spawn(words));
+        self.wait_for_effect(words);
+        said
+    }
+
+    /// Waits until every broker has the metadata that a successful command has changed.
+    pub fn wait_for_effect(&self, words: &str) {
+        if !propagation::changes_metadata(words) {
+            return;
+        }
+
+        // A command without an address goes to the only cluster that this user runs.
+        let named = words.replace("HOST", &self.host).split(' ').find_map(|it| it.parse().ok());
+        let first_listed = || {
+            let listed = self.ok("list");
+            let port =
+                listed.lines().find_map(|row| row.split_whitespace().next()?.parse::<u16>().ok());
+            format!("{}:{}", self.host, port.expect(&listed)).parse().unwrap()
+        };
+        propagation::wait_for_cluster(named.unwrap_or_else(first_listed));
     }
 
     pub fn refused(&self, words: &str, why: &str) {
@@ -71,21 +92,11 @@ impl User {
         }
     }
 
-    /// Waits until the brokers at these ports have all metadata that one of them has now, because a
+    /// Waits until the brokers at these ports have all committed metadata, because a
     /// command may read from any of them.
     pub fn wait_for_metadata(&self, ports: RangeInclusive<u16>) {
-        // Read a broker's metadata offset from its finalized features epoch, which equals that
-        // offset.
-        let offset = |port: u16| {
-            let mut client = Client::connect(format!("{}:{port}", self.host).parse().unwrap());
-            finalized(&mut client, "metadata.version").1
-        };
-        let latest = ports.clone().map(offset).max().unwrap();
-        for port in ports {
-            headwater_testkit::wait_until("the broker has the latest metadata", || {
-                offset(port) >= latest
-            });
-        }
+        let connect = |port| Client::connect(format!("{}:{port}", self.host).parse().unwrap());
+        propagation::wait_for_brokers(&mut Vec::from_iter(ports.map(connect)));
     }
 
     pub fn status(&self, wanted: &str) -> String {

@@ -158,6 +158,14 @@ impl Node {
         Client::connect(self.address)
     }
 
+    /// The CPU time that the node has used. Unlike elapsed time, it does not grow with other load.
+    pub fn cpu_time(&self) -> Duration {
+        let stat = std::fs::read_to_string(format!("/proc/{}/stat", self.child.id())).unwrap();
+        // The fields `utime` and `stime` count hundredths of a second.
+        let times = stat.rsplit_once(") ").unwrap().1.split(' ').skip(11).take(2);
+        times.map(|ticks| Duration::from_millis(10 * ticks.parse::<u64>().unwrap())).sum()
+    }
+
     /// Resident memory in KiB.
     pub fn resident_kib(&self) -> u64 {
         let status = std::fs::read_to_string(format!("/proc/{}/status", self.child.id())).unwrap();

@@ -139,14 +139,14 @@ fn check_produce_completes_waiting_fetch(partitions: i32) {
         ..FetchTopic::default()
     };
     let fetch = FetchRequest {
-        max_wait_ms: 30_000,
+        // A broker that waits this long exceeds the client's read timeout.
+        max_wait_ms: 600_000,
         min_bytes: 1,
         max_bytes: 1 << 20,
         topics: vec![topic],
         ..FetchRequest::default()
     };
 
-    let begun = Instant::now();
     let last = partitions - 1;
     let first = client.send(ApiKey::Fetch, 12, &fetch);
     // Send a Produce on the same connection while the Fetch waits. The broker must process it,
@@ -163,7 +163,6 @@ fn check_produce_completes_waiting_fetch(partitions: i32) {
     let (answered, produced): (i32, ProduceResponse) = client.receive_as(ApiKey::Produce, 9);
     assert_eq!(answered, second);
     assert_eq!(produced.responses[0].partition_responses[0].error_code, 0);
-    assert!(begun.elapsed() < Duration::from_secs(10));
 }
 
 #[test]

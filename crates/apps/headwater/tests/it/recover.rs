@@ -90,9 +90,10 @@ fn a_secured_cluster_whose_addresses_all_changed_keeps_the_partitions_of_all_nod
     // depend on timing.
     let start = format!("start --background {SESSION} --override headwater.audit.enable=false");
     user.ok(&format!("{start} --cluster 3 --secure --data c --listen HOST:21001"));
-    user.ok(
+    // `User::ok` would wait for the topic without TLS. The producer waits for it instead.
+    succeeded(user.spawn(
         "kafka-topics --bootstrap-server HOST:21001 --create --topic t --replica-assignment 1,2,3",
-    );
+    ));
     user.produce("t", &lines(0..100));
     user.ok("stop 21001");
     user.refused("cluster recover --data c/node-1 --execute", "needs no recovery");

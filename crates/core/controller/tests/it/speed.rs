@@ -2,11 +2,10 @@
 //! generous, so that it detects a complexity regression but tolerates a slow machine. `cargo test
 //! --release -p headwater-controller speed -- --nocapture` prints the timings.
 
-use std::time::Instant;
-
 use headwater_base::Offset;
 use headwater_controller::{Bootstrap, Context};
 use headwater_protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
+use headwater_testkit::CpuTimer;
 
 use crate::world::{World, config};
 
@@ -23,7 +22,8 @@ fn partitions_cost_the_same_in_a_large_cluster() {
 
     let mut controller = world.controller;
     let mut offset = world.log.len() as i64;
-    let each = |began: Instant| began.elapsed().as_nanos() as f64 / 1_000.0 / f64::from(PARTITIONS);
+    let each =
+        |began: CpuTimer| began.elapsed().as_nanos() as f64 / 1_000.0 / f64::from(PARTITIONS);
     let mut worst = 0.0f64;
 
     for topic in 0..10 {
@@ -36,7 +36,7 @@ fn partitions_cost_the_same_in_a_large_cluster() {
         let request = CreateTopicsRequest { topics, ..CreateTopicsRequest::default() };
         let context = Context { now_ms: 0, next_offset: Offset(offset), random: [topic, topic] };
 
-        let began = Instant::now();
+        let began = CpuTimer::start();
         let decision = controller.decide(&context, &request);
         let decided = each(began);
         assert_eq!(decision.answer.topics[0].error_code, 0);
@@ -45,7 +45,7 @@ fn partitions_cost_the_same_in_a_large_cluster() {
         // Hold a second reference to the metadata image while the records are applied, as a broker
         // does.
         let image = controller.image().clone();
-        let began = Instant::now();
+        let began = CpuTimer::start();
         for record in &decision.records {
             controller.apply(Offset(offset), record).expect("can be applied");
             offset += 1;

@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::process::Command;
 use std::sync::Arc;
-use std::time::Instant;
 
 use headwater_base::Uuid;
 use headwater_group::assignor::{
     ASSIGNORS, Assignor, GroupSpec, MemberSpec, SubscriptionType, TopicPartitions,
 };
+use headwater_testkit::CpuTimer;
 
 /// A seeded random number generator (SplitMix64).
 pub struct Rng(pub u64);
@@ -269,7 +269,7 @@ fn a_large_group_is_assigned_quickly() {
             let mut group =
                 Group { assignor, counts: counts.clone(), members, same, ordered: true, joined: 0 };
 
-            let begin = Instant::now();
+            let begin = CpuTimer::start();
             let targets = group.targets();
             let first = begin.elapsed();
             group.check(&targets);
@@ -280,7 +280,7 @@ fn a_large_group_is_assigned_quickly() {
             let subscribed = counts.keys().copied().collect();
             group.members.insert("n".into(), Member { subscribed, ..Member::default() });
 
-            let begin = Instant::now();
+            let begin = CpuTimer::start();
             let targets = group.targets();
             let second = begin.elapsed();
             group.check(&targets);

@@ -1,7 +1,7 @@
 //! Scale tests (case T9) with 100,000 groups, and with 10,000 members in one group. Every
 //! coordinator operation must be fast, because it blocks other requests to the shard.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use headwater_base::error_code::ErrorCode;
 use headwater_group::Caller;
@@ -12,6 +12,7 @@ use headwater_protocol::messages::join_group_request::{
 use headwater_protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
+use headwater_testkit::CpuTimer;
 
 use crate::asked::{Answer, Input};
 use crate::consumer::topic_id;
@@ -37,7 +38,7 @@ impl TimedWorld {
     }
 
     fn ask(&mut self, client: &str, input: Input) -> Outcome {
-        let begun = Instant::now();
+        let begun = CpuTimer::start();
         let outcome = self.world.ask(client, input);
         self.longest = self.longest.max(begun.elapsed());
         outcome
@@ -160,7 +161,7 @@ fn t9_ten_thousand_members_of_a_classic_group() {
 
     // Advance time by the whole rebalance timeout, because the continuous joins have extended the
     // initial rebalance delay that far.
-    let begun = Instant::now();
+    let begun = CpuTimer::start();
     let answered: usize =
         watched.world.pass(60_000).iter().map(|(_, outcome)| outcome.answers.len()).sum();
     assert_eq!(answered, MEMBERS, "all are in the first generation");

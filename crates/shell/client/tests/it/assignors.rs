@@ -8,6 +8,7 @@ use std::process::Command;
 
 use headwater_base::{PartitionIndex, TopicPartition};
 use headwater_client::machine::assignor::{Assignor, Member};
+use headwater_testkit::CpuTimer;
 
 const ASSIGNORS: [Assignor; 4] =
     [Assignor::Range, Assignor::RoundRobin, Assignor::Sticky, Assignor::CooperativeSticky];
@@ -229,12 +230,12 @@ fn a_large_group_is_assigned_quickly() {
             Member { id: format!("m{index:04}"), topics: names, generation: 1, ..Member::default() }
         };
         let mut members: Vec<Member> = (0..1_000).map(member).collect();
-        let begin = std::time::Instant::now();
+        let begin = CpuTimer::start();
         let shares = Assignor::Sticky.assign(&members, &topics);
         let first = begin.elapsed();
         members.iter_mut().for_each(|it| it.owned = shares[&it.id].clone());
         members.push(member(1_000));
-        let begin = std::time::Instant::now();
+        let begin = CpuTimer::start();
         let shares = Assignor::Sticky.assign(&members, &topics);
         let sizes: Vec<usize> = shares.values().map(Vec::len).collect();
         assert!(sizes.iter().all(|size| (9..=10).contains(size)), "even");

@@ -1,14 +1,14 @@
 //! Tests that malicious record batches cause no panic, no allocation beyond a small multiple of
 //! their size, and no long computation.
 
-use std::sync::LazyLock;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use headwater_base::{PartitionIndex, TopicPartition};
 use headwater_records::{
     BatchBuilder, BatchOptions, BatchView, Codec, Compression, Header, Rules, Scratch,
     TimestampType, batches, decompress, patch, validate_in_place,
 };
+use headwater_testkit::CpuTimer;
 
 use crate::memory::peak;
 use crate::random::Random;
@@ -17,15 +17,6 @@ const LIMIT: usize = 1 << 20;
 /// The allocation limit of a parse: codec state, the initial decompression buffer, and its growth
 /// up to the size limit.
 const ALLOWED: usize = 3 * LIMIT;
-
-/// This thread's CPU time, so that other load on the machine does not count. Falls back to elapsed
-/// time.
-fn computed() -> Duration {
-    static START: LazyLock<Instant> = LazyLock::new(Instant::now);
-    let told = std::fs::read_to_string("/proc/thread-self/schedstat").ok();
-    let nanos = told.and_then(|text| text.split(' ').next()?.parse().ok());
-    nanos.map_or_else(|| START.elapsed(), Duration::from_nanos)
-}
 
 fn rules(topic_partition: &TopicPartition, random: &mut Random) -> Rules<'static> {
     // Leak the partition name, so that the validation rules can be `'static`.
@@ -77,7 +68,7 @@ fn seeds() -> Vec<Vec<u8>> {
 
 /// Passes the bytes to every function that parses untrusted input.
 fn survive(bytes: &[u8], rules: &Rules<'_>, scratch: &mut Scratch) {
-    let begin = computed();
+    let begin = CpuTimer::start();
     let ((), peak) = peak(|| {
         for batch in batches(bytes) {
             let Ok(batch) = batch else { break };
@@ -94,7 +85,7 @@ fn survive(bytes: &[u8], rules: &Rules<'_>, scratch: &mut Scratch) {
         }
     });
     assert!(peak <= ALLOWED + 4 * bytes.len(), "{peak} bytes for {}", bytes.len());
-    let taken = computed() - begin;
+    let taken = begin.elapsed();
     assert!(taken < Duration::from_millis(100), "{taken:?} for {} bytes", bytes.len());
 }
 
@@ -207,11 +198,11 @@ fn r4_bombs_are_refused_at_the_limit() {
                 ..rules(&topic_partition, &mut random)
             };
 
-            let begin = computed();
+            let begin = CpuTimer::start();
             let mut scratch = Scratch::new();
             let (refusal, peak) =
                 peak(|| validate_in_place(&mut bytes, &rules, &mut scratch).unwrap_err());
-            let taken = computed() - begin;
+            let taken = begin.elapsed();
 
             // A bomb of repeated 0xff bytes is rejected as a malformed record before it reaches the
             // size limit.

@@ -23,7 +23,7 @@ fn file(user: &User, offset: i64) -> PathBuf {
 /// named `id`. A transaction then writes `ID:OFFSET` to the topics `left` and `right`, and commits
 /// the next input offset.
 fn process(node: Node<'_>, id: &str, is_done: &AtomicBool) {
-    node.client(async |runtime, _| {
+    node.transact(async |runtime, _| {
         let input = Producer::from_properties(runtime, &node.properties(&[]))?;
         let mut output = node.transactional(runtime, id).await?;
         while !is_done.load(Ordering::Relaxed) {
@@ -96,7 +96,7 @@ fn an_open_transaction_hides_no_committed_record_and_a_later_run_adds_it() {
     let (source, target) = Node::pair(&user, &[]);
     source.fill("out", 0..1);
 
-    source.client(async |runtime, _| {
+    source.transact(async |runtime, _| {
         let record = |value| Record::new("out", value).with_partition(0);
         let mut slow = source.transactional(runtime, "slow").await?;
         let mut fast = source.transactional(runtime, "fast").await?;
@@ -137,7 +137,7 @@ fn a_partition_that_fails_keeps_the_records_after_its_open_transaction() {
     let (source, target) =
         Node::pair(&user, &[super::AUTHORIZER, "allow.everyone.if.no.acl.found=true"]);
     source.fill("unreadable", 0..1);
-    source.client(async |runtime, _| {
+    source.transact(async |runtime, _| {
         let record = |value| Record::new("unreadable", value).with_partition(0);
         let mut slow = source.transactional(runtime, "slow").await?;
         let open = slow.begin().await?;
@@ -241,7 +241,7 @@ fn unauthorized_topics_are_reported_and_not_treated_as_deleted() {
     source.ok("backup saved");
 
     topics.iter().for_each(|topic| source.fill(topic, 5..10));
-    source.client(async |runtime, _| {
+    source.transact(async |runtime, _| {
         let mut producer = source.transactional(runtime, "secret").await?;
         let transaction = producer.begin().await?;
         transaction.send(Record::new("open", "10").with_partition(0)).await?;

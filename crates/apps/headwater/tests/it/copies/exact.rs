@@ -34,7 +34,7 @@ impl Node<'_> {
     pub(super) fn fill_with_gaps(self) {
         self.send("gzip", numbers(0..10).into_iter().map(|value| Record::new("orders", value)));
         self.delete_before("orders", 3);
-        self.client(async |runtime, _| {
+        self.transact(async |runtime, _| {
             let mut producer = self.transactional(runtime, "writer").await?;
             for value in ["aborted", "12"] {
                 let transaction = producer.begin().await?;

@@ -142,7 +142,7 @@ fn the_copy_accepts_what_the_source_holds_and_gets_its_settings_at_the_switch() 
 fn a_stopped_group_continues_exactly_after_many_small_transactions() {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &[]);
-    let offset = source.client(async |runtime, _| {
+    let offset = source.transact(async |runtime, _| {
         let mut producer = source.transactional(runtime, "writer").await?;
         let mut offsets = Vec::new();
         for value in numbers(0..150) {

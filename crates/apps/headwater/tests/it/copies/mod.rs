@@ -11,7 +11,9 @@ mod switch;
 use std::ops::Range;
 use std::time::Duration;
 
-use headwater_client::admin::{CommittedOffset, IsolationLevel, OffsetSpec};
+use headwater_client::admin::{
+    CommittedOffset, IsolationLevel, OffsetSpec, TransactionFilter, TransactionState,
+};
 use headwater_client::config::{Properties, properties};
 use headwater_client::consumer::LogPosition;
 use headwater_client::producer::TransactionalProducer;
@@ -39,6 +41,10 @@ fn exits(user: &User, code: i32, words: &str) -> String {
     let output = user.spawn(words).wait_with_output().unwrap();
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     assert_eq!(output.status.code(), Some(code), "{words}: {text}");
+
+    if code == 0 {
+        user.wait_for_effect(words);
+    }
     text
 }
 
@@ -100,6 +106,22 @@ impl<'a> Node<'a> {
             ("retry.backoff.ms", "5"),
         ];
         TransactionalProducer::from_properties(runtime, &self.properties(&settings)).await
+    }
+
+    /// Like [`Self::client`], but also waits for the markers of the transactions that `work` has
+    /// ended. The coordinator writes them after it has responded to a commit or an abort.
+    fn transact<T>(self, work: impl AsyncFnOnce(&Runtime, Admin) -> Result<T>) -> T {
+        let result = self.client(work);
+
+        headwater_testkit::wait_until("the transaction markers are written", || {
+            let listed = self.client(async |_, admin| {
+                admin.list_transactions(&TransactionFilter::default()).await
+            });
+            !listed.iter().any(|it| {
+                matches!(it.state, TransactionState::PrepareCommit | TransactionState::PrepareAbort)
+            })
+        });
+        result
     }
 
     fn create(self, topic: &str, settings: &[&str]) {

@@ -26,7 +26,7 @@ fn a_switch_over_keeps_offsets_groups_settings_and_acls() {
     assert_eq!(target.committed("billing", "orders"), 5.into());
     target.commit("billing", "orders", 14);
 
-    source.client(async |runtime, _| {
+    source.transact(async |runtime, _| {
         let mut producer = source.transactional(runtime, "late").await?;
         let open = producer.begin().await?;
         open.send(Record::new("orders", "14")).await?;

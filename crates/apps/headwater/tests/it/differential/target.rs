@@ -18,6 +18,8 @@ use headwater_protocol::{ApiKey, Message, Reader, Writer};
 
 use super::answers;
 use super::flatten::by_identity;
+use crate::client::Client;
+use crate::propagation::wait_for_brokers;
 
 /// The response timeout, long enough for a busy machine.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -33,9 +35,25 @@ const SHORT_PATIENCE: Duration = Duration::from_secs(2);
 /// dated 2023.
 const CLOCK_FROM_MS: i64 = 1_750_000_000_000;
 
+/// The requests to which Kafka responds before its broker has applied the change.
+const METADATA_CHANGES: &[ApiKey] = &[
+    ApiKey::AlterClientQuotas,
+    ApiKey::AlterConfigs,
+    ApiKey::AlterUserScramCredentials,
+    ApiKey::CreateAcls,
+    ApiKey::CreatePartitions,
+    ApiKey::CreateTopics,
+    ApiKey::DeleteAcls,
+    ApiKey::DeleteTopics,
+    ApiKey::IncrementalAlterConfigs,
+    ApiKey::UpdateFeatures,
+];
+
 pub struct Target {
     address: SocketAddr,
     stream: TcpStream,
+    /// The broker listener, which [`Self::redirect`] does not change.
+    broker: SocketAddr,
     patience: Duration,
     correlation_id: i32,
     /// Each topic id as text, with the stable label (`<id of NAME>`) that replaces it in compared
@@ -60,6 +78,7 @@ impl Target {
         Target {
             address,
             stream,
+            broker: address,
             patience: PATIENCE,
             correlation_id: 0,
             ids: Vec::new(),
@@ -140,7 +159,15 @@ impl Target {
             Err(why) => vec![(*why).to_owned()],
         };
         self.note(format!("{name} v{version}"), lines);
+        self.wait_for_effect(key);
         answer.ok()
+    }
+
+    /// After a request that can change metadata, waits until the broker has the change.
+    fn wait_for_effect(&self, key: ApiKey) {
+        if METADATA_CHANGES.contains(&key) {
+            wait_for_brokers(&mut [Client::connect(self.broker)]);
+        }
     }
 
     /// Sends a request that normally has no response, followed by an ApiVersions probe, and records
@@ -170,6 +197,8 @@ impl Target {
     pub fn call<M: Message>(&mut self, key: ApiKey, version: i16, message: &impl Message) -> M {
         let frame = self.frame(key, version, &body(message, version));
         let answer = self.exchange(&frame).expect("the node closed the connection");
+        self.wait_for_effect(key);
+
         let mut reader = Reader::new(&answer);
         read_response_header(&mut reader, key, version).expect("a header");
         M::decode_message(&mut reader, version).expect("an answer")

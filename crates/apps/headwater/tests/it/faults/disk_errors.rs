@@ -84,13 +84,15 @@ fn d4_a_failed_background_sync_takes_the_directory_offline_promptly() {
     let in_b = it.partitions[1];
     let mut waiting = it.node.client();
     it.shim.fail(&[("sync", EIO, 1, "/b/t-")]);
-    let begun = std::time::Instant::now();
     // With acks=1 the response does not wait for the disk, so the background sync fails after it.
     let answer = waiting.produce("t", 1, &[(in_b, batch(&["lost, and never promised"]))]).remove(0);
     assert_eq!(answer.error_code, 0);
     let mut client = it.node.client();
-    wait_until("the directory goes offline", || produce(&mut client, in_b, "x") == STORAGE_ERROR);
-    assert!(begun.elapsed() < Duration::from_secs(5));
+    // Only the background sync can find the failure: nothing else is written, and the next
+    // checkpoint is ten minutes away.
+    wait_until("the directory goes offline", || {
+        client.fetch("t", in_b, 0).error_code == STORAGE_ERROR
+    });
     b_is_offline(&it, "a sync failed");
 }
 

@@ -185,24 +185,22 @@ fn p11_pathological_regexes_are_refused_or_cheap() {
         request.subscribed_topic_names = None;
         request.subscribed_topic_regex = Some(regex.clone());
 
-        let begun = Instant::now();
+        let begun = node.cpu_time();
         let answer: ConsumerGroupHeartbeatResponse =
             member.client.call(ApiKey::ConsumerGroupHeartbeat, 1, &request);
         let found = code(answer.error_code);
         let fine = matches!(found, ErrorCode::None | ErrorCode::InvalidRegularExpression);
         let shown: String = regex.chars().take(40).collect();
         assert!(fine, "{shown}: {} {:?}", found.name(), answer.error_message);
-        assert!(begun.elapsed() < Duration::from_secs(5), "{shown}: {:?}", begun.elapsed());
+        let used = node.cpu_time() - begun;
+        assert!(used < Duration::from_secs(5), "{shown}: {used:?}");
         assert_eq!(healthy.heartbeat(), ErrorCode::None);
     }
 
-    let begun = Instant::now();
+    let begun = node.cpu_time();
     assert_eq!(healthy.heartbeat(), ErrorCode::None);
-    assert!(
-        begun.elapsed() < Duration::from_secs(2),
-        "others are not held up: {:?}",
-        begun.elapsed()
-    );
+    let used = node.cpu_time() - begun;
+    assert!(used < Duration::from_secs(2), "others are not held up: {used:?}");
 }
 
 #[test]

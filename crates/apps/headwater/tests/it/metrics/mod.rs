@@ -8,7 +8,7 @@ mod monitoring;
 
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::client::{batch, sequenced};
 use crate::node::{Node, TestDir, command, log_of};
@@ -198,7 +198,7 @@ fn slow_clients_do_not_affect_others() {
         stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
     }
     assert!(node.client().is_served());
-    let begun = Instant::now();
+    // The read timeout is shorter than every timeout of the endpoint except that for the header.
     let told = slow
         .iter()
         .filter(|stream| {
@@ -209,7 +209,6 @@ fn slow_clients_do_not_affect_others() {
         })
         .count();
     assert_eq!(told, 16, "places");
-    assert!(begun.elapsed() < Duration::from_secs(12), "{:?}", begun.elapsed());
     // Close the slow connections, and check that they no longer count against the connection limit.
     drop(slow);
     assert_eq!(http::get(address, "/health", "").status, 200);
@@ -225,9 +224,9 @@ fn ten_thousand_partitions_fit_in_a_scrape() {
         client.create_topic(&format!("topic-{topic:02}"), 1_000, &[]);
     }
     let before = node.resident_kib();
-    let begun = Instant::now();
+    let begun = node.cpu_time();
     let seen = scrape(address);
-    let took = begun.elapsed();
+    let took = node.cpu_time() - begun;
     assert_eq!(seen.count("kafka_log_log_size"), 10_000);
     assert_eq!(seen.get("headwater_metrics_omitted", &[("of", "partitions")]), 1_000.0);
     assert_eq!(seen.get("kafka_server_replicamanager_partitioncount", &[]), 11_000.0);
