@@ -123,21 +123,28 @@ impl Controller {
         let mut all: BTreeMap<String, String> =
             current.map(|configs| (**configs).clone()).unwrap_or_default();
         let mut altered = BTreeMap::new();
+
         for (key, (operation, operand)) in &change.operations {
             let before = all.get(key).cloned();
-            let after =
-                operate(resource, key, (*operation, operand.as_deref()), before.as_deref())?;
+            let after = apply_operation(
+                resource,
+                key,
+                (*operation, operand.as_deref()),
+                before.as_deref(),
+            )?;
             // Write records for unchanged broker settings too, as Kafka does, so that the brokers
             // reload secrets.
             if before == after && resource.kind != ResourceType::BROKER {
                 continue;
             }
+
             match &after {
                 Some(value) => all.insert(key.clone(), value.clone()),
                 None => all.remove(key),
             };
             altered.insert(key.clone(), after);
         }
+
         let named = altered.iter().map(|(key, value)| (key, value.as_ref()));
         self.check_min_isr(resource, named.clone())?;
         self.check_cordons(resource, named, direct)?;
@@ -183,7 +190,7 @@ pub(crate) fn altered(
 }
 
 /// Applies an IncrementalAlterConfigs operation to a setting, and returns its new value.
-fn operate(
+fn apply_operation(
     resource: &ConfigResource,
     key: &str,
     (operation, operand): (AlterConfigOp, Option<&str>),
@@ -194,6 +201,7 @@ fn operate(
         AlterConfigOp::Delete => return Ok(None),
         AlterConfigOp::Append | AlterConfigOp::Subtract => {}
     }
+
     let row =
         definition(resource.kind, key).filter(|row| row.kind == Kind::List).ok_or_else(|| {
             let name = operation.name();
@@ -205,6 +213,7 @@ fn operate(
     };
     let mut entries: Vec<&str> =
         before.unwrap_or(default).split(',').filter(|entry| !entry.is_empty()).collect();
+
     for entry in operand.unwrap_or_default().split(',') {
         let position = entries.iter().position(|known| *known == entry);
         match (operation, position) {
@@ -215,5 +224,6 @@ fn operate(
             _ => {}
         }
     }
+
     Ok(Some(entries.join(",")))
 }

@@ -92,7 +92,7 @@ impl Committer {
             }
             Committer::Transactional(_) if offsets.is_empty() => Ok(()),
             Committer::Transactional(producer) => {
-                transact(producer, consumer, partitions, offsets).await
+                commit_in_transaction(producer, consumer, partitions, offsets).await
             }
         }
     }
@@ -122,13 +122,14 @@ async fn produce(producer: &SharedProducer, partitions: &Partitions) -> Result<(
 
 /// Produces the handlers' output and commits `offsets` in one transaction. Output of later records
 /// is kept for a later transaction, because a crash would reprocess them.
-async fn transact(
+async fn commit_in_transaction(
     producer: &mut SharedTransactionalProducer,
     consumer: &SharedConsumer,
     partitions: &mut Partitions,
     offsets: Offsets,
 ) -> Result<()> {
     let committing = || offsets.iter().map(|(name, end)| (&partitions[name].shared, end.offset));
+
     let transaction = producer.begin().await?;
     for (shared, end) in committing() {
         let output: Vec<_> = shared
@@ -143,11 +144,13 @@ async fn transact(
             drop(transaction.enqueue(record).await?);
         }
     }
+
     match transaction.send_offsets(&consumer.group_metadata().await?, offsets.clone()).await {
         Ok(()) => transaction.commit().await?,
         Err(error) if is_rebalancing(&error) => return transaction.abort().await,
         Err(error) => return Err(error),
     }
+
     committing().for_each(|(shared, end)| shared.output().retain(|(cause, _)| *cause >= end));
     note_committed(partitions, &offsets);
     Ok(())

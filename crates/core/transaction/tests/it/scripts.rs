@@ -68,7 +68,8 @@ impl Player {
             }
             other => panic!("cannot read {other:?}"),
         }
-        self.news()
+
+        self.take_effects()
     }
 
     fn client(&mut self, id: &str, verb: &str, words: &[&str]) -> String {
@@ -79,6 +80,7 @@ impl Player {
         let told = self.told.get(id).copied().unwrap_or(ProducerIdAndEpoch::NONE);
         let asking = named("as").map_or(told, parse);
         let transactional_id = id.to_owned();
+
         match verb {
             "init" => {
                 let expected = plain.clone().next().map(|text| parse(text));
@@ -94,6 +96,7 @@ impl Player {
                 if let Some(Ok(producer)) = outcome {
                     self.told.insert(id.to_owned(), producer);
                 }
+
                 show_outcome(outcome)
             }
             "add" => {
@@ -113,6 +116,7 @@ impl Player {
                     producer: asking,
                     partitions,
                 });
+
                 let verdicts = verdicts.expect("nothing is written");
                 let show = |(partition, code): &(_, headwater_base::ErrorCode)| {
                     format!("{partition} {}", code.name())
@@ -134,6 +138,7 @@ impl Player {
                 {
                     self.told.insert(id.to_owned(), producer);
                 }
+
                 show_outcome(outcome)
             }
             "written" => {
@@ -153,11 +158,11 @@ impl Player {
             format!("{} {}", it.state.name(), show_producer(it.producer))
         });
         let mut lines = vec![format!("{said} → {state}")];
-        lines.extend(self.news());
+        lines.extend(self.take_effects());
         lines
     }
 
-    fn news(&mut self) -> Vec<String> {
+    fn take_effects(&mut self) -> Vec<String> {
         let effects = std::mem::take(&mut self.world.effects);
         let mut lines: Vec<String> = effects.iter().map(show_effect).collect();
         for effect in effects {
@@ -169,7 +174,7 @@ impl Player {
                     producer,
                     new_producer_id,
                 });
-                lines.extend(self.news());
+                lines.extend(self.take_effects());
             }
         }
         lines

@@ -45,7 +45,7 @@ fn add(world: &mut World, asking: ProducerIdAndEpoch, version: i16) -> String {
 }
 
 /// A coordinator whose transactional id is in `state`, or unknown for `None`.
-fn reach(state: Option<TransactionState>, version: i16) -> World {
+fn world_in_state(state: Option<TransactionState>, version: i16) -> World {
     use TransactionState::{
         CompleteAbort, CompleteCommit, Empty, Ongoing, PrepareAbort, PrepareCommit,
     };
@@ -85,10 +85,11 @@ fn table(version: i16) -> String {
         ("commit", |world, asking, version| end(world, asking, true, version)),
         ("abort", |world, asking, version| end(world, asking, false, version)),
     ];
+
     let mut table = String::new();
     let states = [None, Some(0), Some(1), Some(2), Some(3), Some(4), Some(5)];
     for state in states.map(|id| id.and_then(TransactionState::from_id)) {
-        let world = reach(state, version);
+        let world = world_in_state(state, version);
         let known = world.shard.get(ID).map_or(producer(1_000, 1), |it| it.producer);
         let _ = writeln!(
             table,
@@ -96,6 +97,7 @@ fn table(version: i16) -> String {
             state.map_or("unknown", TransactionState::name),
             show_producer(known)
         );
+
         let askers = [
             ("current", known),
             ("before", producer(known.id.0, known.epoch.0 - 1)),
@@ -113,6 +115,7 @@ fn table(version: i16) -> String {
             }
         }
     }
+
     table
 }
 

@@ -45,6 +45,7 @@ impl Push {
     ) -> Result<Push> {
         host.followed_topics
             .get_or_init(|| select.inputs.iter().map(|it| it.source.topic.clone()).collect());
+
         let reset = properties.get(OFFSET_RESET).map(String::as_str);
         let mut preloaded = Vec::new();
         let mut followed = Vec::new();
@@ -79,12 +80,14 @@ impl Push {
             }
             followed.append(&mut ranges);
         }
+
         select.cache_bytes = properties
             .get("ksql.streams.statestore.cache.max.bytes")
             .and_then(|it| it.parse().ok())
             .unwrap_or(0);
         let max_bytes = call.server.context.settings().size("query.max.bytes");
         let run = block_in_place(|| Run::new(&select, &host.as_host(), max_bytes))?;
+
         let idle_ms: Option<u64> =
             properties.get("ksql.streams.watermark.idle.timeout.ms").and_then(|it| it.parse().ok());
         let idle_timeout =
@@ -102,15 +105,20 @@ impl Push {
         output.header(&host.query_id, &self.select.columns, &self.select.key_columns, true).await;
         if !self.preloaded.is_empty() {
             let scan = Scan::open(call, std::mem::take(&mut self.preloaded), false).await?;
-            self.pump(scan, host, output).await?;
+            self.process_scan(scan, host, output).await?;
         }
         let mut scan = Scan::open(call, std::mem::take(&mut self.followed), true).await?;
         scan.topics.extend(self.select.inputs.iter().map(|input| input.source.topic.clone()));
         scan.idle_timeout = self.idle_timeout;
-        self.pump(scan, host, output).await
+        self.process_scan(scan, host, output).await
     }
 
-    async fn pump(&mut self, mut scan: Scan, host: &QueryHost, output: &mut Output) -> Result<()> {
+    async fn process_scan(
+        &mut self,
+        mut scan: Scan,
+        host: &QueryHost,
+        output: &mut Output,
+    ) -> Result<()> {
         let Push { select, run, .. } = self;
         let input_of = |record: &SharedRecord| {
             select
@@ -119,10 +127,12 @@ impl Push {
                 .position(|input| input.source.topic == record.topic())
                 .expect("only inputs are scanned")
         };
+
         let mut flush_at = Instant::now() + FLUSH_INTERVAL;
         let mut warn_at = Instant::now();
         while !run.is_done() && scan.fill().await? {
             scan.report_gap(host)?;
+
             // Merge the records by time, then by input index. The inputs on the right of a join
             // have lower indexes, so at equal times a table update is processed before the stream
             // record that looks it up.
@@ -135,6 +145,7 @@ impl Push {
             })? {
                 output.rows(rows).await;
             }
+
             if scan.has_caught_up() || Instant::now() >= flush_at {
                 block_in_place(|| run.flush())?;
                 flush_at = Instant::now() + FLUSH_INTERVAL;

@@ -79,6 +79,7 @@ impl Http {
     ) -> Result<Bytes> {
         let permit =
             Arc::clone(threads).acquire_owned().await.expect("the semaphore is never closed");
+
         let (mut sender, receiver) = oneshot::channel();
         let http = Arc::clone(self);
         let work = move || {
@@ -88,7 +89,9 @@ impl Http {
             let Ok(runtime) = runtime else { return };
             runtime.block_on(async {
                 tokio::select! {
-                    outcome = http.with_retries(&method, &path, body.into()) => drop(sender.send(outcome)),
+                    outcome = http.send_with_retries(&method, &path, body.into()) => {
+                        drop(sender.send(outcome));
+                    }
                     () = sender.closed() => {}
                 }
             });
@@ -96,25 +99,28 @@ impl Http {
             // cancelled.
             runtime.shutdown_background();
         };
+
         let _detached = std::thread::Builder::new().name("registry-client".to_owned()).spawn(work);
         let no_thread =
             |_| Error::Unavailable("The thread for a schema registry request failed.".to_owned());
         receiver.await.map_err(no_thread)?
     }
 
-    async fn with_retries(&self, method: &Method, path: &str, body: Bytes) -> Result<Bytes> {
+    async fn send_with_retries(&self, method: &Method, path: &str, body: Bytes) -> Result<Bytes> {
         let mut delays = Delays::new(self.retry_wait, MAX_RETRY_WAIT.max(self.retry_wait))
             .with_jitter(RandomState::new().hash_one(()));
         let mut problems = Vec::new();
+
         for round in 0..=self.max_retries {
             if round > 0 {
                 tokio::time::sleep(delays.next_delay()).await;
                 problems.clear();
             }
+
             let first = self.preferred.load(Ordering::Relaxed);
             for index in (first..self.endpoints.len()).chain(0..first) {
                 let endpoint = &self.endpoints[index];
-                let response = self.attempt(endpoint, method, path, body.clone()).await;
+                let response = self.send_once(endpoint, method, path, body.clone()).await;
                 match response
                     .map_err(|error| Error::Unavailable(error.to_string()))
                     .and_then(|it| outcome(endpoint, it))
@@ -129,6 +135,7 @@ impl Http {
                 }
             }
         }
+
         Err(Error::Unavailable(format!(
             "The {} is not available at {}",
             self.api.name,
@@ -136,7 +143,7 @@ impl Http {
         )))
     }
 
-    async fn attempt(
+    async fn send_once(
         &self,
         endpoint: &Endpoint,
         method: &Method,

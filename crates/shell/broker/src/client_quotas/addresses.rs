@@ -36,11 +36,13 @@ pub fn change(runtime: &Runtime, current: &Arc<ArcSwap<AddressRates>>, quotas: &
             Some(Err(host)) => hosts.push((host, rate)),
         }
     }
+
     let rates = Arc::new(rates);
     current.store(Arc::clone(&rates));
     if hosts.is_empty() {
         return;
     }
+
     let resolver = runtime.clone();
     let current = Arc::clone(current);
     runtime.spawn_detached("hosts with quotas", async move {
@@ -51,10 +53,11 @@ pub fn change(runtime: &Runtime, current: &Arc<ArcSwap<AddressRates>>, quotas: &
                     all.named.entry(address.ip().to_canonical()).or_insert(rate);
                 }),
                 Err(error) => {
-                    tracing::warn!(host, %error, "cannot find the address of a host with a quota")
+                    tracing::warn!(host, %error, "cannot resolve the host of a connection quota")
                 }
             }
         }
+
         // Publish the quotas with the resolved addresses, unless the quotas changed again during
         // the DNS lookups.
         current.compare_and_swap(&rates, Arc::new(all));

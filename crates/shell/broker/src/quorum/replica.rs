@@ -163,7 +163,7 @@ impl Replica {
         self.after_proposal(outcome).await?;
         tracing::info!(
             level = version.level(),
-            "kraft.version raised: the voters are in the log from here on"
+            "kraft.version raised: the metadata log now stores the voter set"
         );
         Ok(())
     }
@@ -180,7 +180,7 @@ impl Replica {
                 SubmitError::Storage(failure)
             }
         });
-        self.carry_out().await?;
+        self.run_raft_actions().await?;
         Ok(outcome?)
     }
 
@@ -199,10 +199,10 @@ impl Replica {
     /// state machine requests.
     pub(super) async fn step(&mut self, event: Event) -> Result<(), QuorumError> {
         self.raft.step(now(&self.runtime), event);
-        self.carry_out().await
+        self.run_raft_actions().await
     }
 
-    async fn carry_out(&mut self) -> Result<(), QuorumError> {
+    async fn run_raft_actions(&mut self) -> Result<(), QuorumError> {
         while let Some(action) = self.raft.next_action() {
             match action {
                 Action::PersistElectionState(state) => {
@@ -230,6 +230,7 @@ impl Replica {
                     // still writing. That one must not complete afterwards or write to the same
                     // file.
                     self.snapshots.finish(self.raft.log_mut()).await;
+
                     let disk = Arc::clone(&self.directory.disk);
                     self.directory
                         .io
@@ -251,6 +252,7 @@ impl Replica {
                 Action::Fail(why) => return Err(QuorumError::Storage(why)),
             }
         }
+
         Ok(())
     }
 

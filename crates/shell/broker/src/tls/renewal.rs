@@ -63,10 +63,12 @@ pub(crate) async fn follow(
     if let Some(name) = names.controller_names.first() {
         all.entry(name.clone()).or_default().link = Some(links.controllers);
     }
+
     let mut changes = live.subscribe();
     // Remember each rejection, so that it is logged once.
     let mut refused = BTreeMap::new();
     let mut warnings = ExpiryWarnings::default();
+
     loop {
         let config = live.current();
         for (connections, in_force) in &all {
@@ -81,12 +83,13 @@ pub(crate) async fn follow(
                     let why = error.to_string();
                     if refused.get(connections) != Some(&why) {
                         tracing::warn!(
-                            %why, "new certificates cannot be used; the previous ones stay"
+                            %why, "new certificates cannot be used; keeping the previous ones"
                         );
                         refused.insert(connections.clone(), why);
                     }
                 }
             }
+
             let of_listener =
                 in_force.listener.as_ref().and_then(|tls| tls.load().validity.clone());
             let validity = of_listener
@@ -97,6 +100,7 @@ pub(crate) async fn follow(
                 tracing::warn!(listener = connections, "{warning}");
             }
         }
+
         select2(changes.changed(), runtime.sleep(LOOK_EVERY)).await;
     }
 }

@@ -53,12 +53,14 @@ impl Cluster {
         let mut done: BTreeMap<TopicPartition, Result<T>> = BTreeMap::new();
         let mut last: BTreeMap<TopicPartition, Error> = BTreeMap::new();
         let mut rounds = 0_u32;
+
         while !open.is_empty() {
             let keys: Vec<TopicPartition> = open.keys().cloned().collect();
             let by_node = match routing {
                 Routing::Broker(node) => BTreeMap::from([(node, keys)]),
-                _ => self.leaders(&keys, routing, deadline, &mut done, &mut last).await,
+                _ => self.group_by_leader(&keys, routing, deadline, &mut done, &mut last).await,
             };
+
             // Send concurrently, so that a slow broker does not delay the requests to the others.
             let open_now = &open;
             let asked = together(by_node.into_iter().map(async |(node, keys)| {
@@ -75,6 +77,7 @@ impl Cluster {
                 (keys, outcome)
             }))
             .await;
+
             for (keys, outcome) in asked {
                 match outcome {
                     Ok(answers) => answers.into_iter().for_each(|(key, answer)| match answer {
@@ -86,16 +89,17 @@ impl Cluster {
                         {
                             done.insert(key, Err(error));
                         }
-                        answer => self.sort_out(key, answer, &mut done, &mut last),
+                        answer => self.record_result(key, answer, &mut done, &mut last),
                     }),
                     Err(error) => {
                         for key in keys {
-                            self.sort_out(key, Err(error.clone()), &mut done, &mut last);
+                            self.record_result(key, Err(error.clone()), &mut done, &mut last);
                         }
                     }
                 }
             }
             open.retain(|key, _| !done.contains_key(key));
+
             rounds += 1;
             let wait = self.config().retry_backoff.after(rounds, self.runtime().random_u64());
             let next = self.after_ms(wait);
@@ -104,6 +108,7 @@ impl Cluster {
             }
             self.runtime().sleep_until(next).await;
         }
+
         for key in open.into_keys() {
             let text = format!("Call {name} timed out after {rounds} attempt(s):");
             let error = match last.remove(&key) {
@@ -115,7 +120,7 @@ impl Cluster {
         questions.into_iter().filter_map(|(key, _)| done.remove_entry(&key)).collect()
     }
 
-    fn sort_out<T>(
+    fn record_result<T>(
         &self,
         key: TopicPartition,
         answer: Result<T>,
@@ -134,7 +139,7 @@ impl Cluster {
     }
 
     /// Groups partitions by known leader, after at most one metadata refresh.
-    async fn leaders<T>(
+    async fn group_by_leader<T>(
         &self,
         keys: &[TopicPartition],
         routing: Routing,
@@ -147,6 +152,7 @@ impl Cluster {
         let mut topics: Vec<String> =
             keys.iter().filter(unknown).map(|key| key.topic.clone()).collect();
         topics.dedup();
+
         let mut refusals: BTreeMap<String, ErrorCode> = BTreeMap::new();
         let mut unanswered = None;
         if !topics.is_empty() {
@@ -162,6 +168,7 @@ impl Cluster {
                 Err(error) => unanswered = Some(error),
             }
         }
+
         let mut by_node: BTreeMap<i32, Vec<TopicPartition>> = BTreeMap::new();
         for key in keys {
             match self.known_leader(&key.topic, key.partition.0) {
@@ -175,11 +182,12 @@ impl Cluster {
                     {
                         done.insert(key.clone(), Err(error));
                     } else {
-                        self.sort_out(key.clone(), Err(error), done, last);
+                        self.record_result(key.clone(), Err(error), done, last);
                     }
                 }
             }
         }
+
         by_node
     }
 }
