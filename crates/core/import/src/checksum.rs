@@ -57,7 +57,11 @@ pub fn checksum(json: &str, bytes: &[u8]) -> String {
 
 /// Whether an exported JSON value matches the raw bytes exported with it. `None` for binary content
 /// without a checksum.
-pub(crate) fn agrees(json: &RawValue, bytes: &[u8], stored: Option<&str>) -> Option<bool> {
+pub(crate) fn matches_stored_bytes(
+    json: &RawValue,
+    bytes: &[u8],
+    stored: Option<&str>,
+) -> Option<bool> {
     if let Some(stored) = stored {
         return Some(stored == checksum(json.get(), bytes));
     }

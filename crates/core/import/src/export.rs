@@ -9,7 +9,7 @@ use headwater_schema::{Frame, RecordError};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 
-use crate::checksum::agrees;
+use crate::checksum::matches_stored_bytes;
 use crate::error::{Warnings, json_problem};
 use crate::json::text_of;
 use crate::{ErrorKind, Options, Record, RegisteredSchema, Warning};
@@ -191,7 +191,9 @@ impl Reader<'_> {
             // Re-encode an exported JSON string with the schema only if the user edited it. An
             // unedited string can be the hex dump of a record that the export could not decode.
             let is_decoded = |json: &&RawValue| {
-                !is_string || agrees(json, &stored, content.checksum.as_deref()) == Some(false)
+                !is_string
+                    || matches_stored_bytes(json, &stored, content.checksum.as_deref())
+                        == Some(false)
             };
             if !Frame::read(None, &stored).is_ok_and(|frame| frame.id == schema.id) {
                 self.warnings.add(self.number, Warning::OtherSchemaId);
@@ -209,7 +211,7 @@ impl Reader<'_> {
     fn unedited(&mut self, content: &Content<'_>) -> Result<Option<Vec<u8>>, ErrorKind> {
         let bytes = bytes_of(content.json, content.base64.as_deref())?;
         if let (Some(json), Some(base64), Some(bytes)) = (content.json, &content.base64, &bytes) {
-            match agrees(json, bytes, content.checksum.as_deref()) {
+            match matches_stored_bytes(json, bytes, content.checksum.as_deref()) {
                 Some(true) => {}
                 Some(false) => {
                     return Err(ErrorKind::TwoReadings {

@@ -78,15 +78,15 @@ struct Notation {
 
 impl Notation {
     fn new() -> Result<Self, InvalidRule> {
-        let all = compiled(&format!(r"\s*({RULE})\s*(?:,\s*|$)"))?;
-        Ok(Self { all, single: compiled(&format!("^(?:{RULE})"))? })
+        let all = compile_regex(&format!(r"\s*({RULE})\s*(?:,\s*|$)"))?;
+        Ok(Self { all, single: compile_regex(&format!("^(?:{RULE})"))? })
     }
 
     fn parse(&self, text: &str) -> Result<PrincipalRules, InvalidRule> {
         let Self { all, single } = self;
 
         let mut rules = Vec::new();
-        for found in found(all, text.trim()) {
+        for found in find_all_matches(all, text.trim()) {
             let rule = &found[1];
             let read = single
                 .captures(rule)
@@ -107,9 +107,9 @@ impl Notation {
                     Some("U") => Case::Upper,
                     _ => Case::Kept,
                 };
-                let whole = compiled(&format!(r"\A(?:{})\z", pattern.as_str()))?;
-                let part = compiled(pattern.as_str())?;
-                let replacement = pieces(replacement.as_str(), &part)
+                let whole = compile_regex(&format!(r"\A(?:{})\z", pattern.as_str()))?;
+                let part = compile_regex(pattern.as_str())?;
+                let replacement = parse_replacement(replacement.as_str(), &part)
                     .map_err(|cause| InvalidRule::Replacement { rule: rule.to_owned(), cause })?;
                 rules.push(Rule::Mapped { whole, part, replacement, case });
             }
@@ -146,7 +146,7 @@ impl Rule {
         }
         let mut user = String::new();
         let mut at = 0;
-        for found in found(part, name) {
+        for found in find_all_matches(part, name) {
             user.push_str(&name[at..found.get_match().start()]);
             at = found.get_match().end();
             for piece in replacement {
@@ -167,14 +167,14 @@ impl Rule {
     }
 }
 
-fn compiled(pattern: &str) -> Result<Regex, InvalidRule> {
+fn compile_regex(pattern: &str) -> Result<Regex, InvalidRule> {
     Regex::new(&translate(pattern, Ascii::ClassesAndBoundaries))
         .map_err(|cause| InvalidRule::Pattern { cause })
 }
 
 /// All matches of a pattern. As with `Matcher.find`, an empty match may directly follow another
 /// match.
-fn found<'a>(pattern: &Regex, text: &'a str) -> Vec<Captures<'a>> {
+fn find_all_matches<'a>(pattern: &Regex, text: &'a str) -> Vec<Captures<'a>> {
     let mut all = Vec::new();
     let mut from = 0;
     while let Some(next) = text.get(from..).and_then(|_| pattern.captures_at(text, from)) {
@@ -188,7 +188,10 @@ fn found<'a>(pattern: &Regex, text: &'a str) -> Vec<Captures<'a>> {
 }
 
 /// Parses a replacement into literals and group references (`Matcher.appendReplacement`).
-fn pieces(replacement: &str, pattern: &Regex) -> Result<Vec<ReplacementPart>, InvalidReplacement> {
+fn parse_replacement(
+    replacement: &str,
+    pattern: &Regex,
+) -> Result<Vec<ReplacementPart>, InvalidReplacement> {
     let groups = pattern.captures_len() - 1;
     let text = with_literal_references(replacement, groups)?;
 

@@ -118,7 +118,7 @@ impl RandomScenario {
             }
 
             match answer {
-                Answer::ConsumerHeartbeat(answer) => self.heard(&name, &answer),
+                Answer::ConsumerHeartbeat(answer) => self.on_heartbeat_response(&name, &answer),
                 Answer::Join(answer) => {
                     let client = self.client(&name);
                     match answer.error_code {
@@ -164,7 +164,7 @@ impl RandomScenario {
         }
     }
 
-    fn heard(&mut self, name: &str, answer: &ConsumerGroupHeartbeatResponse) {
+    fn on_heartbeat_response(&mut self, name: &str, answer: &ConsumerGroupHeartbeatResponse) {
         let client = self.client(name);
         match answer.error_code {
             0 if answer.member_epoch < 0 => {}
@@ -370,7 +370,7 @@ impl RandomScenario {
         }
     }
 
-    fn wish(&mut self, name: &str) {
+    fn change_subscription(&mut self, name: &str) {
         let choice = self.next(6);
         let client = self.client(name);
         let topics: &[&str] =
@@ -475,7 +475,7 @@ impl RandomScenario {
         match self.next(100) {
             0..70 => self.beat(&name),
             70..74 => self.leave(&name),
-            74..80 => self.wish(&name),
+            74..80 => self.change_subscription(&name),
             80..85 => self.change_topics(),
             85..87 => {
                 self.world.restart();
@@ -499,7 +499,7 @@ impl RandomScenario {
 
     /// Lets the group stabilize: runs two simulated minutes without faults or changes, with a
     /// heartbeat from every client each second.
-    fn come_to_rest(&mut self) {
+    fn run_until_stable(&mut self) {
         self.world.broken = false;
         self.lives = 0;
         for _ in 0..120 {
@@ -544,7 +544,7 @@ fn play(seed: u64) {
     for _ in 0..300 {
         game.step();
     }
-    game.come_to_rest();
+    game.run_until_stable();
 
     let group = game.described();
     if group.error_code == 0 {

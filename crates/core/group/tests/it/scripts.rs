@@ -332,7 +332,7 @@ impl Player {
             }
             words if is_consumers(words) => self.consumer_line(world, words),
             words => {
-                let (client, input) = self.asked(words);
+                let (client, input) = self.parse_request(words);
                 let outcome = world.ask(client, input);
                 if outcome.refused {
                     return format!("{client} nothing was written, nothing has changed\n");
@@ -348,7 +348,7 @@ impl Player {
         }
     }
 
-    fn asked<'a>(&mut self, words: &[&'a str]) -> (&'a str, Input) {
+    fn parse_request<'a>(&mut self, words: &[&'a str]) -> (&'a str, Input) {
         match words {
             ["expire", "offsets"] => ("-", Input::ExpireOffsets),
             [verb @ ("fetch" | "peek"), group, places @ ..] => (

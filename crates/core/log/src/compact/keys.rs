@@ -91,7 +91,8 @@ impl Walk {
                 self.verifier.batch(&located).map_err(|source| self.segment.read_failed(source))?;
             let batch =
                 BatchView::parse(bytes_of).map_err(|error| damaged(base, error.to_string()))?;
-            let renewed = renewed(&batch).map_err(|error| damaged(base, error.to_string()))?;
+            let renewed =
+                convert_legacy_batch(&batch).map_err(|error| damaged(base, error.to_string()))?;
             let batch =
                 renewed.as_deref().map_or(Ok(batch), BatchView::parse).expect("was just built");
 
@@ -107,7 +108,7 @@ impl Walk {
 /// Converts a batch in a legacy message format to v2, as Apache Kafka does during compaction. Its
 /// tombstones get a normal delete horizon; Kafka uses the age of the segment file instead, and may
 /// drop them immediately.
-fn renewed(batch: &BatchView<'_>) -> Result<Option<Vec<u8>>, RecordsError> {
+fn convert_legacy_batch(batch: &BatchView<'_>) -> Result<Option<Vec<u8>>, RecordsError> {
     let is_old = batch.magic != 2;
     is_old.then(|| batch.to_current_format(&mut Scratch::new(), RECORDS_LIMIT)).transpose()
 }
@@ -172,7 +173,7 @@ impl KeyPass {
         let first_dirty = self.first_dirty;
         let mut full = false;
         let read = walk.advance(chunk as u64, &mut |batch| {
-            full = !take_in(batch, first_dirty, transactions, map, workspace)?;
+            full = !add_keys_to_map(batch, first_dirty, transactions, map, workspace)?;
             Ok(!full)
         })?;
         self.full = full;
@@ -194,7 +195,7 @@ impl KeyPass {
 }
 
 /// Adds a batch's keys to the offset map. Returns false if the map filled up first.
-fn take_in(
+fn add_keys_to_map(
     batch: &BatchView<'_>,
     first_dirty: Offset,
     transactions: &mut CleanedTransactions,

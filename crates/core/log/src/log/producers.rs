@@ -100,7 +100,7 @@ impl Log {
                     // Only control batches must be read in full; for the others the header is
                     // enough.
                     let whole = if header.is_control() { batch()? } else { Vec::new() };
-                    aborted.append(&mut take_in(&mut state, header, &whole));
+                    aborted.append(&mut replay_batch(&mut state, header, &whole));
                     Ok(())
                 };
 
@@ -279,7 +279,7 @@ impl Log {
 }
 
 /// Applies one batch of the log to the producer state.
-fn take_in(
+fn replay_batch(
     state: &mut ProducerState,
     header: &BatchHeader,
     whole: &[u8],

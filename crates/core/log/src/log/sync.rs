@@ -260,7 +260,7 @@ impl SyncState {
 
 /// Iterates over the segments that a sync covers: the earlier `sealed` segments, then `segments`,
 /// without duplicates.
-fn covered<'a>(
+fn segments_to_sync<'a>(
     segments: &'a [Arc<Segment>],
     sealed: &'a [Sealed],
 ) -> impl Iterator<Item = &'a Arc<Segment>> {
@@ -341,7 +341,7 @@ impl Log {
 
         match kind {
             SyncKind::Data => {
-                let covered = covered(self.segments_from(sync.durable), &sync.sealed);
+                let covered = segments_to_sync(self.segments_from(sync.durable), &sync.sealed);
                 plan.segments = covered.cloned().collect();
             }
             SyncKind::Checkpoint => self.add_checkpoint(&mut plan),
@@ -369,8 +369,10 @@ impl Log {
 
     fn add_checkpoint(&self, plan: &mut SyncPlan) {
         let sync = &self.sync;
-        let covered =
-            covered(self.segments_from(sync.recovery_point), &sync.sealed_since_checkpoint);
+        let covered = segments_to_sync(
+            self.segments_from(sync.recovery_point),
+            &sync.sealed_since_checkpoint,
+        );
         plan.segments = covered.cloned().collect();
         let snapshots = sync.snapshots.iter().map(|offset| file_name(*offset, FileKind::Snapshot));
         plan.files = snapshots.map(|name| self.path(&name)).collect();

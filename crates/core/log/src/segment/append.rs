@@ -48,7 +48,7 @@ impl Segment {
         state.allocated = state.allocated.max(end);
         let mut position = position;
         for header in headers {
-            self.note(&mut state, Located { position, header: *header });
+            self.index_batch(&mut state, Located { position, header: *header });
             position += header.size() as u64;
         }
 
@@ -63,7 +63,7 @@ impl Segment {
     }
 
     /// Updates the indexes for a batch that has been written to the file.
-    pub(super) fn note(&self, state: &mut State, located: Located) {
+    pub(super) fn index_batch(&self, state: &mut State, located: Located) {
         let header = &located.header;
         let max =
             state.max_timestamp.get_or_insert(TimestampOffset { timestamp: -1, offset: self.base });

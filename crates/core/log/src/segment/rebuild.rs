@@ -163,7 +163,7 @@ impl Segment {
             let located =
                 checked.map_err(|broken| self.broken(scan.position(), expected, &broken))?;
             expected = located.header.next_offset();
-            self.note(state, located);
+            self.index_batch(state, located);
         }
         Ok(())
     }

@@ -134,7 +134,7 @@ impl Segment {
                         jump = Some((located, expected));
                     }
                     see(&located.header);
-                    self.note(&mut state, located);
+                    self.index_batch(&mut state, located);
                 }
             }
         };
@@ -156,9 +156,15 @@ impl Segment {
                     // bytes can reappear among later appends.
                     (None, len)
                 } else {
-                    let mut cut =
-                        self.judge(&file, task, position..len, padding, end_offset, &broken)?;
-                    set_aside = self.keep(&file, position..len, &mut cut, task.now_ms)?;
+                    let mut cut = self.check_invalid_tail(
+                        &file,
+                        task,
+                        position..len,
+                        padding,
+                        end_offset,
+                        &broken,
+                    )?;
+                    set_aside = self.set_tail_aside(&file, position..len, &mut cut, task.now_ms)?;
                     (Some(cut), position)
                 }
             }
@@ -296,7 +302,7 @@ impl Segment {
 
     /// Decides during recovery whether a segment's invalid `tail` is an incomplete write, which can
     /// be truncated, or corruption. `padding` means that the tail is all zeros.
-    fn judge(
+    fn check_invalid_tail(
         &self,
         file: &Arc<dyn DiskFile>,
         task: &RecoveryParams,
@@ -353,7 +359,7 @@ impl Segment {
 
     /// Copies the bytes that recovery will truncate to a backup file. A full disk fails recovery
     /// only if valid batches would be lost.
-    fn keep(
+    fn set_tail_aside(
         &self,
         file: &Arc<dyn DiskFile>,
         tail: Range<u64>,

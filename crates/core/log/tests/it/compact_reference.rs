@@ -349,8 +349,8 @@ fn compaction_retains_the_same_records_as_the_reference() {
         "most were compacted"
     );
     go_on_crosswise(&jars, &folder, &cases);
-    let logs = dumped(&jars, &folder, "ours", &cases);
-    let theirs = dumped(&jars, &folder, "kafka", &cases);
+    let logs = dump_log_segments(&jars, &folder, "ours", &cases);
+    let theirs = dump_log_segments(&jars, &folder, "kafka", &cases);
     assert_eq!(logs.lines().count(), theirs.lines().count());
     assert!(logs.contains("isvalid: true") && !logs.contains("isvalid: false"));
     assert!(logs.contains("deleteHorizonMs: OptionalLong["), "tombstones that wait");
@@ -380,7 +380,7 @@ fn go_on_crosswise(jars: &Path, root: &Path, cases: &[Case]) {
 }
 
 /// The output of Kafka's `DumpLogSegments` for all segments and indexes.
-fn dumped(jars: &Path, root: &Path, side: &str, cases: &[Case]) -> String {
+fn dump_log_segments(jars: &Path, root: &Path, side: &str, cases: &[Case]) -> String {
     let mut paths = Vec::new();
     for case in cases {
         let dir = root.join(format!("{side}-{}", case.seed)).join("t-0");

@@ -41,7 +41,10 @@ fn disk_sync_root(disk: &MemDisk) {
 /// Runs `operation` with a power loss after 0, 1, 2, … disk changes, and checks recovery for
 /// several outcomes of the unsynced changes. `kept` is the number of durable batches that must
 /// always survive.
-fn enumerate(operation: impl Fn(&mut Log, &MemDisk) -> bool, kept: impl Fn(&Case) -> usize) {
+fn check_every_crash_point(
+    operation: impl Fn(&mut Log, &MemDisk) -> bool,
+    kept: impl Fn(&Case) -> usize,
+) {
     let mut points = 0;
     for changes in 0.. {
         let mut finished = false;
@@ -109,7 +112,7 @@ fn d1_d3_appends_and_rolls() {
         }
         true
     };
-    enumerate(appends, |case| case.durable);
+    check_every_crash_point(appends, |case| case.durable);
 }
 
 #[test]
@@ -122,13 +125,16 @@ fn d16_checkpoint_and_snapshot() {
         }
         done
     };
-    enumerate(checkpoint, |case| case.durable);
+    check_every_crash_point(checkpoint, |case| case.durable);
 }
 
 #[test]
 fn d16_roll_and_close() {
-    enumerate(|log, _| log.roll(NOW).is_ok(), |case| case.durable);
-    enumerate(|log, _| log.roll(NOW).and_then(|()| log.close()).is_ok(), |case| case.durable);
+    check_every_crash_point(|log, _| log.roll(NOW).is_ok(), |case| case.durable);
+    check_every_crash_point(
+        |log, _| log.roll(NOW).and_then(|()| log.close()).is_ok(),
+        |case| case.durable,
+    );
 }
 
 #[test]
@@ -136,7 +142,10 @@ fn d16_truncate() {
     // Truncate above and below the recovery point. All batches before the target offset must
     // survive.
     for end in [28, 9] {
-        enumerate(|log, _| log.truncate_to(Offset(end), NOW).is_ok(), |_| end as usize / 2);
+        check_every_crash_point(
+            |log, _| log.truncate_to(Offset(end), NOW).is_ok(),
+            |_| end as usize / 2,
+        );
     }
 }
 

@@ -10,7 +10,7 @@ use headwater_log::{
 use crate::support::*;
 
 /// A log with several segments, producers, epochs and aborted transactions.
-fn rich(disk: &MemDisk) -> Log {
+fn populated_log(disk: &MemDisk) -> Log {
     let mut log = create(disk, small());
     for round in 0..30 {
         log.assign_epoch(headwater_base::LeaderEpoch(round / 10));
@@ -38,7 +38,7 @@ fn rich(disk: &MemDisk) -> Log {
 
 /// Formats the log's records, leader epochs, producer state, aborted transactions and timestamp
 /// lookups as text, so that tests can compare two logs.
-fn answers(log: &Log) -> String {
+fn lookup_results(log: &Log) -> String {
     let end = log.log_end_offset();
     let mut text = format!("{:?}\n{:?}\n", contents(log), log.epochs());
     for (id, entry) in log.producers().iter() {
@@ -111,8 +111,8 @@ fn contexts(recovery_point: Offset) -> [(&'static str, OpenContext); 3] {
 #[test]
 fn d11_missing_and_garbage_files_are_built_again() {
     let disk = MemDisk::new();
-    let mut log = rich(&disk);
-    let expected = answers(&log);
+    let mut log = populated_log(&disk);
+    let expected = lookup_results(&log);
     log.close().unwrap();
     let recovery_point = log.recovery_point();
     assert_eq!(recovery_point, log.log_end_offset());
@@ -138,7 +138,7 @@ fn d11_missing_and_garbage_files_are_built_again() {
                 let copy = disk.fork();
                 victims.iter().for_each(|name| damage(&copy, &format!("{DIR}/{name}")));
                 let (log, _) = open(&copy, small(), context);
-                assert_eq!(answers(&log), expected, "{kind} {what}, {how}");
+                assert_eq!(lookup_results(&log), expected, "{kind} {what}, {how}");
             }
         }
     }
@@ -156,7 +156,7 @@ fn a_failed_lookup_leaves_no_partial_index() {
     for index in 0..60 {
         append(&mut log, records(2).long(20_000).at(1_000 + index));
     }
-    let expected = answers(&log);
+    let expected = lookup_results(&log);
     let end = log.log_end_offset();
     log.close().unwrap();
 
@@ -189,7 +189,7 @@ fn a_failed_lookup_leaves_no_partial_index() {
 
         copy.heal();
         assert_eq!(
-            answers(&log),
+            lookup_results(&log),
             expected,
             "without an index: {without_index}, after {after} reads"
         );
@@ -201,8 +201,8 @@ fn a_failed_lookup_leaves_no_partial_index() {
 #[test]
 fn d11_one_flipped_bit_in_an_index_changes_no_result() {
     let disk = MemDisk::new();
-    let mut log = rich(&disk);
-    let expected = answers(&log);
+    let mut log = populated_log(&disk);
+    let expected = lookup_results(&log);
     log.close().unwrap();
     let mut rng = Rng(1);
     for kind in [".index", ".timeindex"] {
@@ -215,7 +215,7 @@ fn d11_one_flipped_bit_in_an_index_changes_no_result() {
                 let copy = disk.fork();
                 flip(&copy, &path, rng.below(len));
                 let (log, _) = open(&copy, small(), OpenContext::clean(NOW));
-                assert_eq!(answers(&log), expected, "{name}");
+                assert_eq!(lookup_results(&log), expected, "{name}");
             }
         }
     }
@@ -242,7 +242,7 @@ fn assert_reads_whole_batches(log: &Log, case: &str) {
 #[test]
 fn d11_an_index_that_changes_after_it_was_loaded_hides_no_batch() {
     let disk = MemDisk::new();
-    rich(&disk).close().unwrap();
+    populated_log(&disk).close().unwrap();
     let path = format!("{DIR}/00000000000000000000.index");
     let check = |case: &str, change: &dyn Fn(&MemDisk)| {
         let copy = disk.fork();
@@ -263,23 +263,23 @@ fn d11_an_index_that_changes_after_it_was_loaded_hides_no_batch() {
 #[test]
 fn d11_all_files_except_the_segments_can_be_rebuilt() {
     let disk = MemDisk::new();
-    let mut log = rich(&disk);
-    let expected = answers(&log);
+    let mut log = populated_log(&disk);
+    let expected = lookup_results(&log);
     log.close().unwrap();
     for name in files(&disk).iter().filter(|name| !name.ends_with(".log")) {
         disk.remove_file(&format!("{DIR}/{name}")).unwrap();
     }
     for (how, context) in contexts(log.recovery_point()) {
         let (log, _) = open(&disk.fork(), small(), context);
-        assert_eq!(answers(&log), expected, "{how}");
+        assert_eq!(lookup_results(&log), expected, "{how}");
     }
 }
 
 #[test]
 fn leftovers_of_interrupted_operations_are_swept() {
     let disk = MemDisk::new();
-    let mut log = rich(&disk);
-    let expected = answers(&log);
+    let mut log = populated_log(&disk);
+    let expected = lookup_results(&log);
     log.close().unwrap();
     let bases: Vec<i64> = log.segment_bases().map(|base| base.0).collect();
 
@@ -305,7 +305,7 @@ fn leftovers_of_interrupted_operations_are_swept() {
     disk.open(&swap, OpenMode::Create).unwrap().write_at(&both, 0).unwrap();
 
     let (log, report) = open(&disk, small(), OpenContext::clean(NOW));
-    assert_eq!(answers(&log), expected);
+    assert_eq!(lookup_results(&log), expected);
     assert_eq!(log.segment_count(), bases.len() - 1);
     assert!(report.swept.len() >= 4, "{report:?}");
 

@@ -35,7 +35,7 @@ fn log_of(disk: &MemDisk, config: LogConfig, all: &[Vec<u8>]) -> Log {
 }
 
 /// The default data of the scrub tests: 24 batches, of which 10 fit in a segment.
-fn usual() -> Vec<Vec<u8>> {
+fn default_batches() -> Vec<Vec<u8>> {
     (0..24).map(|index| batch(index * 3, 20)).collect()
 }
 
@@ -110,7 +110,7 @@ fn overwrite(disk: &MemDisk, bytes: Range<usize>) {
 /// Flips each header bit and some record bits, in a segment's first batch, an epoch's first batch,
 /// and a segment's last batch.
 fn for_each_flip(check: impl Fn(&MemDisk, &mut Log, usize, &str)) {
-    let all = usual();
+    let all = default_batches();
     let clean = MemDisk::new();
     log_of(&clean, small(), &all).close().unwrap();
     let size = all[0].len();
@@ -126,7 +126,7 @@ fn for_each_flip(check: impl Fn(&MemDisk, &mut Log, usize, &str)) {
 
 #[test]
 fn d10_a_flipped_bit_costs_its_batch_and_no_reader_gets_a_wrong_offset() {
-    let all = usual();
+    let all = default_batches();
     for_each_flip(|disk, log, index, case| {
         let mut others = all.clone();
         let base = index as i64 * 3;
@@ -141,7 +141,7 @@ fn d10_a_flipped_bit_costs_its_batch_and_no_reader_gets_a_wrong_offset() {
 
 #[test]
 fn d7_the_scrub_finds_a_flipped_bit_and_a_repair_restores_the_file() {
-    let all = usual();
+    let all = default_batches();
     for_each_flip(|disk, log, index, case| {
         let base = index as i64 * 3;
         assert_eq!(scrub(log), [(base, base + 3)], "{case}");
@@ -190,7 +190,7 @@ fn gaps_and_an_outdated_epoch_cache_are_no_damage() {
 
 #[test]
 fn d12_a_range_of_several_batches_is_repaired_in_parts() {
-    let all = usual();
+    let all = default_batches();
     let disk = MemDisk::new();
     let mut log = log_of(&disk, small(), &all);
     let size = all[0].len();
@@ -213,7 +213,7 @@ fn d12_a_range_of_several_batches_is_repaired_in_parts() {
 /// more or less than this replica.
 #[test]
 fn batches_of_another_size_replace_the_segment_whenever_the_node_crashes() {
-    let all = usual();
+    let all = default_batches();
     let size = all[0].len();
 
     for parts in [vec![vec![all[4].clone()]], vec![vec![batch(6, 200)], vec![all[3].clone()]]] {
@@ -251,7 +251,7 @@ fn batches_of_another_size_replace_the_segment_whenever_the_node_crashes() {
 #[test]
 fn a_truncation_does_not_leave_damage_at_the_end() {
     for (offset, end) in [(7, 6), (9, 6), (12, 12)] {
-        let all = usual();
+        let all = default_batches();
         let disk = MemDisk::new();
         let mut log = log_of(&disk, small(), &all);
         flip(&disk, FIRST_SEGMENT, 2 * all[0].len() as u64 + 100);

@@ -54,7 +54,7 @@ impl<L: RaftLog> Raft<L> {
         if let Some(response) = &response
             && let Some(partition) = the_partition!(response)
         {
-            self.learn(&told!(response, partition));
+            self.apply_leader_info(&told!(response, partition));
         }
     }
 
@@ -75,6 +75,10 @@ impl<L: RaftLog> Raft<L> {
             self.hear_from_leader(said.leader_epoch, NodeId(said.leader_id), endpoints);
             self.check_receiver(request.voter_id, said.voter_directory_id)
         });
-        election_response!(response::BeginQuorumEpochResponse, self.tell(listener), outcome)
+        election_response!(
+            response::BeginQuorumEpochResponse,
+            self.current_leader_info(listener),
+            outcome
+        )
     }
 }

@@ -55,7 +55,7 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    pub(super) fn on_piece(
+    pub(super) fn on_snapshot_chunk(
         &mut self,
         mut response: FetchSnapshotResponse,
     ) -> Result<(), FetchFailure> {

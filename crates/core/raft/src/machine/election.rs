@@ -124,7 +124,7 @@ impl<L: RaftLog> Raft<L> {
                     "node {voter} responded to Vote with {error}"
                 )));
             } else if let Some(partition) = the_partition!(response) {
-                if self.learn(&told!(response, partition)) {
+                if self.apply_leader_info(&told!(response, partition)) {
                     return;
                 }
                 is_granted =

@@ -70,7 +70,7 @@ impl<L: RaftLog> Raft<L> {
     ) {
         if let Some(response) = &response
             && let Some(partition) = the_partition!(response)
-            && self.learn(&told!(response, partition))
+            && self.apply_leader_info(&told!(response, partition))
         {
             return;
         }
@@ -118,7 +118,11 @@ impl<L: RaftLog> Raft<L> {
                 self.take_turn(said);
             }
         }
-        election_response!(response::EndQuorumEpochResponse, self.tell(listener), outcome)
+        election_response!(
+            response::EndQuorumEpochResponse,
+            self.current_leader_info(listener),
+            outcome
+        )
     }
 
     fn take_turn(&mut self, said: &PartitionData) {

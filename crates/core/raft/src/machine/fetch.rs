@@ -198,7 +198,7 @@ impl<L: RaftLog> Raft<L> {
     }
 
     fn fetch_response(&self, listener: &str, partition: PartitionData) -> FetchResponse {
-        let told = self.tell(listener);
+        let told = self.current_leader_info(listener);
         let partition = PartitionData {
             high_watermark: if partition.error_code == 0 {
                 self.advertised_high_watermark()

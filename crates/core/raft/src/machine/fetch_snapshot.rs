@@ -47,7 +47,8 @@ impl<L: RaftLog> Raft<L> {
             return self.answer(ticket, response);
         }
 
-        let (SnapshotInfo { id, size_bytes, .. }, position) = match self.find_piece(asked) {
+        let (SnapshotInfo { id, size_bytes, .. }, position) = match self.find_snapshot_chunk(asked)
+        {
             Ok(piece) => piece,
             Err(error) => {
                 partition.error_code = error.code();
@@ -68,7 +69,7 @@ impl<L: RaftLog> Raft<L> {
         self.actions.push_back(Action::AnswerWithSnapshot { ticket, response, id, bytes });
     }
 
-    fn find_piece(
+    fn find_snapshot_chunk(
         &self,
         asked: &request::PartitionSnapshot,
     ) -> Result<(SnapshotInfo, u64), ErrorCode> {
@@ -88,7 +89,7 @@ impl<L: RaftLog> Raft<L> {
     }
 
     fn snapshot_response(&self, listener: &str, topic: &str, index: i32) -> FetchSnapshotResponse {
-        let told = self.tell(listener);
+        let told = self.current_leader_info(listener);
         let partition = PartitionSnapshot {
             index,
             current_leader: LeaderIdAndEpoch {

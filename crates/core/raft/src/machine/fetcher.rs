@@ -201,7 +201,7 @@ impl<L: RaftLog> Raft<L> {
         self.fetcher.next_at_ms = self.now.monotonic_ms;
         let outcome = match response {
             Ok(Response::Fetch(response)) => self.on_fetched(&response),
-            Ok(Response::FetchSnapshot(response)) => self.on_piece(response),
+            Ok(Response::FetchSnapshot(response)) => self.on_snapshot_chunk(response),
             Err(NoResponse::Refused) => Err(FetchFailure::NoLeader),
             _ => Err(FetchFailure::Lost),
         };
@@ -238,7 +238,7 @@ impl<L: RaftLog> Raft<L> {
         told: &LeaderInfo<'_>,
         error_code: i16,
     ) -> Result<(), FetchFailure> {
-        if self.learn(told) {
+        if self.apply_leader_info(told) {
             return Err(FetchFailure::Outdated);
         }
         check_error(error_code)?;

@@ -157,7 +157,7 @@ impl<L: RaftLog> Raft<L> {
 
     /// Applies the leader id and epoch reported in a response. Returns true if this replica's role
     /// changed, which makes the rest of the response obsolete.
-    pub(super) fn learn(&mut self, told: &LeaderInfo<'_>) -> bool {
+    pub(super) fn apply_leader_info(&mut self, told: &LeaderInfo<'_>) -> bool {
         if self.may_be_candidate()
             && recovery::lies_between(self.election.epoch, LeaderEpoch(told.epoch))
         {
@@ -197,7 +197,7 @@ impl<L: RaftLog> Raft<L> {
     /// Returns the leader id, epoch and address to include in a response on `listener`. The leader
     /// is omitted if its endpoints are unknown, because an Apache Kafka replica could not connect
     /// to it.
-    pub(super) fn tell(&self, listener: &str) -> LeaderInfo<'_> {
+    pub(super) fn current_leader_info(&self, listener: &str) -> LeaderInfo<'_> {
         let leader = self.election.leader_id.filter(|_| !self.leader_endpoints.is_empty());
         let endpoint = self.leader_endpoints.iter().find(|endpoint| endpoint.name == listener);
         LeaderInfo {

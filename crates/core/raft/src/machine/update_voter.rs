@@ -113,7 +113,7 @@ impl<L: RaftLog> Raft<L> {
         request: &UpdateRaftVoterRequest,
     ) -> UpdateRaftVoterResponse {
         let error_code = self.update_voter(request).err().map_or(0, ErrorCode::code);
-        let told = self.tell(listener);
+        let told = self.current_leader_info(listener);
         let (host, port) = told.address.unwrap_or_default();
         let current_leader = CurrentLeader {
             leader_id: told.leader_id,

@@ -31,7 +31,12 @@ impl<L: RaftLog> Raft<L> {
             }
         };
         let vote_granted = outcome == Ok(true);
-        election_response!(vote_response::VoteResponse, self.tell(listener), outcome, vote_granted)
+        election_response!(
+            vote_response::VoteResponse,
+            self.current_leader_info(listener),
+            outcome,
+            vote_granted
+        )
     }
 
     fn vote(&mut self, voter_id: i32, asked: &PartitionData) -> Result<bool, ErrorCode> {

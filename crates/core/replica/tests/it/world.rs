@@ -141,7 +141,7 @@ impl World {
                 1 => self.lose_disk(id, random),
                 _ => {}
             },
-            1 => self.hear(id, 1 + random.below(2)),
+            1 => self.receive_metadata(id, 1 + random.below(2)),
             2 => self.append(id),
             3 => self.sync(id),
             4 | 5 => self.fetch(id, random.below(6), random.below(8) == 0),
@@ -150,7 +150,7 @@ impl World {
             8 => self.answer(id, random.below(3) == 0),
             _ if !self.late.is_empty() && random.below(8) == 0 => {
                 let fetch = self.late.swap_remove(random.below(self.late.len()));
-                self.arrive(fetch);
+                self.deliver_fetch(fetch);
             }
             _ => {}
         }
@@ -173,7 +173,7 @@ impl World {
         for _ in 0..100 {
             self.now_ms += 20;
             for &id in ids {
-                self.hear(id, self.metadata.len());
+                self.receive_metadata(id, self.metadata.len());
                 self.sync(id);
                 self.fetch(id, usize::MAX, false);
                 self.propose(id);
@@ -234,7 +234,7 @@ impl World {
 
     /// Makes the simulated node `id` catch up on at most `versions` partition metadata updates in
     /// one step.
-    fn hear(&mut self, id: NodeId, versions: usize) {
+    fn receive_metadata(&mut self, id: NodeId, versions: usize) {
         let node = self.nodes.get_mut(&id).expect("a node");
         let before = &self.metadata[node.heard].registration;
         node.heard = (node.heard + versions).min(self.metadata.len() - 1);
@@ -305,7 +305,7 @@ impl World {
         } else if is_late {
             self.late.push(fetch);
         } else {
-            self.arrive(fetch);
+            self.deliver_fetch(fetch);
             let records: Vec<Record> = self.nodes[&fetch.to].log[ours.offset.0 as usize..]
                 .iter()
                 .take(most)
@@ -325,7 +325,7 @@ impl World {
             .filter(|_| self.metadata[node.heard].registration.leader_epoch == fetch.epoch)
     }
 
-    fn arrive(&mut self, fetch: Fetch) {
+    fn deliver_fetch(&mut self, fetch: Fetch) {
         let now_ms = self.now_ms;
         if let Some(leader) = self.leader_for(fetch) {
             leader.fetched(fetch.from, fetch.progress, now_ms);

@@ -76,7 +76,12 @@ impl Planner<'_> {
         let create_topic = self.topic_to_create(&source, with, None)?;
         let mut schemas = Vec::new();
         for part in [Part::Key, Part::Value] {
-            schemas.extend(self.complete(&mut source, part, with, create_topic.is_none())?);
+            schemas.extend(self.resolve_columns_and_format(
+                &mut source,
+                part,
+                with,
+                create_topic.is_none(),
+            )?);
         }
 
         self.check_source(&source)?;
@@ -129,7 +134,7 @@ impl Planner<'_> {
     /// Completes the key or value definition of a new stream or table: infers the columns if none
     /// are declared, and decides whether a single column is serialized unwrapped. Returns the
     /// schema to register if the subject has none.
-    fn complete(
+    fn resolve_columns_and_format(
         &self,
         source: &mut Source,
         part: Part,

@@ -393,7 +393,7 @@ impl AggregateRewriter {
             Op::Call(name) if is_aggregate(expr) => {
                 check_arguments(expr)?;
                 Ok(Some(if self.mode == Mode::History {
-                    self.standard(name, expr)
+                    self.with_standard_null_result(name, expr)
                 } else {
                     self.result(expr.clone())
                 }))
@@ -417,7 +417,7 @@ impl AggregateRewriter {
 
     /// Rewrites SUM, AVG and STDDEV_SAMP to return NULL if they have too few input values. Queries
     /// over stored data (history queries) follow standard SQL here, unlike ksqlDB.
-    fn standard(&mut self, name: &str, call: &Expr) -> Expr {
+    fn with_standard_null_result(&mut self, name: &str, call: &Expr) -> Expr {
         let (name, least) = match name {
             "SUM" | "AVG" => (name, 1),
             "STDDEV_SAMP" | "STDDEV_SAMPLE" => ("STDDEV_SAMPLE", 2),

@@ -100,7 +100,7 @@ impl Session {
                         .map(str::to_owned),
                 ),
             }
-            lines.extend(self.news());
+            lines.extend(self.take_new_output());
         }
         lines
     }
@@ -314,7 +314,7 @@ impl Session {
         )
     }
 
-    fn news(&mut self) -> Vec<String> {
+    fn take_new_output(&mut self) -> Vec<String> {
         let mut lines = Vec::new();
         for source in self
             .world

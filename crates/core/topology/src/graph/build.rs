@@ -187,7 +187,7 @@ impl Graph {
                 _ if self.nodes[table.0].store.is_some() || !seen.insert(table) => {}
                 Role::Mapped(parent) | Role::Suppressed(parent) => waiting.push(parent),
                 Role::Joined(left, right) => waiting.extend([left, right]),
-                Role::Root | Role::Stream => self.lacks_store(table),
+                Role::Root | Role::Stream => self.report_missing_store(table),
             }
         }
     }
@@ -202,7 +202,7 @@ impl Graph {
                 Role::Mapped(parent) | Role::Suppressed(parent) => self.send_old(parent, required),
                 Role::Root | Role::Stream => {
                     if required {
-                        self.lacks_store(table);
+                        self.report_missing_store(table);
                     }
                     false
                 }
@@ -211,7 +211,7 @@ impl Graph {
         possible
     }
 
-    fn lacks_store(&mut self, table: NodeId) {
+    fn report_missing_store(&mut self, table: NodeId) {
         let sentence = match self.roles[table.0] {
             Role::Root => {
                 "A later operator needs the rows of a foreign-key join. Call materialize() on the \

@@ -39,9 +39,9 @@ impl Operator for SlidingAggregate {
                 close_time,
             };
             if time < size_ms {
-                return step.early(cx, &stored);
+                return step.process_early_record(cx, &stored);
             }
-            step.regular(cx, &stored)?;
+            step.process_regular_record(cx, &stored)?;
             self.aggregator.after_record(cx, node, &record, close_time, size_ms + 1)
         })
     }
@@ -74,7 +74,11 @@ struct Step<'a> {
 impl Step<'_> {
     /// Adds the record to its sliding windows, visiting the stored windows from the latest back to
     /// the first one that ends before the record.
-    fn regular(&mut self, cx: &mut Context<'_>, stored: &[(Window, Row)]) -> Result<()> {
+    fn process_regular_record(
+        &mut self,
+        cx: &mut Context<'_>,
+        stored: &[(Window, Row)],
+    ) -> Result<()> {
         let time = self.record.timestamp;
         let mut latest_containing = None;
         let mut before = None;
@@ -122,7 +126,11 @@ impl Step<'_> {
 
     /// Handles a record whose timestamp is below `size_ms`. A window cannot start before 1970, so
     /// all such records share the window that starts at 0.
-    fn early(&mut self, cx: &mut Context<'_>, stored: &[(Window, Row)]) -> Result<()> {
+    fn process_early_record(
+        &mut self,
+        cx: &mut Context<'_>,
+        stored: &[(Window, Row)],
+    ) -> Result<()> {
         let time = self.record.timestamp;
         let row_at =
             |start| stored.iter().find(|(window, _)| window.start == start).map(|(_, row)| row);

@@ -84,7 +84,7 @@ impl StreamJoin {
     /// Whether a record's join window, including the grace period, is still open at `stream_time`,
     /// so that the record can still be matched.
     fn is_open(&self, timestamp: i64, side: Side, stream_time: i64) -> bool {
-        timestamp >= stream_time - self.reach(side).1 - self.within.grace_ms
+        timestamp >= stream_time - self.window_bounds_ms(side).1 - self.within.grace_ms
     }
 
     fn store(&self, side: Side) -> StoreId {
@@ -93,7 +93,7 @@ impl StreamJoin {
 
     /// The join window for a record from `side`: how many milliseconds earlier and later a matching
     /// record of the other stream may be.
-    fn reach(&self, side: Side) -> (i64, i64) {
+    fn window_bounds_ms(&self, side: Side) -> (i64, i64) {
         let Within { before_ms, after_ms, .. } = self.within;
         if side == Side::Left { (before_ms, after_ms) } else { (after_ms, before_ms) }
     }
@@ -132,7 +132,7 @@ impl StreamJoin {
         record: &AnyRecord,
         stream_time: i64,
     ) -> Result<()> {
-        let (earlier_ms, later_ms) = self.reach(side);
+        let (earlier_ms, later_ms) = self.window_bounds_ms(side);
         let last = record.timestamp.saturating_add(later_ms);
         let matches =
             cx.store(self.store(side.other())).fetch(key, record.timestamp - earlier_ms..=last)?;

@@ -229,7 +229,11 @@ impl Encoder<'_> {
 
     /// Lists the Avro union branches that a value might match, in the order in which to try them.
     /// Each entry has the branch index and the value to encode.
-    fn attempts<'v>(&self, branches: &[NodeId], value: &'v Value) -> Vec<(usize, &'v Value)> {
+    fn candidate_branches<'v>(
+        &self,
+        branches: &[NodeId],
+        value: &'v Value,
+    ) -> Vec<(usize, &'v Value)> {
         let node = |index: &usize| &self.schema.nodes[branches[*index]];
         let mut bare: Vec<usize> =
             (0..branches.len()).filter(|index| has_form_of(node(index), value)).collect();
@@ -265,7 +269,7 @@ impl Encoder<'_> {
 
         let start = self.out.len();
         let mut furthest: Option<(usize, Stop)> = None;
-        for (index, attempt) in self.attempts(branches, value) {
+        for (index, attempt) in self.candidate_branches(branches, value) {
             let steps_before = self.budget.remaining();
             self.long(index as i64);
             let stop = match self.value(branches[index], attempt) {

@@ -95,8 +95,9 @@ impl Layout {
                 continue;
             };
             let raw = Raw { bytes: &bytes, ..Raw::default() };
-            row[index] =
-                self.single(&field.field_type, raw, ty, depth).map_err(in_field(&field.name))?;
+            row[index] = self
+                .read_single(&field.field_type, raw, ty, depth)
+                .map_err(in_field(&field.name))?;
         }
 
         for (field, (index, ty)) in
@@ -106,7 +107,7 @@ impl Layout {
                 _ if !row[index].is_null() => {}
                 (ProtobufLabel::Optional, _) => {}
                 (ProtobufLabel::Implicit, _) => {
-                    row[index] = self.single(&field.field_type, Raw::default(), ty, depth)?
+                    row[index] = self.read_single(&field.field_type, Raw::default(), ty, depth)?
                 }
                 (_, Type::Map(..)) => row[index] = Value::map([]),
                 (_, Type::Array(_)) => row[index] = Value::array([]),
@@ -143,7 +144,7 @@ impl Layout {
             *value = if matches!(ty, Type::Map(..)) { Value::map([]) } else { Value::array([]) };
         }
         match (own, ty, value) {
-            (_, _, value) if !is_repeated => *value = self.single(own, raw, ty, depth)?,
+            (_, _, value) if !is_repeated => *value = self.read_single(own, raw, ty, depth)?,
             (ProtobufType::Message(id), Type::Map(key_type, value_type), Value::Map(entries))
                 if self.messages[*id].1 == Role::Entry =>
             {
@@ -154,11 +155,11 @@ impl Layout {
             (_, Type::Array(item), Value::Array(items)) if is_packed => {
                 let mut reader = Reader::new(raw.bytes, Strictness::Lenient);
                 while let Some(raw) = reader.next_packed(own.wire_type())? {
-                    Arc::make_mut(items).push(self.single(own, raw, item, depth)?);
+                    Arc::make_mut(items).push(self.read_single(own, raw, item, depth)?);
                 }
             }
             (_, Type::Array(item), Value::Array(items)) => {
-                Arc::make_mut(items).push(self.single(own, raw, item, depth)?)
+                Arc::make_mut(items).push(self.read_single(own, raw, item, depth)?)
             }
             _ => return Err(mismatch("a repeated field", ty)),
         }
@@ -184,13 +185,13 @@ impl Layout {
                 && value.is_null()
                 && !matches!(field.field_type, ProtobufType::Message(_))
             {
-                *value = self.single(&field.field_type, Raw::default(), ty, depth)?;
+                *value = self.read_single(&field.field_type, Raw::default(), ty, depth)?;
             }
         }
         Ok(entry)
     }
 
-    fn single(
+    fn read_single(
         &self,
         own: &ProtobufType,
         Raw { bits, bytes }: Raw<'_>,
@@ -218,14 +219,14 @@ impl Layout {
                     None => (bits as i32).to_string().into(),
                 }
             }
-            ProtobufType::Message(id) => return self.nested(*id, bytes, ty, depth),
+            ProtobufType::Message(id) => return self.read_nested(*id, bytes, ty, depth),
             ProtobufType::Other => Value::Null,
         };
 
         adapt(value, ty)
     }
 
-    fn nested(&self, id: usize, bytes: &[u8], ty: &Type, depth: usize) -> Outcome {
+    fn read_nested(&self, id: usize, bytes: &[u8], ty: &Type, depth: usize) -> Outcome {
         let role = self.messages[id].1;
         match (role, ty) {
             (_, Type::Struct(fields)) => {
