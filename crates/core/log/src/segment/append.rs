@@ -29,10 +29,12 @@ impl Segment {
         let position = self.valid_size(&mut state).map_err(sound)?;
         self.load_tail(&mut state, ReadMode::MayWait).map_err(sound)?;
         let file = self.log_file(&mut state).map_err(sound)?;
+
         let end = position + bytes.len() as u64;
         if end > state.allocated {
             self.make_room(&file, &mut state, position, end, ahead)?;
         }
+
         if let Err(source) = file.write_at(bytes, position) {
             // Sync the truncation, so that the discarded bytes cannot reappear among later writes
             // after a power loss.
@@ -40,14 +42,16 @@ impl Segment {
             (state.allocated, state.reserved) = (position, 0);
             return Err((self.failed(FileKind::Log)(source), cut.is_err()));
         }
+
         state.size = Some(end);
         state.fresh_from.get_or_insert(position);
         state.allocated = state.allocated.max(end);
         let mut position = position;
         for header in headers {
-            self.note(&mut state, Located { position, header: *header });
+            self.index_batch(&mut state, Located { position, header: *header });
             position += header.size() as u64;
         }
+
         // Flush full index buffers and ignore errors: unwritten entries stay in memory, and the
         // next segment roll or checkpoint reports the error.
         let full =
@@ -59,7 +63,7 @@ impl Segment {
     }
 
     /// Updates the indexes for a batch that has been written to the file.
-    pub(super) fn note(&self, state: &mut State, located: Located) {
+    pub(super) fn index_batch(&self, state: &mut State, located: Located) {
         let header = &located.header;
         let max =
             state.max_timestamp.get_or_insert(TimestampOffset { timestamp: -1, offset: self.base });

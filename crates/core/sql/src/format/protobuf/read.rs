@@ -55,6 +55,7 @@ impl Layout {
         let declared = &self.messages[id].0.fields;
         let depth = Input::deeper(depth)?;
         let mut reader = Reader::new(bytes, Strictness::Lenient);
+
         // Protobuf merges the occurrences of a singular message field, which is the same as
         // decoding their concatenation.
         let mut messages: Vec<(usize, Cow<'_, [u8]>)> = Vec::new();
@@ -71,6 +72,7 @@ impl Layout {
                 row[index] = Value::Null;
                 messages.retain(|(known, _)| *known != other);
             }
+
             let Some((index, ty)) = targets[position] else { continue };
             if let (
                 ProtobufLabel::Optional,
@@ -87,14 +89,17 @@ impl Layout {
                     .map_err(in_field(&field.name))?;
             }
         }
+
         for (position, bytes) in messages {
             let (field, Some((index, ty))) = (&declared[position], targets[position]) else {
                 continue;
             };
             let raw = Raw { bytes: &bytes, ..Raw::default() };
-            row[index] =
-                self.single(&field.field_type, raw, ty, depth).map_err(in_field(&field.name))?;
+            row[index] = self
+                .read_single(&field.field_type, raw, ty, depth)
+                .map_err(in_field(&field.name))?;
         }
+
         for (field, (index, ty)) in
             declared.iter().zip(targets).filter_map(|(field, target)| Some((field, (*target)?)))
         {
@@ -102,7 +107,7 @@ impl Layout {
                 _ if !row[index].is_null() => {}
                 (ProtobufLabel::Optional, _) => {}
                 (ProtobufLabel::Implicit, _) => {
-                    row[index] = self.single(&field.field_type, Raw::default(), ty, depth)?
+                    row[index] = self.read_single(&field.field_type, Raw::default(), ty, depth)?
                 }
                 (_, Type::Map(..)) => row[index] = Value::map([]),
                 (_, Type::Array(_)) => row[index] = Value::array([]),
@@ -134,11 +139,12 @@ impl Layout {
                 "The field has another wire type than its schema says.",
             ));
         }
+
         if is_repeated && value.is_null() {
             *value = if matches!(ty, Type::Map(..)) { Value::map([]) } else { Value::array([]) };
         }
         match (own, ty, value) {
-            (_, _, value) if !is_repeated => *value = self.single(own, raw, ty, depth)?,
+            (_, _, value) if !is_repeated => *value = self.read_single(own, raw, ty, depth)?,
             (ProtobufType::Message(id), Type::Map(key_type, value_type), Value::Map(entries))
                 if self.messages[*id].1 == Role::Entry =>
             {
@@ -149,14 +155,15 @@ impl Layout {
             (_, Type::Array(item), Value::Array(items)) if is_packed => {
                 let mut reader = Reader::new(raw.bytes, Strictness::Lenient);
                 while let Some(raw) = reader.next_packed(own.wire_type())? {
-                    Arc::make_mut(items).push(self.single(own, raw, item, depth)?);
+                    Arc::make_mut(items).push(self.read_single(own, raw, item, depth)?);
                 }
             }
             (_, Type::Array(item), Value::Array(items)) => {
-                Arc::make_mut(items).push(self.single(own, raw, item, depth)?)
+                Arc::make_mut(items).push(self.read_single(own, raw, item, depth)?)
             }
             _ => return Err(mismatch("a repeated field", ty)),
         }
+
         Ok(())
     }
 
@@ -178,13 +185,13 @@ impl Layout {
                 && value.is_null()
                 && !matches!(field.field_type, ProtobufType::Message(_))
             {
-                *value = self.single(&field.field_type, Raw::default(), ty, depth)?;
+                *value = self.read_single(&field.field_type, Raw::default(), ty, depth)?;
             }
         }
         Ok(entry)
     }
 
-    fn single(
+    fn read_single(
         &self,
         own: &ProtobufType,
         Raw { bits, bytes }: Raw<'_>,
@@ -212,13 +219,14 @@ impl Layout {
                     None => (bits as i32).to_string().into(),
                 }
             }
-            ProtobufType::Message(id) => return self.nested(*id, bytes, ty, depth),
+            ProtobufType::Message(id) => return self.read_nested(*id, bytes, ty, depth),
             ProtobufType::Other => Value::Null,
         };
+
         adapt(value, ty)
     }
 
-    fn nested(&self, id: usize, bytes: &[u8], ty: &Type, depth: usize) -> Outcome {
+    fn read_nested(&self, id: usize, bytes: &[u8], ty: &Type, depth: usize) -> Outcome {
         let role = self.messages[id].1;
         match (role, ty) {
             (_, Type::Struct(fields)) => {
@@ -233,6 +241,7 @@ impl Layout {
             }
             _ => {}
         }
+
         let mut parts = [Raw::default(); 5];
         let mut reader = Reader::new(bytes, Strictness::Lenient);
         while let Some(Occurrence { number, value, .. }) = reader.next_field()? {
@@ -240,6 +249,7 @@ impl Layout {
                 *part = value;
             }
         }
+
         let [_, a, b, c, d] = parts.map(|part| i64::from(part.bits as i32));
         let value = match role {
             Role::Timestamp => Value::Timestamp(

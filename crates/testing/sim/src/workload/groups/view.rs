@@ -36,7 +36,7 @@ pub async fn view_all(client: &Client) -> Result<(), Lost> {
     for id in ids {
         connection.turn_to(Destination::Group(&id)).await?;
         let states = list(client, &mut connection).await?;
-        let offsets = offsets(client, &mut connection, &id).await?;
+        let offsets = fetch_committed_offsets(client, &mut connection, &id).await?;
         note_offsets(client, &id, &offsets);
         let view = GroupView { state: states.get(&id).cloned(), offsets };
         client.history.borrow_mut().group(&id).views.push(view);
@@ -67,7 +67,7 @@ async fn list(
     states
 }
 
-async fn offsets(
+async fn fetch_committed_offsets(
     client: &Client,
     connection: &mut Connection,
     id: &str,
@@ -78,6 +78,7 @@ async fn offsets(
         ..OffsetFetchRequestGroup::default()
     };
     let request = OffsetFetchRequest { groups: vec![asked], ..OffsetFetchRequest::default() };
+
     let mut code = ErrorCode::None;
     for _ in 0..MAX_TRIES {
         let answer: OffsetFetchResponse = connection.ask(9, &request).await?;
@@ -93,8 +94,10 @@ async fn offsets(
             });
             return Ok(parts.collect());
         }
+
         client.runtime.sleep(RETRY_PAUSE).await;
     }
+
     Err(Lost(format!("offsets of {id}: {}", code.name())))
 }
 
