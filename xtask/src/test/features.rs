@@ -33,13 +33,55 @@ fn suites_build_only_with_cargo_checked() {
     }
 }
 
+fn metadata() -> Value {
+    let text =
+        output(&workspace_root(), "cargo", &["metadata", "--no-deps", "--format-version", "1"]);
+    serde_json::from_str(&text.expect("cargo metadata")).expect("JSON")
+}
+
+fn list(value: &Value) -> Vec<Value> {
+    value.as_array().expect("an array").clone()
+}
+
+/// `xtask/clippy-checked` sees a library or program only when it is compiled as a test.
+#[test]
+fn clippy_sees_every_target() {
+    for target in list(&metadata()["packages"]).iter().flat_map(|it| list(&it["targets"])) {
+        let path = target["src_path"].as_str().expect("a path");
+        let is_linted =
+            target["test"] == true || path.contains("/examples/") || path.ends_with("/build.rs");
+        assert!(is_linted, "{path}");
+    }
+}
+
+#[test]
+fn a_suite_runs_each_integration_test_program() {
+    let targets = list(&metadata()["packages"]).into_iter().flat_map(|it| list(&it["targets"]));
+    for target in targets.filter(|target| target["kind"][0] == "test") {
+        let option = format!("--test {}", target["name"].as_str().expect("a name"));
+        assert!(SUITES.iter().any(|suite| suite.run.contains(&option)), "{option}");
+    }
+}
+
+/// A crate reuses the generic instances of its dependencies. One unoptimized dependency would give
+/// the broker unoptimized vectors and strings.
+#[test]
+fn tests_optimize_every_dependency_of_the_broker() {
+    let root = workspace_root();
+    let manifest = std::fs::read_to_string(root.join("Cargo.toml")).unwrap();
+    let command = "tree --offline --package headwater-broker --edges normal --prefix none";
+    let tree = output(&root, "cargo", &Vec::from_iter(command.split(' '))).unwrap();
+
+    assert!(tree.contains("\nrustls "), "{tree}");
+    for name in tree.lines().filter_map(|line| line.split(' ').next()) {
+        assert!(!manifest.contains(&format!("\n{name}.opt-level = 0")), "{name}");
+    }
+}
+
 /// The README's `cargo run --release -- start` names no package and no binary.
 #[test]
 fn cargo_run_finds_exactly_the_headwater_binary() {
-    let text =
-        output(&workspace_root(), "cargo", &["metadata", "--no-deps", "--format-version", "1"]);
-    let metadata: Value = serde_json::from_str(&text.expect("cargo metadata")).expect("JSON");
-    let list = |value: &Value| value.as_array().expect("an array").clone();
+    let metadata = metadata();
     let defaults = list(&metadata["workspace_default_members"]);
     let packages =
         list(&metadata["packages"]).into_iter().filter(|package| defaults.contains(&package["id"]));

@@ -10,7 +10,6 @@
 //!
 //! This crate stores opaque objects and has no knowledge of log segments. Its caller applies the
 //! request timeouts.
-#![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod bucket;
 mod config;

@@ -28,7 +28,6 @@
 //! A segment is shared with readers ([`ReadPlan`], [`TimeSearch`]) and has its own lock, so lookups
 //! need not hold the log's lock. Index entries are buffered in memory and written in groups;
 //! recovery rebuilds those that a crash loses.
-#![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod aside;
 pub mod checkpoint;

@@ -15,7 +15,6 @@
 //!
 //! The remote log metadata records use Apache Kafka's format, and the stored objects (`layout`) use
 //! the format of Aiven's tiered storage plugin. The crate `remote` does the I/O.
-#![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod catalog;
 pub mod layout;

@@ -43,7 +43,6 @@
 
 // This crate is a public library, so its API must be documented.
 #![warn(missing_docs)]
-#![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod application;
 mod config;

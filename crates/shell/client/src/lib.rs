@@ -62,7 +62,6 @@
 
 // Require documentation on all public items, because applications use this crate.
 #![warn(missing_docs)]
-#![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod admin;
 pub mod config;

@@ -18,8 +18,6 @@
 //!
 //! This crate has no knowledge of partition leaders, the meaning of requests, or its callers.
 
-#![cfg_attr(test, allow(clippy::unwrap_used))]
-
 mod destination;
 mod error;
 pub mod frames;

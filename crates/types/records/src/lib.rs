@@ -15,8 +15,6 @@
 //! Out of scope for this crate: files, segments, producer state (the log checks sequence numbers)
 //! and clocks.
 
-#![cfg_attr(test, allow(clippy::unwrap_used))]
-
 pub mod batch;
 pub mod builder;
 pub mod checksum;
