@@ -3,6 +3,7 @@
 
 mod codegen;
 mod config;
+mod ignored;
 mod layers;
 mod names;
 mod notation;
@@ -51,7 +52,12 @@ const TASKS: &[Task] = &[
         usage: "tidy               house rules that a machine can check",
         run: tidy::run,
     },
-    Task { name: "test", usage: "test               all tests; ./test --help", run: test::run },
+    Task { name: "test", usage: "test               the tests; ./test --help", run: test::run },
+    Task {
+        name: "ignored",
+        usage: "ignored REASON     a nextest filter for the tests with this #[ignore]",
+        run: ignored::run,
+    },
     Task { name: "layers", usage: "layers             imports point downward", run: layers::run },
 ];
 

@@ -1,4 +1,4 @@
-//! `cargo xtask test`, or `./test`: runs all test suites, in parallel if the machine has capacity.
+//! `cargo xtask test`, or `./test`: runs test suites, in parallel if the machine has capacity.
 
 mod changed;
 mod controls;
@@ -7,8 +7,10 @@ mod cpu;
 mod features;
 mod full;
 mod process;
+mod report;
 mod run;
 mod schedule;
+mod selection;
 mod suites;
 mod sums;
 mod tools;
@@ -16,28 +18,30 @@ mod tools;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use self::run::Selection;
+use self::selection::Selection;
 use crate::{Outcome, workspace_root};
 
-const USAGE: &str = "All tests. Installs what it needs into a cache folder by itself.
+const USAGE: &str = "\
+./test              the Rust tests; needs only Rust and a C compiler, and installs nothing
+./test --all        also linters, real clients and servers; asks before it installs a system package
+./test --rest       the suites that --all adds
+./test SUITE…       these suites, after the builds that they need
+./test --changed    the suites of --all that your changes since the upstream branch can affect
+./test --full AREA  many more cases of one area; the same command continues where it ended
 
-  ./test [--quick] [SUITE…]        every suite, or those that are named and the builds that they need
-  ./test [--quick] --changed      the suites that can be affected by what differs from the upstream branch, or from the last commit
-  ./test --full AREA [--minutes N]  many more seeds, kills and cases of one area, for at most 30 minutes; the same command goes on
-                                    where it ended, and its results are kept by commit
+--quick             small counts, and no control runs against Apache Kafka; alone, it implies --all
+--minutes N         the time after which --full stops (default 30)
 
-  --quick   our broker only, small counts, no control
-
-HEADWATER_CACHE (default ~/.cache/headwater) keeps what is fetched; it can be deleted at any time. CARGO_TARGET_DIR as always.
-Ends with the line `N passed, N failed`, and with an exit code other than 0 if anything failed.";
+HEADWATER_CACHE (default ~/.cache/headwater) keeps downloads, and can be deleted at any time.
+The last line is `N passed, N failed`. With CI=true, a suite that lacks a tool or server fails.";
 
 /// The parsed command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum TestCommand {
     /// `--help`.
     Help,
-    /// The named suites, or all if none is named.
-    Suites { quick: bool, names: Vec<String> },
+    /// A fixed selection of suites.
+    Suites { quick: bool, selection: Selection },
     /// The suites that the checkout's changes can affect.
     Changed { quick: bool },
     /// `--full`: many more cases of one area.
@@ -67,13 +71,13 @@ impl Directories {
 
     /// The environment variables for the suites' commands.
     fn environment(&self) -> Vec<(&'static str, String)> {
-        let tools = self.cache.join("cargo-tools/bin").display().to_string();
+        let tools = ["cargo-tools", "toolchain-go", "toolchain-node"]
+            .map(|name| self.cache.join(name).join("bin").display().to_string())
+            .join(":");
         let path = std::env::var("PATH").unwrap_or_default();
         vec![
             ("PATH", format!("{tools}:{path}")),
             ("CARGO_TERM_COLOR", "never".to_owned()),
-            // Tests that compare with Apache Kafka fail if it is missing, instead of being skipped.
-            ("HEADWATER_REQUIRE_REFERENCE", "1".to_owned()),
             // The native client's checks reuse the build profile of the unit tests.
             ("PROFILE", "checked".to_owned()),
         ]
@@ -84,10 +88,7 @@ pub fn run(arguments: &[String]) -> Outcome {
     let places = Directories::find()?;
     match parse(arguments)? {
         TestCommand::Help => Ok(format!("\n{USAGE}\n\n{}\n{}", suites::listed(), full::listed())),
-        TestCommand::Suites { quick, names } if names.is_empty() => {
-            run::run(&places, quick, Selection::All)
-        }
-        TestCommand::Suites { quick, names } => run::run(&places, quick, Selection::Named(&names)),
+        TestCommand::Suites { quick, selection } => run::run(&places, quick, &selection),
         TestCommand::Changed { quick } => {
             let files = changed::files(&places.root)?;
             let workspace = changed::Workspace::read(&places.root)?;
@@ -97,7 +98,7 @@ pub fn run(arguments: &[String]) -> Outcome {
                 workspace.select(&workspace.changes(&files))
             };
             eprintln!("{} changed files select: {}", files.len(), names.join(" "));
-            run::run(&places, quick, Selection::Among(&names))
+            run::run(&places, quick, &Selection::Among(names))
         }
         TestCommand::Full { area, limit } => full::run(&places, &area, limit),
     }
@@ -105,24 +106,16 @@ pub fn run(arguments: &[String]) -> Outcome {
 
 fn parse(arguments: &[String]) -> Result<TestCommand, String> {
     let mut quick = false;
-    let mut area = None;
     let mut limit = Duration::from_secs(30 * 60);
+    let mut modes = Vec::new();
     let mut names = Vec::new();
-    let mut changed = false;
+
     let mut words = arguments.iter();
     while let Some(word) = words.next() {
         match word.as_str() {
             "-h" | "--help" => return Ok(TestCommand::Help),
             "--quick" => quick = true,
-            "--changed" => changed = true,
-            "--full" => {
-                area = Some(
-                    words
-                        .next()
-                        .cloned()
-                        .ok_or_else(|| format!("--full AREA\n{}", full::listed()))?,
-                );
-            }
+            mode @ ("--all" | "--rest" | "--changed" | "--full") => modes.push(mode),
             "--minutes" => {
                 let minutes: u64 =
                     words.next().and_then(|text| text.parse().ok()).ok_or("--minutes NUMBER")?;
@@ -134,17 +127,20 @@ fn parse(arguments: &[String]) -> Result<TestCommand, String> {
             name => names.push(name.to_owned()),
         }
     }
-    match area {
-        _ if changed && (area.is_some() || !names.is_empty()) => {
-            Err("--changed takes no suite and no area".to_owned())
+
+    let selection = match (&modes[..], &names[..]) {
+        ([], []) if !quick => Selection::Basic,
+        ([] | ["--all"], []) => Selection::All,
+        (["--rest"], []) => Selection::Rest,
+        ([], _) => Selection::Named(names),
+        (["--changed"], []) => return Ok(TestCommand::Changed { quick }),
+        (["--full"], [area]) if !quick => {
+            return Ok(TestCommand::Full { area: area.clone(), limit });
         }
-        None if changed => Ok(TestCommand::Changed { quick }),
-        Some(_) if quick || !names.is_empty() => {
-            Err("--full takes one area and no suites".to_owned())
-        }
-        Some(area) => Ok(TestCommand::Full { area, limit }),
-        None => Ok(TestCommand::Suites { quick, names }),
-    }
+        (["--full"], _) => return Err(format!("--full takes one area\n{}", full::listed())),
+        _ => return Err(format!("these arguments cannot be combined\n\n{USAGE}")),
+    };
+    Ok(TestCommand::Suites { quick, selection })
 }
 
 #[cfg(test)]
@@ -157,24 +153,33 @@ mod tests {
 
     #[test]
     fn options() {
-        let suites = |quick, names: &[&str]| {
-            Ok(TestCommand::Suites {
-                quick,
-                names: names.iter().map(|&name| name.to_owned()).collect(),
-            })
-        };
+        let suites = |quick, selection| Ok(TestCommand::Suites { quick, selection });
         let full = |minutes: u64| {
             Ok(TestCommand::Full {
                 area: "kills".to_owned(),
                 limit: Duration::from_secs(minutes * 60),
             })
         };
-        assert_eq!(parsed(""), suites(false, &[]));
-        assert_eq!(parsed("--quick unit kills"), suites(true, &["unit", "kills"]));
+        let named = Selection::Named(vec!["unit".to_owned(), "kills".to_owned()]);
+
+        assert_eq!(parsed(""), suites(false, Selection::Basic));
+        assert_eq!(parsed("--all"), suites(false, Selection::All));
+        assert_eq!(parsed("--rest"), suites(false, Selection::Rest));
+        assert_eq!(parsed("--quick"), suites(true, Selection::All));
+        assert_eq!(parsed("--quick unit kills"), suites(true, named));
         assert_eq!(parsed("--full kills"), full(30));
         assert_eq!(parsed("--full kills --minutes 5"), full(5));
         assert_eq!(parsed("--changed --quick"), Ok(TestCommand::Changed { quick: true }));
-        for wrong in ["--changed unit", "--full", "--ful", "--full kills unit", "--minutes"] {
+
+        for wrong in [
+            "--all --rest",
+            "--all unit",
+            "--changed unit",
+            "--full",
+            "--ful",
+            "--full kills unit",
+            "--minutes",
+        ] {
             assert!(parsed(wrong).is_err(), "{wrong}");
         }
     }

@@ -13,7 +13,7 @@ mod planted;
 mod portability;
 mod rules;
 mod sizes;
-mod source;
+pub mod source;
 mod words;
 
 use std::path::Path;

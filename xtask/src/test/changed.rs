@@ -9,6 +9,7 @@ use std::process::Command;
 use serde_json::Value;
 
 use super::suites::{BINARY, Crates, Suite, with_prerequisites};
+use crate::tidy::source::read_all;
 
 /// The workspace's dependency graph.
 pub struct Workspace {
@@ -40,6 +41,7 @@ impl Workspace {
         let relative = |path: &Value| {
             Some(path.as_str()?.strip_prefix(&prefix)?.trim_end_matches("/Cargo.toml").to_owned())
         };
+
         let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
         let crates = list(&metadata["packages"]).into_iter().filter_map(|package| {
             let dependencies = list(&package["dependencies"]);
@@ -48,25 +50,14 @@ impl Workspace {
                 .filter_map(|it| Some((relative(&it["path"])?, it["kind"] == "dev")));
             Some((relative(&package["manifest_path"])?, ours.collect()))
         });
-        let mentions = output(
-            root,
-            "git",
-            &[
-                "grep",
-                "--no-index",
-                "--no-line-number",
-                "--no-color",
-                "-oE",
-                r#"\.\./docs/[^"]*\.md"#,
-                "--",
-                "crates/*.rs",
-            ],
-        )?;
-        let page_readers = mentions
-            .lines()
-            .filter_map(|line| line.split_once(":../"))
-            .map(|(file, page)| (file.to_owned(), page.to_owned()));
-        Ok(Self { crates: crates.collect(), page_readers: page_readers.collect() })
+
+        let mut page_readers = Vec::new();
+        for source in read_all(root)?.iter().filter(|source| source.path.starts_with("crates/")) {
+            let paths = source.text.split("../docs/").skip(1).filter_map(|it| it.split('"').next());
+            page_readers.extend(paths.map(|page| (source.path.clone(), format!("docs/{page}"))));
+        }
+
+        Ok(Self { crates: crates.collect(), page_readers })
     }
 
     /// Classifies changed files.
@@ -79,7 +70,9 @@ impl Workspace {
                 .extend(readers.filter_map(|(reader, _)| Some(self.locate(reader)?.0.clone())));
             match self.locate(file) {
                 // These scripts decide how everything is compiled.
-                Some((_, "cargo-checked" | "rustc-checked")) => changes.others.push(file.clone()),
+                Some((_, "cargo-checked" | "clippy-checked" | "rustc-checked")) => {
+                    changes.others.push(file.clone())
+                }
                 Some((directory, path)) => {
                     changes.crates.insert(directory.clone());
                     if below(path, "tests").or(below(path, "testdata")).is_none() {
@@ -256,7 +249,7 @@ mod tests {
             ),
             ("crates/connectors/connector-postgres/src/lib.rs", "debezium postgres jdbc", "kills"),
             ("crates/connectors/connector-jdbc/tests/it/main.rs", "unit jdbc", "debezium"),
-            ("crates/services/operations/src/lib.rs", "processes size simulation", "kills"),
+            ("crates/services/operations/src/lib.rs", "processes simulation", "kills"),
             ("crates/services/demo/src/lib.rs", "processes first-hour", "kills"),
             ("crates/services/query/src/lib.rs", "sql console-pages examples", "kills"),
             ("conformance/services/postgres/main.py", "postgres jdbc binlog", "kills"),

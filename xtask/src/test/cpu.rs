@@ -19,10 +19,9 @@ pub struct CpuTimes {
 }
 
 impl CpuTimes {
-    pub fn read() -> Result<Self, String> {
-        let text = std::fs::read_to_string("/proc/stat")
-            .map_err(|error| format!("/proc/stat: {error}"))?;
-        Self::parse(&text).ok_or_else(|| "/proc/stat has no CPU times".to_owned())
+    /// Returns `None` in a sandbox that hides `/proc/stat`. Fewer suites then run at once.
+    pub fn read() -> Option<Self> {
+        Self::parse(&std::fs::read_to_string("/proc/stat").ok()?)
     }
 
     fn parse(text: &str) -> Option<Self> {

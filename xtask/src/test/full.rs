@@ -17,7 +17,7 @@ use self::areas::AREAS;
 use super::Directories;
 use super::controls::Fnv;
 use super::process::{Ended, Running, TIMED_OUT};
-use super::sums::{Sums, failures, skipped, sums};
+use super::sums::{Sums, failures, skipped, skips, sums};
 use crate::Outcome;
 
 /// A test area of `--full`.
@@ -89,7 +89,7 @@ pub fn run(places: &Directories, name: &str, limit: Duration) -> Outcome {
     let results = Results::open(places, area.name)?;
     let begun = Instant::now();
     let log = results.folder.join(format!("{}.log", area.name));
-    let mut longest = Duration::ZERO;
+
     for build in area.build {
         eprintln!("{name}: {build}");
         match wait(places, build, &log, Duration::from_secs(1_800), &[])?.code {
@@ -100,6 +100,8 @@ pub fn run(places: &Directories, name: &str, limit: Duration) -> Outcome {
             _ => return Err(format!("the build failed, see {}", log.display())),
         }
     }
+
+    let mut longest = Duration::ZERO;
     let parts = area.parts.all();
     for part in &parts {
         // Leave a part that would exceed the time limit to the next invocation, but always run one.
@@ -107,14 +109,17 @@ pub fn run(places: &Directories, name: &str, limit: Duration) -> Outcome {
         if is_late || results.of(&part.key)?.is_some() {
             continue;
         }
+
         let log = results.folder.join(format!("{}-{}.log", area.name, part.key));
         let ended = wait(places, area.parts.run(), &log, limit, &part.environment)?;
         longest = longest.max(ended.took);
+
         let output = String::from_utf8_lossy(&std::fs::read(&log).unwrap_or_default()).into_owned();
         if let Some(reason) = skipped(&output, ended.code) {
             eprintln!("{name} {}: skipped: {reason}", part.key);
             continue;
         }
+
         let sums = sums(&output, ended.code);
         eprintln!(
             "{name} {}: {} passed, {} failed, {} s",
@@ -126,8 +131,13 @@ pub fn run(places: &Directories, name: &str, limit: Duration) -> Outcome {
         for line in failures(&output, 20) {
             eprintln!("    {line}");
         }
+        for reason in skips(&output) {
+            eprintln!("    skipped: {reason}");
+        }
+
         results.add(&part.key, sums, ended.took)?;
     }
+
     let outcome = results.closing(name, &parts);
     let (Ok(closing) | Err(closing)) = &outcome;
     crate::say(closing);

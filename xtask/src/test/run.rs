@@ -9,13 +9,15 @@ use super::changed::output;
 use super::controls::Control;
 use super::cpu::{CpuMeter, CpuTimes};
 use super::process::{Ended, Running, TIMED_OUT};
+use super::report::{Report, other_suites};
 use super::schedule::{Machine, next};
-use super::suites::{Load, SUITES, Suite, When, in_rotation, with_prerequisites};
-use super::sums::{Sums, failed_setup, failures, skipped, sums};
+use super::selection::Selection;
+use super::suites::{Load, Suite, When};
+use super::sums::{Sums, failed_setup, failures, ignored, skips, sums};
 use crate::Outcome;
 
 /// The interval at which running suites are polled.
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// A suite that runs longer than this hangs, and is stopped.
 const TIMEOUT: Duration = Duration::from_secs(20 * 60);
 /// The timeout of a background suite, which may get little CPU time.
@@ -34,9 +36,10 @@ struct Run<'a> {
     logs: PathBuf,
     environment: Vec<(&'static str, String)>,
     begun: Instant,
-    report: Vec<String>,
-    total: Sums,
-    skipped: u64,
+    selection: &'a Selection,
+    /// The line of each suite that has ended.
+    lines: Vec<String>,
+    report: Report,
     failed_suites: Vec<&'static str>,
 }
 
@@ -51,27 +54,15 @@ struct Active {
     clients: String,
 }
 
-/// The suites to run.
-#[derive(Clone, Copy)]
-pub enum Selection<'a> {
-    /// All suites that are due.
-    All,
-    /// The listed suites, except those that `--quick` or a control's recorded pass excludes.
-    Among(&'a [String]),
-    /// The listed suites and their prerequisites.
-    Named(&'a [String]),
-}
+pub fn run(places: &Directories, quick: bool, selection: &Selection) -> Outcome {
+    // Sources without a repository get the first suite of the rotation.
+    let commit = output(&places.root, "git", &["rev-parse", "HEAD"]).unwrap_or_default();
+    let suites = selection.suites(quick, &commit)?;
+    super::tools::provide(places, &suites)?;
 
-pub fn run(places: &Directories, quick: bool, selection: Selection<'_>) -> Outcome {
-    let names = if let Selection::Named(names) = selection { names } else { &[] };
-    if let Some(unknown) = names.iter().find(|name| SUITES.iter().all(|suite| suite.name != **name))
-    {
-        return Err(format!("there is no suite {unknown}\n{}", super::suites::listed()));
-    }
-    let suites = select(places, quick, selection);
-    super::tools::check(&suites)?;
     let logs = places.target.join("test-logs");
     std::fs::create_dir_all(&logs).map_err(|error| format!("{}: {error}", logs.display()))?;
+
     let mut environment = places.environment();
     environment.push(("quick", if quick { "1".to_owned() } else { String::new() }));
     if std::env::var_os("HEADWATER_BINARY").is_none() {
@@ -80,73 +71,71 @@ pub fn run(places: &Directories, quick: bool, selection: Selection<'_>) -> Outco
             places.target.join("checked/headwater").display().to_string(),
         ));
     }
+
     eprintln!("{} suites; their logs are in {}", suites.len(), logs.display());
-    let cpu_before = CpuTimes::read()?;
+    let cpu_before = CpuTimes::read();
     let mut run = Run {
         places,
         logs,
         environment,
         begun: Instant::now(),
-        report: Vec::new(),
-        total: Sums::default(),
-        skipped: 0,
+        selection,
+        lines: Vec::new(),
+        report: Report::new(std::env::var_os("CI").is_some_and(|value| value == "true")),
         failed_suites: Vec::new(),
     };
-    run.play(suites, !matches!(selection, Selection::Named(_)))?;
-    eprintln!();
-    for line in &run.report {
-        eprintln!("{line}");
-    }
-    let busy = CpuTimes::read()?.busy_since(cpu_before);
-    eprintln!(
-        "{} s in all; the machine used {} CPU s",
-        run.begun.elapsed().as_secs(),
-        busy.as_secs()
-    );
-    let mut closing = format!("{} passed, {} failed", run.total.passed, run.total.failed);
-    if run.skipped > 0 {
-        closing += &format!(", {} skipped", run.skipped);
-    }
-    crate::say(&closing);
-    if run.total.failed == 0 { Ok(closing) } else { Err(closing) }
-}
+    run.run_suites(suites.clone())?;
 
-fn select(places: &Directories, quick: bool, selection: Selection<'_>) -> Vec<&'static Suite> {
-    // Sources without a repository get the first suite of the rotation.
-    let commit = output(&places.root, "git", &["rev-parse", "HEAD"]).unwrap_or_default();
-    let is_due = |suite: &Suite| suite.when == When::Always || !quick;
-    with_prerequisites(|suite| match selection {
-        Selection::All => {
-            is_due(suite) && (suite.when != When::InRotation || suite == in_rotation(&commit))
-        }
-        Selection::Among(names) => is_due(suite) && names.iter().any(|name| name == suite.name),
-        Selection::Named(names) => names.iter().any(|name| name == suite.name),
-    })
+    eprintln!("\n{}\n{} s in all", run.lines.join("\n"), run.begun.elapsed().as_secs());
+    if let Some((before, after)) = cpu_before.zip(CpuTimes::read()) {
+        eprintln!("The machine used {} CPU s.", after.busy_since(before).as_secs());
+    }
+
+    run.report.skipped_lines().for_each(|line| eprintln!("{line}"));
+    match selection {
+        Selection::Basic => eprintln!(
+            "Left out: linters, real clients and servers, and most of the simulation. `./test \
+             --all` adds these suites: {}",
+            other_suites(&suites)
+        ),
+        Selection::All | Selection::Rest => eprintln!(
+            "Left out: the areas of `./test --full`, and these suites: {}",
+            other_suites(&suites)
+        ),
+        Selection::Among(_) | Selection::Named(_) => {}
+    }
+
+    let closing = run.report.closing_line();
+    crate::say(&closing);
+    if run.report.total.failed == 0 { Ok(closing) } else { Err(closing) }
 }
 
 impl Run<'_> {
-    fn play(&mut self, mut waiting: Vec<&'static Suite>, may_spare: bool) -> Result<(), String> {
+    fn run_suites(&mut self, mut waiting: Vec<&'static Suite>) -> Result<(), String> {
         let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get());
         let mut meter = CpuMeter::default();
         let mut last_progress = Instant::now();
         let mut active: Vec<Active> = Vec::new();
+
         while !waiting.is_empty() || !active.is_empty() {
             let running: Vec<&Suite> = active.iter().map(|active| active.suite).collect();
-            let machine =
-                Machine { cores, utilization: meter.sample(Instant::now(), CpuTimes::read()?) };
+            let utilization = CpuTimes::read().and_then(|it| meter.sample(Instant::now(), it));
+            let machine = Machine { cores, utilization };
             if let Some(at) = next(&waiting, &running, machine) {
-                if let Some(started) = self.begin(waiting.remove(at), may_spare)? {
+                if let Some(started) = self.begin(waiting.remove(at))? {
                     active.push(started);
                     // The next decision needs a measurement that includes this suite.
                     meter = CpuMeter::default();
                 }
                 continue;
             }
+
             if last_progress.elapsed() >= PROGRESS_INTERVAL {
                 last_progress = Instant::now();
                 self.print_progress(&active, waiting.len());
             }
-            std::thread::sleep(LOOK);
+
+            std::thread::sleep(POLL_INTERVAL);
             for mut one in std::mem::take(&mut active) {
                 match one.process.ended().map_err(|error| format!("{}: {error}", one.suite.name))? {
                     Some(ended) => active.extend(self.end(one, ended)?),
@@ -177,20 +166,23 @@ impl Run<'_> {
 
     /// Starts a suite unless it has passed with the same files. A suite named on the command line
     /// always runs.
-    fn begin(&mut self, suite: &'static Suite, may_spare: bool) -> Result<Option<Active>, String> {
+    fn begin(&mut self, suite: &'static Suite) -> Result<Option<Active>, String> {
         // After a failed build, the suite would test the programs of an earlier one.
         if let Some(failed) = suite.after.iter().find(|name| self.failed_suites.contains(name)) {
             self.tell(format!("{:<18} not run: {failed} failed", suite.name));
             self.failed_suites.push(suite.name);
-            self.skipped += 1;
+            self.report.leave_out(&format!("{failed} failed"));
             return Ok(None);
         }
+
+        let may_spare = !matches!(self.selection, Selection::Named(_));
         let control = Control::of(&self.places.root, suite)?;
         let names = control.as_ref().map(|control| control.names(may_spare));
         if names.as_ref().is_some_and(Vec::is_empty) {
             self.tell(format!("{:<18} passed before, with the same files", suite.name));
             return Ok(None);
         }
+
         let clients = names.unwrap_or_default().join(" ");
         Ok(Some(Active {
             suite,
@@ -217,11 +209,7 @@ impl Run<'_> {
     fn end(&mut self, one: Active, ended: Ended) -> Result<Option<Active>, String> {
         let log = one.process.log().to_owned();
         let output = String::from_utf8_lossy(&std::fs::read(&log).unwrap_or_default()).into_owned();
-        if let Some(reason) = skipped(&output, ended.code) {
-            self.tell(format!("{:<18} skipped: {reason}", one.suite.name));
-            self.skipped += 1;
-            return Ok(None);
-        }
+
         let may_repeat =
             ended.code != 0 && one.first.is_none() && self.begun.elapsed() < LAST_SECOND_TRY;
         if let Some(reason) = failed_setup(&output).filter(|_| may_repeat) {
@@ -230,28 +218,36 @@ impl Run<'_> {
             let process = self.start(one.suite, &one.clients)?;
             return Ok(Some(Active { process, first: Some(reason.to_owned()), ..one }));
         }
-        let sums = sums(&output, ended.code);
+
+        // With `--all`, other suites run the ignored tests.
+        if one.suite.when == When::Basic && *self.selection != Selection::All {
+            ignored(&output).for_each(|reason| self.report.leave_out(reason));
+        }
+
+        let skips = skips(&output);
+        let sums = self.report.add(sums(&output, ended.code), &skips);
         self.tell(line(one.suite, ended, sums, one.first.is_some()));
+        self.detail("skipped: ", &skips);
         if let Some(first) = &one.first {
             self.detail("the first set-up failed: ", &[first]);
         }
+
         if sums.failed > 0 {
             self.failed_suites.push(one.suite.name);
             self.detail("", &failures(&output, 20));
             let lines: Vec<&str> = output.lines().collect();
             self.detail("| ", &lines[lines.len().saturating_sub(15)..]);
             self.detail("see ", &[&log.display().to_string()]);
-        } else if let Some(control) = one.control {
+        } else if let Some(control) = one.control.filter(|_| skips.is_empty()) {
             control.remember()?;
         }
-        self.total.passed += sums.passed;
-        self.total.failed += sums.failed;
+
         Ok(None)
     }
 
     fn tell(&mut self, line: String) {
         eprintln!("{line}");
-        self.report.push(line);
+        self.lines.push(line);
     }
 
     fn detail(&self, mark: &str, lines: &[&str]) {

@@ -26,11 +26,13 @@ pub enum Load {
 /// When a suite runs without being named.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum When {
-    /// In every run.
-    Always,
-    /// Not with `--quick`.
+    /// In `./test` and with `--all`. The suite needs only Rust and a C compiler.
+    Basic,
+    /// With `--all`, even with `--quick`.
+    Quick,
+    /// With `--all`, but not with `--quick`.
     Usually,
-    /// Not with `--quick`, and a run of all suites has only one of these: see [`in_rotation`].
+    /// Like `Usually`, but a run has only one of these: see [`in_rotation`].
     InRotation,
 }
 

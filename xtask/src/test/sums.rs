@@ -28,8 +28,10 @@ pub fn sums(output: &str, code: i32) -> Sums {
             sum.failed += before(&line, "failed") + before(&line, "timed");
         }
     }
-    let mut sums = own.or(cargo).unwrap_or(Sums { passed: u64::from(code == 0), failed: 0 });
-    if code != 0 && sums.failed == 0 {
+
+    let passed = u64::from(code == 0 && skips(output).is_empty());
+    let mut sums = own.or(cargo).unwrap_or(Sums { passed, failed: 0 });
+    if code != 0 && sums.failed == 0 && skipped(output, code).is_none() {
         sums.failed = 1;
     }
     sums
@@ -68,8 +70,18 @@ pub fn failed_setup(output: &str) -> Option<&str> {
 /// The reason why a suite was skipped, if `skip` of `conformance/lib/env.sh` ended it and no check
 /// had failed.
 pub fn skipped(output: &str, code: i32) -> Option<&str> {
-    let reason = output.lines().find_map(|line| line.strip_prefix("SKIPPED: "));
+    let reason = skips(output).pop();
     reason.filter(|_| code == 77 && failures(output, 1).is_empty())
+}
+
+/// The reason for each part of a suite that could not run.
+pub fn skips(output: &str) -> Vec<&str> {
+    output.lines().filter_map(|line| line.strip_prefix("SKIPPED: ")).collect()
+}
+
+/// The reason for each test that `cargo test` ignored.
+pub fn ignored(output: &str) -> impl Iterator<Item = &str> {
+    output.lines().filter_map(|line| Some(line.split_once(" ... ignored, ")?.1))
 }
 
 fn tells_of_failure(line: &str) -> bool {
@@ -107,6 +119,8 @@ mod tests {
             ("7 passed, 0 failed\nand then it died\n", 1, 7, 1),
             ("nothing to say\n", 0, 1, 0),
             ("", 2, 0, 1),
+            ("SKIPPED: no root\n", 0, 0, 0),
+            ("2 passed, 0 failed\nSKIPPED: no root\n", 77, 2, 0),
         ];
         for (output, code, passed, failed) in cases {
             assert_eq!(sums(output, code), Sums { passed, failed }, "{output}");
@@ -129,6 +143,12 @@ mod tests {
             ]
         );
         assert_eq!(failures(output, 1).len(), 1);
+    }
+
+    #[test]
+    fn ignored_tests_are_found_with_their_reasons() {
+        let output = "test a ... ok\ntest b::c ... ignored, needs Redis\n";
+        assert_eq!(Vec::from_iter(ignored(output)), ["needs Redis"]);
     }
 
     #[test]

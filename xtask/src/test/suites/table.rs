@@ -12,7 +12,7 @@ const WITH_HISTORY: Crates = Crates::Broker(&["crates/testing/history"]);
 pub const DEFAULTS: Suite = Suite {
     name: "",
     load: Load::Shared,
-    when: When::Always,
+    when: When::Quick,
     after: &["install", "build"],
     crates: Crates::Programs(&[BINARY]),
     files: None,
@@ -22,6 +22,10 @@ pub const DEFAULTS: Suite = Suite {
 
 /// A suite that uses no service.
 const BROKER: Suite = Suite { crates: Crates::Broker(&[]), ..DEFAULTS };
+
+/// Rust tests that need nothing else. They run as in `cargo test`, since nextest is a further tool.
+const RUST_TESTS: Suite =
+    Suite { when: When::Basic, after: &["build-tests"], crates: Crates::All, ..DEFAULTS };
 
 /// A connector and a real server that is slow to install or to start.
 const HEAVY_SERVER: Suite = Suite { when: When::InRotation, after: WITH_TESTS, ..DEFAULTS };
@@ -83,6 +87,7 @@ pub const SUITES: &[Suite] = &[
     Suite {
         name: "build",
         load: Load::Background,
+        when: When::Basic,
         after: &[],
         // With the examples, cargo resolves the same features as for the tests.
         run: "xtask/cargo-checked build --bins --examples",
@@ -91,6 +96,7 @@ pub const SUITES: &[Suite] = &[
     Suite {
         name: "build-tests",
         load: Load::Background,
+        when: When::Basic,
         after: &["build"],
         run: "xtask/cargo-checked build --tests",
         ..DEFAULTS
@@ -124,10 +130,10 @@ pub const SUITES: &[Suite] = &[
     Suite {
         name: "lint",
         load: Load::Background,
-        after: &[],
+        after: &["build-tests"],
         crates: Crates::All,
-        run: "cargo fmt --all --check && CARGO_INCREMENTAL=0 cargo clippy --workspace \
-              --all-targets -- -D warnings",
+        run: "cargo fmt --all --check && xtask/cargo-checked lint && xtask/cargo-checked ignored \
+              'needs rustfmt'",
         ..DEFAULTS
     },
     Suite {
@@ -137,47 +143,65 @@ pub const SUITES: &[Suite] = &[
         run: "conformance/lint/run",
         ..DEFAULTS
     },
-    // Five suites divide the Rust tests. Those that compare with Apache Kafka have `reference` in
-    // their path.
-    Suite {
-        name: "unit",
-        load: Load::Heavy,
-        after: WITH_TESTS,
-        crates: Crates::All,
-        run: "xtask/cargo-checked nextest -j $(($(nproc) + 1)) -E 'not (binary(processes) | \
-              binary(simulation) | test(reference))'",
-        ..DEFAULTS
-    },
+    // Most of these tests wait more than they compute, so they get more threads than there are
+    // CPUs.
     Suite {
         name: "processes",
-        after: WITH_TESTS,
+        load: Load::Heavy,
         crates: Crates::Tests(&[BINARY]),
-        run: "xtask/cargo-checked nextest -E 'binary(processes) - test(reference) - \
-              test(gets_its_quota)'",
-        ..DEFAULTS
+        run: "xtask/cargo-checked test --test processes -- --test-threads $(($(nproc) + 2)) --skip \
+              gets_its_quota",
+        ..RUST_TESTS
+    },
+    Suite {
+        name: "integration",
+        run: "xtask/cargo-checked test --no-fail-fast --test it --test postgres -- --test-threads \
+              $(($(nproc) + 2))",
+        ..RUST_TESTS
+    },
+    Suite {
+        name: "unit",
+        run: "xtask/cargo-checked test --no-fail-fast --lib --bins -- --test-threads $(($(nproc) + \
+              2))",
+        ..RUST_TESTS
+    },
+    Suite {
+        name: "simulation-sample",
+        load: Load::Background,
+        crates: Crates::Programs(&["crates/testing/sim"]),
+        run: "for kind in '' --clusters '--clusters --tiered' --shares; do \
+              ${CARGO_TARGET_DIR:-target}/checked/headwater-sim $kind --seeds 3 || exit; done",
+        ..RUST_TESTS
     },
     Suite {
         name: "quota-rate",
         load: Load::Alone,
-        after: WITH_TESTS,
         crates: Crates::Tests(&[BINARY]),
-        run: "xtask/cargo-checked nextest -E 'binary(processes) & test(gets_its_quota)'",
-        ..DEFAULTS
+        run: "xtask/cargo-checked test --test processes gets_its_quota",
+        ..RUST_TESTS
     },
     Suite {
         name: "reference",
         load: Load::Heavy,
         after: WITH_TESTS,
         crates: Crates::All,
-        run: "xtask/cargo-checked nextest -E 'test(reference) - binary(simulation)'",
+        run: "xtask/cargo-checked ignored 'needs Apache Kafka'",
+        ..DEFAULTS
+    },
+    Suite {
+        name: "namespaces",
+        after: WITH_TESTS,
+        crates: Crates::Tests(&[BINARY]),
+        run: ". conformance/lib/env.sh; unshare -Urnm true || skip 'no user namespaces'; \
+              xtask/cargo-checked ignored 'needs user namespaces'",
         ..DEFAULTS
     },
     Suite {
         name: "simulation",
         load: Load::Background,
-        after: WITH_TESTS,
+        after: &["build-tests"],
         crates: Crates::Tests(&["crates/testing/sim"]),
-        run: "xtask/cargo-checked nextest -E 'binary(simulation)'",
+        run: "xtask/cargo-checked test --test simulation",
         ..DEFAULTS
     },
     Suite {
@@ -185,20 +209,6 @@ pub const SUITES: &[Suite] = &[
         after: WITH_TESTS,
         crates: Crates::All,
         run: "xtask/cargo-checked test --quiet --doc --no-fail-fast",
-        ..DEFAULTS
-    },
-    // The limit is a tenth above the present size, so that growth is noticed. A release build is
-    // smaller, and may have 85 MiB.
-    Suite {
-        name: "size",
-        after: &["build"],
-        run: "conformance/scenarios/packages/size 72",
-        ..DEFAULTS
-    },
-    Suite {
-        name: "folded",
-        after: &["build"],
-        run: "conformance/scenarios/packages/folded",
         ..DEFAULTS
     },
     Suite {

@@ -1,0 +1,76 @@
+//! Decides which suites a command line runs.
+
+use super::suites::{SUITES, Suite, When, in_rotation, listed, with_prerequisites};
+
+/// The suites to run. Each selection includes their prerequisites.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Selection {
+    /// `./test`: the suites that need only Rust and a C compiler.
+    Basic,
+    /// `--all`: every suite, with one suite of the rotation.
+    All,
+    /// `--rest`: those of `All` that `Basic` leaves out.
+    Rest,
+    /// The listed suites, except those that `--quick` or a control's recorded pass excludes.
+    Among(Vec<String>),
+    /// The listed suites.
+    Named(Vec<String>),
+}
+
+impl Selection {
+    /// The selected suites in the order of the table. `commit` decides the suite of the rotation.
+    pub fn suites(&self, quick: bool, commit: &str) -> Result<Vec<&'static Suite>, String> {
+        if let Self::Named(names) = self
+            && let Some(name) = names.iter().find(|name| SUITES.iter().all(|it| it.name != **name))
+        {
+            return Err(format!("there is no suite {name}\n{}", listed()));
+        }
+
+        Ok(with_prerequisites(|suite| {
+            let is_due = !quick || matches!(suite.when, When::Basic | When::Quick);
+            let has_turn = suite.when != When::InRotation || suite == in_rotation(commit);
+
+            match self {
+                Self::Basic => suite.when == When::Basic,
+                Self::All => is_due && has_turn,
+                Self::Rest => is_due && has_turn && suite.when != When::Basic,
+                Self::Among(names) => is_due && names.iter().any(|name| name == suite.name),
+                Self::Named(names) => names.iter().any(|name| name == suite.name),
+            }
+        }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    fn names(selection: &Selection) -> BTreeSet<&'static str> {
+        selection.suites(false, "").unwrap().iter().map(|suite| suite.name).collect()
+    }
+
+    #[test]
+    fn the_basic_suites_install_nothing() {
+        for suite in Selection::Basic.suites(false, "").unwrap() {
+            assert_eq!(suite.when, When::Basic, "{}", suite.name);
+            for installer in ["conformance/", "web/", "nextest"] {
+                assert!(!suite.run.contains(installer), "{}", suite.name);
+            }
+        }
+    }
+
+    #[test]
+    fn the_two_commands_of_ci_run_all_suites_and_share_only_builds() {
+        let (basic, rest) = (names(&Selection::Basic), names(&Selection::Rest));
+
+        assert_eq!(&basic | &rest, names(&Selection::All));
+        assert_eq!(&basic & &rest, BTreeSet::from(["build", "build-tests"]));
+    }
+
+    #[test]
+    fn an_unknown_suite_is_refused() {
+        assert!(Selection::Named(vec!["unti".to_owned()]).suites(false, "").is_err());
+    }
+}
