@@ -213,3 +213,44 @@ async fn tls_verifies_the_server_and_presents_the_client_certificate() {
         [("keystore.type", "PEM"), ("keystore.certificate.chain", &chain), ("keystore.key", &key)];
     assert_eq!(attempt(&settings).await.expect("the call succeeds").status, 204);
 }
+
+fn with_prefix(prefix: &str, settings: &[(&str, &str)]) -> Properties {
+    settings.iter().map(|(name, value)| (format!("{prefix}{name}"), (*value).to_owned())).collect()
+}
+
+#[test]
+fn a_proxy_is_read_from_an_untyped_config() {
+    let read = |settings: &[(&str, &str)]| {
+        let config =
+            Proxy::config_def("proxy.", "login").parse(&with_prefix("proxy.", settings))?;
+        Proxy::from_config(&config, "proxy.", "login")
+    };
+    assert!(read(&[]).expect("valid settings").is_none());
+
+    let settings = [("host", "localhost"), ("login", "a"), ("password", "b")];
+    let proxy = read(&settings).expect("valid settings").expect("a proxy");
+    assert_eq!(proxy.url.as_str(), "http://localhost:8080/");
+    assert_eq!(proxy.credentials, Some(("a".to_owned(), "b".to_owned())));
+
+    let error = read(&[("host", "localhost:3128")]).err().expect("the host has a port");
+    assert_eq!(error.kind(), ErrorKind::Config);
+    assert!(error.message().contains("proxy.host"), "{error}");
+}
+
+#[test]
+fn tls_is_read_from_an_untyped_config() {
+    let context = Context::new("test", 0, FileAccess::Unrestricted);
+    let read = |settings: &[(&str, &str)]| {
+        let config = Tls::config_def("x.").parse(&with_prefix("x.ssl.", settings))?;
+        Tls::from_config(&config, "x.", &context)
+    };
+    assert!(read(&[]).expect("valid settings").0.checks_names);
+
+    let tls = read(&[("endpoint.identification.algorithm", "")]).expect("valid settings");
+    assert!(!tls.0.checks_names);
+
+    let settings = [("truststore.type", "PEM"), ("truststore.certificates", "not PEM")];
+    let error = read(&settings).expect_err("the trust store has no certificate");
+    assert_eq!(error.kind(), ErrorKind::Config);
+    assert!(error.message().contains("x.ssl.truststore"), "{error}");
+}

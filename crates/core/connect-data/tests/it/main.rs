@@ -7,3 +7,4 @@ mod recorded;
 mod seeded;
 mod settings;
 mod typed_settings;
+mod values;

@@ -505,6 +505,12 @@ impl NodeConfig {
         self.values.long("broker.heartbeat.interval.ms")
     }
 
+    /// The time without a heartbeat after which a broker's session at the controller expires.
+    #[must_use]
+    pub fn broker_session_timeout_ms(&self) -> i64 {
+        self.values.long("broker.session.timeout.ms")
+    }
+
     /// The time without a heartbeat after which the controller should fence this broker. `None` if
     /// only Kafka's session timeout applies, as when `broker.session.timeout.ms` or
     /// `broker.heartbeat.interval.ms` is configured.

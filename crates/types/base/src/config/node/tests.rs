@@ -485,3 +485,12 @@ fn default_callback_handlers_are_accepted_and_others_rejected() {
         assert!(named("plain", class).is_err_and(|error| error.0.contains(class)), "{class}");
     }
 }
+
+#[test]
+fn the_broker_session_timeout_is_the_configured_value_or_kafkas_default() {
+    let timeout =
+        |settings| combined(settings).expect("valid settings").0.broker_session_timeout_ms();
+
+    assert_eq!(timeout(""), 9000);
+    assert_eq!(timeout("broker.session.timeout.ms=12000"), 12_000);
+}
