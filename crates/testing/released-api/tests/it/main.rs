@@ -1,0 +1,6 @@
+//! Uses the public API of each release. A compile error here means that a change breaks programs
+//! that were written for that release. README.md says what to do about it.
+
+mod macros;
+#[rustfmt::skip]
+mod v0_2_0;
