@@ -19,6 +19,7 @@ pub fn checksum(json: &str, bytes: &[u8]) -> String {
         hash.update(token);
     };
     add(0, bytes);
+
     let mut rest = json.trim_start();
     while !rest.is_empty() {
         let mut strings = serde_json::Deserializer::from_str(rest).into_iter::<String>();
@@ -50,12 +51,17 @@ pub fn checksum(json: &str, bytes: &[u8]) -> String {
         };
         rest = rest[length..].trim_start();
     }
+
     BASE64_STANDARD.encode(&hash.finalize()[..9])
 }
 
 /// Whether an exported JSON value matches the raw bytes exported with it. `None` for binary content
 /// without a checksum.
-pub(crate) fn agrees(json: &RawValue, bytes: &[u8], stored: Option<&str>) -> Option<bool> {
+pub(crate) fn matches_stored_bytes(
+    json: &RawValue,
+    bytes: &[u8],
+    stored: Option<&str>,
+) -> Option<bool> {
     if let Some(stored) = stored {
         return Some(stored == checksum(json.get(), bytes));
     }

@@ -166,6 +166,7 @@ impl Player {
         let member_id = self.id(client);
         let group_id = self.group(client);
         let group_instance_id = self.instances.get(client).cloned();
+
         match verb {
             "join" => self.join(client, &given),
             "sync" => Input::Sync(SyncGroupRequest {
@@ -207,6 +208,7 @@ impl Player {
                         }],
                     }
                 });
+
                 let request = OffsetCommitRequest {
                     generation_id_or_member_epoch: generation(),
                     topics: topics.collect(),
@@ -231,6 +233,7 @@ impl Player {
                         ..Default::default()
                     }
                 });
+
                 Input::TxnOffsetCommit(TxnOffsetCommitRequest {
                     producer_id: given.plain[1].parse().expect("a producer's id"),
                     generation_id_or_member_epoch: generation(),
@@ -329,11 +332,12 @@ impl Player {
             }
             words if is_consumers(words) => self.consumer_line(world, words),
             words => {
-                let (client, input) = self.asked(words);
+                let (client, input) = self.parse_request(words);
                 let outcome = world.ask(client, input);
                 if outcome.refused {
                     return format!("{client} nothing was written, nothing has changed\n");
                 }
+
                 // Run the timers that are already due: without an initial rebalance delay, the
                 // first rebalance completes immediately.
                 let at_once = world.pass(0);
@@ -344,7 +348,7 @@ impl Player {
         }
     }
 
-    fn asked<'a>(&mut self, words: &[&'a str]) -> (&'a str, Input) {
+    fn parse_request<'a>(&mut self, words: &[&'a str]) -> (&'a str, Input) {
         match words {
             ["expire", "offsets"] => ("-", Input::ExpireOffsets),
             [verb @ ("fetch" | "peek"), group, places @ ..] => (

@@ -260,7 +260,7 @@ impl SyncState {
 
 /// Iterates over the segments that a sync covers: the earlier `sealed` segments, then `segments`,
 /// without duplicates.
-fn covered<'a>(
+fn segments_to_sync<'a>(
     segments: &'a [Arc<Segment>],
     sealed: &'a [Sealed],
 ) -> impl Iterator<Item = &'a Arc<Segment>> {
@@ -317,6 +317,7 @@ impl Log {
         if self.lacks_topic_id() && (kind == SyncKind::Checkpoint || !self.segments.is_empty()) {
             self.write_topic_id()?;
         }
+
         let bytes = if kind == SyncKind::Data { self.sync.take_step() } else { 0 };
         let sync = &self.sync;
         let mut plan = SyncPlan {
@@ -337,13 +338,15 @@ impl Log {
             truncations: sync.truncations,
             seals: sync.seals,
         };
+
         match kind {
             SyncKind::Data => {
-                let covered = covered(self.segments_from(sync.durable), &sync.sealed);
+                let covered = segments_to_sync(self.segments_from(sync.durable), &sync.sealed);
                 plan.segments = covered.cloned().collect();
             }
             SyncKind::Checkpoint => self.add_checkpoint(&mut plan),
         }
+
         // Sync the topic ID with the first records: a replica needs it to detect that its topic was
         // recreated while it was offline.
         if sync.topic_id_is_new {
@@ -355,6 +358,7 @@ impl Log {
                 plan.dirs.push(String::new());
             }
         }
+
         Ok(plan)
     }
 
@@ -365,8 +369,10 @@ impl Log {
 
     fn add_checkpoint(&self, plan: &mut SyncPlan) {
         let sync = &self.sync;
-        let covered =
-            covered(self.segments_from(sync.recovery_point), &sync.sealed_since_checkpoint);
+        let covered = segments_to_sync(
+            self.segments_from(sync.recovery_point),
+            &sync.sealed_since_checkpoint,
+        );
         plan.segments = covered.cloned().collect();
         let snapshots = sync.snapshots.iter().map(|offset| file_name(*offset, FileKind::Snapshot));
         plan.files = snapshots.map(|name| self.path(&name)).collect();

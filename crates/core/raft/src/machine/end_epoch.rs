@@ -28,10 +28,12 @@ pub(super) struct Resigned {
 impl<L: RaftLog> Raft<L> {
     pub(super) fn resign(&mut self) {
         let Some(leader) = self.leader() else { return };
+
         let mut successors = self.other_voters();
         successors.sort_by_key(|(voter, _)| {
             Reverse(leader.replicas.of(*voter).map(|it| (it.log_end_offset, it.heard_at_ms)))
         });
+
         let keys = || successors.iter().map(|(key, _)| *key);
         let candidate = |key: ReplicaKey| ReplicaInfo {
             candidate_id: key.node_id.0,
@@ -52,6 +54,7 @@ impl<L: RaftLog> Raft<L> {
             }],
             leader_endpoints: listeners!(self.leader_endpoints => LeaderEndpoint),
         };
+
         self.enter(State::Resigned(Resigned {
             reachable: keys().map(|key| key.node_id).collect(),
         }));
@@ -67,7 +70,7 @@ impl<L: RaftLog> Raft<L> {
     ) {
         if let Some(response) = &response
             && let Some(partition) = the_partition!(response)
-            && self.learn(&told!(response, partition))
+            && self.apply_leader_info(&told!(response, partition))
         {
             return;
         }
@@ -115,7 +118,11 @@ impl<L: RaftLog> Raft<L> {
                 self.take_turn(said);
             }
         }
-        election_response!(response::EndQuorumEpochResponse, self.tell(listener), outcome)
+        election_response!(
+            response::EndQuorumEpochResponse,
+            self.current_leader_info(listener),
+            outcome
+        )
     }
 
     fn take_turn(&mut self, said: &PartitionData) {

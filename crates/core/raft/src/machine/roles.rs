@@ -157,13 +157,14 @@ impl<L: RaftLog> Raft<L> {
 
     /// Applies the leader id and epoch reported in a response. Returns true if this replica's role
     /// changed, which makes the rest of the response obsolete.
-    pub(super) fn learn(&mut self, told: &LeaderInfo<'_>) -> bool {
+    pub(super) fn apply_leader_info(&mut self, told: &LeaderInfo<'_>) -> bool {
         if self.may_be_candidate()
             && recovery::lies_between(self.election.epoch, LeaderEpoch(told.epoch))
         {
             self.is_superseded = true;
             return false;
         }
+
         let leader = Some(NodeId(told.leader_id)).filter(|id| id.0 >= 0 && *id != self.local_id());
         // An observer advances to a later epoch only if that epoch has a known leader. Otherwise it
         // could be stuck, unable to fetch, in an epoch that never elects one.
@@ -172,9 +173,11 @@ impl<L: RaftLog> Raft<L> {
         if is_later {
             self.enter_epoch(LeaderEpoch(told.epoch));
         }
+
         let Some(leader) = leader.filter(|_| told.epoch == self.election.epoch.0) else {
             return is_later;
         };
+
         let is_new = self.election.leader_id.is_none();
         let has_moved = |(host, port)| {
             self.leader_endpoints.iter().all(|it| it.host != host || it.port != port)
@@ -187,13 +190,14 @@ impl<L: RaftLog> Raft<L> {
                 told.address.map(|(host, port)| Endpoint { name, host: host.to_owned(), port });
             self.follow(leader, endpoint.into_iter().collect());
         }
+
         is_new
     }
 
     /// Returns the leader id, epoch and address to include in a response on `listener`. The leader
     /// is omitted if its endpoints are unknown, because an Apache Kafka replica could not connect
     /// to it.
-    pub(super) fn tell(&self, listener: &str) -> LeaderInfo<'_> {
+    pub(super) fn current_leader_info(&self, listener: &str) -> LeaderInfo<'_> {
         let leader = self.election.leader_id.filter(|_| !self.leader_endpoints.is_empty());
         let endpoint = self.leader_endpoints.iter().find(|endpoint| endpoint.name == listener);
         LeaderInfo {

@@ -113,6 +113,7 @@ impl World {
             min_insync: random.below(3) + 1,
             planted,
         };
+
         world.elect(&mut random);
         for _ in 0..6 {
             // Each phase uses its own random weights for the kinds of events.
@@ -122,7 +123,9 @@ impl World {
                 world.step(kinds[random.below(kinds.len())], random.of(&all), &mut random)?;
             }
         }
+
         world.converge(&all)?;
+
         if world.min_insync < all.len() {
             all.remove(&NodeId(world.newest().leader.0 % 3 + 1));
         }
@@ -138,7 +141,7 @@ impl World {
                 1 => self.lose_disk(id, random),
                 _ => {}
             },
-            1 => self.hear(id, 1 + random.below(2)),
+            1 => self.receive_metadata(id, 1 + random.below(2)),
             2 => self.append(id),
             3 => self.sync(id),
             4 | 5 => self.fetch(id, random.below(6), random.below(8) == 0),
@@ -147,11 +150,13 @@ impl World {
             8 => self.answer(id, random.below(3) == 0),
             _ if !self.late.is_empty() && random.below(8) == 0 => {
                 let fetch = self.late.swap_remove(random.below(self.late.len()));
-                self.arrive(fetch);
+                self.deliver_fetch(fetch);
             }
             _ => {}
         }
+
         self.advance(id)?;
+
         let has_all = |node: &Node| {
             self.committed.last().is_none_or(|last| {
                 node.log[..node.synced].get(self.committed.len() - 1) == Some(last)
@@ -168,7 +173,7 @@ impl World {
         for _ in 0..100 {
             self.now_ms += 20;
             for &id in ids {
-                self.hear(id, self.metadata.len());
+                self.receive_metadata(id, self.metadata.len());
                 self.sync(id);
                 self.fetch(id, usize::MAX, false);
                 self.propose(id);
@@ -229,7 +234,7 @@ impl World {
 
     /// Makes the simulated node `id` catch up on at most `versions` partition metadata updates in
     /// one step.
-    fn hear(&mut self, id: NodeId, versions: usize) {
+    fn receive_metadata(&mut self, id: NodeId, versions: usize) {
         let node = self.nodes.get_mut(&id).expect("a node");
         let before = &self.metadata[node.heard].registration;
         node.heard = (node.heard + versions).min(self.metadata.len() - 1);
@@ -283,11 +288,13 @@ impl World {
         };
         let fetch =
             Fetch { from: id, to: known.leader, epoch: known.registration.leader_epoch, progress };
+
         let ours = follower.end_of_epoch(fetch.epoch);
         let Some(high_watermark) = self.leader_for(fetch).map(|leader| leader.high_watermark())
         else {
             return;
         };
+
         self.sync(id);
         let theirs = self.nodes[&fetch.to].end_of_epoch(ours.epoch);
         if theirs.epoch != ours.epoch || theirs.offset < ours.offset {
@@ -298,7 +305,7 @@ impl World {
         } else if is_late {
             self.late.push(fetch);
         } else {
-            self.arrive(fetch);
+            self.deliver_fetch(fetch);
             let records: Vec<Record> = self.nodes[&fetch.to].log[ours.offset.0 as usize..]
                 .iter()
                 .take(most)
@@ -318,7 +325,7 @@ impl World {
             .filter(|_| self.metadata[node.heard].registration.leader_epoch == fetch.epoch)
     }
 
-    fn arrive(&mut self, fetch: Fetch) {
+    fn deliver_fetch(&mut self, fetch: Fetch) {
         let now_ms = self.now_ms;
         if let Some(leader) = self.leader_for(fetch) {
             leader.fetched(fetch.from, fetch.progress, now_ms);

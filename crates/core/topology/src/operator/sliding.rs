@@ -39,9 +39,9 @@ impl Operator for SlidingAggregate {
                 close_time,
             };
             if time < size_ms {
-                return step.early(cx, &stored);
+                return step.process_early_record(cx, &stored);
             }
-            step.regular(cx, &stored)?;
+            step.process_regular_record(cx, &stored)?;
             self.aggregator.after_record(cx, node, &record, close_time, size_ms + 1)
         })
     }
@@ -74,13 +74,18 @@ struct Step<'a> {
 impl Step<'_> {
     /// Adds the record to its sliding windows, visiting the stored windows from the latest back to
     /// the first one that ends before the record.
-    fn regular(&mut self, cx: &mut Context<'_>, stored: &[(Window, Row)]) -> Result<()> {
+    fn process_regular_record(
+        &mut self,
+        cx: &mut Context<'_>,
+        stored: &[(Window, Row)],
+    ) -> Result<()> {
         let time = self.record.timestamp;
         let mut latest_containing = None;
         let mut before = None;
         let mut has_left = false;
         let mut previous_time = None;
         let mut starts = Vec::new();
+
         for (window, row) in stored.iter().rev() {
             starts.push(window.start);
             if window.start > time {
@@ -101,6 +106,7 @@ impl Step<'_> {
                 return Ok(());
             }
         }
+
         if let Some(start) = previous_time.map(|previous| previous + 1)
             && !starts.contains(&start)
             && start >= time - self.size_ms
@@ -111,6 +117,7 @@ impl Step<'_> {
             let contents = before.filter(|row| row.timestamp >= time - self.size_ms);
             self.add(cx, time - self.size_ms, contents.cloned())?;
         }
+
         match latest_containing {
             Some(row) if !starts.contains(&(time + 1)) => self.create_right(cx, row),
             _ => Ok(()),
@@ -119,7 +126,11 @@ impl Step<'_> {
 
     /// Handles a record whose timestamp is below `size_ms`. A window cannot start before 1970, so
     /// all such records share the window that starts at 0.
-    fn early(&mut self, cx: &mut Context<'_>, stored: &[(Window, Row)]) -> Result<()> {
+    fn process_early_record(
+        &mut self,
+        cx: &mut Context<'_>,
+        stored: &[(Window, Row)],
+    ) -> Result<()> {
         let time = self.record.timestamp;
         let row_at =
             |start| stored.iter().find(|(window, _)| window.start == start).map(|(_, row)| row);

@@ -84,7 +84,7 @@ impl StreamJoin {
     /// Whether a record's join window, including the grace period, is still open at `stream_time`,
     /// so that the record can still be matched.
     fn is_open(&self, timestamp: i64, side: Side, stream_time: i64) -> bool {
-        timestamp >= stream_time - self.reach(side).1 - self.within.grace_ms
+        timestamp >= stream_time - self.window_bounds_ms(side).1 - self.within.grace_ms
     }
 
     fn store(&self, side: Side) -> StoreId {
@@ -93,7 +93,7 @@ impl StreamJoin {
 
     /// The join window for a record from `side`: how many milliseconds earlier and later a matching
     /// record of the other stream may be.
-    fn reach(&self, side: Side) -> (i64, i64) {
+    fn window_bounds_ms(&self, side: Side) -> (i64, i64) {
         let Within { before_ms, after_ms, .. } = self.within;
         if side == Side::Left { (before_ms, after_ms) } else { (after_ms, before_ms) }
     }
@@ -132,16 +132,18 @@ impl StreamJoin {
         record: &AnyRecord,
         stream_time: i64,
     ) -> Result<()> {
-        let (earlier_ms, later_ms) = self.reach(side);
+        let (earlier_ms, later_ms) = self.window_bounds_ms(side);
         let last = record.timestamp.saturating_add(later_ms);
         let matches =
             cx.store(self.store(side.other())).fetch(key, record.timestamp - earlier_ms..=last)?;
+
         if matches.is_empty() && side.is_outer(self.kind) {
             return match self.unmatched.filter(|_| last >= stream_time) {
                 Some(store) => self.add_unmatched(cx, store, side, key.serialized(), record),
                 None => self.emit_alone(cx, side, record.clone()),
             };
         }
+
         for (window, row) in matches {
             if let Some(store) = self.unmatched.filter(|_| side.other().is_outer(self.kind)) {
                 let waiting = unmatched_key(window.start, side.other(), key.serialized());
@@ -156,6 +158,7 @@ impl StreamJoin {
                     )?;
                 }
             }
+
             let value =
                 side.join(&self.joiner, record.key.as_ref(), record.value.clone(), Some(row.value));
             let timestamp = record.timestamp.max(window.start);
@@ -164,6 +167,7 @@ impl StreamJoin {
                 AnyRecord { timestamp, ..record.with(record.key.clone(), value) },
             )?;
         }
+
         Ok(())
     }
 
@@ -218,6 +222,7 @@ impl StreamJoin {
         {
             return Ok(());
         }
+
         let mut closed = Vec::new();
         let mut last_seen = None;
         let mut open_sides = [false; 2];
@@ -234,6 +239,7 @@ impl StreamJoin {
             open_sides[usize::from(side_byte(side))] = true;
             Ok(open_sides != [true; 2] || items(list)?.len() == 1)
         })?;
+
         cx.node(self.result).scan_time = last_seen;
         self.emit_closed(cx, store, closed, record)
     }
