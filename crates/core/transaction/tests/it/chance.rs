@@ -19,13 +19,13 @@ impl Random {
     }
 }
 
-fn newer(one: ProducerIdAndEpoch, other: ProducerIdAndEpoch) -> bool {
+fn is_newer(one: ProducerIdAndEpoch, other: ProducerIdAndEpoch) -> bool {
     (one.id, one.epoch) > (other.id, other.epoch)
 }
 
 /// Runs the randomized test for one seed: two clients share a transactional id, with restarts,
 /// failed appends and delayed markers.
-fn play(seed: u64, version: i16) -> usize {
+fn run_random_requests(seed: u64, version: i16) -> usize {
     let mut random = Random(seed);
     let mut world = World::new(version);
     let mut clients: [Option<ProducerIdAndEpoch>; 2] = [None, None];
@@ -34,9 +34,11 @@ fn play(seed: u64, version: i16) -> usize {
     let mut outcomes: BTreeMap<(i64, i16), bool> = BTreeMap::new();
     let mut newest = ProducerIdAndEpoch::NONE;
     let mut committed = 0;
+
     for _ in 0..400 {
         let client = random.below(2) as usize;
         let id = || "A".to_owned();
+
         match (random.below(10), clients[client]) {
             (0, _) | (_, None) if random.below(3) == 0 => {
                 let expected = clients[client].filter(|_| random.below(2) == 0);
@@ -48,7 +50,7 @@ fn play(seed: u64, version: i16) -> usize {
                 };
                 if let Some(Ok(producer)) = world.ask_with_id(make) {
                     assert!(
-                        !newer(newest, producer),
+                        !is_newer(newest, producer),
                         "seed {seed}: {producer:?} behind {newest:?}"
                     );
                     newest = producer;
@@ -112,21 +114,25 @@ fn play(seed: u64, version: i16) -> usize {
             }
             _ => {}
         }
+
         for effect in std::mem::take(&mut world.effects) {
             match effect {
                 Effect::WriteMarkers(it) => markers.push(it),
                 other => panic!("seed {seed}: epochs do not end so soon: {other:?}"),
             }
         }
+
         let known = world.shard.get("A");
         let is_prepared = known.is_some_and(|it| it.state.is_prepared());
         let on_its_way =
             known.is_some_and(|known| markers.iter().any(|it| it.producer == known.producer));
         assert!(!is_prepared || on_its_way, "seed {seed}: prepared, and no markers on their way");
+
         newest = known.map_or(newest, |known| {
-            if newer(known.producer, newest) { known.producer } else { newest }
+            if is_newer(known.producer, newest) { known.producer } else { newest }
         });
     }
+
     committed
 }
 
@@ -134,7 +140,7 @@ fn play(seed: u64, version: i16) -> usize {
 fn one_producer_at_a_time_and_one_outcome() {
     let rounds = headwater_testkit::seed_count(100);
     for version in [0, 1, 2] {
-        let committed: usize = (0..rounds).map(|seed| play(seed, version)).sum();
+        let committed: usize = (0..rounds).map(|seed| run_random_requests(seed, version)).sum();
         assert!(committed as u64 > rounds * 3, "too little happened: {committed}");
     }
 }

@@ -50,7 +50,7 @@ pub fn with<T>(connector: &str, access: impl FnOnce(&mut System) -> T) -> T {
     access(&mut system(connector).lock().unwrap())
 }
 
-fn reach(properties: &Properties) -> Result<()> {
+fn check_reachable(properties: &Properties) -> Result<()> {
     let (is_down, panics) = with(&properties["name"], |system| (system.is_down, system.panics));
     assert!(!panics, "a planted bug");
     let password = properties.get("pin").map_or("", String::as_str);
@@ -141,7 +141,8 @@ impl SourceTask for NumbersTask {
         {
             return Ok(SourceBatch::default());
         }
-        reach(&self.properties)?;
+
+        check_reachable(&self.properties)?;
         let (available, is_open, oversized) = with(self.context.connector_name(), |it| {
             (it.available, it.is_in_transaction, it.oversized)
         });
@@ -149,6 +150,7 @@ impl SourceTask for NumbersTask {
             tokio::time::sleep(Duration::from_millis(20)).await;
             return Ok(SourceBatch::default());
         }
+
         let record = |number| {
             let text = if oversized == Some(number) {
                 "x".repeat(1 << 21)
@@ -161,6 +163,7 @@ impl SourceTask for NumbersTask {
                 SchemaAndValue::string(text),
             )
         };
+
         let end = available.min(self.next + 10);
         let mut batch = SourceBatch {
             records: (self.next..end).map(record).collect(),
@@ -169,6 +172,7 @@ impl SourceTask for NumbersTask {
         batch.boundary = if is_open { Boundary::Continue } else { Boundary::Commit };
         batch.confirm = self.properties.contains_key("confirm");
         batch.offsets.set(self.partition.clone(), Fields::new().with("next", end));
+
         (self.first_of_batch, self.next) = (self.next, end);
         self.context.set_progress(Some(Progress {
             description: "numbers".to_owned(),
@@ -265,7 +269,7 @@ impl SinkTask for MemoryTask {
                 text => self.buffer.push(text),
             }
         }
-        reach(&self.properties)?;
+        check_reachable(&self.properties)?;
         with(&self.properties["name"], |system| system.buffered = self.buffer.len());
         Ok(Durable::Unchanged)
     }

@@ -166,6 +166,7 @@ impl Decoder {
         let Some(data) = bytes.filter(|bytes| !bytes.is_empty() || header.is_some()) else {
             return detected();
         };
+
         let outcome = match chosen {
             Some(Format::Hex) => Ok(Decoded::new(Format::Hex, "")),
             Some(Format::Text) => Ok(Decoded::new(Format::Text, String::from_utf8_lossy(data))),
@@ -173,14 +174,16 @@ impl Decoder {
             Some(Format::Msgpack) => msgpack(data),
             Some(Format::Integer) => integer(data),
             Some(Format::Avro | Format::Protobuf | Format::JsonSchema) => {
-                self.by_schema(self.subject(part, stored), header, data)
+                self.decode_with_schema(self.subject(part, stored), header, data)
             }
             _ if self.topic == group_records::TOPIC => {
                 group_records::to_json(part, stored.key.unwrap_or_default(), data)
                     .map(|json| Decoded::new(Format::GroupRecord, json.to_string()))
                     .map_err(FormatError::GroupRecord)
             }
-            _ if header.is_some() => self.by_schema(self.subject(part, stored), header, data),
+            _ if header.is_some() => {
+                self.decode_with_schema(self.subject(part, stored), header, data)
+            }
             // Fall back to format detection unless the data has a valid schema id prefix. Exclude
             // id 0: ids begin at 1, and a serialized integer can look like that prefix.
             _ if data[0] > 1
@@ -188,7 +191,7 @@ impl Decoder {
             {
                 return detected();
             }
-            _ => match self.by_schema(self.subject(part, stored), None, data) {
+            _ => match self.decode_with_schema(self.subject(part, stored), None, data) {
                 Err(_) if data[0] == 1 || part == Part::Key && data.len() == 8 => {
                     return detected();
                 }
@@ -205,7 +208,7 @@ impl Decoder {
         )
     }
 
-    fn by_schema(
+    fn decode_with_schema(
         &mut self,
         subject: String,
         header: Option<&[u8]>,
@@ -214,15 +217,18 @@ impl Decoder {
         let frame = Frame::read(header, data).map_err(FormatError::Frame)?;
         let id = if let SchemaId::Id(id) = frame.id { Some(id) } else { None };
         let mismatch = |cause| FormatError::SchemaMismatch { id: frame.id, cause: Box::new(cause) };
+
         let key = (subject, frame.id);
         self.look_up(&key);
         let schema = self.schemas.get(&key).ok_or(FormatError::TooManySchemas { id: frame.id })?;
         let KnownSchema { codec, usage } = schema.as_ref().map_err(|error| {
             FormatError::SchemaLookup { id: frame.id, cause: Box::new(error.clone()) }
         })?;
+
         let (codec, record) = codec.open(&frame).map_err(mismatch)?;
         let mut text = String::new();
         codec.to_json(record, &mut text).map_err(mismatch)?;
+
         let (subject, version) = usage.clone().unzip();
         let format = match codec.kind() {
             SchemaType::Avro => Format::Avro,

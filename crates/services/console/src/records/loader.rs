@@ -64,7 +64,7 @@ impl Loader {
 
     /// Adjusts the next fetch size from the last fetch's compression ratio, so that the
     /// decompressed records use at most half of the loader's memory limit.
-    fn adapt(&mut self, fetched_bytes: usize, memory: usize) {
+    fn adapt_fetch_size(&mut self, fetched_bytes: usize, memory: usize) {
         let fitting =
             fetched_bytes.saturating_mul(self.max_bytes / 2) / memory.max(fetched_bytes).max(1);
         self.fetch_bytes = (self.fetch_bytes * GROWTH).min(fitting).max(1);
@@ -79,7 +79,7 @@ impl Loader {
         self.unread.start = span
             .as_ref()
             .map_or(self.unread.end, |span| span.offsets.end.max(self.unread.start + 1));
-        self.adapt(span.map_or(0, |span| span.bytes), chunk.memory());
+        self.adapt_fetch_size(span.map_or(0, |span| span.bytes), chunk.memory());
         if chunk.trim(self.max_bytes, false)
             && let Some(last) = chunk.entries.back()
         {
@@ -94,6 +94,7 @@ impl Loader {
         let local_start = self.source.local_start_offset;
         let floor = if end > local_start { floor.max(local_start) } else { floor };
         let mut start = end.saturating_sub(self.window).max(floor);
+
         let mut chunk = Chunk::default();
         let mut next = start;
         let mut fetched_bytes = 0;
@@ -102,6 +103,7 @@ impl Loader {
                 self.window = (end - next) / 2;
                 return Ok(Chunk::default());
             }
+
             // Keep the first batch's records even if they precede the requested offset range, so
             // that the next backward step does not fetch that batch again.
             let keep = if fetched_bytes == 0 { floor..end } else { next..end };
@@ -109,6 +111,7 @@ impl Loader {
             let Some(span) = self.source.fetch(next, request_bytes, keep, &mut chunk).await? else {
                 break;
             };
+
             if fetched_bytes == 0 {
                 start = start.min(span.offsets.start).max(floor);
             }
@@ -120,11 +123,12 @@ impl Loader {
                 start = first.offset;
             }
         }
+
         self.unread.end = start;
         if chunk.entries.is_empty() {
             self.window = self.window.saturating_mul(2);
         } else {
-            self.adapt(fetched_bytes, chunk.memory());
+            self.adapt_fetch_size(fetched_bytes, chunk.memory());
             let fitting = (end - start) as f64 * self.fetch_bytes as f64 / fetched_bytes as f64;
             self.window =
                 (fitting as i64).clamp(1, (end - start).saturating_mul(2 * GROWTH as i64));
