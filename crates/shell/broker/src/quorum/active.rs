@@ -50,6 +50,7 @@ impl ActiveController {
         controller.plant(replica.runtime.planted());
         controller.begin_sessions(monotonic_ms(replica));
         controller.set_kraft_version(replica.raft.membership().kraft_version.level());
+
         let epoch = replica.raft.election().epoch;
         let activated_at = replica.end_offset();
         let mut active = Self {
@@ -60,7 +61,8 @@ impl ActiveController {
             balance_at: Tick::NEVER,
             elect_at: replica.runtime.now(),
         };
-        active.balance_again(replica.runtime.now());
+        active.schedule_leader_balancing(replica.runtime.now());
+
         let failed = |error: DecisionError| match error {
             DecisionError::Refused(error) => QuorumError::Activation(error.to_string()),
             DecisionError::Fatal(error) => error,
@@ -70,6 +72,7 @@ impl ActiveController {
             |controller: &Controller, context: &Context| controller.decide(context, &activation);
         let what = active.decide(replica, activate).await.map_err(failed)?;
         tracing::info!(%epoch, "{what}");
+
         let lowering = LowerFeatures(waivers);
         let lower =
             |controller: &Controller, context: &Context| controller.decide(context, &lowering);
@@ -81,6 +84,7 @@ impl ActiveController {
                 "feature level lowered by headwater.lower.features"
             );
         }
+
         Ok(Self { activated_at: replica.end_offset(), ..active })
     }
 
@@ -138,7 +142,7 @@ impl ActiveController {
         self.fence_stale_brokers(replica).await?;
         let now = replica.runtime.now();
         if now >= self.balance_at && self.elect(replica, &BalanceLeaders).await? {
-            self.balance_again(now);
+            self.schedule_leader_balancing(now);
         }
         if now >= self.elect_at && self.elect(replica, &ElectMissingLeaders).await? {
             self.elect_at = after(now, self.controller.config().unclean_election_interval_ms());
@@ -163,7 +167,7 @@ impl ActiveController {
         }
     }
 
-    fn balance_again(&mut self, now: Tick) {
+    fn schedule_leader_balancing(&mut self, now: Tick) {
         self.balance_at =
             self.controller.config().balance_interval_ms().map_or(Tick::NEVER, |ms| after(now, ms));
     }
@@ -219,12 +223,14 @@ impl ActiveController {
         self.controller.set_voters(replica.raft.membership().voters.ids().collect());
         let controller = &self.controller;
         let decision = exempt(|| decide(controller, &context)).map_err(InternalError::Panicked)?;
+
         if let Some(level) = decision.kraft_version {
             let version =
                 KRaftVersion::from_level(level).ok_or(InternalError::UnknownKRaftVersion(level))?;
             replica.upgrade(version).await?;
             self.controller.set_kraft_version(level);
         }
+
         let version =
             self.controller.image().features.metadata_version().unwrap_or(MetadataVersion::OLDEST);
         let now_ms = replica.runtime.wall_clock_ms();
@@ -233,6 +239,7 @@ impl ActiveController {
         for batch in batches {
             self.append(replica, batch).await?;
         }
+
         for soft in &decision.soft {
             self.controller.apply_soft(soft);
         }

@@ -98,17 +98,20 @@ impl ReplicaFetcher {
                 // partition needs it again in a new leader epoch.
                 self.machine.given_up();
             }
+
             self.endpoint.move_to(&self.assigned.leader);
             let epochs =
                 self.assigned.partitions.iter().map(|(id, (epoch, _))| (*id, *epoch)).collect();
             self.machine.assign(&epochs);
             self.restarts.retain(|id, epoch| epochs.get(id) == Some(&epoch));
             self.machine.end_pauses(self.now_ms());
+
             let positions = self.positions().await;
             let Some(ask) = self.machine.ask(positions.clone()) else {
                 self.rest().await;
                 continue;
             };
+
             let wait_ms =
                 self.wait.max_wait_ms(self.values.max_wait_ms, || self.idle_wait_ms(&positions));
             let outcome = self.fetch(ask, wait_ms).await;
@@ -120,6 +123,7 @@ impl ReplicaFetcher {
                 _ => Round::Other,
             });
             let Some(outcome) = outcome else { continue };
+
             let now_ms = self.now_ms();
             match outcome {
                 Ok(fetched) => {
@@ -127,12 +131,12 @@ impl ReplicaFetcher {
                     if self.machine.answered(error, fetched.response.session_id, now_ms) {
                         self.take(fetched, &positions).await;
                     } else if error != ErrorCode::FetchSessionIdNotFound {
-                        self.complain(error.name());
+                        self.log_fetch_failure(error.name());
                     }
                 }
                 Err(why) => {
                     self.machine.unanswered(now_ms);
-                    self.complain(&why.to_string());
+                    self.log_fetch_failure(&why.to_string());
                 }
             }
         }
@@ -223,6 +227,7 @@ impl ReplicaFetcher {
                     Following::Ended => {}
                 }
             }
+
             if syncing.is_empty() {
                 return positions;
             }
@@ -267,7 +272,7 @@ impl ReplicaFetcher {
                 }
             }
         }
-        self.carry_out(changes).await;
+        self.apply_changes(changes).await;
     }
 
     /// Converts one partition's Fetch result into a change to its log.
@@ -285,6 +290,7 @@ impl ReplicaFetcher {
             offset: Offset(data.diverging_epoch.end_offset),
             epoch: LeaderEpoch(data.diverging_epoch.epoch),
         });
+
         let purpose = self.purposes.get(id).copied();
         if matches!(purpose, Some(Purpose::Repair | Purpose::LogStart)) {
             partition.postpone_refetch();
@@ -292,6 +298,7 @@ impl ReplicaFetcher {
         if error == ErrorCode::OffsetMovedToTieredStorage {
             return self.handle_moved(partition, position, Offset(data.log_start_offset)).await;
         }
+
         let is_unreadable = self.report_unreadable(&partition, position.offset, error);
         if purpose == Some(Purpose::Repair) && (is_unreadable || error == ErrorCode::None) {
             partition.count_repair_attempt();
@@ -301,6 +308,7 @@ impl ReplicaFetcher {
                 return None;
             }
         }
+
         let change = match self.machine.step(id, error, diverging, self.now_ms()) {
             Step::Append => self.fetched_records(&partition, position.offset, &data, answer),
             Step::Truncate(diverging) => {
@@ -338,6 +346,7 @@ impl ReplicaFetcher {
                 return None;
             }
         };
+
         Some(PartitionChange { partition, epoch, change })
     }
 
@@ -382,6 +391,7 @@ impl ReplicaFetcher {
         if self.purposes.contains_key(&partition.id) {
             return Some(PartitionChange { partition, epoch, change: Change::LogStart(log_start) });
         }
+
         self.machine.step(
             &partition.id,
             ErrorCode::OffsetMovedToTieredStorage,
@@ -396,6 +406,7 @@ impl ReplicaFetcher {
             );
             return None;
         };
+
         let address = self.assigned.leader.clone();
         let security = broker.links.brokers.security();
         let endpoint = LeaderEndpoint::new(&broker.runtime, broker.node_id, 0, address, security);
@@ -406,6 +417,7 @@ impl ReplicaFetcher {
             values: self.values,
             version: self.version(),
         };
+
         match self.restarts.poll(&broker.runtime, remote, leader).await? {
             Ok(prefix) if prefix.offsets.end > position.offset => Some(PartitionChange {
                 partition,
@@ -442,7 +454,7 @@ impl ReplicaFetcher {
 
     /// Applies the fetcher's pending changes to the follower logs, in parallel across log
     /// directories.
-    async fn carry_out(&mut self, changes: Vec<((TopicIdPartition, Offset), PartitionChange)>) {
+    async fn apply_changes(&mut self, changes: Vec<((TopicIdPartition, Offset), PartitionChange)>) {
         let now_ms = self.broker.runtime.wall_clock_ms();
         let mut shares: Vec<(Arc<LogDirectory>, Vec<_>)> = Vec::new();
         for change in changes {
@@ -452,6 +464,7 @@ impl ReplicaFetcher {
                 None => shares.push((directory, vec![change])),
             }
         }
+
         let mut running = Vec::new();
         for (directory, share) in shares {
             let work = move || {
@@ -464,6 +477,7 @@ impl ReplicaFetcher {
             let job = async move { directory.io.run(work).await };
             running.push(self.broker.runtime.spawn_local("follow", job));
         }
+
         for share in running {
             for ((id, offset), name, outcome) in share.await.unwrap_or_default() {
                 let Err(error) = outcome else { continue };
@@ -510,7 +524,7 @@ impl ReplicaFetcher {
         }
     }
 
-    fn complain(&self, why: &str) {
+    fn log_fetch_failure(&self, why: &str) {
         if let Some(unlogged) = self.lines.admit(self.broker.runtime.now()) {
             tracing::warn!(
                 leader = %self.leader,
