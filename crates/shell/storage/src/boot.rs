@@ -132,12 +132,13 @@ mod tests {
     /// Fails the sync of a partition directory or its parent, kills and restarts the process, and
     /// acknowledges a record. Returns the number of `seeds` for which a power loss then loses that
     /// record.
-    fn losses(failing: &str, renews: bool, seeds: std::ops::Range<u64>) -> usize {
+    fn count_seeds_with_loss(failing: &str, renews: bool, seeds: std::ops::Range<u64>) -> usize {
         let lost = |seed: &u64| {
             let disk = MemDisk::new();
             let shared: Arc<dyn Disk> = Arc::new(disk.clone());
             let mut log =
                 Log::create(Arc::clone(&shared), DIR, LogConfig::default(), None, 1).expect("log");
+
             let sync = |path: &str| Fault {
                 kind: FaultKind::Sync,
                 path: path.to_owned(),
@@ -150,10 +151,12 @@ mod tests {
             let after = u64::from(failing.is_empty()) + 1;
             disk.inject(Fault { after, ..sync("") });
             append_and_sync(&mut log, &disk).expect_err("the fault hits");
+
             drop(log);
             forget(&disk);
             disk.process_crash();
             assert_eq!(since(&disk, Some("a")), BootStatus::Unknown);
+
             if renews {
                 renew_names(&disk).expect("renewed");
             }
@@ -161,20 +164,22 @@ mod tests {
             let (mut log, _) =
                 Log::open(shared, DIR, LogConfig::default(), &context).expect("open");
             append_and_sync(&mut log, &disk).expect("the disk is well again");
+
             disk.power_loss(*seed);
             let again: Arc<dyn Disk> = Arc::new(disk.clone());
             Log::open(again, DIR, LogConfig::default(), &context)
                 .map_or(true, |(log, _)| log.log_end_offset() != Offset(2))
         };
+
         seeds.filter(lost).count()
     }
 
     #[test]
     fn d4_names_that_a_failed_sync_left_in_memory_are_written_again() {
         for failing in [DIR, ""] {
-            assert_eq!(losses(failing, true, 0..50), 0, "{failing:?}");
+            assert_eq!(count_seeds_with_loss(failing, true, 0..50), 0, "{failing:?}");
             assert!(
-                losses(failing, false, 0..50) > 0,
+                count_seeds_with_loss(failing, false, 0..50) > 0,
                 "without the renewal the same test finds losses"
             );
         }
@@ -197,6 +202,7 @@ mod tests {
             disk.sync_dir("").expect("sync");
             disk
         };
+
         for point in 0.. {
             let mut whole = false;
             for seed in 0..8 {
@@ -208,6 +214,7 @@ mod tests {
                 } else {
                     disk.power_loss(seed)
                 }
+
                 renew_names(&disk).expect("the second time");
                 for folder in ["t-0", "u-1"] {
                     let names: Vec<String> =
@@ -218,6 +225,7 @@ mod tests {
                 }
                 assert_eq!(disk.list("").expect("list").len(), 2, "point {point}, seed {seed}");
             }
+
             if whole {
                 return;
             }

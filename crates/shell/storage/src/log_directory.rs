@@ -98,6 +98,7 @@ impl LogDirectory {
         let Threads { io, background } = threads;
         let committer = Committer::new(runtime.clone(), io.clone());
         let append_micros = AtomicU32::new(0);
+
         Arc::new(Self {
             path,
             id,
@@ -198,7 +199,7 @@ impl LogDirectory {
             tracing::warn!(
                 dir = %self.path,
                 %error,
-                "not enough free space for {what}; the next one will try again"
+                "not enough free space for {what}; retrying later"
             );
         } else {
             self.fail(&format!("{what} failed: {error}"));

@@ -27,6 +27,7 @@ pub(super) async fn next(storage: &Arc<Storage>) -> Option<SelectedLog> {
     let mut best = None::<SelectedLog>;
     let mut most_dirty = 0.0;
     let mut longest_ms = 0;
+
     while let Some((_, directory)) = candidates.first() {
         let directory = Arc::clone(directory);
         let here: Vec<Arc<Partition>> = candidates
@@ -35,8 +36,11 @@ pub(super) async fn next(storage: &Arc<Storage>) -> Option<SelectedLog> {
             .collect();
         let on_disk = Arc::clone(&directory);
         let storage_of_job = Arc::clone(storage);
-        let ranges =
-            directory.background.run(move || look(&storage_of_job, &on_disk, here, now_ms)).await;
+        let ranges = directory
+            .background
+            .run(move || find_cleanable_ranges(&storage_of_job, &on_disk, here, now_ms))
+            .await;
+
         for (partition, range, terms) in ranges {
             most_dirty = range.dirty_ratio().max(most_dirty);
             longest_ms = range.overdue_ms.max(longest_ms);
@@ -54,6 +58,7 @@ pub(super) async fn next(storage: &Arc<Storage>) -> Option<SelectedLog> {
             }
         }
     }
+
     let mut state = storage.cleaner.state();
     state.gauges.last_run_ms = now_ms;
     state.gauges.max_dirty_percent = (100.0 * most_dirty) as u32;
@@ -92,7 +97,7 @@ pub(super) fn candidates(storage: &Storage) -> Vec<(Arc<Partition>, Arc<LogDirec
 }
 
 /// Computes the cleanable ranges of these logs. Runs on an I/O thread.
-fn look(
+fn find_cleanable_ranges(
     storage: &Storage,
     directory: &Arc<LogDirectory>,
     partitions: Vec<Arc<Partition>>,

@@ -29,6 +29,7 @@ impl Replicas {
         for partition in &partitions {
             partition.close(ErrorCode::UnknownTopicOrPartition).wake();
         }
+
         for gone in removed.iter().filter(|gone| !is_deleted(gone)) {
             if let Some(partition) = self.storage.partitions.take(gone.topic_id, gone.index) {
                 planted!(self.storage.runtime.planted(), ReassignedStays, continue);
@@ -40,16 +41,19 @@ impl Replicas {
                 partitions.push(partition);
             }
         }
+
         if partitions.is_empty() {
             return;
         }
+
         let runtime = self.storage.runtime.clone();
-        let take = move || take_folders(&runtime, &partitions);
+        let take = move || rename_for_deletion(&runtime, &partitions);
         for RemovedPartitions { directory, renamed, delay, .. } in
             self.storage.data.any().background.run(take).await
         {
             folders::remove_later(&self.storage.runtime, &directory, renamed, delay);
         }
+
         for topic in topics {
             tracing::info!(topic = %topic.name, id = %topic.id, "topic deleted");
         }
@@ -66,7 +70,7 @@ struct RemovedPartitions {
 }
 
 /// Renames the directories of deleted partitions and takes them out of the checkpoints.
-fn take_folders(runtime: &Runtime, partitions: &[Arc<Partition>]) -> Vec<RemovedPartitions> {
+fn rename_for_deletion(runtime: &Runtime, partitions: &[Arc<Partition>]) -> Vec<RemovedPartitions> {
     let mut all: Vec<RemovedPartitions> = Vec::new();
     for partition in partitions {
         // Wait until no other thread renames or writes files by path in this partition's directory.
@@ -74,6 +78,7 @@ fn take_folders(runtime: &Runtime, partitions: &[Arc<Partition>]) -> Vec<Removed
         let directory = partition.directory();
         directory.replica_went();
         let delay = partition.delete_delay();
+
         let known =
             all.iter().position(|it| Arc::ptr_eq(&it.directory, &directory) && it.delay == delay);
         let at = known.unwrap_or_else(|| {
@@ -86,6 +91,7 @@ fn take_folders(runtime: &Runtime, partitions: &[Arc<Partition>]) -> Vec<Removed
             });
             all.len() - 1
         });
+
         let taken = &mut all[at];
         taken.names.insert(partition.name.clone());
         let folder = partition.name.to_string();
@@ -96,11 +102,13 @@ fn take_folders(runtime: &Runtime, partitions: &[Arc<Partition>]) -> Vec<Removed
             folders::unique(runtime),
         ));
     }
+
     for taken in &mut all {
         if !taken.renamed.is_empty() && !folders::settle_names(&taken.directory) {
             taken.renamed.clear();
         }
     }
+
     for RemovedPartitions { directory, names, .. } in
         all.iter().filter(|it| it.directory.failure().is_none())
     {
