@@ -27,6 +27,11 @@ pub use self::Converter as HeaderConverter;
 pub trait Transform: Send {
     /// Transforms a record, or returns `None` to drop it.
     fn apply(&mut self, record: Record) -> Result<Option<Record>>;
+
+    /// A warning about settings that are valid, but may not do what the user intends.
+    fn config_warning(&self) -> Option<String> {
+        None
+    }
 }
 
 /// Decides whether a transform applies to a record.

@@ -87,6 +87,17 @@ impl TransformChain {
         aliases(properties, "transforms").filter_map(problem).collect()
     }
 
+    /// Returns the warnings about the settings of valid transforms, each for the transform's
+    /// `type`.
+    pub fn warnings(properties: &Properties) -> Vec<ConfigProblem> {
+        let Ok(config) = Self::config_def(properties).parse(properties) else { return Vec::new() };
+        let warning = |alias| {
+            let message = Stage::new(&config, alias).ok()?.transform.config_warning()?;
+            Some(ConfigProblem::new(format!("transforms.{alias}.type"), message.as_str()))
+        };
+        aliases(properties, "transforms").filter_map(warning).collect()
+    }
+
     pub fn is_empty(&self) -> bool {
         self.stages.is_empty()
     }

@@ -1,6 +1,9 @@
 //! Tests of inputs on which the Java converters and transforms lose data or fail, but this crate's
 //! do not. `docs/connectors/converters.md` and `transforms.md` list these cases.
 
+use headwater_connect_data::Properties;
+use headwater_connect_data::transforms::TransformChain;
+
 use crate::recorded::Interpreter;
 
 /// Runs test script commands in a new interpreter, and returns the last command's output or error
@@ -90,11 +93,21 @@ fn removed_settings_are_not_silently_ignored() {
             r#"value {"id": 1i64}"#
         );
     }
-    for ambiguous in ["drop.tombstones=true", "delete.handling.mode=drop"] {
-        assert!(
-            last(&[&format!("transform ExtractNewRecordState {ambiguous}")])
-                .contains("Set delete.tombstone.handling.mode")
-        );
+    for (name, value) in [("drop.tombstones", "true"), ("delete.handling.mode", "drop")] {
+        let transform = format!("transform ExtractNewRecordState {name}={value}");
+        assert_eq!(last(&[&transform, "apply key=1"]), "dropped");
+
+        let mut connector = Properties::from([
+            ("transforms".to_owned(), "t".to_owned()),
+            ("transforms.t.type".to_owned(), "ExtractNewRecordState".to_owned()),
+            (format!("transforms.t.{name}"), value.to_owned()),
+        ]);
+        assert!(TransformChain::validate(&connector).is_empty());
+        let warnings = TransformChain::warnings(&connector);
+        assert!(warnings[0].message.contains("Set delete.tombstone.handling.mode"));
+
+        connector.insert("transforms.t.delete.tombstone.handling.mode".into(), "drop".into());
+        assert!(TransformChain::warnings(&connector).is_empty());
     }
     let unwrap = "transform ExtractNewRecordState drop.tombstones=false";
     assert_eq!(last(&[unwrap, "apply key=1"]), "key 1i64\nvalue null");

@@ -150,6 +150,12 @@ impl Validation {
                 .into_iter()
                 .map(|it| Problem::error(it.name, it.message)),
         );
+        found.extend(
+            TransformChain::warnings(&self.resolved)
+                .into_iter()
+                .map(|it| Problem::warning(it.name, it.message)),
+        );
+
         for part in Part::ALL {
             let name = part.setting();
             found.extend(

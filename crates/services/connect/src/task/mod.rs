@@ -19,6 +19,7 @@ mod writer;
 use std::sync::Arc;
 use std::time::Duration;
 
+use headwater_connect_data::transforms::TransformChain;
 use headwater_connect_data::{ConnectError, ErrorTolerance, Properties, Result};
 use headwater_connector_api::Plugin;
 use tokio::sync::watch;
@@ -99,6 +100,11 @@ impl Task {
             self.status.set_secrets(connector.secrets.clone());
             self.status.context.set_progress(None);
             self.status.context.set_retrying(None);
+
+            // A stored connector is not submitted again, so its user sees these warnings only here.
+            for warning in TransformChain::warnings(connector.properties()) {
+                self.status.context.warn(warning.message);
+            }
 
             let properties = connector.task_properties(&self.worker.config, &self.task_config)?;
             let mut attempt = Attempt {

@@ -16,6 +16,8 @@ const MODE: &str = "delete.tombstone.handling.mode";
 pub(in crate::transforms) struct ExtractNewRecordState {
     deletes: Deletes,
     keeps_tombstones: bool,
+    /// Whether `drop.tombstones` and `delete.handling.mode` decide how deletes are handled.
+    uses_legacy_settings: bool,
     route_by_field: Option<String>,
     added_fields: Vec<Reference>,
     added_headers: Vec<Reference>,
@@ -140,20 +142,13 @@ impl Configurable for ExtractNewRecordState {
         let keeps_tombstones = mode == DeleteMode::RewriteWithTombstone
             || (is_old && config.drops_tombstones == Some(false));
 
-        if is_old && deletes == Deletes::Drop && !keeps_tombstones {
-            return Err(ConnectError::config(format!(
-                "These values of drop.tombstones and delete.handling.mode remove all deletes \
-                 before Debezium 3.2, and later versions ignore them. Set {MODE}=tombstone to keep \
-                 deletes, or {MODE}=drop to remove them."
-            )));
-        }
-
         let references = |prefix: &str, list: &[String]| {
             list.iter().map(|text| Reference::parse(prefix, text)).collect::<Result<Vec<_>>>()
         };
         Ok(Self {
             deletes,
             keeps_tombstones,
+            uses_legacy_settings: is_old,
             route_by_field: config.route_by_field,
             added_fields: references(&config.field_prefix, &config.added_fields)?,
             added_headers: references(&config.header_prefix, &config.added_headers)?,
@@ -286,6 +281,17 @@ fn routed_topic(row: &Struct, field: &str) -> Result<Option<Arc<str>>> {
 }
 
 impl Transform for ExtractNewRecordState {
+    fn config_warning(&self) -> Option<String> {
+        let removes_all_deletes = self.deletes == Deletes::Drop && !self.keeps_tombstones;
+        (self.uses_legacy_settings && removes_all_deletes).then(|| {
+            format!(
+                "These values of drop.tombstones and delete.handling.mode remove all deletes, as \
+                 before Debezium 3.2. Set {MODE}=tombstone to keep deletes, or {MODE}=drop to \
+                 remove them without this warning."
+            )
+        })
+    }
+
     fn apply(&mut self, mut record: Record) -> Result<Option<Record>> {
         if record.is_tombstone() {
             let operations = self.added_headers.iter().filter(|reference| reference.field == "op");
