@@ -123,6 +123,16 @@ impl Planner<'_> {
             Statement::InsertSelect { target, properties, query } => {
                 self.insert_select(target, properties, query, text)
             }
+            Statement::Drop { name, if_exists, .. }
+                if name.text == PROCESSING_LOG && self.catalog.source(PROCESSING_LOG).is_none() =>
+            {
+                let message =
+                    format!("{PROCESSING_LOG} is a built-in stream and cannot be dropped.");
+                if *if_exists {
+                    return Ok(Planned::Nothing(message));
+                }
+                Err(Error::at(name.position, message))
+            }
             Statement::Drop { kind, name, if_exists: true, .. }
                 if self.catalog.source(&name.text).is_none() =>
             {

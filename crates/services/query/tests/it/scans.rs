@@ -115,6 +115,17 @@ fn the_processing_log_is_listed_as_a_stream() {
 }
 
 #[test]
+fn only_a_declared_processing_log_can_be_dropped() {
+    let it = Fixture::start(&[("orders", 4)]);
+    let message = "is a built-in stream and cannot be dropped";
+    it.server.client().refused("DROP STREAM KSQL_PROCESSING_LOG;", 40001, message);
+    assert!(it.run("DROP STREAM IF EXISTS KSQL_PROCESSING_LOG;").to_string().contains(message));
+
+    it.run("CREATE STREAM KSQL_PROCESSING_LOG (n INT) WITH (KAFKA_TOPIC='orders', FORMAT='JSON');");
+    assert!(it.run("DROP STREAM KSQL_PROCESSING_LOG;").to_string().contains("Dropped"));
+}
+
+#[test]
 fn a_persistent_query_reads_the_processing_log() {
     let it = Fixture::start(&[("orders", 4)]);
     assert_eq!(
