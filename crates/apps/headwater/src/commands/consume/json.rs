@@ -11,7 +11,11 @@ use crate::failure::Failure;
 
 /// Formats a record as one JSON line. It concatenates strings, so that decoded values keep their
 /// field order and numeric precision.
-pub async fn line(record: &ConsumedRecord<'_>, decoder: &mut Decoder) -> Result<String, Failure> {
+pub async fn line(
+    record: &ConsumedRecord<'_>,
+    decoder: &mut Decoder,
+    omit_bytes: bool,
+) -> Result<String, Failure> {
     let place = record.place();
     let mut members = vec![format!(
         r#""topic":{},"partition":{},"offset":{},"timestamp":{}"#,
@@ -25,6 +29,7 @@ pub async fn line(record: &ConsumedRecord<'_>, decoder: &mut Decoder) -> Result<
         [("key", Part::Key, record.key()), ("value", Part::Value, record.value())]
     {
         members.push(match decoder.json(record, part, bytes).await?.zip(bytes) {
+            Some((json, _)) if omit_bytes => format!(r#""{name}":{json}"#),
             // Include the raw bytes too, because the decoded JSON lacks the schema id, the Protobuf
             // message type and unknown fields.
             Some((json, bytes)) => format!(

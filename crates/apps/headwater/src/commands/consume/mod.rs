@@ -59,6 +59,9 @@ pub struct ConsumeArguments {
     /// Show the bytes as they are, also on a terminal.
     #[arg(long, conflicts_with = "decode")]
     pub raw: bool,
+    /// With --format json, omit the Base64 bytes and the checksum beside a decoded key or value.
+    #[arg(long, conflicts_with = "raw")]
+    pub omit_bytes: bool,
     #[command(flatten)]
     pub registry: RegistryOption,
     /// The output format. JSON has the partition, offset, timestamp, key, value and headers of each
@@ -296,7 +299,9 @@ impl Reader<'_> {
                 continue;
             }
             if self.arguments.format == OutputFormat::Json {
-                text.extend(json::line(&record, &mut self.decoder).await?.as_bytes());
+                let line =
+                    json::line(&record, &mut self.decoder, self.arguments.omit_bytes).await?;
+                text.extend(line.as_bytes());
             } else {
                 if self.arguments.keys {
                     self.decoder.write(&record, Part::Key, &mut text).await?;
