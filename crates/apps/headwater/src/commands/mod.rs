@@ -42,6 +42,7 @@ mod topics;
 mod users;
 mod why;
 
+use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -77,8 +78,11 @@ impl Cli {
 
     /// Parses the process's arguments, and exits if they are invalid.
     pub fn read() -> Self {
-        let mut cli = Self::from_arg_matches(&Self::definition().get_matches())
+        let words = Vec::from_iter(std::env::args_os());
+        let mut cli = Self::from_words(&words)
+            .or_else(|error| Self::with_verb_as_group(&words, error))
             .unwrap_or_else(|error| error.exit());
+
         if let Command::Start(arguments) = &mut cli.command {
             let format =
                 (cli.log_format == LogFormat::Json).then(|| "--log-format=json".to_owned());
@@ -92,6 +96,31 @@ impl Cli {
             }
         }
         cli
+    }
+
+    fn from_words(words: &[OsString]) -> Result<Self, clap::Error> {
+        Self::from_arg_matches(&Self::definition().try_get_matches_from(words)?)
+    }
+
+    /// Parses a command line such as `groups config`, whose subcommand lacks its argument, as
+    /// `groups --group=config`. Returns `error` for any other command line.
+    fn with_verb_as_group(words: &[OsString], error: clap::Error) -> Result<Self, clap::Error> {
+        if error.kind() != clap::error::ErrorKind::MissingRequiredArgument {
+            return Err(error);
+        }
+
+        for (index, word) in words.iter().enumerate() {
+            let mut rewritten = words.to_vec();
+            rewritten[index] = format!("--group={}", word.display()).into();
+            if let Ok(mut cli) = Self::from_words(&rewritten)
+                && let Command::Groups(arguments) = &mut cli.command
+                && arguments.command.is_none()
+            {
+                arguments.usage_error = Some(error);
+                return Ok(cli);
+            }
+        }
+        Err(error)
     }
 }
 

@@ -52,6 +52,10 @@ pub struct GroupsArguments {
     pub all: bool,
     #[command(subcommand)]
     pub command: Option<GroupsCommand>,
+    /// Set if the group's name is also a subcommand that lacks its argument. The error is reported
+    /// if there is no such group.
+    #[arg(skip)]
+    pub usage_error: Option<clap::Error>,
 }
 
 #[derive(Debug, clap::Subcommand)]
@@ -159,6 +163,10 @@ pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
             };
 
             let mut groups = read(&admin, named, new_consumer).await?;
+            if let Some(error) = arguments.usage_error.as_ref().filter(|_| groups.is_empty()) {
+                error.exit();
+            }
+
             if matches!(format, OutputFormat::Text) && !std::io::stdout().is_terminal() {
                 groups.iter_mut().for_each(omit_uncommitted);
             }
