@@ -65,6 +65,10 @@ pub struct MirrorArguments {
     /// Default: run until interrupted.
     #[arg(long)]
     pub until_ready: bool,
+    /// With --until-ready, also wait until the source's sink connectors have stopped and can
+    /// switch.
+    #[arg(long, requires = "until_ready", conflicts_with = "exact")]
+    pub wait_for_sinks: bool,
     /// Let consumers switch although records are missing or a group is ahead in the target.
     #[arg(long)]
     pub accept_differences: bool,
@@ -109,6 +113,7 @@ pub fn run(arguments: &MirrorArguments) -> Result<ExitCode, Failure> {
             settings.clone(),
             format,
             until_ready,
+            arguments.wait_for_sinks,
             accept_differences,
         )?;
         if !is_ready && until_ready {

@@ -85,6 +85,7 @@ pub fn run_mirror(
     _: OutputFormat,
     _: bool,
     _: bool,
+    _: bool,
 ) -> Result<bool, Failure> {
     refusal()
 }

@@ -27,9 +27,11 @@ pub fn run_mirror(
     settings: Properties,
     format: OutputFormat,
     until_ready: bool,
+    wait_for_sinks: bool,
     accept_differences: bool,
 ) -> Result<bool, Failure> {
     let request = Request { source, target, settings };
+    let ignores_running_sinks = until_ready && !wait_for_sinks && !request.selects_sink_groups();
     let connectors =
         headwater_client::run(async |_| request.connectors().await.map_err(Failure::of))?;
 
@@ -45,6 +47,10 @@ pub fn run_mirror(
                     if accept_differences {
                         status.accept_differences();
                     }
+                    if ignores_running_sinks {
+                        status.ignore_running_sinks();
+                    }
+
                     reporter.report(&status);
                     blocked_checks = if status.is_blocked() { blocked_checks + 1 } else { 0 };
                     !(until_ready && (status.can_switch() || blocked_checks == MAX_BLOCKED_CHECKS))
@@ -222,8 +228,13 @@ fn as_text(status: &Status, last: &Status) -> String {
     }
 
     if status.can_switch() && !last.can_switch() {
-        let groups =
-            if status.omitted_groups.is_empty() { "every group" } else { "the mirrored groups" };
+        let groups = if progress.running_sinks().next().is_some() {
+            "the mirrored groups, except those of running sink connectors"
+        } else if status.omitted_groups.is_empty() {
+            "every group"
+        } else {
+            "the mirrored groups"
+        };
         lines.push(format!(
             "Consumers can switch: the target has caught up, and it has the offsets of {groups}."
         ));

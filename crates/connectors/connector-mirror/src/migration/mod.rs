@@ -28,6 +28,8 @@ use crate::{MirrorCheckpoint, MirrorSource};
 
 /// How long the command waits for each cluster at its start.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(20);
+/// The prefix of the consumer groups of sink connectors.
+const SINK_GROUP_PREFIX: &str = "connect-";
 
 /// The clusters and settings that the user has passed to `headwater mirror`.
 pub struct Request {
@@ -40,6 +42,14 @@ pub struct Request {
 }
 
 impl Request {
+    /// Whether the user has decided which groups of sink connectors are mirrored, by naming them or
+    /// by replacing the default exclusions.
+    #[must_use]
+    pub fn selects_sink_groups(&self) -> bool {
+        self.settings.contains_key("groups.exclude")
+            || self.settings.get("groups").is_some_and(|it| it.contains(SINK_GROUP_PREFIX))
+    }
+
     /// Builds the configurations of the mirror's source connector and checkpoint connector. This
     /// call connects to both clusters.
     ///
@@ -189,13 +199,29 @@ impl Progress {
     /// has caught up, and every group's final offsets are in the target.
     #[must_use]
     pub fn can_switch(&self) -> bool {
+        self.can_switch_except_running_sinks() && self.running_sinks().next().is_none()
+    }
+
+    fn can_switch_except_running_sinks(&self) -> bool {
         self.topics > 0
             && self.is_caught_up
-            && self
-                .groups
-                .values()
-                .all(|state| matches!(state, GroupState::Ready | GroupState::Switched))
+            && self.groups.iter().all(|(group, state)| {
+                matches!(state, GroupState::Ready | GroupState::Switched)
+                    || is_running_sink(group, *state)
+            })
     }
+
+    /// The groups of the sink connectors that still run in the source cluster.
+    pub fn running_sinks(&self) -> impl Iterator<Item = &String> {
+        self.groups
+            .iter()
+            .filter(|(group, state)| is_running_sink(group, **state))
+            .map(|(group, _)| group)
+    }
+}
+
+fn is_running_sink(group: &str, state: GroupState) -> bool {
+    state == GroupState::Active && group.starts_with(SINK_GROUP_PREFIX)
 }
 
 /// The progress of a migration, with messages about failures, differences between the clusters, and
@@ -220,6 +246,8 @@ pub struct Status {
     differing_groups: BTreeSet<String>,
     /// Whether every mirrored partition has either caught up with the source cluster or failed.
     is_settled: bool,
+    /// Whether the other consumers may switch while sink connectors run in the source cluster.
+    ignores_running_sinks: bool,
 }
 
 impl Status {
@@ -227,7 +255,24 @@ impl Status {
     /// every consumer group would resume at the correct record.
     #[must_use]
     pub fn can_switch(&self) -> bool {
-        self.progress.can_switch() && self.differences.is_empty()
+        let is_ready = match self.ignores_running_sinks {
+            true => self.progress.can_switch_except_running_sinks(),
+            false => self.progress.can_switch(),
+        };
+        is_ready && self.differences.is_empty()
+    }
+
+    /// Lets the other consumers switch while sink connectors run in the source cluster, and adds a
+    /// note about each of those connectors.
+    pub fn ignore_running_sinks(&mut self) {
+        self.ignores_running_sinks = true;
+        self.notes.extend(self.progress.running_sinks().map(|group| {
+            format!(
+                "Group {group} belongs to a running sink connector, so the command does not wait \
+                 for it. To move the connector, stop it and repeat the command, or add \
+                 --wait-for-sinks."
+            )
+        }));
     }
 
     /// Whether the mirror has copied all that it can, but failures or differences remain that the

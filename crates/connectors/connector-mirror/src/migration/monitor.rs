@@ -44,7 +44,8 @@ pub struct Monitor {
     settings: Comparison,
     omissions: Vec<String>,
     notes_timer: Timer,
-    was_ready: bool,
+    /// Whether consumers could switch at the previous check, without and with the running sinks.
+    readiness: (bool, bool),
 }
 
 /// A mirrored partition's offset ranges in the source and target clusters, and the copy position.
@@ -77,7 +78,7 @@ impl Monitor {
             settings: Comparison::default(),
             omissions: Vec::new(),
             notes_timer: Timer::new(Some(NOTES_INTERVAL)),
-            was_ready: false,
+            readiness: (false, false),
             flow,
             admins,
         })
@@ -145,10 +146,15 @@ impl Monitor {
         let mut status = Status::default();
         let partitions = self.check_partitions(&topics, stored, &mut status).await?;
         self.check_groups(&partitions, &mut status).await?;
-        if status.progress.can_switch() && !self.was_ready {
+
+        // The command may end in either state of readiness, so its notes must be current then.
+        let readiness =
+            (status.progress.can_switch_except_running_sinks(), status.progress.can_switch());
+        if readiness > self.readiness {
             self.refresh_notes(&topics).await?;
         }
-        self.was_ready = status.progress.can_switch();
+        self.readiness = readiness;
+
         status.notes.extend(self.settings.notes());
         status.notes.extend(self.omissions.iter().cloned());
         fail_on_warning(&self.flow).map(|()| status)

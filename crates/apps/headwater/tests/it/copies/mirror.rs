@@ -59,6 +59,33 @@ fn a_rehearsal_can_be_repeated_and_its_consumer_is_noticed() {
 }
 
 #[test]
+fn a_running_sink_connector_delays_readiness_only_on_request() {
+    let user = User::with_own_address();
+    let (source, target) = Node::pair(&user, &[]);
+    source.fill("orders", 0..10);
+    source.commit("connect-sink", "orders", 10);
+    let sink = Running(user.spawn(
+        "kafka-console-consumer --bootstrap-server HOST:9092 --topic orders --group connect-sink",
+    ));
+    user.until("groups -b HOST:9092", "Stable");
+
+    says(
+        &user.ok(UNTIL_READY),
+        &["Group connect-sink belongs to a running sink", "except those of running sink"],
+    );
+
+    let mut waiting = user.spawn(&format!("{UNTIL_READY} --wait-for-sinks --format json"));
+    let mut reports = BufReader::new(waiting.stdout.take().unwrap()).lines().map(Result::unwrap);
+    let caught_up = reports.find(|it| it.contains(r#""caught_up":true"#)).unwrap();
+    says(&caught_up, &[r#""can_switch":false"#, r#""connect-sink":"active""#]);
+
+    drop(sink);
+    says(&reports.last().unwrap(), &[r#""can_switch":true"#, r#""connect-sink":"ready""#]);
+    assert!(waiting.wait().unwrap().success());
+    assert!(target.committed("connect-sink", "orders").offset >= 10);
+}
+
+#[test]
 fn records_that_either_cluster_has_lost_prevent_the_switch() {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &[]);
