@@ -3,7 +3,7 @@
 
 use super::{Row, line, things};
 use crate::commands::status::health::{Health, Severity};
-use crate::commands::status::json::{Object, object, optional};
+use crate::commands::status::json::{Object, object, value};
 use crate::commands::status::metrics::Metrics;
 use crate::commands::status::paint::{Paint, Style};
 use crate::commands::status::text::number;
@@ -61,15 +61,15 @@ fn fields(health: &Health, out: &mut Object) {
     let known = &health.cluster;
     out.field(
         "brokers",
-        object(&[("active", known.brokers.to_string()), ("fenced", optional(known.fenced))]),
+        object([("active", value(known.brokers)), ("fenced", value(known.fenced))]),
     );
-    out.field("topics", known.topics.to_string());
+    out.field("topics", value(known.topics));
     out.field(
         "partitions",
-        object(&[
-            ("total", known.partitions.to_string()),
-            ("offline", known.offline.to_string()),
-            ("under_replicated", known.under_replicated.to_string()),
+        object([
+            ("total", value(known.partitions)),
+            ("offline", value(known.offline)),
+            ("under_replicated", value(known.under_replicated)),
         ]),
     );
 }

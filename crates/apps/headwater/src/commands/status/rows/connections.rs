@@ -2,7 +2,7 @@
 
 use super::{Row, line};
 use crate::commands::status::health::{Health, Severity};
-use crate::commands::status::json::{Object, object};
+use crate::commands::status::json::{Object, object, value};
 use crate::commands::status::metrics::Metrics;
 use crate::commands::status::paint::Paint;
 
@@ -40,9 +40,8 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
 
 fn fields(health: &Health, out: &mut Object) {
     let known = health.connections.by_listener.iter();
-    let each: Vec<(&str, String)> =
-        known.map(|(listener, count)| (listener.as_str(), count.to_string())).collect();
-    out.field("connections", object(&each));
+    let each = known.map(|(listener, count)| (listener.as_str(), value(count)));
+    out.field("connections", object(each));
 }
 
 fn findings(health: &Health) -> Vec<(Severity, String)> {

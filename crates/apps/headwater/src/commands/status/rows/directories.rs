@@ -4,7 +4,7 @@ use headwater_health::Directory;
 
 use super::{Row, line};
 use crate::commands::status::health::{Health, Severity};
-use crate::commands::status::json::{Object, list, object, quoted};
+use crate::commands::status::json::{Object, list, object, value};
 use crate::commands::status::metrics::Metrics;
 use crate::commands::status::paint::{Paint, Style};
 use crate::commands::status::text::size;
@@ -59,12 +59,12 @@ fn usage(directory: &Directory, paint: Paint) -> String {
 
 fn fields(health: &Health, out: &mut Object) {
     let directories = health.directories.iter().map(|directory| {
-        object(&[
-            ("path", quoted(&directory.path)),
-            ("online", directory.online.to_string()),
-            ("log_bytes", directory.log_bytes.to_string()),
-            ("total_bytes", directory.total_bytes.to_string()),
-            ("available_bytes", directory.available_bytes.to_string()),
+        object([
+            ("path", value(&directory.path)),
+            ("online", value(directory.online)),
+            ("log_bytes", value(directory.log_bytes)),
+            ("total_bytes", value(directory.total_bytes)),
+            ("available_bytes", value(directory.available_bytes)),
         ])
     });
     out.field("directories", list(directories));

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Row, line};
 use crate::commands::status::health::{Health, Severity};
-use crate::commands::status::json::{Object, float, null, object, quoted};
+use crate::commands::status::json::{Object, float, null, object, value};
 use crate::commands::status::metrics::Metrics;
 use crate::commands::status::paint::Paint;
 use crate::commands::status::text::{duration, number};
@@ -195,19 +195,19 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
 
 fn fields(health: &Health, out: &mut Object) {
     let groups = health.groups.as_ref().map_or_else(null, |known| {
-        object(&[
-            ("classic", known.classic.to_string()),
-            ("consumer", known.consumer.to_string()),
-            ("share", known.share.to_string()),
-            ("streams", known.streams.to_string()),
-            ("rebalancing", known.rebalancing.to_string()),
-            ("offsets", known.offsets.to_string()),
-            ("evictions", known.evictions.to_string()),
+        object([
+            ("classic", value(known.classic)),
+            ("consumer", value(known.consumer)),
+            ("share", value(known.share)),
+            ("streams", value(known.streams)),
+            ("rebalancing", value(known.rebalancing)),
+            ("offsets", value(known.offsets)),
+            ("evictions", value(known.evictions)),
             (
                 "most_lag",
                 known.lag.as_ref().map_or_else(null, |lag| {
-                    object(&[
-                        ("group", quoted(&lag.group)),
+                    object([
+                        ("group", value(&lag.group)),
                         ("records", float(lag.records)),
                         ("seconds", float(lag.seconds)),
                     ])
@@ -216,8 +216,8 @@ fn fields(health: &Health, out: &mut Object) {
             (
                 "most_share_lag",
                 known.share_lag.as_ref().map_or_else(null, |lag| {
-                    object(&[
-                        ("group", quoted(&lag.group)),
+                    object([
+                        ("group", value(&lag.group)),
                         ("records", float(lag.records)),
                         ("dead_letters_due", float(lag.dead_letters_due)),
                     ])

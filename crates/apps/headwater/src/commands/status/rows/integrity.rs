@@ -9,7 +9,7 @@ use headwater_health::{IntegrityReport, PartitionRange};
 
 use super::Row;
 use crate::commands::status::health::{Health, Severity};
-use crate::commands::status::json::{Object, list, object, quoted};
+use crate::commands::status::json::{Object, integer_label, list, object, value};
 use crate::commands::status::metrics::Metrics;
 use crate::commands::status::text::size;
 
@@ -86,29 +86,29 @@ fn read(health: &mut Health, metrics: &Metrics<'_>) {
 
 fn fields(health: &Health, out: &mut Object) {
     let damaged = health.integrity.damaged.iter().map(|it| {
-        object(&[
-            ("topic", quoted(&it.topic)),
-            ("partition", it.partition.clone()),
-            ("first_offset", it.first_offset.to_string()),
-            ("last_offset", it.last_offset.to_string()),
+        object([
+            ("topic", value(&it.topic)),
+            ("partition", integer_label(&it.partition)),
+            ("first_offset", value(it.first_offset)),
+            ("last_offset", value(it.last_offset)),
         ])
     });
     out.field("damaged", list(damaged));
     let truncated = health.integrity.truncated.iter().map(|it| {
-        object(&[
-            ("topic", quoted(&it.topic)),
-            ("partition", it.partition.clone()),
-            ("bytes", it.bytes.to_string()),
+        object([
+            ("topic", value(&it.topic)),
+            ("partition", integer_label(&it.partition)),
+            ("bytes", value(it.bytes)),
         ])
     });
     out.field("truncated_committed", list(truncated));
     let unreadable = health.integrity.of_cluster.unreadable(&health.nodes.view);
     let unreadable = unreadable.iter().map(|PartitionRange { partition, offsets }| {
-        object(&[
-            ("topic", quoted(&partition.topic)),
-            ("partition", partition.partition.0.to_string()),
-            ("first_offset", offsets.start.to_string()),
-            ("last_offset", (offsets.end - 1).to_string()),
+        object([
+            ("topic", value(&partition.topic)),
+            ("partition", value(partition.partition.0)),
+            ("first_offset", value(offsets.start)),
+            ("last_offset", value(offsets.end - 1)),
         ])
     });
     out.field("unreadable", list(unreadable));

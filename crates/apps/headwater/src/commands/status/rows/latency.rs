@@ -71,7 +71,7 @@ fn fields(health: &Health, out: &mut Object) {
             ("p999", latency.p999.map_or_else(null, float)),
             ("per_second", float(latency.per_second)),
         ];
-        (name.as_str(), object(&times))
+        (name.as_str(), object(times))
     });
-    out.field("latency_ms", object(&latencies.collect::<Vec<_>>()));
+    out.field("latency_ms", object(latencies));
 }

@@ -8,7 +8,7 @@ use headwater_health::LeaderlessCause as Cause;
 
 use super::{Row, line, things};
 use crate::commands::status::health::{Health, Severity};
-use crate::commands::status::json::{Object, list, object, quoted};
+use crate::commands::status::json::{Object, list, object, value};
 use crate::commands::status::paint::{Paint, Style};
 
 pub const ROW: Row = Row { read: |_, _| {}, lines, fields, findings };
@@ -53,10 +53,10 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
 
 fn fields(health: &Health, out: &mut Object) {
     let groups = by_cause(health).into_iter().map(|((cause, brokers), names)| {
-        object(&[
-            ("cause", quoted(cause.name())),
-            ("brokers", list(brokers.iter().map(i32::to_string))),
-            ("partitions", list(names.iter().map(quoted))),
+        object([
+            ("cause", value(cause.name())),
+            ("brokers", value(brokers)),
+            ("partitions", value(names)),
         ])
     });
     out.field("leaderless", list(groups));

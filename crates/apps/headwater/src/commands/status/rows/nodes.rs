@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::{Row, line};
 use crate::cluster::{Member, VOTERS, View};
 use crate::commands::status::health::{Health, Severity};
-use crate::commands::status::json::{Object, list, object, optional, quoted};
+use crate::commands::status::json::{Object, list, object, value};
 use crate::commands::status::paint::{Paint, Style};
 use headwater_health::words::{listed, things};
 
@@ -160,20 +160,20 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
 fn fields(health: &Health, out: &mut Object) {
     let nodes = health.nodes.each().map(|(id, member, share)| {
         let if_lost = [
-            ("no_controller", share.needed_for_quorum.to_string()),
-            ("offline", share.only_copies.to_string()),
-            ("under_min_isr", share.needed_for_writes.to_string()),
+            ("no_controller", value(share.needed_for_quorum)),
+            ("offline", value(share.only_copies)),
+            ("under_min_isr", value(share.needed_for_writes)),
         ];
-        object(&[
-            ("id", id.to_string()),
-            ("address", optional(address(member).map(quoted))),
-            ("up", member.is_up.to_string()),
-            ("quorum", quoted(health.nodes.role(id, member))),
-            ("metadata_lag", optional(member.lag)),
-            ("leads", share.leads.to_string()),
-            ("replicas", share.replicas.to_string()),
-            ("out_of_sync", share.out_of_sync.to_string()),
-            ("if_lost", object(&if_lost)),
+        object([
+            ("id", value(id)),
+            ("address", value(address(member))),
+            ("up", value(member.is_up)),
+            ("quorum", value(health.nodes.role(id, member))),
+            ("metadata_lag", value(member.lag)),
+            ("leads", value(share.leads)),
+            ("replicas", value(share.replicas)),
+            ("out_of_sync", value(share.out_of_sync)),
+            ("if_lost", object(if_lost)),
         ])
     });
     out.field("nodes", list(nodes));

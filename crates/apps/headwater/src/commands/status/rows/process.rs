@@ -2,7 +2,7 @@
 
 use super::{Row, line};
 use crate::commands::status::health::{Health, Severity};
-use crate::commands::status::json::{Object, float, null, object};
+use crate::commands::status::json::{Object, float, null, object, value};
 use crate::commands::status::metrics::Metrics;
 use crate::commands::status::paint::Paint;
 use crate::commands::status::text::{number, size};
@@ -58,12 +58,12 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
 
 fn fields(health: &Health, out: &mut Object) {
     let process = health.process.as_ref().map_or_else(null, |process| {
-        object(&[
-            ("resident_bytes", process.resident_bytes.to_string()),
-            ("request_memory_used_bytes", process.request_memory_used.to_string()),
-            ("request_memory_total_bytes", process.request_memory_total.to_string()),
-            ("open_files", process.open_files.to_string()),
-            ("max_files", process.max_files.to_string()),
+        object([
+            ("resident_bytes", value(process.resident_bytes)),
+            ("request_memory_used_bytes", value(process.request_memory_used)),
+            ("request_memory_total_bytes", value(process.request_memory_total)),
+            ("open_files", value(process.open_files)),
+            ("max_files", value(process.max_files)),
             ("cpus_used", float(process.cpu)),
             ("connection_threads_idle", float(process.idle)),
         ])

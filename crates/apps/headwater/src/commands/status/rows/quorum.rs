@@ -2,7 +2,7 @@
 
 use super::{Row, line};
 use crate::commands::status::health::{Health, Severity};
-use crate::commands::status::json::{Object, null, object};
+use crate::commands::status::json::{Object, null, object, value};
 use crate::commands::status::metrics::Metrics;
 use crate::commands::status::paint::Paint;
 use crate::commands::status::text::number;
@@ -48,10 +48,10 @@ fn fields(health: &Health, out: &mut Object) {
     out.field(
         "quorum",
         health.quorum.as_ref().map_or_else(null, |quorum| {
-            object(&[
-                ("leader", quorum.leader.to_string()),
-                ("epoch", quorum.epoch.to_string()),
-                ("high_watermark", quorum.high_watermark.to_string()),
+            object([
+                ("leader", value(quorum.leader)),
+                ("epoch", value(quorum.epoch)),
+                ("high_watermark", value(quorum.high_watermark)),
             ])
         }),
     );

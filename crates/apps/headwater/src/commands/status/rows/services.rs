@@ -6,7 +6,7 @@ use headwater_platform::{Report, SubjectKind};
 
 use super::{Row, line};
 use crate::commands::status::health::{Health, Severity};
-use crate::commands::status::json::{Object, null, object, optional, quoted};
+use crate::commands::status::json::{Object, compact, null, object, value};
 use crate::commands::status::paint::Paint;
 
 /// The `services` section of the status output. Its data comes from the node's run file and the
@@ -55,9 +55,8 @@ fn findings(health: &Health) -> Vec<(Severity, String)> {
 }
 
 fn fields(health: &Health, out: &mut Object) {
-    let fields = |services: &Services| {
-        object(&[("url", quoted(&services.url)), ("pid", optional(services.pid))])
-    };
+    let fields =
+        |services: &Services| object([("url", value(&services.url)), ("pid", value(services.pid))]);
     out.field("services", health.services.as_ref().map_or_else(null, fields));
-    out.field("platform", serde_json::json!(health.platform.report.services).to_string());
+    out.field("platform", compact(&health.platform.report.services));
 }

@@ -9,7 +9,7 @@ use headwater_health::{TierProblem, TierSizes};
 
 use super::{Row, line};
 use crate::commands::status::health::{Health, Severity};
-use crate::commands::status::json::{Object, object, optional};
+use crate::commands::status::json::{Object, object, value};
 use crate::commands::status::metrics::Metrics;
 use crate::commands::status::paint::Paint;
 use crate::commands::status::text::size;
@@ -61,11 +61,11 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
 fn fields(health: &Health, out: &mut Object) {
     let Some(it) = sizes(health) else { return };
     let fields = [
-        ("local_bytes", it.local_bytes.to_string()),
-        ("remote_bytes", optional(it.remote_bytes)),
-        ("copy_lag_bytes", optional(it.copy_lag_bytes)),
+        ("local_bytes", value(it.local_bytes)),
+        ("remote_bytes", value(it.remote_bytes)),
+        ("copy_lag_bytes", value(it.copy_lag_bytes)),
     ];
-    out.field("tiered", object(&fields));
+    out.field("tiered", object(fields));
 }
 
 fn findings(health: &Health) -> Vec<(Severity, String)> {

@@ -59,7 +59,7 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
 
 fn fields(health: &Health, out: &mut Object) {
     let traffic = health.traffic.as_ref().map_or_else(null, |now| {
-        object(&[
+        object([
             ("records_in", float(now.records_in)),
             ("bytes_in", float(now.bytes_in)),
             ("bytes_out", float(now.bytes_out)),

@@ -3,7 +3,7 @@
 
 use super::{Row, line, things};
 use crate::commands::status::health::{Health, Severity};
-use crate::commands::status::json::{Object, float, list, null, object, quoted};
+use crate::commands::status::json::{Object, float, integer_label, list, null, object, value};
 use crate::commands::status::metrics::Metrics;
 use crate::commands::status::paint::Paint;
 use crate::commands::status::text::duration;
@@ -81,17 +81,17 @@ fn fields(health: &Health, out: &mut Object) {
     let transactions = health.transactions.as_ref().map_or_else(null, |known| {
         let held_back = known.held_back.iter().map(|it| {
             let id = Some(&it.transactional_id).filter(|id| !id.is_empty());
-            object(&[
-                ("topic", quoted(&it.topic)),
-                ("partition", it.partition.clone()),
-                ("producer_id", it.producer_id.clone()),
-                ("transactional_id", id.map_or_else(null, quoted)),
+            object([
+                ("topic", value(&it.topic)),
+                ("partition", integer_label(&it.partition)),
+                ("producer_id", integer_label(&it.producer_id)),
+                ("transactional_id", value(id)),
                 ("seconds", float(it.seconds)),
             ])
         });
-        object(&[
-            ("open", known.open.to_string()),
-            ("late_partitions", known.late.to_string()),
+        object([
+            ("open", value(known.open)),
+            ("late_partitions", value(known.late)),
             ("held_back", list(held_back)),
         ])
     });
