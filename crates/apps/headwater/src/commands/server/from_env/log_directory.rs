@@ -36,6 +36,16 @@ pub(super) fn choose(texts: &mut Texts, has_roles: bool, root: &Path) {
             directory.display()
         );
     }
+    // A mount at `/tmp` may be meant for the data, or be scratch space beside a read-only root.
+    if directory == root.join(VOLUME) && !has_data(&directory) && is_mount_point(&root.join("tmp"))
+    {
+        tracing::warn!(
+            "The data goes to {}. If the volume at /tmp is meant for it, set KAFKA_LOG_DIRS={}.",
+            directory.display(),
+            temporary.display()
+        );
+    }
+
     texts.insert("log.dirs".to_owned(), directory.display().to_string());
 }
 
