@@ -7,8 +7,8 @@ use headwater_client::admin::{
 };
 use headwater_client::messages::describe_log_dirs_response::DescribeLogDirsResult;
 use headwater_client::{Admin, ErrorCode, PartitionIndex, TopicPartition};
-use headwater_health::View;
 use headwater_health::unknown::{Unknown, hidden_topics, probed_view};
+use headwater_health::{Placed, View};
 
 use crate::error::{Error, Result, all};
 
@@ -68,6 +68,28 @@ impl LogDirectory {
     }
 }
 
+/// An inventory, with the limits of what the user could read.
+pub(crate) struct Survey {
+    pub inventory: Inventory,
+    /// The topics of the inventory of which the user may see only the replicas and settings.
+    pub protected: Vec<String>,
+    /// What the inventory lacks: unresponsive brokers and hidden topics.
+    pub unknown: Vec<Unknown>,
+}
+
+impl Survey {
+    fn require_complete(self) -> Result<Self> {
+        if self.unknown.is_empty() {
+            return Ok(self);
+        }
+        let causes: Vec<_> = self.unknown.iter().map(Unknown::to_string).collect();
+        Err(Error::Refused(format!(
+            "The load of the brokers is unknown: {}.",
+            causes.join(", and ")
+        )))
+    }
+}
+
 impl Inventory {
     pub async fn of(admin: &Admin) -> Result<Self> {
         let view = View::of(admin).await?;
@@ -75,29 +97,35 @@ impl Inventory {
         Ok(Self::new(view, described))
     }
 
-    /// Builds the cluster inventory from the brokers that respond. Also returns what is missing
-    /// from it: unresponsive brokers and hidden topics.
-    pub(crate) async fn survey(admin: &Admin) -> Result<(Self, Vec<Unknown>)> {
-        let (view, silent) = probed_view(admin).await?;
+    /// Builds the cluster inventory from the brokers that respond.
+    pub(crate) async fn survey(admin: &Admin) -> Result<Survey> {
+        let (mut view, silent) = probed_view(admin).await?;
         let responding: Vec<_> =
             view.brokers().into_iter().filter(|id| !silent.contains(id)).collect();
         let described = log_directories(admin, &responding).await?;
-        let hidden = hidden_topics(admin, &view, described.values().flatten()).await?;
-        Ok((Self::new(view, described), Unknown::list(silent, hidden)))
+
+        let unlisted = hidden_topics(admin, &view, described.values().flatten()).await?;
+        let hidden = add_unlisted_topics(admin, &mut view, &unlisted).await?;
+        Ok(Survey {
+            inventory: Self::new(view, described),
+            protected: unlisted.into_iter().filter(|name| !hidden.contains(name)).collect(),
+            unknown: Unknown::list(silent, hidden),
+        })
     }
 
     /// Reads the cluster's inventory like [`Self::of`], but fails if a broker does not respond or
     /// the user may not describe a topic.
     pub async fn complete(admin: &Admin) -> Result<Self> {
-        let (inventory, unknown) = Self::survey(admin).await?;
-        if unknown.is_empty() {
-            return Ok(inventory);
-        }
-        let causes: Vec<_> = unknown.iter().map(Unknown::to_string).collect();
-        Err(Error::Refused(format!(
-            "The load of the brokers is unknown: {}.",
-            causes.join(", and ")
-        )))
+        Ok(Self::survey(admin).await?.require_complete()?.inventory)
+    }
+
+    /// Reads the cluster's inventory like [`Self::complete`], but without the protected topics that
+    /// the user can describe only by name, and so cannot throttle. Also returns their names.
+    pub async fn movable(admin: &Admin) -> Result<(Self, Vec<String>)> {
+        let Survey { mut inventory, protected, .. } =
+            Self::survey(admin).await?.require_complete()?;
+        inventory.view.partitions.retain(|it| !protected.contains(&it.name.topic));
+        Ok((inventory, protected))
     }
 
     fn new(view: View, described: DescribedDirectories) -> Self {
@@ -118,6 +146,33 @@ impl Inventory {
         }
         sizes
     }
+}
+
+/// Describes by name the protected topics that topic listings omit, and adds their partitions to
+/// `view`. Returns the names that could not be described.
+pub(crate) async fn add_unlisted_topics(
+    admin: &Admin,
+    view: &mut View,
+    names: &[String],
+) -> Result<Vec<String>> {
+    let mut hidden = Vec::new();
+    if names.is_empty() {
+        return Ok(hidden);
+    }
+    for (topic, described) in admin.describe_topics(names).await? {
+        match described {
+            Ok(described) => {
+                view.partitions.extend(described.partitions.into_iter().map(|it| Placed {
+                    name: partition(&topic, it.index),
+                    leader: it.leader.unwrap_or(-1),
+                    replicas: it.replicas,
+                    isr: it.isr,
+                }))
+            }
+            Err(_) => hidden.push(topic),
+        }
+    }
+    Ok(hidden)
 }
 
 type DescribedDirectories = BTreeMap<i32, Vec<DescribeLogDirsResult>>;

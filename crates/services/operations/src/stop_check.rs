@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-use headwater_client::{Admin, PartitionIndex, Runtime, TopicPartition};
+use headwater_client::{Admin, Runtime, TopicPartition};
 use headwater_health::unknown::{PROBE_TIMEOUT, Unknown, hidden_topics, probed_view};
 use headwater_health::words::{nodes, things};
-use headwater_health::{IntegrityReport, PartitionRange, Placed, View};
+use headwater_health::{IntegrityReport, PartitionRange, View};
 
 use crate::error::{Error, Result};
-use crate::inventory::{TopicSettings, log_directories};
+use crate::inventory::{TopicSettings, add_unlisted_topics, log_directories};
 
 /// A voter that lacks more committed metadata records than this is still catching up, and does not
 /// count for the majority.
@@ -138,36 +138,6 @@ impl Verdict {
         });
         self.breakages.iter().map(Breakage::to_string).chain(last_copy).chain(unknown).collect()
     }
-}
-
-/// Describes by name the protected topics that topic listings omit, and adds their partitions to
-/// `view`. Returns the names that could not be described.
-async fn add_unlisted_topics(
-    admin: &Admin,
-    view: &mut View,
-    names: &[String],
-) -> Result<Vec<String>> {
-    let mut hidden = Vec::new();
-    if names.is_empty() {
-        return Ok(hidden);
-    }
-    for (topic, described) in admin.describe_topics(names).await? {
-        match described {
-            Ok(described) => {
-                view.partitions.extend(described.partitions.into_iter().map(|it| Placed {
-                    name: TopicPartition {
-                        topic: topic.clone(),
-                        partition: PartitionIndex(it.index),
-                    },
-                    leader: it.leader.unwrap_or(-1),
-                    replicas: it.replicas,
-                    isr: it.isr,
-                }))
-            }
-            Err(_) => hidden.push(topic),
-        }
-    }
-    Ok(hidden)
 }
 
 /// The voters that are reported as up but send no Fetch to the quorum leader during the probe. This

@@ -1,6 +1,6 @@
 //! `headwater cluster balance`: prints a partition reassignment plan, and optionally executes it.
 
-use headwater_health::words::{size, things};
+use headwater_health::words::{size, some_of, things};
 use headwater_operations::balance::{self, Load, Plan};
 use headwater_operations::{Inventory, Observer};
 use serde_json::json;
@@ -18,6 +18,15 @@ pub async fn run(
 ) -> Result<(), Failure> {
     let mut reporter = Reporter::new(if session.quiet { OutputFormat::Json } else { format });
     let mut plan = Plan::default();
+
+    let (inventory, protected) = Inventory::movable(&session.admin).await?;
+    if !protected.is_empty() {
+        eprintln!(
+            "Warning: the plan does not count or reassign {}, which ACLs on * do not cover: {}.",
+            things(protected.len() as u64, "protected topic"),
+            some_of(&Vec::from_iter(protected.iter().map(String::as_str)))
+        );
+    }
 
     if let Some(throttle) = throttle {
         let shown = |planned: &Plan, observer: &mut dyn Observer| {
@@ -42,7 +51,6 @@ pub async fn run(
             });
         }
     } else {
-        let inventory = Inventory::complete(&session.admin).await?;
         let under_way = session.admin.list_partition_reassignments(None).await?.len() as u64;
         if under_way > 0 {
             return Err(Failure(format!(

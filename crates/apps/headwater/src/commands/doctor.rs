@@ -23,6 +23,10 @@ pub struct DoctorArguments {
     pub server: ServerOption,
     #[command(flatten)]
     pub urls: ServicesOption,
+    /// Check only the Kafka cluster, without the problems that the services report, such as failed
+    /// connectors and dead letters.
+    #[arg(long)]
+    pub skip_services: bool,
     /// How long to watch the traffic. Below 10, growing lag is not checked; at 0, batch sizes are
     /// not either.
     #[arg(long, value_name = "SECONDS", default_value_t = 15)]
@@ -38,7 +42,7 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
         let sources = arguments
             .urls
             .of_servers(&given["bootstrap.servers"], arguments.server.command_config.as_deref());
-        if arguments.interval_s > 0 {
+        if arguments.interval_s > 0 && !arguments.skip_services {
             // Request the services' reports now, so that a slow report can finish during the
             // sampling interval.
             sources.read(platform::TIMEOUT);
@@ -61,12 +65,17 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
         Ok((doctor::examine(&facts), given["bootstrap.servers"].clone(), sources))
     })?;
 
-    let platform = sources.read(platform::TIMEOUT);
-    let (critical, warnings): (Vec<_>, Vec<_>) =
-        platform.report.problems().into_iter().partition(|it| it.severity == Severity::Critical);
-    findings.splice(..0, critical.into_iter().map(|problem| finding_of(problem, &servers)));
-    findings.extend(warnings.into_iter().map(|problem| finding_of(problem, &servers)));
-    platform.unknown.iter().for_each(|cause| eprintln!("warning: {cause}"));
+    if !arguments.skip_services {
+        let platform = sources.read(platform::TIMEOUT);
+        let (critical, warnings): (Vec<_>, Vec<_>) = platform
+            .report
+            .problems()
+            .into_iter()
+            .partition(|it| it.severity == Severity::Critical);
+        findings.splice(..0, critical.into_iter().map(|problem| finding_of(problem, &servers)));
+        findings.extend(warnings.into_iter().map(|problem| finding_of(problem, &servers)));
+        platform.unknown.iter().for_each(|cause| eprintln!("warning: {cause}"));
+    }
 
     for finding in &findings {
         reporter.say(&format!("{}\n  {}\n  {}", finding.title, finding.evidence, finding.advice));

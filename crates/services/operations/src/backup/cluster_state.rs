@@ -26,29 +26,53 @@ const ENTITY_TYPES: [(QuotaEntityType, &str); 3] = [
 const HIDDEN_GROUPS: &str = "Groups may be missing: without DESCRIBE on the cluster, only those \
     that the user may describe are listed.";
 
+/// A part of the cluster's state that could not be read.
+pub(crate) struct Omission {
+    pub message: String,
+    /// Whether a full backup is complete without this part.
+    pub is_optional: bool,
+}
+
 /// Saves ACLs, quotas and group settings in the manifest. For each kind that cannot be read, keeps
-/// the previous backup's data and returns a message.
-pub(crate) async fn save(admin: &Admin, manifest: &mut Manifest) -> Vec<String> {
-    let outcomes = [
-        ("ACLs", acls(admin).await.map(|acls| manifest.acls = acls)),
-        ("quotas", quotas(admin).await.map(|quotas| manifest.quotas = quotas)),
-        (
-            "group settings",
-            all_group_settings(admin).await.map(|settings| manifest.group_settings = settings),
-        ),
-    ];
+/// the previous backup's data and returns an omission.
+pub(crate) async fn save(admin: &Admin, manifest: &mut Manifest) -> Vec<Omission> {
+    let is_denied = |error: &Error| {
+        matches!(
+            error, Error::Client(it) if it.is(ErrorCode::ClusterAuthorizationFailed)
+        )
+    };
+    let not_copied = |part: &str, error: &Error, is_optional| Omission {
+        message: format!("The {part} were not copied: {error}"),
+        is_optional,
+    };
+    let mut omissions = Vec::new();
+
+    let saved_acls = acls(admin).await.map(|acls| manifest.acls = acls);
+    omissions.extend(saved_acls.as_ref().err().map(|error| not_copied("ACLs", error, false)));
+
+    // Quotas and group settings need DESCRIBE_CONFIGS on the cluster, which a backup's user need
+    // not have. If an earlier run has saved some, however, a restore would apply outdated values.
+    match quotas(admin).await {
+        Ok(quotas) => manifest.quotas = quotas,
+        Err(error) => {
+            let is_optional = is_denied(&error) && manifest.quotas.is_empty();
+            omissions.push(not_copied("quotas", &error, is_optional));
+        }
+    }
+    match all_group_settings(admin).await {
+        Ok(settings) => manifest.group_settings = settings,
+        Err(error) => {
+            let is_optional = is_denied(&error) && manifest.group_settings.is_empty();
+            omissions.push(not_copied("group settings", &error, is_optional));
+        }
+    }
+
     // If DescribeAcls was denied, the user lacks DESCRIBE on the cluster, so ListGroups may also
     // have omitted groups without an error.
-    let hides_groups = matches!(
-        &outcomes[0].1, Err(Error::Client(it)) if it.is(ErrorCode::ClusterAuthorizationFailed)
-    );
-    outcomes
-        .into_iter()
-        .filter_map(|(part, outcome)| {
-            Some(format!("The {part} were not copied: {}", outcome.err()?))
-        })
-        .chain(hides_groups.then(|| HIDDEN_GROUPS.to_owned()))
-        .collect()
+    if saved_acls.as_ref().is_err_and(is_denied) {
+        omissions.push(Omission { message: HIDDEN_GROUPS.to_owned(), is_optional: false });
+    }
+    omissions
 }
 
 async fn acls(admin: &Admin) -> Result<Vec<Acl>> {

@@ -108,13 +108,14 @@ pub async fn backup(
         run.failures.extend(doubts);
     }
 
-    let unread = cluster_state::save(&admin, &mut run.manifest).await;
-    // Unreadable cluster state fails only a full backup. A user who backs up selected topics may
-    // lack cluster permissions.
-    if only.is_empty() {
-        run.failures.extend(unread)
-    } else {
-        run.notes.extend(unread)
+    for omission in cluster_state::save(&admin, &mut run.manifest).await {
+        // Unreadable cluster state fails only a full backup. A user who backs up selected topics
+        // may lack cluster permissions.
+        if only.is_empty() && !omission.is_optional {
+            run.failures.insert(omission.message);
+        } else {
+            run.notes.insert(omission.message);
+        }
     }
 
     admin.close();

@@ -6,15 +6,18 @@ use futures_util::future::select_all;
 use headwater_base::config::remote::METADATA_TOPIC;
 use headwater_client::admin::{ConfigResource, ResourceType, TopicDescription};
 use headwater_client::{Admin, ErrorCode};
+use headwater_health::unknown::Unknown;
 use headwater_redrive::LEDGER_TOPIC;
 
 use super::manifest::{Partition, Topic};
 use super::save::Run;
 use super::{MARKER_GROUP, SCHEMAS_TOPIC, SERVICE_TOPICS, settings};
 use crate::error::{Error, Result};
-use crate::inventory::{TopicSettings, partition};
+use crate::inventory::{Inventory, Survey, TopicSettings, partition};
 
 const PROTECTED_TOPICS: &str = "headwater.acl.protected.topics";
+/// The prefix of the default names of the state topics of Connect and SQL.
+const SERVICE_PREFIX: &str = "_headwater-";
 
 /// The topics that a backup run copies, and those that it must skip.
 #[derive(Default)]
@@ -26,6 +29,8 @@ pub(super) struct Listing {
     /// Messages that the topic listing may be incomplete. They are reported as failures of the
     /// backup.
     unlisted: Vec<String>,
+    /// Other topics that exist, but that the user may not describe. They are reported in a note.
+    hidden: Vec<String>,
 }
 
 impl Listing {
@@ -89,10 +94,14 @@ async fn protected_topics(
     Ok(entries)
 }
 
-/// Adds the topics that the cluster's configuration lists as protected to `names`. Returns a
-/// warning for each protected name prefix that the user may not describe, because the backup may
-/// then miss topics.
-async fn add_protected(admin: &Admin, names: &mut BTreeSet<String>) -> Result<Vec<String>> {
+/// Adds the topics that the cluster's configuration lists as protected to `names` and `prefixes`.
+/// Returns a warning for each protected name prefix that the user may not describe, because the
+/// backup may then miss topics.
+async fn add_protected(
+    admin: &Admin,
+    names: &mut BTreeSet<String>,
+    prefixes: &mut Vec<String>,
+) -> Result<Vec<String>> {
     let entries = match protected_topics(admin).await {
         Ok(entries) => entries,
         Err(error) => {
@@ -108,6 +117,7 @@ async fn add_protected(admin: &Admin, names: &mut BTreeSet<String>) -> Result<Ve
             names.insert(entry);
             continue;
         };
+        prefixes.push(prefix.to_owned());
 
         // Test for DESCRIBE permission on the protected prefix by describing it as a topic name: a
         // prefixed ACL that matches it also matches every topic with that prefix.
@@ -125,7 +135,77 @@ async fn add_protected(admin: &Admin, names: &mut BTreeSet<String>) -> Result<Ve
     Ok(messages)
 }
 
+/// Finds the existing topics that the user cannot list, in the brokers' log directories. Returns
+/// `None` unless every broker reports all of its directories.
+async fn unlisted_topics(admin: &Admin) -> Option<UnlistedTopics> {
+    let Survey { inventory, protected, unknown } = Inventory::survey(admin).await.ok()?;
+    let has_fenced_broker = !inventory.view.those(|it| !it.is_up && it.broker.is_some()).is_empty();
+    // An offline directory lists no replicas.
+    let has_offline_directory = inventory
+        .directories
+        .values()
+        .flatten()
+        .any(|it| !it.takes_replicas && it.replicas.is_empty());
+    if has_fenced_broker || has_offline_directory {
+        return None;
+    }
+
+    match unknown.as_slice() {
+        [] => Some(UnlistedTopics { protected, hidden: Vec::new() }),
+        [Unknown::HiddenTopics(hidden)] => {
+            Some(UnlistedTopics { protected, hidden: hidden.clone() })
+        }
+        _ => None,
+    }
+}
+
+struct UnlistedTopics {
+    /// The protected topics that the user may describe only by name.
+    protected: Vec<String>,
+    /// The topics that the user may not describe at all.
+    hidden: Vec<String>,
+}
+
 impl Run<'_> {
+    /// Adds the topics of the services to `names`, so that the backup reports those that the user
+    /// may not read. Returns a listing that has only the findings about unlisted topics.
+    async fn add_service_topics(&self, names: &mut BTreeSet<String>) -> Result<Listing> {
+        let mut expected = BTreeSet::from_iter(
+            SERVICE_TOPICS.into_iter().chain([SCHEMAS_TOPIC, LEDGER_TOPIC]).map(str::to_owned),
+        );
+        let mut prefixes = vec![SERVICE_PREFIX.to_owned()];
+        let mut listing = Listing::default();
+        if self.only.is_empty() {
+            listing.unlisted = add_protected(self.admin, &mut expected, &mut prefixes).await?;
+        }
+
+        // A broker denies access to a name whether or not the topic exists. The log directories
+        // show which topics the backup really lacks.
+        if !listing.unlisted.is_empty()
+            && let Some(UnlistedTopics { protected, hidden }) = unlisted_topics(self.admin).await
+        {
+            let (of_services, mut others): (Vec<_>, Vec<_>) =
+                hidden.into_iter().partition(|name| {
+                    expected.contains(name)
+                        || prefixes.iter().any(|it| name.starts_with(it.as_str()))
+                });
+            expected = protected
+                .into_iter()
+                .chain(of_services)
+                .filter(|name| self.is_wanted(name))
+                .collect();
+            if expected.is_empty() {
+                listing.unlisted.clear();
+            }
+
+            others.retain(|name| self.is_wanted(name) && !names.contains(name));
+            listing.hidden = others;
+        }
+
+        names.extend(expected);
+        Ok(listing)
+    }
+
     fn is_wanted(&self, name: &String) -> bool {
         // Do not back up coordinator or tiered storage topics: their producer ids, topic ids and
         // offsets are cluster-specific.
@@ -158,16 +238,7 @@ impl Run<'_> {
                 .filter(|it| it.missing_since_ms.is_none())
                 .map(|it| it.name.clone()),
         );
-        names.extend(
-            SERVICE_TOPICS.into_iter().chain([SCHEMAS_TOPIC, LEDGER_TOPIC]).map(str::to_owned),
-        );
-
-        let unlisted = if self.only.is_empty() {
-            add_protected(self.admin, &mut names).await?
-        } else {
-            Vec::new()
-        };
-        let mut listing = Listing { unlisted, ..Listing::default() };
+        let mut listing = self.add_service_topics(&mut names).await?;
         names.retain(|name| self.is_wanted(name));
 
         let restoring = being_restored(self.admin).await?;
@@ -205,6 +276,10 @@ impl Run<'_> {
                 .map(|(name, cause)| format!("Topic {name} was not copied: {cause}")),
         );
         self.failures.extend(listing.unlisted.iter().cloned());
+        if !listing.hidden.is_empty() {
+            let cause = Unknown::HiddenTopics(listing.hidden.clone());
+            self.notes.insert(format!("The backup omits topics, because {cause}."));
+        }
         self.find_current(listing);
 
         let names = Vec::from_iter(listing.topics.keys().cloned());

@@ -206,7 +206,7 @@ impl Mover<'_> {
         loop {
             let moves = self.admin.list_partition_reassignments(None).await?;
             if self.runtime.now().since(checked_at) >= STALL_CHECK_INTERVAL {
-                let (inventory, _) = Inventory::survey(self.admin).await?;
+                let inventory = Inventory::survey(self.admin).await?.inventory;
                 checked_at = self.runtime.now();
                 match (stall::cause(&inventory, &moves), stalled_since) {
                     (None, _) => {

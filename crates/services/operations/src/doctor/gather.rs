@@ -19,7 +19,7 @@ use super::access::{PROTECTED_TOPICS, STRICT_SUBJECTS};
 use super::facts::{Access, Facts, Group, Log, OpenTransaction, Sample, ShareGroup, ShareProgress};
 use super::queues::ACCEPTS_DEAD_LETTERS;
 use crate::error::Result;
-use crate::inventory::{Inventory, REMOTE_STORAGE, TopicSettings, topic_names};
+use crate::inventory::{Inventory, REMOTE_STORAGE, Survey, TopicSettings, topic_names};
 
 const SETTINGS: [&str; 9] = [
     "min.insync.replicas",
@@ -57,6 +57,8 @@ struct OffsetSnapshot {
 /// milliseconds since 1970.
 pub struct Examination {
     inventory: Inventory,
+    /// The topics whose offsets the user may not read.
+    protected: Vec<String>,
     unknown: Vec<Unknown>,
     settings: BTreeMap<String, TopicSettings>,
     began_ms: i64,
@@ -65,12 +67,13 @@ pub struct Examination {
 
 impl Examination {
     pub async fn begin(admin: &Admin, clock: impl Fn() -> i64) -> Result<Self> {
-        let (inventory, unknown) = Inventory::survey(admin).await?;
+        let Survey { inventory, protected, unknown } = Inventory::survey(admin).await?;
         let settings =
             TopicSettings::of_readable(admin, &topic_names(&inventory.view), Some(&SETTINGS))
                 .await?;
-        let (began_ms, first) = (clock(), Reader::new(admin, &inventory).snapshot().await?);
-        Ok(Self { inventory, unknown, settings, began_ms, first })
+        let (began_ms, first) =
+            (clock(), Reader::new(admin, &inventory, &protected).snapshot().await?);
+        Ok(Self { inventory, protected, unknown, settings, began_ms, first })
     }
 
     /// Takes the second sample of the cluster's offsets, and returns all facts for the doctor's
@@ -81,13 +84,13 @@ impl Examination {
         bootstrap_servers: Option<&str>,
         clock: impl Fn() -> i64,
     ) -> Result<Facts> {
-        let Self { mut inventory, mut unknown, settings, began_ms, first } = self;
+        let Self { mut inventory, protected, mut unknown, settings, began_ms, first } = self;
         let silent =
             silent_brokers(admin, &Vec::from_iter(inventory.directories.keys().copied())).await;
         inventory.directories.retain(|id, _| !silent.contains(id));
         unknown.extend(Unknown::list(silent, Vec::new()));
 
-        let reader = Reader::new(admin, &inventory);
+        let reader = Reader::new(admin, &inventory, &protected);
         let (now_ms, second) = (clock(), reader.snapshot().await?);
         let local_starts =
             reader.offsets(OffsetSpec::EarliestLocal, IsolationLevel::ReadUncommitted).await;
@@ -132,13 +135,13 @@ struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    fn new(admin: &'a Admin, inventory: &Inventory) -> Self {
+    fn new(admin: &'a Admin, inventory: &Inventory, protected: &[String]) -> Self {
         let responds = |id: &i32| inventory.directories.contains_key(id);
         let online = inventory
             .view
             .partitions
             .iter()
-            .filter(|it| responds(&it.leader))
+            .filter(|it| responds(&it.leader) && !protected.contains(&it.name.topic))
             .map(|it| it.name.clone());
         Self {
             admin,

@@ -149,7 +149,8 @@ impl Mirror<'_> {
 
     async fn plan_cluster_state(&self, plan: &mut SwitchPlan) {
         let SwitchPlan { state, notes, groups, .. } = plan;
-        notes.extend(cluster_state::save(&self.clusters.source, state).await);
+        let omissions = cluster_state::save(&self.clusters.source, state).await;
+        notes.extend(omissions.into_iter().map(|it| it.message));
         notes.insert("Users, delegation tokens and broker settings are not copied.".to_owned());
 
         state.group_settings.retain(|id, _| {

@@ -4,6 +4,7 @@
 mod access;
 mod audit;
 mod commands;
+mod earlier_releases;
 mod failover;
 mod report;
 mod token_groups;

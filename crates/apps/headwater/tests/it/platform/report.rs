@@ -38,6 +38,7 @@ fn a_failed_connector_and_a_skipping_query_show_everywhere() {
             has_succeeded == succeeds && has_both(&output) && output.contains(part)
         });
     }
+    assert_eq!(platform.ok("doctor --interval-s 0 --skip-services"), "No findings.\n");
     wait_until("the overview has both", || {
         has_both(&platform.request("admin", "GET /api/overview"))
     });

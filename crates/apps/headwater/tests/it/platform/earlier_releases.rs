@@ -1,0 +1,91 @@
+//! Tests that the commands, settings and ACLs in the manual of release 0.1.2 still work.
+
+use headwater_testkit::wait_until;
+use serde_json::json;
+
+use super::Platform;
+use crate::membership::says;
+
+const BACKUP_ACLS: [&str; 2] = [
+    "--operation Read --operation DescribeConfigs --topic *",
+    "--operation Describe --group * --cluster",
+];
+
+#[test]
+fn a_group_may_have_the_name_of_a_subcommand() {
+    let platform = Platform::start("--topic orders");
+    platform.ok_with("produce orders", "a\n");
+
+    for name in ["config", "delete", "describe", "show"] {
+        let without_group = platform.home.headwater(&format!("groups {name}")).output().unwrap();
+        assert_eq!(without_group.status.code(), Some(2));
+
+        platform.ok(&format!("consume orders --group {name}"));
+        let shown = platform.ok(&format!("groups {name} --format json"));
+        assert_eq!(shown, platform.ok(&format!("groups --group {name} --format json")));
+    }
+
+    says(&platform.ok("groups delete config"), &["Deleted group config"]);
+}
+
+#[test]
+fn a_connector_with_legacy_delete_settings_runs_with_a_warning() {
+    let platform = Platform::start("--topic orders");
+    let config = json!({
+        "connector.class": "FileStreamSink",
+        "topics": "orders",
+        "file": "out.txt",
+        "transforms": "unwrap",
+        "transforms.unwrap.type": "io.debezium.transforms.ExtractNewRecordState",
+        "transforms.unwrap.drop.tombstones": "true",
+    });
+    platform.expect(201, "admin", &format!("PUT /connect/connectors/file/config {config}"));
+
+    wait_until("the status has the warning", || {
+        let (_, status) = platform.run("connectors status file", b"");
+        status.contains("remove all deletes") && !status.contains("FAILED")
+    });
+}
+
+#[test]
+fn an_operator_with_wildcard_acls_runs_doctor_and_balance() {
+    let platform = Platform::start("--topic orders");
+    platform.add_user("operator", &["--operation Describe --topic * --group * --cluster"]);
+    platform.audit_log_with(&["CreateAcls"]);
+    let run = |line: &str| platform.run(&format!("{line} --command-config operator"), b"");
+
+    wait_until("doctor has no findings", || run("doctor --interval-s 0").0);
+    let (has_succeeded, plan) = run("cluster balance");
+    assert!(has_succeeded, "{plan}");
+    says(&plan, &["does not count or reassign", "__headwater_audit", "is balanced"]);
+
+    platform.allow("operator", "--operation Alter --operation AlterConfigs --topic * --cluster");
+    wait_until("the plan is executed", || run("cluster balance --execute").0);
+}
+
+#[test]
+fn a_backup_needs_no_access_to_quotas_until_it_has_some() {
+    let platform = Platform::start("--topic orders");
+    platform.add_user("operator", &BACKUP_ACLS);
+    platform.ok_with("produce orders", "a\n");
+    let backup = || platform.run("backup saved --command-config operator", b"");
+
+    wait_until("the missing schemas fail the backup", || {
+        let (is_complete, output) = backup();
+        !is_complete && output.contains("Topic _schemas was not copied")
+    });
+
+    platform.ok("acls create operator read,describe-configs --prefixed --topic _schemas --topic \
+         _headwater- --topic default_ksql_processing_log");
+    platform
+        .ok("acls create operator describe --prefixed --group schema-registry --group headwater- \
+         --transactional-id headwater- --transactional-id _headwater- --transactional-id connect-");
+    wait_until("the backup is complete", || backup().0);
+    says(&backup().1, &["The quotas were not copied", "The group settings were not copied"]);
+
+    platform.ok("kafka-configs --alter --user ann --add-config producer_byte_rate=1000");
+    wait_until("outdated quotas fail the backup", || {
+        platform.ok("backup saved");
+        !backup().0
+    });
+}
