@@ -121,6 +121,21 @@ fn an_import_warns_if_a_schema_id_means_another_schema_in_its_topic() {
 }
 
 #[test]
+fn the_bytes_of_a_decoded_value_can_be_omitted() {
+    let platform = Platform::start("--topic refunds");
+    platform.expect(200, "admin", &register("refunds-value", "\"int\""));
+    platform.ok_with("produce refunds --schema refunds-value", "7\n");
+    assert!(platform.run("produce refunds --raw", b"\xff\n").0);
+
+    let export = platform.ok("consume refunds --format json");
+    assert!(export.contains(r#""value":7,"valueBase64":"AAAAAAEO","valueChecksum""#), "{export}");
+
+    let decoded = platform.ok("consume refunds --format json --omit-bytes");
+    assert!(decoded.contains(r#""key":null,"value":7,"headers":[]}"#), "{decoded}");
+    assert!(decoded.contains(r#""key":null,"valueBase64":"/w==","headers""#), "{decoded}");
+}
+
+#[test]
 fn a_protected_group_does_not_fail_the_listing() {
     let platform = Platform::start("--topic t");
     platform.add_user("ann", &[]);
