@@ -166,7 +166,7 @@ impl Registry {
     }
 
     /// Returns the subject versions whose schemas reference the subject version `entry`.
-    pub(crate) fn referrers(&self, entry: &Entry) -> impl Iterator<Item = &Entry> + use<'_> {
+    pub fn referrers(&self, entry: &Entry) -> impl Iterator<Item = &Entry> + use<'_> {
         let referenced = (entry.subject.clone(), entry.version);
         let pairs = self.references.range((referenced.clone(), (Subject::default(), i32::MIN))..);
         pairs

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::{Entry, Registry, Subject};
+use crate::{Entry, Reference, Registry, Subject, VersionSelector};
 
 /// Suffixes that identify a subject as the name of an imported schema file, such as `common.proto`,
 /// instead of a record name.
@@ -58,6 +58,34 @@ impl Registry {
         while let Some(entry) = pending.pop() {
             if visited.insert((&entry.subject, entry.version)) {
                 pending.extend(self.referrers(entry));
+            }
+        }
+        visited.into_iter().map(|(subject, _)| subject).collect()
+    }
+
+    /// The subjects that a schema of `subject` with these references depends on, directly or
+    /// indirectly.
+    pub fn referenced_subjects(
+        &self,
+        subject: &Subject,
+        references: &[Reference],
+    ) -> BTreeSet<Subject> {
+        let target = |from: &Subject, to: &Reference| (from.sibling(&to.subject), to.version);
+
+        let mut visited = BTreeSet::new();
+        let mut pending = Vec::from_iter(references.iter().map(|it| target(subject, it)));
+        while let Some((subject, version)) = pending.pop() {
+            let selector = if version == -1 {
+                VersionSelector::Latest
+            } else {
+                VersionSelector::Number(version)
+            };
+            if visited.insert((subject.clone(), version))
+                && let Ok(entry) = self.version(&subject, selector, true)
+            {
+                pending.extend(
+                    entry.definition.references.iter().map(|it| target(&entry.subject, it)),
+                );
             }
         }
         visited.into_iter().map(|(subject, _)| subject).collect()

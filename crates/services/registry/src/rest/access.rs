@@ -2,7 +2,7 @@
 //! ACLs that each operation needs.
 //!
 //! A subject has the ACLs of its topic. A version is also readable if a readable schema references
-//! it, because that schema cannot be used without it.
+//! it, because that schema cannot be used without it, unless a DENY applies to its subject.
 
 use std::collections::BTreeSet;
 
@@ -10,9 +10,10 @@ use axum::http::StatusCode;
 use headwater_client::ErrorCode;
 use headwater_client::admin::{ConfigResource, ResourceType};
 use headwater_host::{AclOperation, Resource};
-use headwater_subjects::{Entry, Error, Reference, Registry, Subject, VersionSelector};
+use headwater_subjects::{Deleted, Entry, Error, Reference, Registry, Subject, VersionSelector};
 
 use super::call::Call;
+use super::permissions::Permission;
 use crate::failure::Failure;
 
 /// The setting that enables strict ACLs for subjects. It is a broker setting, so that all registry
@@ -28,23 +29,9 @@ pub(super) enum Change {
     Delete,
 }
 
-/// The topic that a subject is named after, by the topic name or topic-record name strategy.
-fn topic_of(subject: &Subject) -> Option<&str> {
-    subject.topic().or_else(|| subject.topic_before_record_name())
-}
-
-/// Returns the topic names whose ACLs control access to a subject. There is always at least one
-/// name, and permission on any of them is enough.
-fn acl_names(subject: &Subject) -> impl Iterator<Item = &str> {
-    topic_of(subject).into_iter().chain(subject.topic().is_none().then(|| subject.unqualified()))
-}
-
 /// The authorization checks for requests that read subjects and schemas.
 impl Call {
     pub(super) async fn require_read(&self, subject: &Subject) -> Result<(), Failure> {
-        if topic_of(subject).is_none() {
-            return Ok(());
-        }
         self.require(AclOperation::Describe, subject).await
     }
 
@@ -82,7 +69,35 @@ impl Call {
                 self.readable_version(state, subject, found).await?;
             }
         }
-        Ok(())
+        self.require_no_denied_reference(state, subject, references).await
+    }
+
+    /// Fails if a DENY applies to a schema that these references lead to, directly or indirectly.
+    pub(super) async fn require_no_denied_reference(
+        &self,
+        state: &Registry,
+        subject: &Subject,
+        references: &[Reference],
+    ) -> Result<(), Failure> {
+        if !self.caller.is_authenticated() {
+            return Ok(());
+        }
+        let referenced = state.referenced_subjects(subject, references);
+        self.require_no_deny(AclOperation::Describe, &Vec::from_iter(&referenced)).await
+    }
+
+    /// Authorizes the messages of a compatibility check. They name the fields of the subject's
+    /// versions, including those of referenced schemas.
+    pub(super) async fn require_compatibility_messages(
+        &self,
+        state: &Registry,
+        subject: &Subject,
+    ) -> Result<(), Failure> {
+        let mut references = Vec::new();
+        for entry in state.versions(subject, Deleted::Include).unwrap_or_default() {
+            references.extend(entry.definition.references.iter().cloned());
+        }
+        self.require_no_denied_reference(state, subject, &references).await
     }
 
     /// The subject in the request path, with any alias resolved. Fails unless the caller may read
@@ -95,23 +110,18 @@ impl Call {
     /// The items whose subjects the caller may read.
     pub(super) async fn readable<T>(
         &self,
-        mut items: Vec<T>,
+        items: Vec<T>,
         subject: impl Fn(&T) -> &Subject,
     ) -> Result<Vec<T>, Failure> {
         if !self.caller.is_authenticated() {
             return Ok(items);
         }
-        let mut names = BTreeSet::new();
-        for restricted in items.iter().map(&subject).filter(|it| topic_of(it).is_some()) {
-            names.extend(acl_names(restricted).map(str::to_owned));
-        }
-        let names: Vec<&str> = names.iter().map(String::as_str).collect();
-        let allowed = self.caller.may_on_topics(AclOperation::Describe, &names).await?;
-        let is_allowed = |name: &str| names.binary_search(&name).is_ok_and(|index| allowed[index]);
-        items.retain(|item| {
-            topic_of(subject(item)).is_none() || acl_names(subject(item)).any(is_allowed)
-        });
-        Ok(items)
+
+        let subjects = Vec::from_iter(items.iter().map(&subject));
+        let permissions = self.permissions(AclOperation::Describe, &subjects).await?;
+        let allowed = Vec::from_iter(permissions.into_iter().map(|it| it == Permission::Allowed));
+
+        Ok(items.into_iter().zip(allowed).filter_map(|(item, keep)| keep.then_some(item)).collect())
     }
 
     /// Filters the versions of one schema id or GUID to those that the caller may read. Fails if
@@ -133,10 +143,16 @@ impl Call {
         Err(self.denied("DESCRIBE on the topic of any subject of this schema"))
     }
 
-    /// Whether a schema that the caller may read references this version.
+    /// Whether a schema that the caller may read references this version, and no DENY applies to
+    /// it.
     async fn is_referenced(&self, state: &Registry, entry: &Entry) -> Result<bool, Failure> {
         let dependents = Vec::from_iter(state.dependent_subjects(entry));
-        Ok(!self.readable(dependents, |subject| subject).await?.is_empty())
+        if self.readable(dependents, |subject| subject).await?.is_empty() {
+            return Ok(false);
+        }
+
+        let permissions = self.permissions(AclOperation::Describe, &[&entry.subject]).await?;
+        Ok(!matches!(permissions[0], Permission::Denied(_)))
     }
 }
 
@@ -150,12 +166,19 @@ impl Call {
         if scope.is_context() {
             return self.require_cluster_alter().await;
         }
+
         let operation = match change {
-            Change::Configure if self.is_strict().await? => AclOperation::AlterConfigs,
-            Change::Delete if self.is_strict().await? => AclOperation::Delete,
-            _ => AclOperation::Write,
+            Change::Register => return self.require(AclOperation::Write, scope).await,
+            Change::Configure => AclOperation::AlterConfigs,
+            Change::Delete => AclOperation::Delete,
         };
-        self.require(operation, scope).await
+        if self.is_strict().await? {
+            return self.require(operation, scope).await;
+        }
+
+        // WRITE replaces the ALLOW for the operation, but does not override a DENY of it.
+        self.require(AclOperation::Write, scope).await?;
+        self.require_no_deny(operation, &[scope]).await
     }
 
     /// Resolves the request's subject or alias like [`Call::readable_subject`], and authorizes a
@@ -223,15 +246,33 @@ impl Call {
     }
 
     async fn require(&self, operation: AclOperation, subject: &Subject) -> Result<(), Failure> {
-        let names: Vec<&str> = acl_names(subject).collect();
-        if self.caller.may_on_topics(operation, &names).await?.contains(&true) {
-            return Ok(());
-        }
-        let hint = match topic_of(subject) {
-            Some(_) => "",
-            None => ". A subject without a topic has the topic ACLs that match its own name",
+        let name = match self.permissions(operation, &[subject]).await?[0] {
+            Permission::Allowed => return Ok(()),
+            Permission::Missing(name) | Permission::Denied(name) => name,
         };
-        Err(self.denied(&format!("{operation} on topic {}{hint}", names[0])))
+
+        let has_topic =
+            name != subject.unqualified() || subject.topic_before_record_name().is_some();
+        let hint = if has_topic {
+            ""
+        } else {
+            ". A subject without a topic has the topic ACLs that match its own name"
+        };
+        Err(self.denied(&format!("{operation} on topic {name}{hint}")))
+    }
+
+    /// Fails if a DENY applies to one of the subjects. No ALLOW is needed.
+    pub(super) async fn require_no_deny(
+        &self,
+        operation: AclOperation,
+        subjects: &[&Subject],
+    ) -> Result<(), Failure> {
+        for permission in self.permissions(operation, subjects).await? {
+            if let Permission::Denied(name) = permission {
+                return Err(self.denied(&format!("{operation} on topic {name}")));
+            }
+        }
+        Ok(())
     }
 
     fn denied(&self, what: &str) -> Failure {

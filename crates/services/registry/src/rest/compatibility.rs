@@ -13,6 +13,8 @@ pub(super) async fn check(call: Call) -> Reply {
     let state = call.latest().await?;
     let subject = call.readable_subject(&state).await?;
     call.require_references(&state, &subject, &request.references).await?;
+    call.require_compatibility_messages(&state, &subject).await?;
+
     let (normalize, verbose) = (call.flag("normalize"), call.flag("verbose"));
     let messages = match call
         .instance

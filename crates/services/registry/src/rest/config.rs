@@ -1,6 +1,7 @@
 //! The `/config` and `/mode` endpoints. They do not resolve subject aliases, because an alias is
 //! itself part of the subject's configuration.
 
+use headwater_host::AclOperation;
 use headwater_subjects::response::ModeResponse;
 use headwater_subjects::{ErrorCode, Mode, Subject};
 use serde::Deserialize;
@@ -102,5 +103,11 @@ async fn mode_scope(call: &Call) -> Result<Subject, Failure> {
             message: "Modes cannot be changed: mode.mutability is false.".to_owned(),
         });
     }
-    call.require_cluster_alter().await.map(|()| call.scope())
+    call.require_cluster_alter().await?;
+
+    let scope = call.scope();
+    if !scope.is_context() {
+        call.require_no_deny(AclOperation::AlterConfigs, &[&scope]).await?;
+    }
+    Ok(scope)
 }

@@ -17,6 +17,16 @@ impl Call {
     ) -> Result<Entry, Failure> {
         entry.guid();
         if let Some(format) = self.query("format").filter(|format| !format.trim().is_empty()) {
+            // The resolved form includes the referenced schemas.
+            if format.trim().eq_ignore_ascii_case("resolved") {
+                self.require_no_denied_reference(
+                    state,
+                    &entry.subject,
+                    &entry.definition.references,
+                )
+                .await?;
+            }
+
             let state = Arc::clone(state);
             let stored = entry.clone();
             let format = format.to_owned();

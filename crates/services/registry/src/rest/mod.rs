@@ -6,6 +6,7 @@ mod call;
 mod compatibility;
 mod config;
 mod format;
+mod permissions;
 mod root;
 mod schemas;
 mod subjects;

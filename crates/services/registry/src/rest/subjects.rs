@@ -1,15 +1,18 @@
 //! The handlers of the Schema Registry's `/subjects` REST endpoints.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use headwater_host::AclOperation;
 use headwater_subjects::response::SchemaVersion;
 use headwater_subjects::{
-    Deleted, Entry, Registry, SchemaRequest, SubjectPrefix, TagRequest, VersionSelector,
+    Deleted, Entry, ErrorCode, Registry, SchemaRequest, SubjectPrefix, TagRequest, VersionSelector,
 };
 
 use super::Reply;
 use super::access::Change;
 use super::call::Call;
+use super::permissions::Permission;
 use crate::failure::Failure;
 
 pub(super) async fn list(call: Call) -> Reply {
@@ -54,7 +57,17 @@ pub(super) async fn text(call: Call) -> Reply {
 
 pub(super) async fn referenced_by(call: Call) -> Reply {
     let (state, entry) = find_version(&call).await?;
-    call.json(&call.page(state.referenced_by(&entry, call.flag("deleted"))))
+    let deleted = call.flag("deleted");
+    let referrers = Vec::from_iter(state.referrers(&entry).filter(|it| deleted || !it.deleted));
+
+    // List the ids of unreadable schemas too, because they explain why a deletion is refused. Only
+    // a DENY hides them.
+    let subjects = Vec::from_iter(referrers.iter().map(|it| &it.subject));
+    let permissions = call.permissions(AclOperation::Describe, &subjects).await?;
+    let listed =
+        referrers.iter().zip(permissions).filter(|(_, it)| !matches!(it, Permission::Denied(_)));
+
+    call.json(&call.page(BTreeSet::from_iter(listed.map(|(referrer, _)| referrer.id))))
 }
 
 pub(super) async fn latest_with_metadata(call: Call) -> Reply {
@@ -102,7 +115,11 @@ pub(super) async fn register(call: Call) -> Reply {
 
     let Err(denial) = call.require_change(Change::Register, &subject).await else {
         call.require_context(&state, &subject).await?;
-        return call.write(state, decide, respond).await;
+        let reply = call.write(Arc::clone(&state), decide, respond).await;
+        if reply.as_ref().is_err_and(|it| it.code == ErrorCode::IncompatibleSchema as u32) {
+            call.require_compatibility_messages(&state, &subject).await?;
+        }
+        return reply;
     };
 
     // Require only read permission if the registration changes nothing, because serializers
