@@ -30,7 +30,7 @@ tls:
   secretName: ""
 
 auth:
-  # A secret with the key `password`, for the super user `admin`, and `metrics-token`. With it, clients need SASL and ACLs. Requires TLS.
+  # A secret with the key `password`, for the super user `admin`, and `metrics-token`. With it, clients need SASL and ACLs, and the nodes have the secured profile. Requires TLS.
   secretName: ""
 
 # A listener for clients outside Kubernetes, with one Service for each node.

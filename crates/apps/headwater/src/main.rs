@@ -26,6 +26,7 @@ mod nodes;
 mod object_store;
 mod remote;
 mod schema_file;
+mod security_profile;
 mod services;
 mod settings;
 mod storage;

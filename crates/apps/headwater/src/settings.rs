@@ -8,6 +8,7 @@ use headwater_client::config::providers;
 use headwater_tools::files::parse_properties;
 
 use crate::failure::Failure;
+use crate::security_profile;
 use crate::services::state::SCHEMAS_TOPIC;
 use crate::services::{self, Plan};
 
@@ -53,11 +54,14 @@ pub fn apply_overrides(
     Ok(())
 }
 
-/// Validates the configuration, and warns of settings that have no effect.
+/// Applies the security profile, validates the configuration, and warns of settings that have no
+/// effect.
 pub fn check(texts: &BTreeMap<String, String>) -> Result<NodeConfig, Failure> {
     let of_zookeeper =
         texts.contains_key("zookeeper.connect") && !texts.contains_key("process.roles");
     let (mut texts, unknown) = providers::resolve(texts)?;
+    security_profile::apply(&mut texts);
+
     // Remove the services' settings, except the name of the registry's topic, which broker-side
     // schema validation reads.
     texts.retain(|key, _| !services::is_setting(key) || key == SCHEMAS_TOPIC);

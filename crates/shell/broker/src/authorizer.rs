@@ -12,7 +12,7 @@ use headwater_base::config::node::{AuthorizerConfig, NodeConfig};
 use headwater_base::{AclOperation, Offset, Principal, Resource};
 use headwater_runtime::{LineLimit, Runtime};
 use headwater_security::acl::{
-    Client, Groups, Member, ProtectedResources, Rule, StandardAuthorizer, advice,
+    Client, Groups, Member, NodeProtection, Rule, StandardAuthorizer, advice,
 };
 
 use crate::audit::AuditLog;
@@ -56,7 +56,7 @@ impl Authorizer {
         quorum: &QuorumHandle,
     ) -> Self {
         let Some(settings) = &config.authorizer else { return Self::AllowAll };
-        let protected = ProtectedResources::of_node(config);
+        let protected = NodeProtection::of_node(config);
         NodeRules { protected, ..NodeRules::new(settings, runtime, quorum) }.into_authorizer(audit)
     }
 
@@ -108,7 +108,7 @@ impl Authorizer {
 
     pub(crate) fn protects(&self, resource: Resource<'_>) -> bool {
         matches!(
-            self, Self::Acls(acls) if acls.node.protected.contains(resource.kind(), resource.name())
+            self, Self::Acls(acls) if acls.node.protects(resource)
         )
     }
 
@@ -207,7 +207,7 @@ impl AclAuthorizer {
         }
 
         let rule = node.rules.authorize_protecting(
-            &node.protected,
+            node.protected.for_resource(&image.configs, resource),
             &image.acls,
             self.member(client),
             operation,
@@ -232,7 +232,7 @@ impl AclAuthorizer {
 /// The authorization rules and state that all clients of a node share.
 struct NodeRules {
     rules: StandardAuthorizer,
-    protected: ProtectedResources,
+    protected: NodeProtection,
     runtime: Runtime,
     quorum: QuorumHandle,
     refusals: Mutex<Refusals>,
@@ -243,12 +243,19 @@ impl NodeRules {
     fn new(config: &AuthorizerConfig, runtime: &Runtime, quorum: &QuorumHandle) -> Self {
         Self {
             rules: StandardAuthorizer(config.clone()),
-            protected: ProtectedResources::default(),
+            protected: NodeProtection::default(),
             runtime: runtime.clone(),
             quorum: quorum.clone(),
             refusals: Mutex::default(),
             lines: LineLimit::new(),
         }
+    }
+
+    fn protects(&self, resource: Resource<'_>) -> bool {
+        let image = self.quorum.image();
+        self.protected
+            .for_resource(&image.configs, resource)
+            .contains(resource.kind(), resource.name())
     }
 
     fn into_authorizer(self, audit: Option<Arc<AuditLog>>) -> Authorizer {
@@ -273,9 +280,10 @@ impl NodeRules {
             resource: format!("{} {}", resource.kind(), resource.name()),
         };
         let cause = || match rule {
-            Rule::NoMatchingAcl if self.protected.contains(resource.kind(), resource.name()) => {
+            Rule::NoMatchingAcl if self.protects(resource) => {
                 format!(
-                    "{rule}; an ALLOW on * does not cover a resource in headwater.acl.protected.*"
+                    "{rule}; an ALLOW on * does not cover a resource in headwater.acl.protected.* \
+                     or headwater.acl.protect.shared.names"
                 )
             }
             _ => rule.to_string(),

@@ -45,6 +45,13 @@ ssl.allow.san.changes: true
 {{- end }}
 {{- if .Values.auth.secretName }}
 sasl.enabled.mechanisms: PLAIN,SCRAM-SHA-256,SCRAM-SHA-512
+headwater.security.profile: secured
+# The nodes protect the services' state, so they need the names that `services.config` gives it.
+{{- range $key, $value := .Values.services.config }}
+{{- if regexMatch `^headwater\.(registry\.(kafkastore\.topic|schema\.registry\.group\.id)|connect\.(java\.worker\.)?((config|status|offset)\.storage\.topic|group\.id)|sql\.(service\.id|logging\.processing\.topic\.name))$` $key }}
+{{ $key }}: {{ include "headwater.value" $value | quote }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end -}}
 

@@ -43,6 +43,11 @@ spec:
                 {{- end }}
                 {{- if .Values.auth.secretName }}
                 headwater.services.basic.mechanisms=PLAIN,SCRAM-SHA-512,SCRAM-SHA-256
+                {{- $isSecured := eq (dig "headwater.security.profile" "secured" .Values.config) "secured" }}
+                headwater.services.audit.enable={{ dig "headwater.audit.enable" $isSecured .Values.config }}
+                {{- with index .Values.config "headwater.oauth.groups.claim.name" }}
+                headwater.services.bearer.groups.claim.name={{ . }}
+                {{- end }}
                 {{- else }}
                 headwater.services.allow.public=true
                 {{- end }}

@@ -6,15 +6,12 @@
 use std::collections::BTreeSet;
 
 use headwater_base::acl::AclResourceType::{self, Group, Topic, TransactionalId};
+use headwater_base::config::protection::shared_names;
 use headwater_client::config::Properties;
 use headwater_security::acl::{NameList, ProtectedResources};
 
 /// The setting that names the registry's topic.
 pub const SCHEMAS_TOPIC: &str = "headwater.registry.kafkastore.topic";
-
-/// The consumer groups of sink connectors. A user who commits offsets in one makes the sink skip
-/// records. They are not in [`ROWS`], because group lists must show them.
-const SINK_GROUPS: &str = "connect-*";
 
 /// A service setting, and the topic, group and transactional id names derived from it. In a name
 /// template, `{}` is the setting's value, and a trailing `*` marks a prefix.
@@ -60,13 +57,20 @@ impl Row {
 }
 
 /// Adds the names of the services' internal topics, groups and transactional ids to a node's
-/// `headwater.acl.protected.*` settings.
+/// `headwater.acl.protected.*` settings, except the [`shared_names`].
 pub fn protect(settings: &Properties, node: &mut Properties) {
     for (kind, setting) in ProtectedResources::SETTINGS {
         let mut names: Vec<String> =
             ROWS.iter().flat_map(|row| row.names(kind, settings)).collect();
-        names.extend((kind == Group).then(|| SINK_GROUPS.to_owned()));
+        names.retain(|name| !shared_names(kind).contains(&name.as_str()));
         add_names(node, setting, &names.join(","));
+    }
+}
+
+/// Adds the [`shared_names`] to a node's `headwater.acl.protected.*` settings.
+pub fn protect_shared_names(node: &mut Properties) {
+    for (kind, setting) in ProtectedResources::SETTINGS {
+        add_names(node, setting, &shared_names(kind).join(","));
     }
 }
 

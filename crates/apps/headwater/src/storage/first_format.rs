@@ -6,6 +6,7 @@ use std::path::Path;
 use headwater_base::config::node::NodeConfig;
 
 use crate::failure::Failure;
+use crate::security_profile;
 use crate::storage::{self, Levels, Plan, Progress, Voter};
 
 /// Formats the directories if none is formatted. `cluster_level` has the initial cluster-wide
@@ -50,8 +51,10 @@ pub fn with_voters(
     cluster_id: &str,
     initial_voters: Option<Vec<Voter>>,
     levels: Levels,
-    cluster_level: BTreeMap<String, String>,
+    mut cluster_level: BTreeMap<String, String>,
 ) -> Result<(), Failure> {
+    cluster_level.extend(security_profile::new_cluster_settings(config));
+
     let plan = Plan {
         cluster_id: cluster_id.to_owned(),
         node_id: config.node_id,

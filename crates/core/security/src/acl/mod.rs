@@ -29,7 +29,7 @@ use headwater_base::{Principal, Resource};
 use headwater_metadata::acls::AclsImage;
 
 pub use identity::{Groups, Identity, Member, group};
-pub use protected::{NameList, ProtectedResources};
+pub use protected::{NameList, NodeProtection, ProtectedResources};
 
 /// The principal and host of a request.
 #[derive(Clone, Copy, Debug)]

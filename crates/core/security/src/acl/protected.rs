@@ -4,12 +4,14 @@
 //! The services store passwords in their internal topics, and execute the contents of those topics
 //! as a super user. A wildcard ACL meant for user data must not grant access to them.
 
-use headwater_base::Resource;
 use headwater_base::acl::{
     AclBinding, AclOperation, AclPermissionType, AclResourceType, PatternType, WILDCARD,
 };
 use headwater_base::config::node::NodeConfig;
+use headwater_base::config::protection::{PROTECT_SHARED_NAMES, shared_names};
+use headwater_base::{NodeId, Resource};
 use headwater_metadata::acls::AclsImage;
+use headwater_metadata::{ConfigResource, ConfigsImage};
 
 use super::{Identity, Rule, StandardAuthorizer, matching};
 
@@ -52,11 +54,24 @@ impl ProtectedResources {
         (AclResourceType::TransactionalId, "headwater.acl.protected.transactional.ids"),
     ];
 
-    /// Reads the `headwater.acl.protected.*` settings through the lookup function `value`.
+    /// Reads the `headwater.acl.protected.*` settings and [`PROTECT_SHARED_NAMES`] through the
+    /// lookup function `value`.
     #[must_use]
     pub fn read<'a>(value: impl Fn(&str) -> Option<&'a str>) -> Self {
         let list = |(kind, setting)| Some((kind, NameList::parse(value(setting)?)));
-        Self(Self::SETTINGS.into_iter().filter_map(list).collect())
+        let listed = Self(Self::SETTINGS.into_iter().filter_map(list).collect());
+        if value(PROTECT_SHARED_NAMES).is_some_and(is_true) {
+            listed.with_shared_names()
+        } else {
+            listed
+        }
+    }
+
+    fn with_shared_names(mut self) -> Self {
+        for (kind, _) in Self::SETTINGS {
+            self.0.push((kind, NameList::parse(&shared_names(kind).join(","))));
+        }
+        self
     }
 
     /// Reads the protected resources from a node's configuration.
@@ -71,6 +86,60 @@ impl ProtectedResources {
         kind == AclResourceType::Topic && name == headwater_audit::TOPIC
             || self.0.iter().any(|(listed, names)| *listed == kind && names.contains(name))
     }
+}
+
+/// The protected resources of a running node, on which [`PROTECT_SHARED_NAMES`] can change.
+#[derive(Clone, Debug, Default)]
+pub struct NodeProtection {
+    node_id: Option<NodeId>,
+    listed: ProtectedResources,
+    with_shared_names: ProtectedResources,
+    /// The value of [`PROTECT_SHARED_NAMES`] in the node's file.
+    static_value: bool,
+}
+
+impl NodeProtection {
+    /// Reads a node's static configuration.
+    #[must_use]
+    pub fn of_node(config: &NodeConfig) -> Self {
+        let texts = config.file_texts();
+        let listed = ProtectedResources::read(|setting| {
+            texts.get(setting).filter(|_| setting != PROTECT_SHARED_NAMES).map(String::as_str)
+        });
+        Self {
+            node_id: Some(config.node_id),
+            with_shared_names: listed.clone().with_shared_names(),
+            listed,
+            static_value: texts.get(PROTECT_SHARED_NAMES).is_some_and(|text| is_true(text)),
+        }
+    }
+
+    /// The protected resources with which to authorize `resource`, given the dynamic settings.
+    #[must_use]
+    pub fn for_resource(
+        &self,
+        configs: &ConfigsImage,
+        resource: Resource<'_>,
+    ) -> &ProtectedResources {
+        // Requests for ordinary topics and groups do not pay for the lookup of the setting.
+        if !self.with_shared_names.contains(resource.kind(), resource.name()) {
+            return &self.listed;
+        }
+
+        let scopes = self.node_id.map(ConfigResource::broker).into_iter();
+        let dynamic = scopes
+            .chain([ConfigResource::cluster()])
+            .find_map(|scope| configs.value(&scope, PROTECT_SHARED_NAMES));
+        if dynamic.map_or(self.static_value, is_true) {
+            &self.with_shared_names
+        } else {
+            &self.listed
+        }
+    }
+}
+
+fn is_true(text: &str) -> bool {
+    text.trim().eq_ignore_ascii_case("true")
 }
 
 impl StandardAuthorizer {

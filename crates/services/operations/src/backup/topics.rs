@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::select_all;
+use headwater_base::acl::AclResourceType;
+use headwater_base::config::protection::{PROTECT_SHARED_NAMES, shared_names};
 use headwater_base::config::remote::METADATA_TOPIC;
 use headwater_client::admin::{ConfigResource, ResourceType, TopicDescription};
 use headwater_client::{Admin, ErrorCode};
@@ -70,7 +72,10 @@ async fn protected_topics(
     let requests = brokers.iter().map(|broker| {
         let resource = ConfigResource::new(ResourceType::Broker, &broker.broker_id.to_string());
         Box::pin(admin.describe_configs(
-            vec![(resource, Some(vec![PROTECTED_TOPICS.to_owned()]))],
+            vec![(
+                resource,
+                Some(vec![PROTECTED_TOPICS.to_owned(), PROTECT_SHARED_NAMES.to_owned()]),
+            )],
             false,
             false,
         ))
@@ -78,9 +83,15 @@ async fn protected_topics(
     let (described, _, _) = select_all(requests).await;
     let mut entries = Vec::new();
     for (_, settings) in described {
-        for list in
-            settings?.into_iter().filter(|it| it.name == PROTECTED_TOPICS).filter_map(|it| it.value)
-        {
+        for setting in settings? {
+            let value = setting.value.unwrap_or_default();
+            let list = match setting.name.as_str() {
+                PROTECTED_TOPICS => value,
+                PROTECT_SHARED_NAMES if value.trim().eq_ignore_ascii_case("true") => {
+                    shared_names(AclResourceType::Topic).join(",")
+                }
+                _ => continue,
+            };
             entries.extend(
                 list.split(',').map(str::trim).filter(|it| !it.is_empty()).map(str::to_owned),
             );

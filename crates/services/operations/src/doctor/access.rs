@@ -3,18 +3,59 @@
 
 use std::collections::BTreeSet;
 
+use headwater_base::acl::AclResourceType::{Group, Topic};
+use headwater_base::config::protection::{PROFILE, PROTECT_SHARED_NAMES, SECURED, shared_names};
 use headwater_client::admin::{AclBinding, AclOperation, AclPermissionType, PatternType};
 
 use super::facts::Access;
 use super::{Facts, Finding, some_of, word};
 
-pub(super) const PROTECTED_TOPICS: &str = "headwater.acl.protected.topics";
-pub(super) const STRICT_SUBJECTS: &str = "headwater.acl.strict.subjects";
+/// The settings that [`Access::add_broker`] reads.
+pub(super) const BROKER_SETTINGS: [&str; 5] =
+    [PROFILE, PROTECTED_TOPICS, PROTECTED_GROUPS, PROTECT_SHARED_NAMES, STRICT_SUBJECTS];
+
+const PROTECTED_GROUPS: &str = "headwater.acl.protected.groups";
+const PROTECTED_TOPICS: &str = "headwater.acl.protected.topics";
+const STRICT_SUBJECTS: &str = "headwater.acl.strict.subjects";
 const SCHEMAS_TOPIC: &str = "_schemas";
 /// The default names of the registry's, Connect's and the SQL service's state topics, in the syntax
 /// of [`PROTECTED_TOPICS`].
 const STATE_TOPICS: &str = "_schemas,_headwater-connect-*,_headwater-sql-*";
 const ALL_USERS: &str = "User:*";
+
+impl Access {
+    /// Adds what a broker's settings say, which `value` looks up.
+    pub(super) fn add_broker(&mut self, id: &str, value: impl Fn(&str) -> Option<String>) {
+        let is = |setting: &str, expected: &str| {
+            value(setting).is_some_and(|it| it.trim().eq_ignore_ascii_case(expected))
+        };
+        let protected = |kind, setting: &str| {
+            let shared = if is(PROTECT_SHARED_NAMES, "true") { shared_names(kind) } else { &[] };
+            format!("{},{}", value(setting).unwrap_or_default(), shared.join(","))
+        };
+
+        self.protected_topics.push(protected(Topic, PROTECTED_TOPICS));
+        self.has_lenient_subjects |= is(STRICT_SUBJECTS, "false");
+
+        // A broker of an earlier release has no profile, whatever it protects.
+        if value(PROFILE).is_some() {
+            self.profiles.push((id.to_owned(), is(PROFILE, SECURED)));
+        }
+        if !is(PROFILE, SECURED) {
+            return;
+        }
+
+        for (kind, noun, setting) in
+            [(Topic, "topic", PROTECTED_TOPICS), (Group, "group", PROTECTED_GROUPS)]
+        {
+            let list = protected(kind, setting);
+            let open = shared_names(kind).iter().filter(|name| !is_listed(&list, name));
+            self.open_shared_names.extend(open.map(|name| format!("{noun} {name}")));
+        }
+        self.open_shared_names.sort();
+        self.open_shared_names.dedup();
+    }
+}
 
 /// Whether a list of names, and of prefixes that end with `*`, matches a topic.
 fn is_listed(list: &str, topic: &str) -> bool {
@@ -99,13 +140,56 @@ pub(super) fn exposed_state(facts: &Facts) -> Vec<Finding> {
             some_of(&topics)
         ),
         advice: format!(
-            "Set {PROTECTED_TOPICS} on every node (docs/secure/service-access.md), or deny the \
-             access to each principal other than that of the services."
+            "Set {PROFILE}={SECURED} on every node and {PROTECT_SHARED_NAMES}=true \
+             (docs/secure/service-access.md), or deny the access to each principal other than \
+             that of the services."
         ),
         // Suggest no DENY command for `User:*`, because it would also deny the services.
         command: facts.command("kafka-acls", &deny).filter(|_| !principals.contains(&ALL_USERS)),
     });
     Vec::from_iter(finding)
+}
+
+pub(super) fn mixed_profiles(facts: &Facts) -> Vec<Finding> {
+    let Some(access) = &facts.access else { return Vec::new() };
+    let without = access.profiles.iter().filter(|(_, is_secured)| !is_secured);
+    let without = Vec::from_iter(without.map(|(id, _)| id.as_str()));
+    if without.is_empty() || without.len() == access.profiles.len() {
+        return Vec::new();
+    }
+
+    vec![Finding {
+        check: "mixed-security-profiles",
+        title: "Only some brokers have the secured profile".to_owned(),
+        evidence: format!(
+            "Each broker authorizes its own requests, and these lack the profile: {}.",
+            some_of(&without)
+        ),
+        advice: format!("Set {PROFILE}={SECURED} on every broker and controller."),
+        command: None,
+    }]
+}
+
+pub(super) fn unprotected_shared_names(facts: &Facts) -> Vec<Finding> {
+    let Some(access) = facts.access.as_ref().filter(|it| !it.open_shared_names.is_empty()) else {
+        return Vec::new();
+    };
+
+    let enable = format!(
+        "--alter --entity-type brokers --entity-default --add-config {PROTECT_SHARED_NAMES}=true"
+    );
+    vec![Finding {
+        check: "unprotected-shared-names",
+        title: "The secured profile does not protect all state of the services yet".to_owned(),
+        evidence: format!(
+            "An ALLOW on * still covers these, because other applications can use them too: {}.",
+            access.open_shared_names.join(", ")
+        ),
+        advice: "Give ACLs with these names to any other Schema Registry, ksqlDB server, Connect \
+                 cluster, outbox relay, mirror or lag monitor, then protect them:"
+            .to_owned(),
+        command: facts.command("kafka-configs", &enable),
+    }]
 }
 
 pub(super) fn lenient_subject_rights(facts: &Facts) -> Vec<Finding> {

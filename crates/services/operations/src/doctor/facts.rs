@@ -42,6 +42,11 @@ pub(super) struct Access {
     /// Whether any broker has strict ACLs for registry subjects turned off
     /// (`headwater.acl.strict.subjects=false`).
     pub has_lenient_subjects: bool,
+    /// The names that the services share with other applications, and that a broker with the
+    /// secured profile does not protect.
+    pub open_shared_names: Vec<String>,
+    /// Whether each broker whose settings the user may read has the secured profile, by broker id.
+    pub profiles: Vec<(String, bool)>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]

@@ -15,7 +15,7 @@ use headwater_health::unknown::{Unknown, silent_brokers};
 use headwater_health::{IntegrityReport, TierReport};
 use headwater_protocol::Records;
 
-use super::access::{PROTECTED_TOPICS, STRICT_SUBJECTS};
+use super::access::BROKER_SETTINGS;
 use super::facts::{Access, Facts, Group, Log, OpenTransaction, Sample, ShareGroup, ShareProgress};
 use super::queues::ACCEPTS_DEAD_LETTERS;
 use crate::error::Result;
@@ -434,20 +434,15 @@ async fn access(admin: &Admin, inventory: &Inventory) -> Result<Option<Access>> 
         described => Access { topic_acls: described?, ..Access::default() },
     };
 
-    let names = vec![PROTECTED_TOPICS.to_owned(), STRICT_SUBJECTS.to_owned()];
+    let names = BROKER_SETTINGS.map(str::to_owned).to_vec();
     let wanted = inventory.directories.keys().map(|id| {
         (ConfigResource::new(ResourceType::Broker, &id.to_string()), Some(names.clone()))
     });
-    for settings in admin
-        .describe_configs(wanted.collect(), false, false)
-        .await
-        .into_iter()
-        .filter_map(|(_, it)| it.ok())
-    {
-        let value = |name: &str| settings.iter().find(|it| it.name == name)?.value.clone();
-        access.protected_topics.push(value(PROTECTED_TOPICS).unwrap_or_default());
-        access.has_lenient_subjects |=
-            value(STRICT_SUBJECTS).is_some_and(|it| it.trim().eq_ignore_ascii_case("false"));
+    for (broker, settings) in admin.describe_configs(wanted.collect(), false, false).await {
+        let Ok(settings) = settings else { continue };
+        access.add_broker(&broker.name, |name| {
+            settings.iter().find(|it| it.name == name)?.value.clone()
+        });
     }
 
     Ok(Some(access))

@@ -36,7 +36,7 @@ pub struct Finding {
 }
 
 /// The diagnostic rules, the most urgent first.
-const RULES: [fn(&Facts) -> Vec<Finding>; 25] = [
+const RULES: [fn(&Facts) -> Vec<Finding>; 27] = [
     durability::unknown,
     durability::nodes_down,
     durability::leaderless_partitions,
@@ -54,6 +54,8 @@ const RULES: [fn(&Facts) -> Vec<Finding>; 25] = [
     clients::hanging_transactions,
     durability::replication_factor,
     durability::min_in_sync,
+    access::mixed_profiles,
+    access::unprotected_shared_names,
     access::lenient_subject_rights,
     clients::growing_lag,
     capacity::imbalance,

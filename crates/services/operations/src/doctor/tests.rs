@@ -252,8 +252,12 @@ fn exposed_service_state_and_lenient_subject_rights_are_reported() {
             },
         });
         let protected_topics = protected.iter().map(ToString::to_string).collect();
-        let access =
-            Access { topic_acls: topic_acls.collect(), protected_topics, has_lenient_subjects };
+        let access = Access {
+            topic_acls: topic_acls.collect(),
+            protected_topics,
+            has_lenient_subjects,
+            ..Access::default()
+        };
         let mut facts = Facts { access: Some(access), ..healthy_facts() };
         facts.inventory.view.partitions[0].name = partition("_schemas", 0);
         Vec::from_iter(examine(&facts).iter().map(|it| it.check)).join(" ")

@@ -14,7 +14,7 @@ use headwater_protocol::group::group_metadata_key::GroupMetadataKey;
 use headwater_records::Codec;
 use headwater_runtime::sync::lock;
 use headwater_runtime::{LineLimit, LocalBoxFuture, Runtime, Tick};
-use headwater_security::acl::{Client, Groups, Member, ProtectedResources, StandardAuthorizer};
+use headwater_security::acl::{Client, Groups, Member, NodeProtection, StandardAuthorizer};
 use headwater_storage::partition::Partition;
 use headwater_storage::partition::table::PartitionTable;
 
@@ -197,7 +197,7 @@ impl CoordinatorService for GroupService {
     ) -> LocalBoxFuture<'static, Outcome<Shard>> {
         let authorizer = self.config.file().authorizer.clone().map(StandardAuthorizer);
         let user_groups = Arc::clone(&self.user_groups);
-        let protected = ProtectedResources::of_node(self.config.file());
+        let protected = NodeProtection::of_node(self.config.file());
 
         Box::pin(async move {
             let EffectContext { runtime, partition, image } = surroundings;
@@ -217,7 +217,7 @@ impl CoordinatorService for GroupService {
                     authorizer.as_ref().is_none_or(|it| {
                         let topic = Resource::Topic(topic);
                         it.authorize_protecting(
-                            &protected,
+                            protected.for_resource(&image.configs, topic),
                             &image.acls,
                             client,
                             AclOperation::Describe,

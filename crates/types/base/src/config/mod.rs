@@ -16,6 +16,7 @@ mod java;
 pub mod login;
 pub mod node;
 pub mod oauth;
+pub mod protection;
 pub mod remote;
 mod remote_rules;
 mod rows;

@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use headwater_base::config::node::NodeConfig;
-use headwater_base::config::remote::METADATA_TOPIC;
 
 use super::StartArguments;
 use super::member::Member;
@@ -73,11 +72,10 @@ pub fn configuration(
     if secured.is_some() {
         secure::add_super_users(&mut texts);
         let services = Plan::of_node(&texts)?;
-        state::protect(&services.settings, &mut texts);
 
-        // Protect the remote log metadata topic even without tiered storage: brokers would trust
-        // its records once that is enabled.
-        state::add_names(&mut texts, "headwater.acl.protected.topics", METADATA_TOPIC);
+        // A directory that an earlier release secured has these names protected, but lacks the
+        // cluster-wide setting for them.
+        state::protect_shared_names(&mut texts);
         protected_names::add_stored(&directory, &mut texts)?;
         secure::accept_sign_on(&services, &mut texts);
     }

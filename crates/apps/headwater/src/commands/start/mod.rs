@@ -227,13 +227,11 @@ fn run_in(
 
 /// Formats the directories if they are new, and makes those of a secured node private.
 fn prepare_storage(config: &NodeConfig, is_secured: bool) -> Result<(), Failure> {
-    let mut defaults = cluster_level_defaults(1);
-    defaults.extend(secure::new_cluster_settings(config).filter(|_| is_secured));
     first_format::if_new(
         config,
         &storage::random_uuid()?.to_string(),
         storage::Levels::SINGLE_NODE,
-        defaults,
+        cluster_level_defaults(1),
     )?;
     if is_secured { Secured::protect_logs(config) } else { Ok(()) }
 }

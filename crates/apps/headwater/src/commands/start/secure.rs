@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 
 use headwater_base::config::jaas;
 use headwater_base::config::node::{NodeConfig, SaslMechanism};
+use headwater_base::config::protection::{PROFILE, SECURED};
 use headwater_base::properties;
 use headwater_security::{base64, scram};
 
@@ -146,7 +147,7 @@ impl Secured {
             ("listener.name.sasl_ssl.plain.sasl.jaas.config", &with_services),
             ("listener.name.controller.plain.sasl.jaas.config", &module),
             ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
-            ("headwater.audit.enable", "true"),
+            (PROFILE, SECURED),
             ("headwater.metrics.security.protocol", "SSL"),
             ("headwater.metrics.token", &self.metrics_token()),
         ];
@@ -313,14 +314,6 @@ pub fn accept_sign_on(services: &Plan, texts: &mut BTreeMap<String, String>) {
     let reserved = texts.entry("headwater.oauth.reserved.users".to_owned()).or_default();
     let users = reserved.split(',').map(str::trim).filter(|user| !user.is_empty());
     *reserved = Vec::from_iter(BTreeSet::from_iter(users.chain([USER, SERVICES_USER]))).join(",");
-}
-
-/// Returns the cluster-wide setting that enables `headwater.acl.strict.subjects` for a new secured
-/// cluster, unless it is already configured. An existing cluster keeps the default, on which its
-/// clients may rely.
-pub fn new_cluster_settings(config: &NodeConfig) -> Option<(String, String)> {
-    const STRICT_SUBJECTS: &str = "headwater.acl.strict.subjects";
-    (!config.is_set(STRICT_SUBJECTS)).then(|| (STRICT_SUBJECTS.to_owned(), "true".to_owned()))
 }
 
 /// Configures the services to connect to a secured node, using the password in its client

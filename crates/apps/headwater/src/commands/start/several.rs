@@ -244,7 +244,6 @@ fn format(
         // Omit the cluster-wide default of each setting given on the command line, because it would
         // override that value.
         defaults.retain(|key, _| !config.is_set(key));
-        defaults.extend(secure::new_cluster_settings(&config).filter(|_| arguments.secure));
 
         member.save(directory)?;
         first_format::with_voters(&config, &cluster_id, own, levels, defaults)?;

@@ -1,12 +1,12 @@
 //! `headwater storage format` (`kafka.tools.StorageTool`).
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use headwater_base::config::node::NodeConfig;
 
 use crate::failure::Failure;
+use crate::security_profile;
 use crate::settings;
 use crate::storage::{
     FormatError, Levels, Plan, Progress, Voter, directories, format_directories, parse_scram,
@@ -71,7 +71,7 @@ fn plan(arguments: &FormatArguments, config: &NodeConfig) -> Result<Plan, Format
         initial_voters,
         controller_listener,
         levels,
-        cluster_level: BTreeMap::new(),
+        cluster_level: security_profile::new_cluster_settings(config),
         credentials,
         ignore_formatted: arguments.ignore_formatted,
     })

@@ -8,6 +8,10 @@ use crate::config::definition::{Definition, NULL, boolean, int, is, list, long, 
 pub(in crate::config) const NODE: &[Definition] = &[
     text("headwater.acks.all", is("disk")).check(OneOf(&["disk", "memory"])).high().cluster_wide().used()
         .doc("What acks=all waits for: disk (synced on every in-sync replica) or memory (Kafka's promise)."),
+    text("headwater.security.profile", is("kafka")).check(OneOf(&["kafka", "secured"])).used()
+        .doc("With secured, an ALLOW on * does not cover the state of Headwater's services, the audit log is on, and a new cluster gets headwater.acl.protect.shared.names and headwater.acl.strict.subjects."),
+    boolean("headwater.acl.protect.shared.names", is("false")).cluster_wide().used()
+        .doc("Whether the names that the services share with other applications are protected: the topics _schemas, _headwater-connect-offsets and default_ksql_processing_log, and the groups schema-registry and connect-*."),
     list("headwater.acl.protected.topics", is("")).used()
         .doc("Topics that an ALLOW on *, CREATE or DELETE on the cluster and allow.everyone.if.no.acl.found do not cover. An entry that ends with * is a prefix."),
     list("headwater.acl.protected.groups", is("")).used()
@@ -17,7 +21,7 @@ pub(in crate::config) const NODE: &[Definition] = &[
     boolean("headwater.acl.strict.subjects", is("false")).cluster_wide().used()
         .doc("Whether the Schema Registry requires ALTER_CONFIGS on a topic to configure its subjects, and DELETE to delete them. If false, it requires WRITE."),
     boolean("headwater.audit.enable", is("false")).used()
-        .doc("Whether administrative changes, denials and authentications are written to the topic __headwater_audit. start --secure enables it."),
+        .doc("Whether administrative changes, denials and authentications are written to the topic __headwater_audit. The secured profile enables it."),
     int("headwater.audit.max.events.per.second", is("50")).at_least(1.0).used()
         .doc("Sustained rate of audit events for each partition of the audit topic. Bursts of 100 times as many are allowed; further events are only counted."),
     text("headwater.oauth.groups.claim.name", NULL).used()
