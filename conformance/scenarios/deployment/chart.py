@@ -1,4 +1,5 @@
 """Lints and renders the chart, and checks the values that it must refuse."""
+import re
 import subprocess
 import sys
 import tomllib
@@ -46,6 +47,16 @@ def settings() -> None:
     contains(text, 'value: "50000000000"', 'value: "User:admin;User:ops"', "name: KAFKA_A__B___C", r'value: "$$(X)\\\\"')
 
 
+def nodes_know_the_names_of_the_state() -> None:
+    source = (CONFORMANCE.parent / "crates/apps/headwater/src/services/state.rs").read_text()
+    names = re.findall(r'(?:setting:|SCHEMAS_TOPIC: &str =) "([a-z.]+)"', source)
+    must(len(names) == source.count("Row { setting:") > 0, f"state.rs has other settings than {names}")
+
+    values = ["services.config." + name.replace(".", r"\.") + "=renamed" for name in names]
+    text = output("template --show-only templates/nodes.yaml", *SECURE, *values)
+    contains(text, 'value: "secured"', *("KAFKA_" + name.replace(".", "_").upper() for name in names))
+
+
 def scaling_keeps_the_pods() -> None:
     three, five = (output("template --show-only templates/nodes.yaml", f"replicas={count}") for count in (3, 5))
     must(three.replace("replicas: 3", "replicas: 5") == five, "the pod template depends on the number of replicas")
@@ -59,6 +70,7 @@ def main() -> None:
         checks.check("the image has the version of the workspace", contains, output("template"), f'"headwater:{version}"')
         checks.check("a load balancer for each node", load_balancers)
         checks.check("settings keep their values", settings)
+        checks.check("auth selects the secured profile, with renamed state", nodes_know_the_names_of_the_state)
         checks.check("a scale-up restarts no pod", scaling_keeps_the_pods)
         for message, values in REFUSED.items():
             checks.check(f"refused: {values[-1]}", contains, helm("template", *values).stderr, message)

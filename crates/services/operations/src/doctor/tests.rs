@@ -273,6 +273,28 @@ fn exposed_service_state_and_lenient_subject_rights_are_reported() {
     assert_eq!(checks(&[(Allow, Describe, "*")], &[""], true), "lenient-subject-rights");
 }
 
+#[test]
+fn the_remaining_steps_of_the_secured_profile_are_reported() {
+    let checks = |brokers: &[&[(&str, &str)]]| {
+        let mut access = Access::default();
+        for (id, settings) in brokers.iter().enumerate() {
+            access.add_broker(&id.to_string(), |name| {
+                settings.iter().find(|it| it.0 == name).map(|it| it.1.to_owned())
+            });
+        }
+        let facts = Facts { access: Some(access), ..healthy_facts() };
+        Vec::from_iter(examine(&facts).iter().map(|it| it.check)).join(" ")
+    };
+    let kafka = ("headwater.security.profile", "kafka");
+    let secured = ("headwater.security.profile", "secured");
+    let shared = ("headwater.acl.protect.shared.names", "true");
+
+    assert_eq!(checks(&[&[kafka]]), "");
+    assert_eq!(checks(&[&[secured]]), "unprotected-shared-names");
+    assert_eq!(checks(&[&[secured, shared], &[]]), "");
+    assert_eq!(checks(&[&[secured, shared], &[kafka, shared]]), "mixed-security-profiles");
+}
+
 fn tier(facts: &mut Facts) {
     let settings = facts.settings.entry("t".to_owned()).or_default();
     settings.values.insert("remote.storage.enable".to_owned(), "true".to_owned());

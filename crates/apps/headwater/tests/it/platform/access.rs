@@ -10,12 +10,15 @@ use super::{PASSWORD, Platform, create_file_sink, create_stream, register};
 use crate::living::Home;
 
 /// The test users. `wildcard` has ALL on every topic, group and transactional id, and CREATE on the
-/// cluster. `producer` has WRITE on `orders`.
-const USERS: [&str; 3] = ["wildcard", "producer", "stranger"];
-const NONE: [bool; 3] = [false; 3];
-const WILDCARD: [bool; 3] = [true, false, false];
-const WITH_ACLS: [bool; 3] = [true, true, false];
-const ALL: [bool; 3] = [true; 3];
+/// cluster. `denied` has the same, and a literal DENY on each name in [`DENIED`]. `producer` has
+/// WRITE on `orders`.
+const USERS: [&str; 4] = ["wildcard", "denied", "producer", "stranger"];
+const DENIED: &str = "--topic orders --topic hr --topic _headwater_redrives --group mine";
+const NONE: [bool; 4] = [false; 4];
+const WILDCARD: [bool; 4] = [true, false, false, false];
+const BOTH_WILDCARDS: [bool; 4] = [true, true, false, false];
+const WITH_ACLS: [bool; 4] = [true, false, true, false];
+const ALL: [bool; 4] = [true; 4];
 
 const INT: &str = "\"int\"";
 const BYTES: &str = "\"bytes\"";
@@ -24,9 +27,10 @@ const SALARY: &str = r#"{"type":"record","name":"Salary","fields":[]}"#;
 /// The authorization test cases, each with a flag per user in [`USERS`] for whether it is allowed.
 /// A case is a CLI command (after `$`), an HTTP request or a SQL statement. With the suffix
 /// ` => TEXT`, the flags say whose output contains that text.
-fn table() -> Vec<(String, [bool; 3])> {
+fn table() -> Vec<(String, [bool; 4])> {
     let fixed = [
         ("$ consume orders", WILDCARD),
+        ("$ consume payments", BOTH_WILDCARDS),
         ("$ consume _schemas", NONE),
         ("$ consume configs", NONE),
         ("$ produce configs", NONE),
@@ -64,6 +68,7 @@ fn table() -> Vec<(String, [bool; 3])> {
         (r#"PUT /registry/config/orders-value {"compatibility":"NONE"}"#, WILDCARD),
         (r#"PUT /registry/mode/orders-value {"mode":"READONLY"}"#, NONE),
         ("DELETE /registry/subjects/orders-value", WILDCARD),
+        ("DELETE /registry/subjects/orders-com.acme.Order", WILDCARD),
         ("SELECT * FROM orders;", WILDCARD),
         ("INSERT INTO orders VALUES (1);", WITH_ACLS),
         ("DESCRIBE paid;", WITH_ACLS),
@@ -79,7 +84,7 @@ fn table() -> Vec<(String, [bool; 3])> {
         (register("orders-value", "\"long\""), WITH_ACLS),
         (register("orders-com.acme.Refund", INT), WITH_ACLS),
         (register("common%2Fmoney.avsc", INT), ALL),
-        (register("common%2Fother.avsc", INT), WILDCARD),
+        (register("common%2Fother.avsc", INT), BOTH_WILDCARDS),
         (register("hr-key", BYTES), WILDCARD),
         (register(":.mine:orders-value", BYTES), NONE),
         (create_stream("mine", "orders") + " DROP STREAM mine;", WITH_ACLS),
@@ -110,13 +115,16 @@ fn each_action_needs_its_acl() {
         "--topic orders --topic hr --topic payments --override \
          headwater.connect.config.storage.topic=configs",
     );
-    platform.add_user(
-        "wildcard",
-        &[
-            "--operation All --topic * --group * --transactional-id *",
-            "--operation Create --cluster",
-        ],
-    );
+    for user in ["wildcard", "denied"] {
+        platform.add_user(
+            user,
+            &[
+                "--operation All --topic * --group * --transactional-id *",
+                "--operation Create --cluster",
+            ],
+        );
+    }
+    platform.deny("denied", &format!("--operation All {DENIED}"));
     platform.add_user("producer", &["--operation Write --topic orders"]);
     platform.add_user("stranger", &[]);
     let referencing = json!({

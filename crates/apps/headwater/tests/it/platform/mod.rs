@@ -6,6 +6,7 @@ mod audit;
 mod commands;
 mod failover;
 mod report;
+mod subject_access;
 mod token_groups;
 
 use std::fs;
@@ -103,6 +104,10 @@ impl Platform {
 
     fn allow(&self, user: &str, acl: &str) {
         self.ok(&format!("kafka-acls --add --allow-principal User:{user} {acl}"));
+    }
+
+    fn deny(&self, user: &str, acl: &str) {
+        self.ok(&format!("kafka-acls --add --deny-principal User:{user} {acl}"));
     }
 
     fn write_client_file(&self, user: &str, password: &str) {
