@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Writes the wheel and the npm packages of one Linux or macOS binary, and prints their names.
 
-    language_packages.py BINARY VERSION MACHINE DIR
+    language_packages.py BINARY VERSION MACHINE DIR NOTICES
 
+NOTICES is a file with the output of notices.py.
 For a macOS binary, MACOSX_DEPLOYMENT_TARGET must be the version for which it was built.
 """
 
@@ -43,7 +44,7 @@ def is_for_macos(binary: Path) -> bool:
         return file.read(4) == MACH_O_MAGIC
 
 
-def write_wheel(binary: Path, version: str, machine: str, directory: Path) -> str:
+def write_wheel(binary: Path, version: str, machine: str, directory: Path, notices: Path) -> str:
     name = f"headwater-{version}"
     system = f"macosx_{os.environ['MACOSX_DEPLOYMENT_TARGET'].replace('.', '_')}" if is_for_macos(binary) else f"manylinux_2_{glibc_minor(binary)}"
     tag = f"py3-none-{system}_{machine}"
@@ -54,6 +55,7 @@ def write_wheel(binary: Path, version: str, machine: str, directory: Path) -> st
         "WHEEL": f"Wheel-Version: 1.0\nGenerator: headwater\nRoot-Is-Purelib: false\nTag: {tag}\n",
         "entry_points.txt": "[pytest11]\nheadwater = headwater.pytest_plugin\n",
         "LICENSE": LICENSE.decode(),
+        notices.name: notices.read_text(encoding="utf-8"),
     }
     files.update({f"{name}.dist-info/{file}": text.encode() for file, text in metadata.items()})
     record = ""
@@ -82,14 +84,15 @@ def write_npm_package(name: str, version: str, fields: dict[str, object], files:
     return package.name
 
 
-def main(binary: Path, version: str, machine: str, directory: Path) -> None:
-    print(write_wheel(binary, version, machine, directory))
+def main(binary: Path, version: str, machine: str, directory: Path, notices: Path) -> None:
+    print(write_wheel(binary, version, machine, directory, notices))
     cpu = NODE_CPUS.get(machine, machine)
     system = "darwin" if is_for_macos(binary) else "linux"
     platform: dict[str, object] = {"os": [system], "cpu": [cpu], "preferUnplugged": True}
     if system == "linux":
         platform["libc"] = ["glibc"]
-    print(write_npm_package(f"headwater-{system}-{cpu}", version, platform, {"bin/headwater": binary.read_bytes()}, directory))
+    files = {"bin/headwater": binary.read_bytes(), notices.name: notices.read_bytes()}
+    print(write_npm_package(f"headwater-{system}-{cpu}", version, platform, files, directory))
     # The names are not published. npm would fetch optionalDependencies by name, possibly from another owner, but never optional peers.
     platforms = [f"headwater-{system}-{cpu}" for system in ("linux", "darwin") for cpu in NODE_CPUS.values()]
     launcher: dict[str, object] = {
@@ -105,4 +108,4 @@ def main(binary: Path, version: str, machine: str, directory: Path) -> None:
 
 
 if __name__ == "__main__":
-    main(Path(sys.argv[1]), sys.argv[2], sys.argv[3], Path(sys.argv[4]))
+    main(Path(sys.argv[1]), sys.argv[2], sys.argv[3], Path(sys.argv[4]), Path(sys.argv[5]))

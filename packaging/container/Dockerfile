@@ -1,15 +1,18 @@
 # An image that stands in the place of apache/kafka. In the root of a checkout:
 #   docker build -t headwater -f packaging/container/Dockerfile .
 FROM rust:1.95-trixie AS build
+RUN apt-get update && apt-get install -y --no-install-recommends python3
 COPY . /src
 RUN cd /src && cargo build --locked --profile dist -p headwater --features all-connectors
+RUN cd /src && cp LICENSE target/dist && packaging/notices.py >target/dist/THIRD-PARTY-NOTICES.txt
 
 FROM debian:trixie-slim
 # Connectors need the CA certificates. Health checks call curl and nc.
 RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates curl netcat-openbsd && rm -r /var/lib/apt/lists/*
 RUN --mount=type=bind,source=packaging/container,target=/image \
     --mount=type=bind,from=build,source=/src/target/dist,target=/built \
-    mkdir /tmp/image && cp /image/install.sh /image/run /image/cluster /image/health /image/cub /built/headwater /tmp/image && \
+    mkdir /tmp/image && cp /image/install.sh /image/run /image/cluster /image/health /image/cub /tmp/image && \
+    cp /built/headwater /built/LICENSE /built/THIRD-PARTY-NOTICES.txt /tmp/image && \
     /tmp/image/install.sh && rm -r /tmp/image
 USER appuser
 EXPOSE 9092

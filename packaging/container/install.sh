@@ -1,7 +1,7 @@
 #!/bin/sh
 # Fills an image of Debian with Headwater, so that it can stand in the place of apache/kafka.
 #   install.sh [ROOT]      ROOT: the image's root folder (default /)
-# The program `headwater` lies beside this script.
+# The program `headwater`, LICENSE and THIRD-PARTY-NOTICES.txt (the output of packaging/notices.py) lie beside this script.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 root=${1:-/}
@@ -14,6 +14,13 @@ install -D -m 755 "$here/run" "$root/etc/kafka/docker/run"
 install -D -m 755 "$here/cluster" "$root/etc/kafka/docker/cluster"
 install -D -m 755 "$here/health" "$root/etc/kafka/docker/health"
 install -D -m 755 "$here/cub" "$root/usr/local/bin/cub"
+for file in LICENSE THIRD-PARTY-NOTICES.txt; do
+  if [ -e "$here/$file" ]; then
+    install -D -m 644 "$here/$file" "$root/usr/share/doc/headwater/$file"
+  else
+    echo "warning: $here/$file is missing; an image that is distributed must contain it" >&2
+  fi
+done
 # Compose files that wrap the start call it by the path of their image.
 for script in /etc/confluent/docker/run /usr/bin/docker/run; do
   install -D -m 755 "$here/run" "$root$script"
