@@ -1,0 +1,5 @@
+Configuration:
+  Appenders:
+    Console: { name: stderr, target: SYSTEM_ERR, PatternLayout: { pattern: "[%d] %p %m (%c)%n" } }
+  Loggers:
+    Root: { level: ERROR, AppenderRef: [{ ref: stderr }] }
