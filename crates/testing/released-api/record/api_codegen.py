@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from checks import PROBE, Checks, through_aliases
-from public_api import EXEMPT_ITEMS, Json, PublicApi, display
+from public_api import EXEMPT_ITEMS, PUBLIC_CRATES, Json, PublicApi, display
 
 PACKAGE = "headwater-released-api"
 CRATE = Path(__file__).resolve().parent.parent
@@ -90,11 +90,14 @@ class Fixture:
                     self.not_recorded.add(f"{line.item} ({function[1] if function else 'implementation'}): {message.split(': ')[0]}")
 
 
-def run_rustdoc(package: Json, target: Path) -> list[Path]:
+def run_rustdoc(package: Json, metadata: Json) -> list[Path]:
     """Describes the workspace crates that the package depends on, and returns the JSON files."""
     names = sorted(dependency["name"] for dependency in package["dependencies"] if "path" in dependency)
-    features = [f"{dependency['name']}/{feature}" for dependency in package["dependencies"] if "path" in dependency for feature in dependency["features"]]
-    files = [target / "doc" / f"{name.replace('-', '_')}.json" for name in names]
+    files = [Path(metadata["target_directory"], "doc", f"{name.replace('-', '_')}.json") for name in names]
+
+    # `--all-features` would also enable the test hooks of the internal crates.
+    public = [member for member in metadata["packages"] if member["name"].replace("-", "_") in PUBLIC_CRATES]
+    features = sorted({feature for member in public for feature in member["features"]})
 
     # Cargo skips a crate whose HTML is up to date, which would leave an old description in place.
     for file in files:
@@ -116,7 +119,7 @@ def main() -> None:
     if directory.exists():
         sys.exit(f"Release {version} is already recorded. Set the new version in Cargo.toml first.")
 
-    api = PublicApi(run_rustdoc(package, Path(metadata["target_directory"])))
+    api = PublicApi(run_rustdoc(package, metadata))
     fixture = Fixture(api, version, directory)
 
     test_root = directory.with_name("main.rs")
