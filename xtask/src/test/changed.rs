@@ -167,12 +167,17 @@ fn reads(suite: &Suite, file: &str) -> bool {
                 || suite.name == "unit" && file.starts_with("web/src/lib/api/")
         }
         ["bench", _, ..] => names(2) || suite.name == "lint-others",
-        ["packaging" | "examples", ..] => {
-            matches!(
-                suite.name,
-                "first-hour" | "examples" | "stack" | "chart" | "docs" | "lint-others"
-            )
-        }
+        ["packaging" | "examples", ..] => [
+            "first-hour",
+            "container",
+            "packages",
+            "examples",
+            "stack",
+            "chart",
+            "docs",
+            "lint-others",
+        ]
+        .contains(&suite.name),
         _ => true,
     }
 }

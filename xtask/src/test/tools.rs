@@ -46,6 +46,8 @@ const TOOLS: &[Tool] = &[
     packages("python3 -c 'import ensurepip, venv'", "python3-venv"),
     packages("type java javac", "default-jdk-headless"),
     packages("type mvn", "maven"),
+    packages("type systemd-analyze", "systemd"),
+    packages("[ $EUID != 0 ] || type mmdebstrap", "mmdebstrap"),
     packages("type kcat", "kcat"),
     packages("type valgrind", "valgrind"),
     packages("type chromium", "chromium fonts-dejavu-core"),

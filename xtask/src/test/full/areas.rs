@@ -53,8 +53,8 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "install",
-        what: "cargo install --git of this checkout: its time, its size, and its demo in another \
-               directory",
+        what: "cargo install --git of this checkout: its time, size and folded statics, and its \
+               demo in another directory",
         build: &[],
         parts: Parts::Named { names: &["from-git"], run: "conformance/scenarios/packages/$part" },
     },
@@ -64,9 +64,16 @@ pub(super) const AREAS: &[Area] = &[
         build: &[CHECKED],
         parts: Parts::Named {
             names: &["all"],
-            run: "HEADWATER_TEST_PORTABLE=1 xtask/cargo-checked nextest -E 'not \
-                  (binary(simulation) | test(reference) | test(gets_its_quota))'",
+            run: "export HEADWATER_TEST_PORTABLE=1; xtask/cargo-checked nextest -E 'not \
+                  (binary(simulation) | test(gets_its_quota))' && xtask/cargo-checked ignored \
+                  'needs user namespaces'",
         },
+    },
+    Area {
+        name: "repeat",
+        what: "the changed Rust tests, twenty times under CPU load",
+        build: &[CHECKED],
+        parts: Parts::Named { names: &["changed"], run: "xtask/repeat-tests" },
     },
     Area {
         name: "platforms",

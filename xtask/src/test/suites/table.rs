@@ -257,14 +257,10 @@ pub const SUITES: &[Suite] = &[
         run: "conformance/run headwater native transactions",
         ..BROKER
     },
-    Suite {
-        name: "first-hour",
-        after: &["install", "build"],
-        // The artifacts that new users start with: test helpers, the container image and packages.
-        run: "conformance/scenarios/testing/run && conformance/scenarios/container/run && \
-              conformance/scenarios/packages/run",
-        ..DEFAULTS
-    },
+    // The artifacts that new users start with: test helpers, the container image and packages.
+    Suite { name: "first-hour", run: "conformance/scenarios/testing/run", ..DEFAULTS },
+    Suite { name: "container", run: "conformance/scenarios/container/run", ..DEFAULTS },
+    Suite { name: "packages", run: "conformance/scenarios/packages/run", ..DEFAULTS },
     Suite { name: "stack", run: "conformance/scenarios/deployment/run stack", ..DEFAULTS },
     Suite { name: "examples", run: "conformance/scenarios/examples/run", ..DEFAULTS },
     Suite {
