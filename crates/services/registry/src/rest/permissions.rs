@@ -281,6 +281,7 @@ impl Call {
                     facts.hidden.insert(topic)
                 }
                 Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => continue,
+                Err(error) if error.is(ErrorCode::InvalidTopicException) => continue,
                 Err(error) => return Err(error.into()),
             };
         }
