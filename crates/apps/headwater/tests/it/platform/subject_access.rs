@@ -23,7 +23,7 @@ fn start(subjects: &[&str]) -> Platform {
 }
 
 fn referencing(subject: &str) -> String {
-    let references = json!([{"name": "Salary", "subject": subject, "version": 1}]);
+    let references = json!([{"name": subject, "subject": subject, "version": 1}]);
     json!({"schema": "[\"Salary\"]", "references": references}).to_string()
 }
 
