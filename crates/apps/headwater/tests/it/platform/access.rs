@@ -125,6 +125,8 @@ fn each_action_needs_its_acl() {
         );
     }
     platform.deny("denied", &format!("--operation All {DENIED}"));
+    // As in Kafka, CREATE on the cluster allows a topic whatever the ACLs of that topic say.
+    platform.deny("denied", "--operation Create --cluster");
     platform.add_user("producer", &["--operation Write --topic orders"]);
     platform.add_user("stranger", &[]);
     let referencing = json!({
