@@ -272,6 +272,23 @@ fn unauthorized_topics_are_reported_and_not_treated_as_deleted() {
 }
 
 #[test]
+fn protected_topics_that_do_not_exist_do_not_fail_a_backup() {
+    let user = User::with_own_address();
+    let settings = [
+        super::AUTHORIZER,
+        "allow.everyone.if.no.acl.found=true",
+        "headwater.acl.protected.topics=_schemas,_headwater-sql-*",
+    ];
+    let source = Node::start(&user, 9092, &settings);
+    source.fill("orders", 0..5);
+    source.fill("payroll", 0..5);
+    source.ok("kafka-acls --add --allow-principal User:ann --topic payroll");
+    user.until("kafka-acls --list --bootstrap-server HOST:9092", "payroll");
+
+    says(&source.ok("backup saved"), &["has 5 records", "lacks DESCRIBE on 1 topic: payroll"]);
+}
+
+#[test]
 fn an_offline_partition_does_not_prevent_the_backup_of_others() {
     let user = User::with_own_address();
     user.ok("start --cluster 3 --listen HOST:9092 --background --services off");

@@ -125,7 +125,7 @@ fn the_bytes_of_a_decoded_value_can_be_omitted() {
     let platform = Platform::start("--topic refunds");
     platform.expect(200, "admin", &register("refunds-value", "\"int\""));
     platform.ok_with("produce refunds --schema refunds-value", "7\n");
-    assert!(platform.run("produce refunds --raw", b"\xff\n").0);
+    assert!(platform.run("produce refunds", b"\xff\n").0);
 
     let export = platform.ok("consume refunds --format json");
     assert!(export.contains(r#""value":7,"valueBase64":"AAAAAAEO","valueChecksum""#), "{export}");
