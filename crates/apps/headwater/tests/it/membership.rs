@@ -1,16 +1,14 @@
 //! Starting, growing and shrinking clusters from the command line.
 
 use std::io::Write as _;
-use std::net::Ipv4Addr;
 use std::ops::RangeInclusive;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
-use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::{Duration, Instant};
 
-use crate::administration::finalized;
 use crate::client::Client;
 use crate::node::TestDir;
+use crate::propagation;
 use crate::released::{KEEP_OFFSETS, unpack};
 
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -21,28 +19,19 @@ const ELIGIBLE: &str = "eligible.leader.replicas.version is 1";
 /// started. The nodes are killed on drop.
 pub struct User {
     pub folder: TestDir,
-    /// A loopback address unique to this process, so that tests can use fixed ports. It replaces
+    /// A loopback address unique to this test, so that it can use fixed ports. It replaces
     /// `HOST` in commands.
     pub host: String,
 }
 
 impl User {
     pub fn new() -> Self {
-        let [_, high, middle, low] = std::process::id().to_be_bytes();
-        Self {
-            folder: TestDir::new(),
-            host: Ipv4Addr::new(127, 64 + high % 64, middle, low).to_string(),
-        }
+        Self { folder: TestDir::new(), host: headwater_testkit::test_host().to_string() }
     }
 
-    /// Creates a test environment with a loopback IP address that no other test in this process
-    /// uses, so that it can bind fixed ports.
+    /// Creates a user whose loopback address differs from those of the other users of this test.
     pub fn with_own_address() -> Self {
-        static NEXT: AtomicU8 = AtomicU8::new(128);
-        let [.., middle, low] = std::process::id().to_be_bytes();
-        let host =
-            Ipv4Addr::new(127, NEXT.fetch_add(1, Ordering::Relaxed), middle, low).to_string();
-        Self { folder: TestDir::new(), host }
+        Self { folder: TestDir::new(), host: headwater_testkit::unused_host().to_string() }
     }
 
     pub fn spawn(&self, words: &str) -> Child {
@@ -59,9 +48,30 @@ impl User {
         command.spawn().unwrap()
     }
 
+    /// Runs a command that must succeed. If it changes metadata, waits until every broker has the
+    /// change.
     #[track_caller]
     pub fn ok(&self, words: &str) -> String {
-        succeeded(self.spawn(words))
+        let said = succeeded(self.spawn(words));
+        self.wait_for_effect(words);
+        said
+    }
+
+    /// Waits until every broker has the metadata that a successful command has changed.
+    pub fn wait_for_effect(&self, words: &str) {
+        if !propagation::changes_metadata(words) {
+            return;
+        }
+
+        // A command without an address goes to the only cluster that this user runs.
+        let named = words.replace("HOST", &self.host).split(' ').find_map(|it| it.parse().ok());
+        let first_listed = || {
+            let listed = self.ok("list");
+            let port =
+                listed.lines().find_map(|row| row.split_whitespace().next()?.parse::<u16>().ok());
+            format!("{}:{}", self.host, port.expect(&listed)).parse().unwrap()
+        };
+        propagation::wait_for_cluster(named.unwrap_or_else(first_listed));
     }
 
     pub fn refused(&self, words: &str, why: &str) {
@@ -82,21 +92,11 @@ impl User {
         }
     }
 
-    /// Waits until the brokers at these ports have all metadata that one of them has now, because a
+    /// Waits until the brokers at these ports have all committed metadata, because a
     /// command may read from any of them.
     pub fn wait_for_metadata(&self, ports: RangeInclusive<u16>) {
-        // Read a broker's metadata offset from its finalized features epoch, which equals that
-        // offset.
-        let offset = |port: u16| {
-            let mut client = Client::connect(format!("{}:{port}", self.host).parse().unwrap());
-            finalized(&mut client, "metadata.version").1
-        };
-        let latest = ports.clone().map(offset).max().unwrap();
-        for port in ports {
-            headwater_testkit::wait_until("the broker has the latest metadata", || {
-                offset(port) >= latest
-            });
-        }
+        let connect = |port| Client::connect(format!("{}:{port}", self.host).parse().unwrap());
+        propagation::wait_for_brokers(&mut Vec::from_iter(ports.map(connect)));
     }
 
     pub fn status(&self, wanted: &str) -> String {
@@ -121,7 +121,7 @@ impl User {
     /// Sends SIGKILL to the nodes whose data directories have this suffix.
     pub fn kill(&self, folder: &str) {
         while let alive @ [_, ..] = self.pids(folder).as_slice() {
-            Command::new("kill").arg("-KILL").args(alive).output().unwrap();
+            headwater_testkit::kill_command().arg("-KILL").args(alive).output().unwrap();
         }
     }
 }

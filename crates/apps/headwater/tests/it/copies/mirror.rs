@@ -18,7 +18,7 @@ struct Running(Child);
 
 impl Drop for Running {
     fn drop(&mut self) {
-        std::process::Command::new("kill").arg(self.0.id().to_string()).status().unwrap();
+        headwater_testkit::kill_command().arg(self.0.id().to_string()).status().unwrap();
         self.0.wait().unwrap();
     }
 }
@@ -169,7 +169,7 @@ fn the_copy_accepts_what_the_source_holds_and_gets_its_settings_at_the_switch() 
 fn a_stopped_group_continues_exactly_after_many_small_transactions() {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &[]);
-    let offset = source.client(async |runtime, _| {
+    let offset = source.transact(async |runtime, _| {
         let mut producer = source.transactional(runtime, "writer").await?;
         let mut offsets = Vec::new();
         for value in numbers(0..150) {
