@@ -3,7 +3,7 @@
 use headwater_testkit::wait_until;
 use serde_json::json;
 
-use super::Platform;
+use super::{Platform, register};
 use crate::membership::says;
 
 const BACKUP_ACLS: [&str; 2] = [
@@ -67,6 +67,8 @@ fn an_operator_with_wildcard_acls_runs_doctor_and_balance() {
 fn a_backup_needs_no_access_to_quotas_until_it_has_some() {
     let platform = Platform::start("--topic orders");
     platform.add_user("operator", &BACKUP_ACLS);
+    // The registry creates its topic for the first schema.
+    platform.expect(200, "admin", &register("other-value", "\"int\""));
     platform.ok_with("produce orders", "a\n");
     let backup = || platform.run("backup saved --command-config operator", b"");
 

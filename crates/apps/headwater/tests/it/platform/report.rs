@@ -6,7 +6,7 @@ use std::process::Stdio;
 use headwater_testkit::wait_until;
 use serde_json::json;
 
-use super::{Platform, create_stream};
+use super::{Platform, create_stream, register};
 use crate::living::signal;
 
 #[test]
@@ -88,6 +88,8 @@ fn an_operator_with_wildcard_acls_can_check_a_stop_but_not_read_protected_topics
 #[test]
 fn a_backup_reports_renamed_state_topics_that_its_user_cannot_list() {
     let platform = Platform::start("--override headwater.registry.kafkastore.topic=renamed");
+    // The registry creates its topic for the first schema.
+    platform.expect(200, "admin", &register("other-value", "\"int\""));
     platform.add_user("operator", &["--operation All --topic * --group * --cluster"]);
     wait_until("the backup names the topic and the prefix", || {
         let (is_complete, output) = platform.run("backup saved --command-config operator", b"");
