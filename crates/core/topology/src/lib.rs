@@ -1,7 +1,8 @@
 //! Stream processing as a pure graph of operators and stores, and its test driver.
 //!
 //! Results, and the bytes in changelog and repartition topics, equal those of Kafka Streams 4.3.1
-//! (`conformance/oracles/topology`). The crate has three layers:
+//! (`conformance/oracles/topology`), except where its results are wrong (`planted.rs`). The crate
+//! has three layers:
 //!
 //! - The typed DSL: [`Builder`], [`Stream`], [`Table`]. Each call boxes its closure and passes it
 //!   to
@@ -44,6 +45,7 @@ pub mod graph;
 mod id;
 mod operator;
 mod output;
+mod planted;
 mod processor;
 mod reader;
 mod record;
@@ -68,6 +70,8 @@ pub use format::{
 pub use id::StoreId;
 pub use operator::Suppressed;
 pub use output::{OutputRecord, Partitioning};
+#[doc(hidden)]
+pub use planted::KafkaStreamsBug;
 pub use processor::{
     KeyValueStore, Processor, ProcessorContext, SessionStore, StoreHandle, WindowStore,
 };

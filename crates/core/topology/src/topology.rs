@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use crate::dataflow::{Plan, Subtopology, WatermarkSpec};
+use crate::planted::KafkaStreamsBug;
 use crate::store::StoreSpec;
 
 /// An immutable graph of operators and stores. Cheap to clone. `Display` describes it.
@@ -46,6 +47,23 @@ impl Topology {
     /// dynamically chosen sink topics.
     pub fn written_topics(&self) -> &[String] {
         &self.0.written_topics
+    }
+
+    /// Plants bugs for this crate's tests. This method is not part of the supported API.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_planted(mut self, bugs: &[KafkaStreamsBug]) -> Topology {
+        let plan = Arc::get_mut(&mut self.0).expect("the topology has not been cloned");
+        plan.planted = bugs.to_vec();
+        assert!(
+            bugs.iter().all(|bug| plan.has_planted(*bug)),
+            "planted bugs need debug assertions"
+        );
+
+        if plan.has_planted(KafkaStreamsBug::EarlyExpiry) {
+            plan.stores.iter_mut().for_each(|spec| spec.join_margin_ms = 0);
+        }
+        self
     }
 }
 

@@ -3,11 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use super::forwarded::{EmittedRow, FORWARDED};
 use super::punctuation::Schedules;
 use super::{AnyProcessor, Clock, Event, Node, Plan, Provenance, SuppressBuffer};
 use crate::error::{BadRecord, Error, Result};
 use crate::id::{NodeId, StoreId};
 use crate::output::{Destination, Output, Pending, Route};
+use crate::planted::KafkaStreamsBug;
 use crate::record::{AnyRecord, Row, TopicId, Value};
 use crate::store::{Eviction, Put, ReadStore, State, StoreKey};
 use crate::unusable::{Cause, Refusal, UnusableRecord};
@@ -96,6 +98,7 @@ pub(crate) struct TaskState {
     /// Whether join inputs are buffered for time alignment. Set only if the runtime will release
     /// the buffered records.
     pub aligns: bool,
+    pub emitted_rows: Vec<EmittedRow>,
     pub spare_keys: Vec<StoreKey>,
 }
 
@@ -258,16 +261,27 @@ impl Context<'_> {
         result
     }
 
-    /// Looks up a key in a table. Only a versioned table uses the timestamp `as_of`.
+    /// Looks up a key in a table. Only a versioned table uses the timestamp `as_of`, unless it is
+    /// [`FORWARDED`].
     pub fn lookup(&mut self, table: NodeId, key: &Value, as_of: i64) -> Result<Option<Row>> {
         let table = self.plan.node(table);
         let Some(store) = table.store else {
+            if as_of == FORWARDED
+                && let Some(row) = self.emitted_row(table, key)?
+            {
+                return Ok(row.clone());
+            }
             return table.operator.lookup(self, table, key, as_of);
         };
+
+        let reads_cache = self.plan.has_planted(KafkaStreamsBug::UnforwardedLookup);
         self.with_buffer(|cx, buffer| {
             let state = cx.store(store);
             state.spec.fill_table_key(key, buffer)?;
-            let mut row = state.get_as_of(buffer, as_of)?;
+            let mut row = match as_of {
+                FORWARDED if !reads_cache => state.get_forwarded(buffer)?,
+                _ => state.get_as_of(buffer, as_of)?,
+            };
             if let Some(row) = row.as_mut().filter(|_| state.spec.has_sessions()) {
                 row.timestamp = state.spec.segmented().time(buffer.stored());
             }
@@ -299,6 +313,24 @@ impl Context<'_> {
     /// For a windowed table, pass the window in `window` and not in the record's key. It is added
     /// to the key when the update is forwarded.
     pub fn update(
+        &mut self,
+        table: &Node,
+        key: &StoreKey,
+        window: Option<Window>,
+        record: AnyRecord,
+    ) -> Result<()> {
+        if table.joins.shared_readers.is_empty() || self.store(table.table_store()).is_cached() {
+            return self.put_and_forward(table, key, window, record);
+        }
+
+        let mut table_key = record.key.clone().expect("an update of a table has a key");
+        if let Some(window) = window {
+            table_key = self.store(table.table_store()).spec.windowed(table_key, window);
+        }
+        self.change_row(table, &table_key, |cx| cx.put_and_forward(table, key, window, record))
+    }
+
+    fn put_and_forward(
         &mut self,
         table: &Node,
         key: &StoreKey,
@@ -371,6 +403,11 @@ impl Context<'_> {
         let table = self.task.stores[index].spec.emitter.map(|table| self.plan.node(table));
         let table = table.filter(|table| !table.children.is_empty());
         for slot in self.task.stores[index].take_dirty() {
+            if let Some(table) = table.filter(|table| table.joins.is_joined) {
+                self.flush_joined_entry(table, slot)?;
+                continue;
+            }
+
             let update =
                 self.task.stores[index].write_back(&mut self.task.output, slot, table.is_some())?;
             if let Some((table, update)) = table.zip(update) {

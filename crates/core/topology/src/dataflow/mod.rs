@@ -6,6 +6,7 @@
 
 mod buffered;
 mod context;
+mod forwarded;
 mod plan;
 mod provenance;
 mod punctuation;
@@ -14,6 +15,7 @@ mod source;
 pub(crate) use buffered::{Buffered, SuppressBuffer};
 pub use context::Environment;
 pub(crate) use context::{AlignmentBuffer, Context, TaskState};
+pub(crate) use forwarded::{FORWARDED, JoinLinks};
 pub use plan::{InternalTopic, Subtopology, WatermarkKind, WatermarkSpec};
 pub(crate) use plan::{Plan, PlannedTopic};
 pub(crate) use provenance::{Original, Provenance};
@@ -45,6 +47,7 @@ pub(crate) struct Node {
     /// Whether this table has a versioned store, or is an unmaterialized table derived from a
     /// versioned one.
     pub versioned: bool,
+    pub joins: JoinLinks,
 }
 
 impl Node {

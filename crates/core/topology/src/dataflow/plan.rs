@@ -3,6 +3,7 @@
 use super::{Node, Source};
 use crate::format::Formats;
 use crate::id::NodeId;
+use crate::planted::KafkaStreamsBug;
 use crate::record::TopicId;
 use crate::store::StoreSpec;
 
@@ -17,6 +18,7 @@ pub(crate) struct Plan {
     pub subtopologies: Vec<Subtopology>,
     pub uses_watermarks: bool,
     pub watermarks: Vec<WatermarkSpec>,
+    pub planted: Vec<KafkaStreamsBug>,
 }
 
 pub(crate) struct PlannedTopic {
@@ -29,6 +31,10 @@ pub(crate) struct PlannedTopic {
 }
 
 impl Plan {
+    pub fn has_planted(&self, bug: KafkaStreamsBug) -> bool {
+        cfg!(debug_assertions) && self.planted.contains(&bug)
+    }
+
     pub fn node(&self, id: NodeId) -> &Node {
         &self.nodes[id.0]
     }

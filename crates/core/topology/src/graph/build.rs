@@ -22,6 +22,7 @@ impl Graph {
         let (topics, written_topics) = self.resolve_names();
         self.check_names(&topics);
         self.resolve_tables();
+        self.resolve_join_links();
         self.resolve_null_keys();
         let subtopologies = self.subtopologies(&topics);
         let watermarks = self.resolve_watermarks(&subtopologies, &topics);
@@ -50,6 +51,7 @@ impl Graph {
             uses_watermarks: self.uses_watermarks,
             watermarks,
             subtopologies,
+            planted: Vec::new(),
         })))
     }
 

@@ -48,7 +48,9 @@ impl Graph {
             // Disable compaction for the changelogs of a join's window stores, because each of
             // their keys is unique.
             options.changelog_configs.insert("cleanup.policy".to_owned(), "delete".to_owned());
-            self.add_internal_store(options, layout, formats)
+            let store = self.add_internal_store(options, layout, formats);
+            self.stores[store.0].spec.join_margin_ms = 1;
+            store
         };
         let (this, other, shared) = match kind {
             JoinKind::Inner => ("-this-join-store", "-other-join-store", None),
@@ -176,6 +178,7 @@ impl Graph {
                 },
             );
         self.copartitioned.push((left.node, right.node));
+        self.joined_tables.extend([left.node, right.node]);
         let node = self.add("join tables", Role::Joined(left.node, right.node), &sides, join);
         let windows = left
             .windows
@@ -250,6 +253,7 @@ impl Graph {
         self.lookups.extend([(subscription, right_node), (response, left_node)]);
         self.copartitioned.extend([(subscription, right_node), (response, left_node)]);
         self.need_old.extend([left_node, right_node]);
+        self.joined_tables.extend([left_node, right_node]);
         left.keys_at(self.add("join by foreign key", Role::Root, &[response], TableSource))
     }
 

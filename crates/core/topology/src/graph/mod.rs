@@ -26,6 +26,7 @@
 mod aggregate;
 mod build;
 mod join;
+mod join_links;
 mod partition;
 mod stream;
 mod table;
@@ -36,7 +37,7 @@ use std::collections::BTreeMap;
 pub use aggregate::{Aggregation, Regrouped, Windowing};
 pub use table::GlobalTableId;
 
-use crate::dataflow::{Node, Operator, Source};
+use crate::dataflow::{JoinLinks, Node, Operator, Source};
 pub use crate::dataflow::{RecordFn, TimestampExtractor, TimestampReader};
 pub use crate::format::{AnyFormat, Formats, WindowedKeys};
 use crate::id::{NodeId, StoreId};
@@ -163,6 +164,8 @@ pub struct Graph {
     want_old: Vec<NodeId>,
     /// Pairs of an operator node and a table node in which that operator looks up rows.
     lookups: Vec<(NodeId, NodeId)>,
+    /// The tables that are a side of a join of tables.
+    joined_tables: Vec<NodeId>,
     /// The versioning requirements to check when the topology is built: a table, its minimum
     /// history retention (`None` if it must not be versioned), and the error message.
     versioning: Vec<(NodeId, Option<i64>, String)>,
@@ -233,6 +236,7 @@ impl Graph {
             writes: None,
             send_old: false,
             versioned: false,
+            joins: JoinLinks::default(),
         });
         id
     }
@@ -314,6 +318,7 @@ fn new_spec(options: &Materialized, layout: Layout, formats: Formats) -> StoreSp
         emitter: None,
         windowed_keys: None,
         follows_watermarks: false,
+        join_margin_ms: 0,
     }
 }
 

@@ -7,6 +7,7 @@ use super::{Accumulator, Initializer};
 use crate::dataflow::{Context, Node, Operator, WatermarkKind};
 use crate::error::Result;
 use crate::id::NodeId;
+use crate::planted::KafkaStreamsBug;
 use crate::record::{AnyRecord, Row, Value};
 use crate::store::StoreKey;
 use crate::window::{SessionWindows, TimeWindows, Window};
@@ -49,8 +50,9 @@ impl Aggregator {
         let table = cx.plan.node(self.table);
         let timestamp =
             row.as_ref().map_or(record.timestamp, |row| row.timestamp.max(record.timestamp));
+        let has_old = row.is_some() || cx.plan.has_planted(KafkaStreamsBug::InitialValueAsOld);
         let aggregate = row.map(|row| row.value).or_else(|| (self.init)());
-        let old = if cx.needs_old(table) { aggregate.clone() } else { None };
+        let old = if has_old && cx.needs_old(table) { aggregate.clone() } else { None };
         let value = cx.skip_refusal(record, (self.add)(record, record.value.as_ref(), aggregate));
         cx.update(
             table,

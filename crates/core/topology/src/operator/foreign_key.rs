@@ -5,6 +5,9 @@
 //! each change. Both messages carry a hash of the left row, so that a response for a row that has
 //! changed since is dropped.
 //!
+//! Kafka Streams lacks two responses, [`NO_MATCH`] and [`EMPTY_ROW`]. They have the usual format
+//! with a masked hash, so Kafka Streams drops them as stale if it takes over.
+//!
 //! | Bytes | Fields |
 //! | --- | --- |
 //! | subscription | version 1 (+ `80` without hash), instruction, hash (16), primary key, its partition (4; not in version 0) |
@@ -14,13 +17,14 @@
 use std::sync::Arc;
 
 use super::{JoinKind, Joiner, LATEST, RowFn};
-use crate::dataflow::{Context, Node, Operator};
+use crate::dataflow::{Context, FORWARDED, Node, Operator};
 use crate::error::{Error, Result};
 use crate::format::{Field, Formats};
 use crate::id::{NodeId, StoreId};
 use crate::output::Route;
+use crate::planted::KafkaStreamsBug;
 use crate::reader::Reader;
-use crate::record::{AnyRecord, TopicId, Value};
+use crate::record::{AnyRecord, Row, TopicId, Value};
 use crate::store::{Layout, StoreKey, prefix_end};
 
 const NO_HASH: u8 = 0x80;
@@ -30,6 +34,12 @@ const DELETE_SILENTLY: u8 = 0;
 const DELETE_AND_RESPOND: u8 = 1;
 const RESPOND_ALWAYS: u8 = 2;
 const RESPOND_IF_PRESENT: u8 = 3;
+
+/// The mask of the response to `RESPOND_IF_PRESENT` if there is no right row. It deletes the result
+/// if there is one, because an earlier deletion may have been dropped as stale.
+const NO_MATCH: u8 = 0xff;
+/// The mask of a response whose right row exists, but is serialized as zero bytes.
+const EMPTY_ROW: u8 = 0x55;
 
 type Hash = Option<[u8; 16]>;
 
@@ -113,6 +123,10 @@ fn version_byte(version: u8, hash: Hash) -> u8 {
     if hash.is_some() { version } else { version | NO_HASH }
 }
 
+fn masked(hash: Hash, mask: u8) -> Hash {
+    hash.map(|bytes| bytes.map(|byte| byte ^ mask))
+}
+
 fn unknown_format(what: &str) -> Error {
     Error::Format(format!("A {what} of a foreign-key join has an unknown format."))
 }
@@ -167,22 +181,31 @@ impl ForeignKeyJoin {
     }
 
     fn subscription(&self, cx: &mut Context<'_>, record: AnyRecord) -> Result<()> {
-        let subscription = Subscription::decode(raw_value(&record))?;
+        let mut subscription = Subscription::decode(raw_value(&record))?;
         let Some(foreign_key) = &record.key else {
             return match subscription.instruction {
                 RESPOND_ALWAYS => self.respond(cx, &subscription, None, &record),
                 _ => cx.drop_record(),
             };
         };
+
+        let row = self.right_row(cx, foreign_key)?;
         let key = self.store_key(cx, foreign_key, subscription.primary_key)?;
         let stored = (subscription.instruction >= RESPOND_ALWAYS).then(|| raw_value(&record));
         let (state, output) = cx.store_and_output(self.store);
         state.put_bytes(output, key.stored(), stored, record.timestamp, record.headers.clone())?;
-        let row = cx.lookup(self.right, foreign_key, LATEST)?;
+
         let timestamp =
             row.as_ref().map_or(record.timestamp, |row| row.timestamp.max(record.timestamp));
         let value = match (subscription.instruction, row) {
-            (DELETE_SILENTLY, _) | (RESPOND_IF_PRESENT, None) => return Ok(()),
+            (DELETE_SILENTLY, _) => return Ok(()),
+            (RESPOND_IF_PRESENT, None) => {
+                if cx.plan.has_planted(KafkaStreamsBug::MissingResponse) {
+                    return Ok(());
+                }
+                subscription.hash = masked(subscription.hash, NO_MATCH);
+                None
+            }
             (DELETE_AND_RESPOND, _) => None,
             (_, row) => row.map(|row| row.value),
         };
@@ -192,6 +215,23 @@ impl ForeignKeyJoin {
             value.as_ref(),
             &AnyRecord { timestamp, ..record.with(None, None) },
         )
+    }
+
+    /// Looks up the right row for a subscription, such that an update follows if it changes.
+    fn right_row(&self, cx: &mut Context<'_>, key: &Value) -> Result<Option<Row>> {
+        match cx.lookup(self.right, key, FORWARDED)? {
+            // A row that is created and deleted within the cache is never forwarded.
+            None => {
+                cx.flush_row(self.right, key)?;
+                cx.lookup(self.right, key, FORWARDED)
+            }
+            // Once a stored row has been forwarded, its cache forwards any change. Flushing it now
+            // would respond to all subscribers of a busy key for each new one.
+            Some(_) if cx.plan.node(self.right).joins.bases.len() == 1 => {
+                cx.lookup(self.right, key, LATEST)
+            }
+            row => Ok(row),
+        }
     }
 
     fn right_update(&self, cx: &mut Context<'_>, key: &Value, record: &AnyRecord) -> Result<()> {
@@ -221,11 +261,16 @@ impl ForeignKeyJoin {
         let mut bytes = vec![version_byte(0, to.hash)];
         bytes.extend(to.hash.iter().flatten());
         if let Some(row) = row {
+            let header_length = bytes.len();
             self.right_formats.value.write(
                 Field::value(cx.plan.topic(self.responses)),
                 row.as_any(),
                 &mut bytes,
             )?;
+            if bytes.len() == header_length {
+                bytes.truncate(1);
+                bytes.extend(masked(to.hash, EMPTY_ROW).iter().flatten());
+            }
         }
         let route = to.partition.map_or(Route::Key { suffix: 0 }, Route::Fixed);
         cx.send(self.responses, route, Some(to.primary_key), &bytes, like);
@@ -244,12 +289,29 @@ impl ForeignKeyJoin {
         let hash = version
             .and_then(|version| read_hash(version, &mut reader))
             .ok_or_else(|| unknown_format("response"))?;
-        let left = cx.lookup(self.left, key, LATEST)?.map(|row| row.value);
-        if hash != self.hash(cx, left.as_ref())? {
-            return cx.drop_record();
+
+        let left = cx.lookup(self.left, key, FORWARDED)?.map(|row| row.value);
+        let current = self.hash(cx, left.as_ref())?;
+        let is_empty_row = hash.is_some() && hash == masked(current, EMPTY_ROW);
+        if hash != current && !is_empty_row {
+            // In an inner join, a row without a foreign key has no result and gets no response.
+            let is_last = || {
+                left.as_ref().and_then(|row| (self.select)(key, row)).is_none()
+                    && !cx.plan.has_planted(KafkaStreamsBug::DroppedDeletion)
+            };
+            let is_deletion = self.kind == JoinKind::Inner && reader.0.is_empty();
+            if !is_deletion || hash != masked(current, NO_MATCH) && !is_last() {
+                return cx.drop_record();
+            }
+
+            let result = cx.plan.node(node.children[0]);
+            if result.store.is_some() && cx.lookup(result.id, key, LATEST)?.is_none() {
+                return Ok(());
+            }
         }
+
         let field = Field::value(cx.plan.topic(self.responses));
-        let right = (!reader.0.is_empty())
+        let right = (is_empty_row || !reader.0.is_empty())
             .then(|| self.right_formats.value.read(field, reader.0))
             .transpose()?;
         let has_result = left.is_some() && (right.is_some() || self.kind == JoinKind::Left);

@@ -115,10 +115,11 @@ fn buffer(cx: &mut Context<'_>, store: StoreId, record: &AnyRecord) -> Result<()
     let now_ms = cx.env.now_ms;
     let (state, output) = cx.store_and_output(store);
     let key = record.key.as_ref().expect("only records with a key are buffered");
-    let key = state.spec.formats.key.to_vec(Field::key(&state.spec.topic), key.as_any())?;
-    let sequence = state.next_sequence();
-    let key =
-        StoreKey::of(Layout::KeyValue, &[&[0], &record.timestamp.to_be_bytes(), &key, &sequence]);
+    let serialized = state.spec.formats.key.to_vec(Field::key(&state.spec.topic), key.as_any())?;
+    let mut key = StoreKey::default();
+    state.assign_sequence(&mut key, record.timestamp, |key, sequence| {
+        key.set(Layout::KeyValue, &[&[0], &record.timestamp.to_be_bytes(), &serialized, sequence]);
+    })?;
     let value = Buffered::new(&state.spec, record)?.encode(plan, 0);
     state.put_bytes(output, key.stored(), Some(&value), now_ms, Headers::default())
 }

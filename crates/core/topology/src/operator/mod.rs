@@ -1,5 +1,5 @@
 //! The stream processing operators. An operator is immutable and keeps its state in the task. Each
-//! emits the same records as its Kafka Streams counterpart.
+//! emits the same records as its Kafka Streams counterpart, apart from the bugs in `planted.rs`.
 
 mod aggregate;
 mod align;

@@ -12,6 +12,7 @@ use crate::dataflow::{Context, Node, Operator, WatermarkKind};
 use crate::error::{Error, Result};
 use crate::format::Field;
 use crate::id::{NodeId, StoreId};
+use crate::planted::KafkaStreamsBug;
 use crate::reader::{Reader, put_nullable};
 use crate::record::{AnyRecord, Headers};
 use crate::store::{Layout, StoreKey};
@@ -115,8 +116,10 @@ impl StreamJoin {
             self.join(cx, side, key, record, stream_time)?;
         }
         let (state, output) = cx.store_and_output(self.store(side));
-        let sequence = state.next_sequence();
-        key.set_tail(state.spec.segmented(), record.timestamp, &sequence);
+        let layout = state.spec.segmented();
+        state.assign_sequence(key, record.timestamp, |key, sequence| {
+            key.set_tail(layout, record.timestamp, sequence);
+        })?;
         if record.value.is_none() {
             state.log_tombstone(output, key.stored(), record);
             return cx.drop_record();
@@ -138,7 +141,11 @@ impl StreamJoin {
             cx.store(self.store(side.other())).fetch(key, record.timestamp - earlier_ms..=last)?;
 
         if matches.is_empty() && side.is_outer(self.kind) {
-            return match self.unmatched.filter(|_| last >= stream_time) {
+            let waits = match cx.plan.has_planted(KafkaStreamsBug::UnmatchedWithinGrace) {
+                true => last >= stream_time,
+                false => self.is_open(record.timestamp, side, stream_time),
+            };
+            return match self.unmatched.filter(|_| waits) {
                 Some(store) => self.add_unmatched(cx, store, side, key.serialized(), record),
                 None => self.emit_alone(cx, side, record.clone()),
             };

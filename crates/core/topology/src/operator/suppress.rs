@@ -9,6 +9,7 @@ use crate::dataflow::{Buffered, Context, Node, Operator, Plan, SuppressBuffer, W
 use crate::error::{Error, Result};
 use crate::format::{Field, WindowedKeys};
 use crate::id::{NodeId, StoreId};
+use crate::planted::KafkaStreamsBug;
 use crate::record::{AnyRecord, Headers, Row, Value};
 use crate::store::{Layout, StoreKey};
 use crate::window::to_ms;
@@ -128,12 +129,19 @@ impl Operator for Suppress {
             // Skip the tombstone of a window that was suppressed until it closed: no result was
             // emitted for it, so there is nothing to delete.
             if update.new.is_some() || self.window_end.is_none() {
-                let record = update.to_record(spec, key)?;
-                cx.forward(node, record)?;
+                let mut record = update.to_record(spec, key)?;
+                if !plan.has_planted(KafkaStreamsBug::SuppressedValueAsOld) {
+                    record.old = update.prior.as_ref().map(|it| spec.read_value(it)).transpose()?;
+                }
+                let key = record.key.clone().expect("a buffered update has a key");
+                cx.change_row(node, &key, |cx| {
+                    cx.note_emitted(node, &record)?;
+                    cx.forward(node, record)
+                })?;
             }
 
             // Remove the buffered update only after forwarding it, as in Kafka Streams: a
-            // downstream join that looks up the key still finds the prior row.
+            // downstream stream that looks up the key still finds the prior row.
             cx.node(node.id).buffer.remove_first(plan);
         }
     }
@@ -143,12 +151,12 @@ impl Operator for Suppress {
         cx: &mut Context<'_>,
         node: &Node,
         key: &Value,
-        _: i64,
+        as_of: i64,
     ) -> Result<Option<Row>> {
         let serialized = self.serialize_key(cx.plan, key)?;
         let spec = &cx.plan.stores[self.store.0];
         let Some((_, update)) = cx.node(node.id).buffer.entries.get(&serialized) else {
-            return cx.lookup(self.parent, key, super::LATEST);
+            return cx.lookup(self.parent, key, as_of);
         };
         update
             .prior

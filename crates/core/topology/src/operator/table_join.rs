@@ -1,7 +1,7 @@
 //! The join of two tables by their keys. An update of either side looks up the other.
 
-use super::{JoinKind, Joiner, LATEST, Side};
-use crate::dataflow::{Context, Node, Operator};
+use super::{JoinKind, Joiner, Side};
+use crate::dataflow::{Context, FORWARDED, Node, Operator};
 use crate::error::Result;
 use crate::id::NodeId;
 use crate::record::{AnyRecord, Row, Value};
@@ -39,9 +39,15 @@ impl Operator for TableJoin {
         cx.publish(node, record)
     }
 
-    fn lookup(&self, cx: &mut Context<'_>, _: &Node, key: &Value, _: i64) -> Result<Option<Row>> {
-        let left = cx.lookup(self.left, key, LATEST)?;
-        let right = cx.lookup(self.right, key, LATEST)?;
+    fn lookup(
+        &self,
+        cx: &mut Context<'_>,
+        _: &Node,
+        key: &Value,
+        as_of: i64,
+    ) -> Result<Option<Row>> {
+        let left = cx.lookup(self.left, key, as_of)?;
+        let right = cx.lookup(self.right, key, as_of)?;
         let timestamp = left.iter().chain(&right).map(|row| row.timestamp).max().unwrap_or(-1);
         let value =
             self.join(Side::Left, key, left.map(|row| row.value), right.map(|row| row.value));
@@ -62,18 +68,28 @@ impl Operator for TableJoinSide {
         else {
             return cx.drop_record();
         };
-        let other = cx.lookup(other, key, LATEST)?;
+
+        let result = cx.plan.node(node.children[0]);
+        let emitted = cx.emitted_row(result, key)?.cloned();
+        let other = cx.lookup(other, key, FORWARDED)?;
         if other.is_none()
+            && !matches!(emitted, Some(Some(_)))
             && (!side.is_outer(join.kind) || record.value.is_none() && record.old.is_none())
         {
             return Ok(());
         }
+
         record.timestamp =
             other.as_ref().map_or(record.timestamp, |row| row.timestamp.max(record.timestamp));
         let other = other.map(|row| row.value);
-        let send_old = cx.plan.node(node.children[0]).send_old;
-        record.old = if send_old { join.join(*side, key, record.old, other.clone()) } else { None };
+        record.old = match emitted {
+            _ if !result.send_old => None,
+            Some(row) => row.map(|row| row.value),
+            None => join.join(*side, key, record.old, other.clone()),
+        };
         record.value = join.join(*side, key, record.value, other);
+
+        cx.note_emitted(result, &record)?;
         cx.forward(node, record)
     }
 }

@@ -24,8 +24,9 @@ pub(super) struct Entry {
     pub origin: Origin,
     pub headers: Headers,
     /// The key's last value that was forwarded downstream. Kept while the entry is dirty, if the
-    /// table's updates include old values.
+    /// table's updates include old values or a join of tables reads it.
     pub old: Option<Value>,
+    pub old_timestamp: i64,
     /// Whether the changelog may already have a value for this key. Meaningful only while the cache
     /// entry is dirty.
     pub existed: bool,
@@ -49,6 +50,7 @@ pub(super) struct Cache {
     window_index: Option<WindowIndex>,
     entries: Vec<Entry>,
     free: Vec<usize>,
+    /// The slots of the dirty entries. It may also list entries that were flushed one by one.
     dirty: Vec<usize>,
     /// The slots whose changes are not in the underlying store yet. It may also list entries that
     /// have been written since.
@@ -139,6 +141,7 @@ impl Cache {
             origin: Origin::NONE,
             headers: Headers::default(),
             old: None,
+            old_timestamp: -1,
             existed: false,
             dirty: false,
             unwritten: false,
@@ -182,6 +185,7 @@ impl Cache {
             entry.dirty = true;
             entry.existed = entry.value.is_some();
             entry.old = if keep_old { entry.value.clone() } else { None };
+            entry.old_timestamp = entry.timestamp;
             self.dirty.push(slot);
         }
         if !entry.unwritten {
@@ -197,7 +201,9 @@ impl Cache {
     /// flush them all.
     pub fn take_dirty(&mut self) -> Vec<usize> {
         let mut dirty = std::mem::take(&mut self.dirty);
+        dirty.retain(|slot| self.entries[*slot].dirty);
         dirty.sort_unstable_by_key(|slot| self.entries[*slot].last_update);
+        dirty.dedup();
         dirty
     }
 

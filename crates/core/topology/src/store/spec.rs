@@ -142,6 +142,9 @@ pub struct StoreSpec {
     pub(crate) windowed_keys: Option<WindowedKeys>,
     /// Whether the store's retention is measured from the task's watermark.
     pub(crate) follows_watermarks: bool,
+    /// How long a join of streams reads records past the retention. Its window includes both ends,
+    /// so a record that is exactly one retention period old can still be matched.
+    pub(crate) join_margin_ms: i64,
 }
 
 impl std::fmt::Debug for StoreSpec {

@@ -59,6 +59,8 @@ pub(crate) struct State {
     /// A sequence number that makes the store keys of records with the same key and timestamp
     /// unique.
     pub sequence: i32,
+    /// The stream time at which the task resumed. Records up to it may be from an earlier run.
+    pub resumed_time: i64,
     pub hits: u64,
     pub misses: u64,
     scratch: Vec<u8>,
@@ -90,6 +92,7 @@ impl State {
             segments: segments.into_iter().collect(),
             keep_from: if indexed { 0 } else { i64::MAX },
             sequence: 0,
+            resumed_time: -1,
             hits: 0,
             misses: 0,
             scratch: Vec::new(),
@@ -121,9 +124,21 @@ impl State {
         self.cache.as_ref().is_some_and(Cache::is_dirty)
     }
 
-    pub fn next_sequence(&mut self) -> [u8; 4] {
-        self.sequence = self.sequence.wrapping_add(1) & i32::MAX;
-        self.sequence.to_be_bytes()
+    /// Completes a record's store key by calling `set` with the next sequence number. Skips numbers
+    /// that an earlier run has used, since one input record can have consumed several.
+    pub fn assign_sequence(
+        &mut self,
+        key: &mut StoreKey,
+        timestamp: i64,
+        set: impl Fn(&mut StoreKey, &[u8]),
+    ) -> Result<()> {
+        loop {
+            self.sequence = self.sequence.wrapping_add(1) & i32::MAX;
+            set(key, &self.sequence.to_be_bytes());
+            if timestamp > self.resumed_time || self.store.get(key.stored())?.is_none() {
+                return Ok(());
+            }
+        }
     }
 
     pub fn get(&mut self, key: &StoreKey) -> Result<Option<Row>> {
@@ -150,6 +165,25 @@ impl State {
         let slot = self.load(key.stored())?;
         let entry = self.cache().entry(slot);
         Ok(entry.value.clone().map(|value| Row { value, timestamp: entry.timestamp }))
+    }
+
+    /// Reads the row that a joined table last forwarded, ignoring later changes in the cache.
+    pub fn get_forwarded(&mut self, key: &StoreKey) -> Result<Option<Row>> {
+        let Some(slot) = self.unforwarded_slot(key) else { return self.get(key) };
+        self.hits += 1;
+        let entry = self.cache().entry(slot);
+        Ok(entry.old.clone().map(|value| Row { value, timestamp: entry.old_timestamp }))
+    }
+
+    /// Returns the slot of a key's cache entry, if the next flush will forward it.
+    pub fn unforwarded_slot(&mut self, key: &StoreKey) -> Option<usize> {
+        let cache = self.cache.as_mut().filter(|_| self.spec.emitter.is_some())?;
+        cache.find(key.stored()).filter(|slot| cache.entry(*slot).dirty)
+    }
+
+    /// Returns the table key of a cache entry.
+    pub fn cached_key(&mut self, slot: usize) -> Result<Value> {
+        self.spec.table_key(&self.cache.as_mut().expect("a store with a cache").entry(slot).key)
     }
 
     /// Reads a row like [`State::get`], but moves the value out of the cache so that it can be
@@ -541,7 +575,7 @@ impl State {
     /// store.
     fn readable_from(&self) -> i64 {
         let margin_ms = if self.is_cached() { self.spec.cache_margin_ms() } else { 0 };
-        self.writer.retained_from().saturating_sub(margin_ms)
+        self.writer.retained_from().saturating_sub(margin_ms + self.spec.join_margin_ms)
     }
 
     fn is_cached_table(&self) -> bool {

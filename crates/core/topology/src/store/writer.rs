@@ -148,7 +148,7 @@ impl Restorer {
         let topic = spec.topic.clone();
         let margin_ms = match layout {
             Layout::Segmented(layout) if layout.indexed => Self::UNEMITTED_MS,
-            _ => spec.cache_margin_ms(),
+            _ => spec.cache_margin_ms() + spec.join_margin_ms,
         };
         Restorer {
             layout,

@@ -129,7 +129,8 @@ impl Task {
         };
         for (index, (id, store)) in part.stores.iter().zip(stores).enumerate() {
             let spec = plan.stores[*id].clone();
-            let keep_old = spec.emitter.is_some_and(|table| plan.node(table).send_old);
+            let table = spec.emitter.map(|table| plan.node(table));
+            let keep_old = table.is_some_and(|table| table.send_old || table.joins.is_joined);
             state.stores.push(State::open(spec, store, index, config.cache_bytes > 0, keep_old)?);
             state.store_indexes[*id] = index;
         }
@@ -177,6 +178,7 @@ impl Task {
         };
         queue.time = time;
         self.state.stream_time = self.state.stream_time.max(time);
+        self.state.stores.iter_mut().for_each(|store| store.resumed_time = self.state.stream_time);
         for (name, number) in operators {
             let kept = self.state.metadata.entry(name).or_insert(number);
             *kept = number.max(*kept);

@@ -1,11 +1,16 @@
 //! Comparisons with Kafka Streams: recorded scripts, and random ones that
 //! `conformance/oracles/topology/run` plays to a JVM.
+//!
+//! Every byte must be equal. Where Kafka Streams has a known bug, that bug is planted in this crate
+//! for the comparison; the tests in `joins` show that each of them gives a wrong result.
 
+use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Stdio};
 
 use headwater_testkit::script::{Format, check_recording};
+use headwater_topology::KafkaStreamsBug;
 
 use crate::generate::{self, Case};
 use crate::script::{Interpreter, Line};
@@ -21,6 +26,68 @@ fn recorded_scripts_print_what_kafka_streams_printed() {
     for file in files {
         let mut interpreter = Interpreter::default();
         check_recording(&file, Format::Indented(2), |line| interpreter.run(line));
+    }
+}
+
+/// Runs a case on this crate, and returns its lines with their output.
+fn transcript(case: &Case, bugs: &[KafkaStreamsBug]) -> Vec<String> {
+    let start = bugs.iter().fold(case.start.clone(), |line, bug| format!("{line} +{bug:?}"));
+    let mut interpreter = Interpreter::default();
+    let mut lines = Vec::new();
+    for line in case.lines() {
+        lines.push(line.to_owned());
+        let output = interpreter.run(if line == case.start { &start } else { line });
+        lines.extend(output.iter().map(|output| format!("  {output}")));
+    }
+    lines
+}
+
+/// Returns the bugs without which a case's output differs from that of Kafka Streams.
+fn needed_bugs(case: &Case) -> Vec<KafkaStreamsBug> {
+    let mut needed = KafkaStreamsBug::ALL.to_vec();
+    let theirs = transcript(case, &needed);
+    if transcript(case, &[]) == theirs {
+        return Vec::new();
+    }
+
+    for bug in KafkaStreamsBug::ALL {
+        let fewer: Vec<_> = needed.iter().copied().filter(|other| other != bug).collect();
+        if transcript(case, &fewer) == theirs {
+            needed = fewer;
+        }
+    }
+    needed
+}
+
+/// Whether a case has what a bug needs. A correction must not change any other case.
+fn can_show(case: &Case, bug: KafkaStreamsBug) -> bool {
+    use KafkaStreamsBug::*;
+
+    let lines: Vec<_> = case.definitions.iter().map(|text| Line::new(text)).collect();
+    let cached = case.start.contains("+cache");
+    lines.iter().any(|line| match (bug, line.words[0]) {
+        (UnforwardedLookup, "join" | "foreign-key-join") => cached && !line.has("before"),
+        (SharedInput, "join") => {
+            let [left, right] = [2, 3].map(|side| sources(&lines, line.words[side]));
+            !line.has("before") && left.iter().any(|source| right.contains(source))
+        }
+        (MissingResponse | DroppedDeletion, "foreign-key-join") => !line.has("left"),
+        (InitialValueAsOld, "aggregate") => !cached || line.has("uncached") || line.has("history"),
+        (SuppressedValueAsOld, "suppress") => true,
+        (UnmatchedWithinGrace, "join") => {
+            line.has("before") && (line.has("left") || line.has("outer")) && !line.has("eager")
+        }
+        (EarlyExpiry, "join") => line.has("before"),
+        _ => false,
+    })
+}
+
+/// The source topics of the stream or table that has this name.
+fn sources<'a>(definitions: &[Line<'a>], name: &'a str) -> Vec<&'a str> {
+    let line = definitions.iter().find(|line| line.words[1] == name).expect("a definition");
+    match &line.words[2..] {
+        [] => vec![name],
+        inputs => inputs.iter().flat_map(|input| sources(definitions, input)).collect(),
     }
 }
 
@@ -52,12 +119,7 @@ impl Oracle {
             .expect("a pipe")
             .write_all(script.as_bytes())
             .expect("the oracle runs");
-        let mut interpreter = Interpreter::default();
-        let mut ours = Vec::new();
-        for line in case.lines() {
-            ours.push(line.to_owned());
-            ours.extend(interpreter.run(line).iter().map(|output| format!("  {output}")));
-        }
+        let ours = transcript(case, KafkaStreamsBug::ALL);
         let lines = (&mut self.output).lines().map(|line| line.expect("the oracle runs"));
         let theirs: Vec<String> =
             lines.take_while(|line| line != "end").chain(["end".to_owned()]).collect();
@@ -108,13 +170,19 @@ fn random_topologies_equal_those_of_kafka_streams() {
     let seeds = first..first + headwater_testkit::seed_count(200);
 
     let mut oracle = Oracle::start();
+    let mut counts = BTreeMap::<_, usize>::new();
     let mut differing = Vec::new();
     for seed in seeds.clone() {
         if seed > first && seed % 100 == 0 {
             eprintln!("{} compared, {} differ", seed - first, differing.len());
         }
         let mut case = generate::case(seed);
-        let Some(transcripts) = oracle.difference(&case) else { continue };
+        let Some(transcripts) = oracle.difference(&case) else {
+            let bugs = needed_bugs(&case);
+            assert!(bugs.iter().all(|bug| can_show(&case, *bug)), "seed {seed} needs {bugs:?}");
+            *counts.entry(bugs).or_default() += 1;
+            continue;
+        };
 
         differing.push(seed);
         if differing.len() <= MAX_REPORTS {
@@ -134,5 +202,5 @@ fn random_topologies_equal_those_of_kafka_streams() {
     }
 
     assert!(differing.is_empty(), "{} seeds differ: {differing:?}", differing.len());
-    eprintln!("the topologies of seeds {seeds:?} are equal");
+    eprintln!("the topologies of seeds {seeds:?} are equal, by planted bugs: {counts:?}");
 }

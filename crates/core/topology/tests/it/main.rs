@@ -1,6 +1,7 @@
 //! Tests through the crate's public interface.
 
 mod generate;
+mod joins;
 mod kafka_streams;
 mod mistakes;
 mod processors;

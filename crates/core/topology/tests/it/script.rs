@@ -5,12 +5,15 @@
 //! with functions from a fixed menu. `sink NAME` writes one to `out-NAME`. `start` prints the
 //! internal topics. `send TOPIC KEY VALUE at=TIME` and `wait ms=N` print every record that is
 //! produced. `end` forgets everything.
+//!
+//! A flag of `start` that names a [`KafkaStreamsBug`] plants it in this crate. Java ignores the
+//! flag.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use headwater_topology::prelude::*;
-use headwater_topology::{Error, GroupedTable, InternalTopic, RawRecord, Windows};
+use headwater_topology::{Error, GroupedTable, InternalTopic, KafkaStreamsBug, RawRecord, Windows};
 
 pub struct Line<'a> {
     pub words: Vec<&'a str>,
@@ -460,7 +463,9 @@ impl Interpreter {
         let line = Line::new(text);
         match line.words[0] {
             "start" => {
-                let topology = build(&self.definitions);
+                let mut bugs = KafkaStreamsBug::ALL.to_vec();
+                bugs.retain(|bug| line.has(&format!("{bug:?}")));
+                let topology = build(&self.definitions).with_planted(&bugs);
                 let lines = describe(&topology, line.has("copartitioning"));
                 self.driver = Some(if line.has("cache") {
                     TestDriver::new(topology)
