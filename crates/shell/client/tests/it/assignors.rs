@@ -4,11 +4,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
-use std::path::PathBuf;
 use std::process::Command;
 
 use headwater_base::{PartitionIndex, TopicPartition};
 use headwater_client::machine::assignor::{Assignor, Member};
+use headwater_testkit::CpuTimer;
 
 const ASSIGNORS: [Assignor; 4] =
     [Assignor::Range, Assignor::RoundRobin, Assignor::Sticky, Assignor::CooperativeSticky];
@@ -230,12 +230,12 @@ fn a_large_group_is_assigned_quickly() {
             Member { id: format!("m{index:04}"), topics: names, generation: 1, ..Member::default() }
         };
         let mut members: Vec<Member> = (0..1_000).map(member).collect();
-        let begin = std::time::Instant::now();
+        let begin = CpuTimer::start();
         let shares = Assignor::Sticky.assign(&members, &topics);
         let first = begin.elapsed();
         members.iter_mut().for_each(|it| it.owned = shares[&it.id].clone());
         members.push(member(1_000));
-        let begin = std::time::Instant::now();
+        let begin = CpuTimer::start();
         let shares = Assignor::Sticky.assign(&members, &topics);
         let sizes: Vec<usize> = shares.values().map(Vec::len).collect();
         assert!(sizes.iter().all(|size| (9..=10).contains(size)), "even");
@@ -248,8 +248,9 @@ fn a_large_group_is_assigned_quickly() {
 }
 
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn reference_assigns_the_same() {
-    let Some(jars) = jars() else { return };
+    let jars = headwater_testkit::kafka_jars();
 
     let cases = rounds(5, 600);
     let mut text = String::new();
@@ -324,23 +325,6 @@ fn reference_assigns_the_same() {
         equal > 2_500 && better > more_moves && more_moves < 20 && cooperative < 400,
         "{counts}"
     );
-}
-
-/// The directory of Apache Kafka's jars. Panics if they are required and absent.
-fn jars() -> Option<PathBuf> {
-    let cache = match std::env::var_os("HEADWATER_CACHE") {
-        Some(cache) => PathBuf::from(cache),
-        None => PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater"),
-    };
-    let libs = cache.join("kafka-4.4.0/libs");
-    if libs.is_dir() {
-        return Some(libs);
-    }
-    let required =
-        std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
-    assert!(!required, "the reference's jars are required but absent");
-    eprintln!("skipped: the reference's jars are absent");
-    None
 }
 
 #[test]

@@ -18,7 +18,7 @@ struct Running(Child);
 
 impl Drop for Running {
     fn drop(&mut self) {
-        std::process::Command::new("kill").arg(self.0.id().to_string()).status().unwrap();
+        headwater_testkit::kill_command().arg(self.0.id().to_string()).status().unwrap();
         self.0.wait().unwrap();
     }
 }
@@ -56,6 +56,33 @@ fn a_rehearsal_can_be_repeated_and_its_consumer_is_noticed() {
     target.fill("orders", 1..1_011);
     user.refused(UNTIL_READY, "its copy was recreated and already has records");
     says(&exits(&user, 1, &format!("{MIRROR} --verify")), &["orders-0: the checksums differ."]);
+}
+
+#[test]
+fn a_running_sink_connector_delays_readiness_only_on_request() {
+    let user = User::with_own_address();
+    let (source, target) = Node::pair(&user, &[]);
+    source.fill("orders", 0..10);
+    source.commit("connect-sink", "orders", 10);
+    let sink = Running(user.spawn(
+        "kafka-console-consumer --bootstrap-server HOST:9092 --topic orders --group connect-sink",
+    ));
+    user.until("groups -b HOST:9092", "Stable");
+
+    says(
+        &user.ok(UNTIL_READY),
+        &["Group connect-sink belongs to a running sink", "except those of running sink"],
+    );
+
+    let mut waiting = user.spawn(&format!("{UNTIL_READY} --wait-for-sinks --format json"));
+    let mut reports = BufReader::new(waiting.stdout.take().unwrap()).lines().map(Result::unwrap);
+    let caught_up = reports.find(|it| it.contains(r#""caught_up":true"#)).unwrap();
+    says(&caught_up, &[r#""can_switch":false"#, r#""connect-sink":"active""#]);
+
+    drop(sink);
+    says(&reports.last().unwrap(), &[r#""can_switch":true"#, r#""connect-sink":"ready""#]);
+    assert!(waiting.wait().unwrap().success());
+    assert!(target.committed("connect-sink", "orders").offset >= 10);
 }
 
 #[test]
@@ -142,7 +169,7 @@ fn the_copy_accepts_what_the_source_holds_and_gets_its_settings_at_the_switch() 
 fn a_stopped_group_continues_exactly_after_many_small_transactions() {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &[]);
-    let offset = source.client(async |runtime, _| {
+    let offset = source.transact(async |runtime, _| {
         let mut producer = source.transactional(runtime, "writer").await?;
         let mut offsets = Vec::new();
         for value in numbers(0..150) {
