@@ -1,6 +1,6 @@
 """Runs the commands of the pages and compares what they print with what the page shows.
 
-usage: pages.py [PAGE…]
+usage: pages.py [--release COMMIT] [PAGE…]
 
 A page is read from its top to its end as one person would type it:
 
@@ -15,7 +15,10 @@ A page is read from its top to its end as one person would type it:
 - `…` stands for any text, or, alone on a line, for any lines. What is different each time (`CHANGING`) is not compared.
 
 Then links between all pages of the repository, and the table of APIs against what a node tells.
+
+With `--release`, the pages are those of that commit, and only their commands are checked. See manual.py.
 """
+import argparse
 import codecs
 import difflib
 import fcntl
@@ -34,6 +37,8 @@ import tempfile
 import termios
 import threading
 import time
+
+from manual import Manual
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 BINARY = pathlib.Path(os.environ["HEADWATER_BINARY"])
@@ -196,7 +201,7 @@ class Terminal:
         self.shell.wait()
 
 
-def run_page(page):
+def run_page(manual, page):
     """The commands of one page."""
     work = pathlib.Path(tempfile.mkdtemp(prefix="headwater-docs."))
     terminals = []
@@ -213,7 +218,7 @@ def run_page(page):
             (tools / "headwater").symlink_to(BINARY)
         kept = {name: value for name, value in os.environ.items() if not re.match("HEADWATER|KAFKA(?!_CONNECT_URL)|XDG_|LOG_DIR", name)}
         environment = {**kept, "HOME": str(home), "TMPDIR": str(work), "PATH": f"{home}/.cargo/bin:{tools}:{kept['PATH']}", "HEADWATER_RUN_DIR": str(work / "run"), "LC_ALL": "C.UTF-8", "NO_COLOR": "1"}
-        fenced = [block for block in blocks((ROOT / page).read_text()) if block[0]]
+        fenced = [block for block in blocks(manual.read(page)) if block[0]]
         if not any(STARTS_NODE.search(line) for words, lines in fenced if words[0] in ("sh", "console") for line in lines):
             fenced.insert(0, (["sh"], ASSUMED_NODE))
         for (kind, *file), lines in fenced:
@@ -223,10 +228,12 @@ def run_page(page):
                 name = f"{page}: {command.splitlines()[0]}"
                 if not terminals or terminals[-1].busy:
                     terminals.append(Terminal(folder, environment))
-                why = terminals[-1].type(command, expected)
+                why = terminals[-1].type(command, manual.expected_output(page, expected))
                 tell(name, why)
                 if why:
                     return
+        for difference in manual.unused_differences(page):
+            tell(f"{page}: an allowed difference", f"matches no output: {difference.shown}")
         for terminal in terminals:
             if terminal.busy:
                 tell(f"{page}: Ctrl-C", terminal.interrupt())
@@ -295,26 +302,31 @@ def loopback_up():
 
 
 def main():
-    if sys.argv[1:2] == ["--inside"]:
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--release", default="", metavar="COMMIT")
+    parser.add_argument("--inside", help=argparse.SUPPRESS)
+    parser.add_argument("pages", nargs="*")
+    options = parser.parse_args()
+    manual = Manual(ROOT, options.release)
+    if options.inside:
         loopback_up()
-        run_page(sys.argv[2])
+        run_page(manual, options.inside)
         sys.exit(min(failed, 100))
-    asked = sys.argv[1:]
-    if not asked:
+    asked = options.pages
+    if not asked and not options.release:
         links()
         apis()
     alone = ["unshare", "--map-root-user", "--net"]
     if subprocess.run([*alone, "true"], capture_output=True).returncode:
-        if os.environ.get("CI"):
+        if os.environ.get("CI") or options.release:
             tell("commands", "no network namespaces here")
         else:
             print("skipped: this system gives no network namespaces, so no command is run")
         asked = None
-    pages = ["README.md", *sorted(str(path.relative_to(ROOT)) for path in (ROOT / "docs").rglob("*.md"))]
-    pages = [page for page in pages if "<!-- Runs only with" not in (ROOT / page).read_text()]
+    pages = [page for page in manual.pages() if "<!-- Runs only with" not in manual.read(page)]
     for page in [] if asked is None else asked or pages:
-        if any(words and words[0] in ("sh", "console") for words, _ in blocks((ROOT / page).read_text())):
-            ran = subprocess.run([*alone, sys.executable, __file__, "--inside", page], stdout=subprocess.PIPE, text=True)
+        if any(words and words[0] in ("sh", "console") for words, _ in blocks(manual.read(page))):
+            ran = subprocess.run([*alone, sys.executable, __file__, "--release", options.release, "--inside", page], stdout=subprocess.PIPE, text=True)
             print(ran.stdout, end="", flush=True)
             count(ran)
     print(f"{passed} passed, {failed} failed")

@@ -419,12 +419,26 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "upgrade",
-        what: "three nodes of an earlier release are upgraded one by one under load from \
-               librdkafka, and downgraded",
-        build: &[RELEASE, "conformance/scenarios/rolling/release ec0ba18"],
+        what: "the commands of earlier releases' manuals run on this build; three nodes of an \
+               earlier release are upgraded one by one under load from librdkafka, and downgraded",
+        build: &[
+            RELEASE,
+            "conformance/scenarios/rolling/release e435415",
+            "conformance/scenarios/rolling/release ec0ba18",
+        ],
         parts: Parts::Named {
-            names: &["start-ec0ba18", "server-ec0ba18", "start-e51ce38", "server-e51ce38"],
-            run: "conformance/scenarios/rolling/run upgrade ${part/-/ }",
+            names: &[
+                "manual-e435415",
+                "start-e435415",
+                "server-e435415",
+                "manual-ec0ba18",
+                "start-ec0ba18",
+                "server-ec0ba18",
+                "start-e51ce38",
+                "server-e51ce38",
+            ],
+            run: "case $part in manual-*) conformance/scenarios/docs/run --release ${part#*-} ;; \
+                  *) conformance/scenarios/rolling/run upgrade ${part/-/ } ;; esac",
         },
     },
     Area {
