@@ -45,6 +45,12 @@ mod recover;
 mod refused_batches;
 mod released;
 #[cfg(feature = "services")]
+mod released_exports;
+#[cfg(feature = "services")]
+mod released_input;
+#[cfg(feature = "services")]
+mod released_joins;
+#[cfg(feature = "services")]
 mod released_platform;
 mod restarts;
 mod retention;

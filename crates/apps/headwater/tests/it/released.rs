@@ -22,7 +22,7 @@ use crate::status::{line, said, status};
 const UNPACKED_MAX: usize = 64 << 20;
 
 /// How long reading one partition may take on a busy machine.
-const READ_LIMIT: Duration = Duration::from_secs(120);
+pub const READ_LIMIT: Duration = Duration::from_secs(120);
 
 /// The setting that keeps the committed offsets in the archived data of past releases. They would
 /// otherwise expire after a week, because their groups are empty.
@@ -30,6 +30,10 @@ pub const KEEP_OFFSETS: &str = "offsets.retention.minutes=2147483647";
 
 /// Expires producer state at once, except that of producers with an open transaction.
 const FORGET_PRODUCERS: &str = "producer.id.expiration.ms=1";
+
+/// The archives that are more than a data directory with the usual topics.
+const WITH_OWN_TESTS: [&str; 6] =
+    ["exact-copy", "exports", "joins", "level-33", "platform", "tiered"];
 
 pub fn unpack(archive: &Path, into: &Path) {
     let packed = std::fs::read(archive).unwrap();
@@ -262,7 +266,7 @@ fn archives(of_clusters: bool) -> Vec<PathBuf> {
         releases.flat_map(|release| entries(&release).collect::<Vec<_>>()).collect();
     archives.retain(|path| path.extension().is_some_and(|it| it == "zst"));
     archives.retain(|path| name_of(path).starts_with("cluster-") == of_clusters);
-    archives.retain(|path| !["platform", "level-33", "tiered"].contains(&name_of(path)));
+    archives.retain(|path| !WITH_OWN_TESTS.contains(&name_of(path)));
     archives.sort();
     archives
 }
@@ -326,7 +330,7 @@ pub fn compare(archive: &Path, found: &str) {
 #[test]
 fn what_a_release_stored_is_read_by_every_later_build() {
     let archives = archives(false);
-    assert!(archives.len() >= 11, "{archives:?}");
+    assert!(archives.len() >= 14, "{archives:?}");
     std::thread::scope(|scope| {
         for archive in &archives {
             scope.spawn(move || check(archive));
@@ -356,7 +360,7 @@ fn metadata_version_33_is_read_and_its_cidr_acls_apply() {
 fn a_cluster_of_a_release_is_read_by_every_later_build() {
     in_namespace("released::a_cluster_of_a_release_is_read_by_every_later_build", || {
         let archives = archives(true);
-        assert!(archives.len() >= 2, "{archives:?}");
+        assert!(archives.len() >= 3, "{archives:?}");
         archives.iter().for_each(|archive| check_cluster(archive));
     });
 }

@@ -14,7 +14,8 @@ use crate::released::{KEEP_OFFSETS, compare, in_namespace, unpack};
 
 /// How long the services may take to catch up on a busy machine, including the session timeouts of
 /// killed group members.
-const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(240);
+pub const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(240);
+const RELEASES: [&str; 2] = ["ec0ba18", "e435415"];
 const CONNECT_FILES: &str = "platform/node.services/connect-files";
 const BROKER: &str = "127.0.0.1:9092";
 
@@ -22,14 +23,24 @@ const BROKER: &str = "127.0.0.1:9092";
 /// port, so the node must run in its own network namespace.
 struct Platform(Home);
 
-fn archive() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/ec0ba18/platform.tar.zst")
+fn archive(release: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/released/{release}/platform.tar.zst"))
+}
+
+/// Runs the body of the named test for each release, in a network namespace.
+fn for_each_release(test: &str, body: impl Fn(&str)) {
+    in_namespace(&format!("released_platform::{test}"), || {
+        for release in RELEASES {
+            eprintln!("release {release}");
+            body(release);
+        }
+    });
 }
 
 impl Platform {
-    fn unpack() -> Self {
+    fn unpack(release: &str) -> Self {
         let home = Home::new();
-        unpack(&archive(), &home.path(""));
+        unpack(&archive(release), &home.path(""));
         Self(home)
     }
 
@@ -127,8 +138,8 @@ fn when_complete(column: usize, read: impl Fn() -> String) -> String {
 #[test]
 #[ignore = "needs user namespaces"]
 fn the_services_continue_from_the_state_of_a_release() {
-    in_namespace("released_platform::the_services_continue_from_the_state_of_a_release", || {
-        let platform = Platform::unpack();
+    for_each_release("the_services_continue_from_the_state_of_a_release", |release| {
+        let platform = Platform::unpack(release);
         platform.start("127.0.0.1:9021");
         platform.append_sales();
         platform.redrive_new_dead_letters();
@@ -144,15 +155,15 @@ fn the_services_continue_from_the_state_of_a_release() {
         found += &(sorted(&jobs).join(" ") + "\n");
         found += &platform.schemas();
         platform.run("stop --all");
-        compare(&archive(), &found);
+        compare(&archive(release), &found);
     });
 }
 
 #[test]
 #[ignore = "needs user namespaces"]
 fn the_services_continue_from_the_backup_of_a_release() {
-    in_namespace("released_platform::the_services_continue_from_the_backup_of_a_release", || {
-        let platform = Platform::unpack();
+    for_each_release("the_services_continue_from_the_backup_of_a_release", |release| {
+        let platform = Platform::unpack(release);
         for lost in ["platform/node", "platform/node.services/headwater-state"] {
             std::fs::remove_dir_all(platform.0.path(lost)).unwrap();
         }
@@ -167,7 +178,7 @@ fn the_services_continue_from_the_backup_of_a_release() {
         let schemas = platform.schemas();
         platform.run("stop --all");
         let expected =
-            std::fs::read_to_string(archive().with_file_name("platform.expected")).unwrap();
+            std::fs::read_to_string(archive(release).with_file_name("platform.expected")).unwrap();
         assert!(expected.starts_with(&tables), "{tables}");
         assert_eq!(schemas, expected.split_once("\n4 5 6 7\n").unwrap().1);
     });
@@ -176,8 +187,8 @@ fn the_services_continue_from_the_backup_of_a_release() {
 #[test]
 #[ignore = "needs user namespaces"]
 fn the_backup_of_a_release_is_continued() {
-    in_namespace("released_platform::the_backup_of_a_release_is_continued", || {
-        let platform = Platform::unpack();
+    for_each_release("the_backup_of_a_release_is_continued", |release| {
+        let platform = Platform::unpack(release);
         platform.start("off");
         platform.redrive_new_dead_letters();
         let contents = || {

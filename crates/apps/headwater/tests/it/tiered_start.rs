@@ -114,3 +114,37 @@ fn the_remote_segments_of_the_first_format_are_read() {
     says(&user.ok("consume t"), &["a\nb\nc\n"]);
     says(&user.ok("tiered verify store --deep"), &["2 remote segments"]);
 }
+
+/// Release 0.2.0 stored the numbers 1 to 4000 with 1000 digits each, and was killed when the first
+/// 3000 were only in remote storage.
+#[test]
+fn a_tiered_topic_of_a_release_is_continued() {
+    let user = User::with_own_address();
+    let archive = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/e435415/tiered.tar.zst");
+    crate::released::unpack(archive.as_ref(), user.folder.path());
+
+    // A node stores the absolute path of its store.
+    let folder = user.folder.path().join("tiered");
+    let file = folder.join("node/.headwater_tiered");
+    let location = format!("location={}", folder.join("store").display());
+    let stored = std::fs::read_to_string(&file).unwrap();
+    std::fs::write(file, stored.replace("location=store", &location)).unwrap();
+    user.ok("start --background --services off --data tiered/node --listen HOST:9092 --override \
+             remote.log.manager.task.interval.ms=100 --override log.initial.task.delay.ms=0 \
+             --override log.retention.check.interval.ms=100");
+
+    let values: Vec<_> = (1..=7000).map(|number| format!("{number:01000}")).collect();
+    user.produce("events", &values[4000..].join("\n"));
+    headwater_testkit::wait_until("new records are only in remote storage", || {
+        let start =
+            user.ok(&format!("kafka-get-offsets {SERVER} --topic events --time earliest-local"));
+        start.trim().strip_prefix("events:0:").unwrap().parse::<i64>().unwrap() > 5500
+    });
+
+    let output = user.spawn("consume events").wait_with_output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let found = String::from_utf8(output.stdout).unwrap();
+    assert_eq!(found.lines().count(), values.len());
+    assert_eq!(found.lines().zip(&values).position(|(found, value)| found != value), None);
+    user.ok("tiered verify tiered/store --deep");
+}

@@ -4,11 +4,14 @@ mod backup;
 mod exact;
 #[cfg(feature = "services")]
 mod mirror;
+#[cfg(feature = "services")]
+mod released;
 mod restore;
 #[cfg(feature = "services")]
 mod switch;
 
 use std::ops::Range;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use headwater_client::admin::{CommittedOffset, IsolationLevel, OffsetSpec};
@@ -31,6 +34,12 @@ fn partition(topic: &str) -> TopicPartition {
 
 fn numbers(range: Range<i64>) -> Vec<String> {
     range.map(|number| number.to_string()).collect()
+}
+
+/// The segment files in a partition's directory, in no particular order.
+fn segments(directory: &Path) -> impl Iterator<Item = PathBuf> {
+    let files = std::fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
+    files.filter(|path| path.extension().is_some_and(|it| it == "log"))
 }
 
 /// Runs a command that must exit with this code, and returns its output.
@@ -202,7 +211,8 @@ impl<'a> Node<'a> {
     /// Restarts the node without the last batch of a partition, as after an unclean election.
     fn lose_last_batch(self, topic: &str) {
         self.user.ok(&format!("stop {}", self.port));
-        let path = self.user.folder.path().join(format!("{}/{topic}-0/{:020}.log", self.port, 0));
+        let directory = self.user.folder.path().join(format!("{}/{topic}-0", self.port));
+        let path = segments(&directory).max().unwrap();
         let bytes = std::fs::read(&path).unwrap();
         let last = headwater_records::batches(&bytes).last().unwrap().unwrap();
         std::fs::write(&path, &bytes[..bytes.len() - last.bytes().len()]).unwrap();

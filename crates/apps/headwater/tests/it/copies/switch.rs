@@ -8,7 +8,7 @@ use super::{AUTHORIZER, Node, exits, numbers};
 use crate::membership::{User, says};
 
 #[track_caller]
-fn mirror(user: &User, code: i32, flags: &str) -> String {
+pub(super) fn mirror(user: &User, code: i32, flags: &str) -> String {
     exits(user, code, &format!("mirror --from HOST:9092 --to HOST:9093 --exact {flags}"))
 }
 

@@ -1,0 +1,302 @@
+"""Has a release write the archives `exact-copy`, `exports` and `joins`.
+
+usage: make_with_input.py HEADWATER RELEASE
+
+The archives go into the folder RELEASE beside this script, and those that exist are kept. Each has
+the file `input.jsonl` with the records that librdkafka sent, from which the tests compute what they
+expect. Needs confluent-kafka, GNU tar and zstd.
+"""
+
+import base64
+import json
+import os
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import urllib.request
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import chdir, contextmanager
+from pathlib import Path
+from typing import Any
+
+from confluent_kafka import Message, Producer
+
+HEADWATER = Path(sys.argv[1]).resolve()
+RELEASE = Path(__file__).resolve().parent / sys.argv[2]
+TIMEOUT_S = 60
+# The records are years old from the start, so a test that depends on their age fails at once.
+FIRST_TIMESTAMP_MS = 1_700_000_000_000
+DAY_MS = 86_400_000
+SETTINGS = [
+    "log.retention.ms=-1",
+    # The changelogs of windows have their own retention time, which these records have exceeded.
+    "log.initial.task.delay.ms=86400000",
+    "offsets.topic.num.partitions=1",
+    "transaction.state.log.num.partitions=1",
+    "headwater.metrics.listener=off",
+]
+
+
+def headwater(*arguments: str) -> bytes:
+    return subprocess.check_output([HEADWATER, *arguments], stdin=subprocess.DEVNULL, timeout=TIMEOUT_S)
+
+
+def wait_until(what: str, holds: Callable[[], bool]) -> None:
+    deadline = time.monotonic() + TIMEOUT_S
+    while not holds():
+        if time.monotonic() > deadline:
+            raise TimeoutError(what)
+        time.sleep(0.5)
+
+
+def free_address() -> str:
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        return f"127.0.0.1:{probe.getsockname()[1]}"
+
+
+def to_base64(data: bytes | None) -> str | None:
+    return None if data is None else base64.b64encode(data).decode()
+
+
+@contextmanager
+def killed_afterwards(*arguments: str) -> Iterator[None]:
+    """Runs a command in the background, and then sends SIGKILL to it and its children."""
+    process = subprocess.Popen([HEADWATER, *arguments], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, start_new_session=True)
+    try:
+        yield
+    finally:
+        # A node's services would shut down cleanly if they outlived it.
+        os.kill(process.pid, signal.SIGSTOP)
+        for children in Path(f"/proc/{process.pid}/task").glob("*/children"):
+            for child in children.read_text().split():
+                os.kill(int(child), signal.SIGKILL)
+        process.kill()
+        process.wait()
+
+
+class Node:
+    """The clients of a running node."""
+
+    def __init__(self, address: str) -> None:
+        self.address = address
+        self.timestamp_ms = FIRST_TIMESTAMP_MS
+        self.producer_settings = {"bootstrap.servers": address, "partitioner": "murmur2", "compression.type": "lz4"}
+
+    def run(self, words: str, *more: str) -> bytes:
+        return headwater(*words.split(), *more, "--bootstrap-server", self.address)
+
+    def records(self, topic: str) -> list[dict[str, Any]]:
+        return [json.loads(line) for line in self.run(f"consume {topic} --raw --format json").splitlines()]
+
+    def send(self, topic: str, records: Sequence[dict[str, Any]], transaction: str | None = None) -> None:
+        """Sends records and adds them to `input.jsonl`. `transaction` is "commit" or "abort"."""
+        producer = Producer(self.producer_settings | ({"transactional.id": "writer"} if transaction else {}))
+        if transaction:
+            producer.init_transactions(TIMEOUT_S)
+            producer.begin_transaction()
+
+        delivered: dict[int, Message] = {}
+        for index, record in enumerate(records):
+            def on_delivery(_error: object, message: Message, index: int = index) -> None:
+                delivered[index] = message
+
+            producer.produce(topic, **record, timestamp=self.timestamp_ms + index, on_delivery=on_delivery)
+        producer.flush(TIMEOUT_S)
+        if transaction:
+            {"commit": producer.commit_transaction, "abort": producer.abort_transaction}[transaction](TIMEOUT_S)
+
+        with open("input.jsonl", "a") as file:
+            for index, record in enumerate(records):
+                assert delivered[index].error() is None, delivered[index].error()
+                line = {
+                    "topic": topic,
+                    "partition": delivered[index].partition(),
+                    "offset": delivered[index].offset(),
+                    "timestamp": self.timestamp_ms + index,
+                    "key": to_base64(record["key"]),
+                    "value": to_base64(record["value"]),
+                    "headers": [[name, to_base64(value)] for name, value in record.get("headers", [])],
+                    "aborted": transaction == "abort",
+                }
+                print(json.dumps(line), file=file)
+        self.timestamp_ms += len(records)
+
+
+@contextmanager
+def running_node(directory: str, services: str = "off", cleaner_backoff_ms: int = DAY_MS) -> Iterator[Node]:
+    overrides = [f"--override={setting}" for setting in [*SETTINGS, f"log.cleaner.backoff.ms={cleaner_backoff_ms}"]]
+    port = Path("port")
+    options = f"--data {directory} --listen 127.0.0.1:0 --port-file {port} --services {services}"
+    with killed_afterwards("--log", "warn", "start", *options.split(), *overrides):
+        wait_until("the node is ready", port.exists)
+        node = Node(f"127.0.0.1:{port.read_text().strip()}")
+        port.unlink()
+        yield node
+
+
+def fill_with_gaps(source: Node, topic: str, is_compacted: bool) -> None:
+    def batch(keys: range, value: bytes | None) -> list[dict[str, Any]]:
+        return [{"key": b"k%d" % key, "value": value, "headers": [("number", b"%d" % key)]} for key in keys]
+
+    compaction = f"-c cleanup.policy=compact -c segment.ms=1 -c min.cleanable.dirty.ratio=0 -c delete.retention.ms={365_000 * DAY_MS}"
+    source.run(f"topics create {topic} --partitions 1 -c retention.ms=-1 {compaction if is_compacted else ''}")
+
+    # Compaction removes the whole first batch, and every other record of the second.
+    source.send(topic, batch(range(10), b"replaced"))
+    source.send(topic, batch(range(20), b"plain"))
+    source.send(topic, batch(range(1, 20, 2), b"committed"), "commit")
+    source.send(topic, batch(range(30), b"aborted"), "abort")
+    source.send(topic, batch(range(20, 25), b"committed later"), "commit")
+    source.send(topic, batch(range(4, 5), None))
+    source.send(topic, batch(range(25, 26), b"last"))
+
+    if is_compacted:
+        # The marker starts a new segment, so that the others can be compacted. The copy ends in an empty batch.
+        source.send(topic, batch(range(3), b"aborted"), "abort")
+        wait_until("each key has one record", lambda: len(source.records(topic)) == 26)
+
+    source.run(f"kafka-consumer-groups --reset-offsets --group {topic}-readers --topic {topic} --to-offset 45 --execute")
+
+
+def exact_copy() -> None:
+    with running_node("source", cleaner_backoff_ms=500) as source, running_node("target") as target:
+        for topic in ["promoted", "mirrored", "uncompacted"]:
+            fill_with_gaps(source, topic, is_compacted=topic != "uncompacted")
+
+        mirror = ["mirror", "--from", source.address, "--to", target.address, "--exact"]
+        headwater(*mirror, "--until-ready", "--verify")
+        headwater(*mirror, "--topic", "promoted", "--switch", "--execute")
+
+
+# Each schema has the topic of its file's stem, and they get the ids 1 to 3.
+SCHEMAS = {
+    "avro.avsc": json.dumps({
+        "type": "record",
+        "name": "Item",
+        "fields": [{"name": "count", "type": ["int", "long"]}, {"name": "data", "type": "bytes"}],
+    }),
+    "protobuf.proto": 'syntax = "proto3"; message Item { int64 count = 1; bytes data = 2; }',
+    "json.json": '{"type":"object","properties":{"count":{"type":"integer"}}}',
+}
+# The values behind the schema id. Avro has 5 in each branch of the union.
+ENCODED = {
+    "avro": [b"\x00\x0a\x04\xff\x00", b"\x02\x0a\x00"],
+    "protobuf": [b"\x00\x08\x05\x12\x02\xff\x00", b"\x00\x08\x06"],
+    "json": [b'{"count":5}', b'{"count":9007199254740993}'],
+}
+
+
+def exports() -> None:
+    services = free_address()
+    with running_node("../node", services) as node:
+        contents = [None, b"", b"null", b"42", b'"quoted"', 'Grüße, "a"\r\nb'.encode(), b'{ "b": 1.0,\n "a": [] }', bytes(range(256))]
+        node.run("topics create text --partitions 1")
+        node.send("text", [{"key": b"k%d" % index, "value": value} for index, value in enumerate([b"plain", contents[5], b"a;b\tc"])])
+
+        for schema_id, (file, schema) in enumerate(SCHEMAS.items(), 1):
+            topic = Path(file).stem
+            values = [b"\0" + schema_id.to_bytes(4) + value for value in ENCODED[topic]]
+            Path(file).write_text(schema)
+            node.run(f"schemas register {topic}-value {file}")
+            node.run(f"topics create {topic} --partitions 1")
+            node.send(topic, [{"key": None, "value": value} for value in values])
+            Path(f"{topic}.decoded").write_bytes(node.run(f"consume {topic} --decode"))
+            contents += values
+
+        # Only the bytes of an export keep an unknown Protobuf field and an unknown schema id.
+        contents += [b"\0\0\0\0\x02\x00\x08\x07\x48\x01", b"\0\0\0\0\x63unknown"]
+        records = [
+            {"partition": index % 3, "key": contents[index - 1], "value": value, "headers": [("h", value), ("h", b"again")]}
+            for index, value in enumerate(contents)
+        ]
+        node.run("topics create mixed --partitions 3")
+        node.send("mixed", records)
+        node.send("mixed", [{"key": b"k", "value": b"aborted"}], "abort")
+        node.send("mixed", [{"key": b"k", "value": b"committed"}], "commit")
+        wait_until("the commit marker is written", lambda: len(node.records("mixed")) == len(records) + 1)
+
+        Path("consume.jsonl").write_bytes(node.run("consume mixed --format json"))
+        Path("consume-raw.jsonl").write_bytes(node.run("consume mixed --format json --raw"))
+        for topic, extension in [("mixed", "jsonl"), ("text", "csv")]:
+            with urllib.request.urlopen(f"http://{services}/api/topics/{topic}/download?format={extension}", timeout=TIMEOUT_S) as response:
+                Path(f"download.{extension}").write_bytes(response.read())
+
+
+# Every source has the same columns. `ref` is the key of a customer.
+SOURCES = {"orders": "STREAM", "payments": "STREAM", "customers": "TABLE", "profiles": "TABLE", "accounts": "TABLE"}
+WINDOW = "WITHIN 1 HOUR GRACE PERIOD 10 MINUTES"
+JOINS = {
+    "stream_stream": ("STREAM", "l.id", f"orders l JOIN payments r {WINDOW} ON l.id = r.id"),
+    "stream_stream_left": ("STREAM", "l.id", f"orders l LEFT JOIN payments r {WINDOW} ON l.id = r.id"),
+    "stream_table": ("STREAM", "l.ref", "orders l LEFT JOIN customers r ON l.ref = r.id"),
+    "table_table": ("TABLE", "l.id", "profiles l JOIN customers r ON l.id = r.id"),
+    "foreign_key": ("TABLE", "l.id", "accounts l JOIN customers r ON l.ref = r.id"),
+}
+
+
+def create_joins(node: Node) -> None:
+    script = "SET 'auto.offset.reset' = 'earliest';\n"
+    for name, kind in SOURCES.items():
+        columns = f"id STRING {'PRIMARY KEY' if kind == 'TABLE' else 'KEY'}, ref STRING, label STRING"
+        script += f"CREATE {kind} {name} ({columns}) WITH (kafka_topic='{name}', partitions=2, value_format='JSON');\n"
+    for name, (kind, key, join) in JOINS.items():
+        script += f"CREATE {kind} {name} WITH (kafka_topic='{name}') AS SELECT {key}, l.label AS a, r.label AS b FROM {join};\n"
+
+    Path("joins.sql").write_text(script)
+    node.run("sql -e", script)
+
+
+def joins() -> None:
+    with running_node("node", free_address()) as node:
+        def send(topic: str, ids: range, is_deletion: bool = False) -> None:
+            rows = {key: json.dumps({"ref": str(key % 25), "label": f"old {topic} {key}"}).encode() for key in ids}
+            node.send(topic, [{"key": b"%d" % key, "value": None if is_deletion else row} for key, row in rows.items()])
+
+        def count(topic: str) -> int:
+            records = node.records(topic)
+            if JOINS[topic][0] == "STREAM":
+                return len(records)
+            return sum(value is not None for value in {record["key"]: record["value"] for record in records}.values())
+
+        def wait_for_rows(**counts: int) -> None:
+            wait_until(f"the joins have {counts}", lambda: all(count(topic) == rows for topic, rows in counts.items()))
+
+        create_joins(node)
+        send("customers", range(20))
+        send("profiles", range(10, 25))
+        send("accounts", range(50))
+        send("orders", range(30))
+        send("payments", range(20, 40))
+        wait_for_rows(stream_stream=10, stream_stream_left=10, stream_table=30, table_table=10, foreign_key=40)
+
+        # Let the local state reach the disk, and change it again just before the kill.
+        time.sleep(70)
+        send("customers", range(18, 20), is_deletion=True)
+        send("payments", range(15, 20))
+        wait_for_rows(stream_stream=15, stream_stream_left=15, table_table=8, foreign_key=36)
+
+
+def main() -> None:
+    RELEASE.mkdir(exist_ok=True)
+    for name, write in {"exact-copy": exact_copy, "exports": exports, "joins": joins}.items():
+        archive = RELEASE / f"{name}.tar.zst"
+        if archive.exists():
+            continue
+
+        with tempfile.TemporaryDirectory() as work:
+            os.environ["HEADWATER_RUN_DIR"] = f"{work}/run"
+            folder = Path(work, name)
+            folder.mkdir()
+            with chdir(folder):
+                write()
+
+            options = ["--sparse", "--sort=name", "--owner=0", "--group=0", "--numeric-owner", "--use-compress-program=zstd -19"]
+            subprocess.run(["tar", *options, "-cf", archive, "-C", folder, *sorted(os.listdir(folder))], check=True)
+        print(archive)
+
+
+main()
