@@ -597,9 +597,14 @@ pub(super) const AREAS: &[Area] = &[
         },
     },
     Area {
+        name: "x509-limbo",
+        what: "certificate path validation, compared with the x509-limbo vectors and with Java",
+        build: &["cargo test --quiet -p headwater-tls --lib --no-run"],
+        parts: Parts::Named { names: &["all"], run: "conformance/oracles/x509-limbo/run" },
+    },
+    Area {
         name: "own-tests",
-        what: "Apache Kafka's own integration tests (HEADWATER_SUITES says where they are; default \
-               ../shared/suites)",
+        what: "Apache Kafka's own integration tests",
         build: &[RELEASE],
         parts: Parts::Named {
             names: &["clients", "core"],
@@ -617,7 +622,7 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "suites",
-        what: "other clients' own test suites (HEADWATER_SUITES as above)",
+        what: "other clients' own test suites",
         build: &[RELEASE],
         parts: Parts::Named {
             names: &["franz-go", "librdkafka", "kafka-python"],

@@ -1,6 +1,8 @@
 //! Compares certificate verification with Java's. `testdata/trust` contains many kinds of
 //! certificates, and lists which peers Java accepts when each of them is the trust store.
 
+mod limbo;
+
 use std::collections::BTreeMap;
 
 use rustls::client::danger::ServerCertVerifier as _;
