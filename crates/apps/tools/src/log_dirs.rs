@@ -79,7 +79,8 @@ async fn describe(
     let cluster = admin.describe_cluster(false).await.map_err(wrapped)?;
     let present: Vec<i32> = cluster.brokers.iter().map(|broker| broker.broker_id).collect();
     let present = hash_order(present, |id| *id);
-    let asked = asked(options)?;
+
+    let asked = requested_brokers(options)?;
     let missing: Vec<i32> = asked.iter().copied().filter(|id| !present.contains(id)).collect();
     if !missing.is_empty() {
         let message = format!(
@@ -90,6 +91,7 @@ async fn describe(
         );
         return Err(Thrown::new("org.apache.kafka.tools.TerseException", message).into());
     }
+
     let brokers = if asked.is_empty() { present } else { asked };
     if format == Format::Kafka {
         console.line("Querying brokers for log directories information");
@@ -99,6 +101,7 @@ async fn describe(
     for (broker, directories) in admin.describe_log_dirs(&brokers, None).await {
         answers.push((broker, directories.map_err(wrapped)?));
     }
+
     if format == Format::Table {
         table(&answers, &topics).show(console);
         return Ok(());
@@ -107,21 +110,24 @@ async fn describe(
         console
             .line(format!("Received log directory information from brokers {}", joined(&brokers)));
     }
+
     let count = answers.len();
     let answers = hash_order_sized(answers, count, |(broker, _)| *broker);
     let brokers = answers.into_iter().map(|(broker, directories)| {
-        hashed([
+        object_in_hash_order([
             ("broker", Json::Number(i64::from(broker))),
             ("logDirs", Json::Array(directories_of(directories, &topics))),
         ])
     });
     let brokers = Json::Array(brokers.collect());
-    console.line(hashed([("version", Json::Number(1)), ("brokers", brokers)]).to_string());
+    console.line(
+        object_in_hash_order([("version", Json::Number(1)), ("brokers", brokers)]).to_string(),
+    );
     Ok(())
 }
 
 /// The broker ids of `--broker-list`.
-fn asked(options: &OptionSet<'_>) -> Result<Vec<i32>, Stop> {
+fn requested_brokers(options: &OptionSet<'_>) -> Result<Vec<i32>, Stop> {
     let mut asked = Vec::new();
     for text in listed(options, "broker-list")? {
         let id: i32 = text.parse().map_err(|_| {
@@ -145,6 +151,7 @@ fn table(answers: &[(i32, Vec<DescribeLogDirsResult>)], topics: &[String]) -> Ta
                 code => format!("  {}", code.name()),
             };
             table.title(&format!("Broker {broker}  {}{error}", directory.log_dir));
+
             let mut rows = Vec::new();
             for topic in
                 directory.topics.iter().filter(|it| topics.is_empty() || topics.contains(&it.name))
@@ -154,6 +161,7 @@ fn table(answers: &[(i32, Vec<DescribeLogDirsResult>)], topics: &[String]) -> Ta
                 );
             }
             rows.sort_by_key(|(name, index, _)| (*name, *index));
+
             for (name, index, it) in rows {
                 let replica =
                     if it.is_future_key { Cell::warn("future") } else { Cell::from("current") };
@@ -167,11 +175,12 @@ fn table(answers: &[(i32, Vec<DescribeLogDirsResult>)], topics: &[String]) -> Ta
             }
         }
     }
+
     table
 }
 
 /// Builds a JSON object whose members are in the iteration order of Java's `HashMap`.
-fn hashed<const N: usize>(members: [(&str, Json); N]) -> Json {
+fn object_in_hash_order<const N: usize>(members: [(&str, Json); N]) -> Json {
     let members: Vec<(String, Json)> =
         members.into_iter().map(|(name, value)| (name.to_owned(), value)).collect();
     Json::Object(hash_order(members, |(name, _)| string_hash(name)))
@@ -186,7 +195,7 @@ fn directories_of(directories: Vec<DescribeLogDirsResult>, topics: &[String]) ->
             code => Json::text(code_class(code)),
         };
         let partitions = partitions_of(&directory, topics);
-        hashed([
+        object_in_hash_order([
             ("logDir", Json::text(directory.log_dir)),
             ("error", error),
             ("partitions", Json::Array(partitions)),
@@ -209,7 +218,7 @@ fn partitions_of(directory: &DescribeLogDirsResult, topics: &[String]) -> Vec<Js
     all.retain(|(it, _)| topics.is_empty() || topics.contains(&it.topic));
     let all = hash_order(all, |(it, _)| partition_hash(it));
     let shown = all.into_iter().map(|(partition, it)| {
-        hashed([
+        object_in_hash_order([
             ("partition", Json::text(partition.to_string())),
             ("size", Json::Number(it.partition_size)),
             ("offsetLag", Json::Number(it.offset_lag)),

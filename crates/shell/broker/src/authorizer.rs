@@ -12,7 +12,7 @@ use headwater_base::config::node::{AuthorizerConfig, NodeConfig};
 use headwater_base::{AclOperation, Offset, Principal, Resource};
 use headwater_runtime::{LineLimit, Runtime};
 use headwater_security::acl::{
-    Client, Groups, Member, ProtectedResources, Rule, StandardAuthorizer, advice,
+    Client, Groups, Member, NodeProtection, Rule, StandardAuthorizer, advice,
 };
 
 use crate::audit::AuditLog;
@@ -56,7 +56,7 @@ impl Authorizer {
         quorum: &QuorumHandle,
     ) -> Self {
         let Some(settings) = &config.authorizer else { return Self::AllowAll };
-        let protected = ProtectedResources::of_node(config);
+        let protected = NodeProtection::of_node(config);
         NodeRules { protected, ..NodeRules::new(settings, runtime, quorum) }.into_authorizer(audit)
     }
 
@@ -108,7 +108,7 @@ impl Authorizer {
 
     pub(crate) fn protects(&self, resource: Resource<'_>) -> bool {
         matches!(
-            self, Self::Acls(acls) if acls.node.protected.contains(resource.kind(), resource.name())
+            self, Self::Acls(acls) if acls.node.protects(resource)
         )
     }
 
@@ -205,15 +205,17 @@ impl AclAuthorizer {
             // before the ACLs are known.
             return false;
         }
+
         let rule = node.rules.authorize_protecting(
-            &node.protected,
+            node.protected.for_resource(&image.configs, resource),
             &image.acls,
             self.member(client),
             operation,
             resource,
         );
+
         if is_told && !rule.allows() {
-            node.refused(client, operation, resource, rule);
+            node.record_denial(client, operation, resource, rule);
             if let Some(audit) = &self.audit {
                 let event = Event::new(Category::Denial, Outcome::Denied, operation.name())
                     .principal(client.principal.to_string())
@@ -222,6 +224,7 @@ impl AclAuthorizer {
                 audit.record(event.detail(rule.to_string()));
             }
         }
+
         rule.allows()
     }
 }
@@ -229,7 +232,7 @@ impl AclAuthorizer {
 /// The authorization rules and state that all clients of a node share.
 struct NodeRules {
     rules: StandardAuthorizer,
-    protected: ProtectedResources,
+    protected: NodeProtection,
     runtime: Runtime,
     quorum: QuorumHandle,
     refusals: Mutex<Refusals>,
@@ -240,12 +243,19 @@ impl NodeRules {
     fn new(config: &AuthorizerConfig, runtime: &Runtime, quorum: &QuorumHandle) -> Self {
         Self {
             rules: StandardAuthorizer(config.clone()),
-            protected: ProtectedResources::default(),
+            protected: NodeProtection::default(),
             runtime: runtime.clone(),
             quorum: quorum.clone(),
             refusals: Mutex::default(),
             lines: LineLimit::new(),
         }
+    }
+
+    fn protects(&self, resource: Resource<'_>) -> bool {
+        let image = self.quorum.image();
+        self.protected
+            .for_resource(&image.configs, resource)
+            .contains(resource.kind(), resource.name())
     }
 
     fn into_authorizer(self, audit: Option<Arc<AuditLog>>) -> Authorizer {
@@ -256,7 +266,7 @@ impl NodeRules {
         }))
     }
 
-    fn refused(
+    fn record_denial(
         &self,
         client: Client<'_>,
         operation: AclOperation,
@@ -270,17 +280,20 @@ impl NodeRules {
             resource: format!("{} {}", resource.kind(), resource.name()),
         };
         let cause = || match rule {
-            Rule::NoMatchingAcl if self.protected.contains(resource.kind(), resource.name()) => {
+            Rule::NoMatchingAcl if self.protects(resource) => {
                 format!(
-                    "{rule}; an ALLOW on * does not cover a resource in headwater.acl.protected.*"
+                    "{rule}; an ALLOW on * does not cover a resource in headwater.acl.protected.* \
+                     or headwater.acl.protect.shared.names"
                 )
             }
             _ => rule.to_string(),
         };
         let why = || (cause(), advice::command(rule, client.principal, operation, resource));
+
         let now_ms = self.runtime.wall_clock_ms();
         let mut refusals = self.refusals.lock().unwrap_or_else(PoisonError::into_inner);
         let Some((count, refusal)) = refusals.note(now_ms, denied_access, why) else { return };
+
         if let Some(unlogged) = self.lines.admit(self.runtime.now()) {
             // Escape control characters in the logged names, because clients choose them.
             tracing::warn!(

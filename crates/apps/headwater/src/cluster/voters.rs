@@ -23,7 +23,7 @@ enum Change {
 
 /// The next voter change. Voters that are down are removed first and running ones last, which keeps
 /// the largest majority.
-fn next(view: &View, leaving: Option<i32>) -> Option<Change> {
+fn next_change(view: &View, leaving: Option<i32>) -> Option<Change> {
     let stays = |id: &i32| Some(*id) != leaving;
     let (staying, going): (Vec<i32>, Vec<i32>) = view.voters().into_iter().partition(stays);
     let mut spare = view.those(|it| !it.is_voter && it.is_up && it.controller.is_some());
@@ -44,8 +44,9 @@ pub async fn settle(session: &Session, leaving: Option<i32>) -> Result<View, Fai
     let deadline = session.runtime.now() + PATIENCE;
     loop {
         let view = with_candidates(session).await?;
-        let Some(change) = next(&view, leaving) else { return Ok(view) };
+        let Some(change) = next_change(&view, leaving) else { return Ok(view) };
         let (Change::Add(id) | Change::Remove(id)) = change;
+
         let member = &view.members[&id];
         let cluster = Some(view.cluster_id.clone());
         let listeners =
@@ -63,10 +64,12 @@ pub async fn settle(session: &Session, leaving: Option<i32>) -> Result<View, Fai
                 "is no voter any more",
             ),
         };
+
         let Err(error) = outcome else {
             session.say(format!("Node {id} {done}."));
             continue;
         };
+
         let was_done =
             matches!(error.code(), Some(ErrorCode::DuplicateVoter | ErrorCode::VoterNotFound));
         // Also retry while the node's lag is unknown: a new quorum leader learns an observer's
@@ -75,6 +78,7 @@ pub async fn settle(session: &Session, leaving: Option<i32>) -> Result<View, Fai
         if !passes || session.runtime.now() > deadline {
             return Err(Failure(format!("Cannot change whether node {id} votes: {error:#}")));
         }
+
         session.pause().await;
     }
 }
@@ -117,10 +121,11 @@ mod tests {
             ("vo", Some(1), &[Add(2), Remove(1)]),
             ("vb", Some(1), &[]),
         ];
+
         for (nodes, leaving, expected) in cases {
             let mut view = View::sample(nodes, &[]);
             let step = || {
-                let change = next(&view, leaving)?;
+                let change = next_change(&view, leaving)?;
                 let (Add(id) | Remove(id)) = change;
                 view.members.get_mut(&id)?.is_voter = change == Add(id);
                 Some(change)

@@ -23,6 +23,10 @@ pub struct DoctorArguments {
     pub server: ServerOption,
     #[command(flatten)]
     pub urls: ServicesOption,
+    /// Check only the Kafka cluster, without the problems that the services report, such as failed
+    /// connectors and dead letters.
+    #[arg(long)]
+    pub skip_services: bool,
     /// How long to watch the traffic. Below 10, growing lag is not checked; at 0, batch sizes are
     /// not either.
     #[arg(long, value_name = "SECONDS", default_value_t = 15)]
@@ -38,11 +42,12 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
         let sources = arguments
             .urls
             .of_servers(&given["bootstrap.servers"], arguments.server.command_config.as_deref());
-        if arguments.interval_s > 0 {
+        if arguments.interval_s > 0 && !arguments.skip_services {
             // Request the services' reports now, so that a slow report can finish during the
             // sampling interval.
             sources.read(platform::TIMEOUT);
         }
+
         let (admin, clock) =
             (Admin::from_properties(&runtime, &given)?, || runtime.wall_clock_ms());
         let gather = async {
@@ -55,15 +60,23 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
         };
         let mut facts = Watch::of_cluster(&runtime, &given)?.run(gather).await?;
         admin.close();
+
         facts.add_certificates(&ClientConfig::from_properties(&given)?.0)?;
         Ok((doctor::examine(&facts), given["bootstrap.servers"].clone(), sources))
     })?;
-    let platform = sources.read(platform::TIMEOUT);
-    let (critical, warnings): (Vec<_>, Vec<_>) =
-        platform.report.problems().into_iter().partition(|it| it.severity == Severity::Critical);
-    findings.splice(..0, critical.into_iter().map(|problem| finding_of(problem, &servers)));
-    findings.extend(warnings.into_iter().map(|problem| finding_of(problem, &servers)));
-    platform.unknown.iter().for_each(|cause| eprintln!("warning: {cause}"));
+
+    if !arguments.skip_services {
+        let platform = sources.read(platform::TIMEOUT);
+        let (critical, warnings): (Vec<_>, Vec<_>) = platform
+            .report
+            .problems()
+            .into_iter()
+            .partition(|it| it.severity == Severity::Critical);
+        findings.splice(..0, critical.into_iter().map(|problem| finding_of(problem, &servers)));
+        findings.extend(warnings.into_iter().map(|problem| finding_of(problem, &servers)));
+        platform.unknown.iter().for_each(|cause| eprintln!("warning: {cause}"));
+    }
+
     for finding in &findings {
         reporter.say(&format!("{}\n  {}\n  {}", finding.title, finding.evidence, finding.advice));
         if let Some(command) = &finding.command {
@@ -79,6 +92,7 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
     if arguments.format == OutputFormat::Json {
         reporter.json(&serde_json::json!({ "findings": findings }));
     }
+
     Ok(if findings.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
@@ -103,6 +117,7 @@ fn finding_of(problem: &Problem, servers: &str) -> Finding {
         ProblemKind::GroupBehind => "Check its consumers, or add more of them.",
         ProblemKind::DeadLetters => "Remove the cause, and send the letters back.",
     };
+
     let name = doctor::word(&problem.subject.name);
     let command = match (&problem.record, problem.subject.kind) {
         (Some(at), _) => Some((
@@ -119,6 +134,7 @@ fn finding_of(problem: &Problem, servers: &str) -> Finding {
         (None, SubjectKind::Topic) => Some(("their causes", format!("redrive {name}"))),
         (None, SubjectKind::Service | SubjectKind::Query) => None,
     };
+
     Finding {
         check: problem.kind.name(),
         title: problem.title.clone(),

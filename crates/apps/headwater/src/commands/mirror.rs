@@ -65,6 +65,10 @@ pub struct MirrorArguments {
     /// Default: run until interrupted.
     #[arg(long)]
     pub until_ready: bool,
+    /// With --until-ready, also wait until the source's sink connectors have stopped and can
+    /// switch.
+    #[arg(long, requires = "until_ready", conflicts_with = "exact")]
+    pub wait_for_sinks: bool,
     /// Let consumers switch although records are missing or a group is ahead in the target.
     #[arg(long)]
     pub accept_differences: bool,
@@ -90,6 +94,7 @@ pub fn run(arguments: &MirrorArguments) -> Result<ExitCode, Failure> {
     let target = client_properties("--to", &arguments.to, arguments.to_config.as_deref())?;
     let MirrorArguments { format, until_ready, accept_differences, verify, apply_settings, .. } =
         *arguments;
+
     if arguments.exact {
         let steps = services::ExactMirrorSteps {
             until_ready,
@@ -100,6 +105,7 @@ pub fn run(arguments: &MirrorArguments) -> Result<ExitCode, Failure> {
         return services::run_exact_mirror(source, target, settings, format, steps)
             .map(|()| ExitCode::SUCCESS);
     }
+
     if until_ready || !(verify || apply_settings) {
         let is_ready = services::run_mirror(
             source.clone(),
@@ -107,6 +113,7 @@ pub fn run(arguments: &MirrorArguments) -> Result<ExitCode, Failure> {
             settings.clone(),
             format,
             until_ready,
+            arguments.wait_for_sinks,
             accept_differences,
         )?;
         if !is_ready && until_ready {
@@ -115,6 +122,7 @@ pub fn run(arguments: &MirrorArguments) -> Result<ExitCode, Failure> {
             ));
         }
     }
+
     if verify || apply_settings {
         services::finish_mirror(source, target, settings, format, verify, apply_settings)?;
     }

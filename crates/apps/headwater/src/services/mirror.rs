@@ -27,11 +27,14 @@ pub fn run_mirror(
     settings: Properties,
     format: OutputFormat,
     until_ready: bool,
+    wait_for_sinks: bool,
     accept_differences: bool,
 ) -> Result<bool, Failure> {
     let request = Request { source, target, settings };
+    let ignores_running_sinks = until_ready && !wait_for_sinks && !request.selects_sink_groups();
     let connectors =
         headwater_client::run(async |_| request.connectors().await.map_err(Failure::of))?;
+
     let mut reporter = Reporter { format, last: None };
     let mut blocked = None;
     let monitor = async |worker: headwater_connect::EmbeddedWorker| {
@@ -44,6 +47,10 @@ pub fn run_mirror(
                     if accept_differences {
                         status.accept_differences();
                     }
+                    if ignores_running_sinks {
+                        status.ignore_running_sinks();
+                    }
+
                     reporter.report(&status);
                     blocked_checks = if status.is_blocked() { blocked_checks + 1 } else { 0 };
                     !(until_ready && (status.can_switch() || blocked_checks == MAX_BLOCKED_CHECKS))
@@ -58,12 +65,14 @@ pub fn run_mirror(
         blocked = reporter.last.take_if(|(_, status)| status.is_blocked());
         Ok(())
     };
+
     let outcome = headwater_connect::run_connectors(
         headwater_connector_table::CONNECTORS,
         request.target.clone(),
         &connectors,
         monitor,
     );
+
     if let Some((_, status)) = blocked {
         return Err(Failure(refusal(&status)));
     }
@@ -188,6 +197,7 @@ fn as_text(status: &Status, last: &Status) -> String {
     let progress = &status.progress;
     let mut lines =
         vec![counts(progress.topics, progress.partitions, progress.total, progress.lag)];
+
     lines.extend(status.notes.difference(&last.notes).map(|note| format!("Note: {note}")));
     let omitted =
         Vec::from_iter(status.omitted_groups.difference(&last.omitted_groups).map(String::as_str));
@@ -199,6 +209,7 @@ fn as_text(status: &Status, last: &Status) -> String {
         .difference(&last.failures)
         .chain(status.differences.difference(&last.differences));
     lines.extend(problems.map(|problem| format!("Warning: {problem}")));
+
     for (group, state) in progress
         .groups
         .iter()
@@ -215,9 +226,15 @@ fn as_text(status: &Status, last: &Status) -> String {
             GroupState::Switched => format!("Group {group} has switched."),
         });
     }
+
     if status.can_switch() && !last.can_switch() {
-        let groups =
-            if status.omitted_groups.is_empty() { "every group" } else { "the mirrored groups" };
+        let groups = if progress.running_sinks().next().is_some() {
+            "the mirrored groups, except those of running sink connectors"
+        } else if status.omitted_groups.is_empty() {
+            "every group"
+        } else {
+            "the mirrored groups"
+        };
         lines.push(format!(
             "Consumers can switch: the target has caught up, and it has the offsets of {groups}."
         ));

@@ -6,6 +6,7 @@ use std::path::Path;
 use headwater_base::config::node::NodeConfig;
 
 use crate::failure::Failure;
+use crate::security_profile;
 use crate::storage::{self, Levels, Plan, Progress, Voter};
 
 /// Formats the directories if none is formatted. `cluster_level` has the initial cluster-wide
@@ -28,6 +29,7 @@ pub fn if_new(
     if !is_new {
         return Ok(());
     }
+
     let begins_quorum = config.roles.controller && config.quorum.voters.is_empty();
     if begins_quorum && config.quorum.bootstrap_servers.len() > 1 {
         return Err(Failure(
@@ -37,6 +39,7 @@ pub fn if_new(
                 .to_owned(),
         ));
     }
+
     let voters = if begins_quorum { Some(vec![storage::standalone(config)?]) } else { None };
     with_voters(config, cluster_id, voters, levels, cluster_level)
 }
@@ -48,8 +51,10 @@ pub fn with_voters(
     cluster_id: &str,
     initial_voters: Option<Vec<Voter>>,
     levels: Levels,
-    cluster_level: BTreeMap<String, String>,
+    mut cluster_level: BTreeMap<String, String>,
 ) -> Result<(), Failure> {
+    cluster_level.extend(security_profile::new_cluster_settings(config));
+
     let plan = Plan {
         cluster_id: cluster_id.to_owned(),
         node_id: config.node_id,
@@ -62,6 +67,7 @@ pub fn with_voters(
         credentials: Vec::new(),
         ignore_formatted: false,
     };
+
     let mut progress = Vec::new();
     let outcome = storage::format_directories(&plan, &mut progress);
     for line in progress {
@@ -74,5 +80,6 @@ pub fn with_voters(
             Progress::Step(line) => tracing::info!(what = %line, "storage is formatted"),
         }
     }
+
     Ok(outcome?)
 }

@@ -24,6 +24,7 @@ pub fn parse(argument: &str) -> Result<UserScramCredentialRecord, Failure> {
                 .to_owned(),
         )
     })?;
+
     let mechanism = SaslMechanism::of(name).and_then(|it| Some((it, it.scram_type()?)));
     let (mechanism, number) = mechanism
         .ok_or_else(|| Failure(format!("The add-scram mechanism {name} is not supported.")))?;
@@ -32,15 +33,17 @@ pub fn parse(argument: &str) -> Result<UserScramCredentialRecord, Failure> {
         .ok_or_else(|| Failure("Expected configuration string to start with [".to_owned()))?
         .strip_suffix(']')
         .ok_or_else(|| Failure("Expected configuration string to end with ]".to_owned()))?;
+
     let mut parts = parts(list)?;
     let user = parts
         .remove("name")
         .ok_or_else(|| Failure("You must supply 'name' to add-scram".to_owned()))?;
     let salt = match parts.remove("salt") {
-        Some(text) => Some(decoded(text, "Failed to decode given salt")?),
+        Some(text) => Some(decode_base64(text, "Failed to decode given salt")?),
         None => None,
     };
     let iterations = iterations(parts.remove("iterations"), mechanism)?;
+
     let (password, salted) = (parts.remove("password"), parts.remove("saltedpassword"));
     let (salt, salted) = match (password, salted, salt) {
         (Some(password), _, salt) => {
@@ -49,7 +52,7 @@ pub fn parse(argument: &str) -> Result<UserScramCredentialRecord, Failure> {
             (salt, salted)
         }
         (None, Some(text), Some(salt)) => {
-            (salt, decoded(text, "Failed to decode given saltedPassword")?)
+            (salt, decode_base64(text, "Failed to decode given saltedPassword")?)
         }
         (None, Some(_), None) => {
             return Err(Failure(
@@ -66,6 +69,7 @@ pub fn parse(argument: &str) -> Result<UserScramCredentialRecord, Failure> {
         let unknown: Vec<&str> = parts.into_keys().collect();
         return Err(Failure(format!("Unknown SCRAM configurations: {}", unknown.join(", "))));
     }
+
     let credential = scram::credential(mechanism, &salted, salt, iterations);
     Ok(UserScramCredentialRecord {
         name: user.to_owned(),
@@ -87,7 +91,7 @@ fn parts(list: &str) -> Result<BTreeMap<&str, &str>, Failure> {
     list.split(',').map(part).collect()
 }
 
-fn decoded(text: &str, failure: &str) -> Result<Vec<u8>, Failure> {
+fn decode_base64(text: &str, failure: &str) -> Result<Vec<u8>, Failure> {
     base64::decode(text).ok_or_else(|| Failure(failure.to_owned()))
 }
 

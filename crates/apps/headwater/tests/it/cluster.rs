@@ -1,7 +1,7 @@
 //! Tests of a cluster of several nodes, one of which is the controller.
 
 use std::collections::BTreeMap;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -19,11 +19,9 @@ const TOPIC: &str = "replicated";
 const PATIENCE: Duration = Duration::from_secs(120);
 const LOOK: Duration = Duration::from_millis(50);
 
-/// An address that is always free: each test process derives a loopback IP from its pid, and other
-/// programs use 127.0.0.1.
+/// An address that is always free, because each test has a loopback IP address of its own.
 fn controller_address(port: u16) -> SocketAddr {
-    let [_, high, middle, low] = std::process::id().to_be_bytes();
-    SocketAddr::from((Ipv4Addr::new(127, 64 + high % 64, middle, low), port))
+    SocketAddr::from((headwater_testkit::test_host(), port))
 }
 
 /// A formatted node that is not started.
@@ -186,11 +184,13 @@ fn leaders_move_when_a_broker_is_killed_and_nothing_acknowledged_is_lost() {
         let admin = Admin::from_properties(&runtime, &cluster.properties(&[1, 2, 3]))?;
         let observers = admin.describe_quorum().await?.0.observers;
         assert_eq!(observers.iter().map(|it| it.replica_id).collect::<Vec<_>>(), [2, 3]);
+
         create(&admin, TOPIC, 3, "2").await?;
         in_sync(&runtime, &admin, 3).await;
         let producer = Producer::from_properties(&runtime, &cluster.properties(&[1, 2, 3]))?;
         let mut written = ProducedRecords::new();
         write(&producer, &mut written, "at first").await?;
+
         for id in [2, 3] {
             cluster.kill(id);
             let others_lead = async || {
@@ -200,16 +200,19 @@ fn leaders_move_when_a_broker_is_killed_and_nothing_acknowledged_is_lost() {
             };
             until(&runtime, "a leader among the others", others_lead).await;
             write(&producer, &mut written, &format!("without {id}")).await?;
+
             cluster.start_again(id);
             in_sync(&runtime, &admin, 3).await;
             write(&producer, &mut written, &format!("with {id} again")).await?;
         }
+
         check(&cluster, &partitions(&admin).await, &written);
         producer.close().await;
         admin.close();
         cluster.stop();
         Ok(())
     });
+
     outcome.unwrap();
 }
 

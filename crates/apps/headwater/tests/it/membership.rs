@@ -1,16 +1,14 @@
 //! Starting, growing and shrinking clusters from the command line.
 
 use std::io::Write as _;
-use std::net::Ipv4Addr;
 use std::ops::RangeInclusive;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
-use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::{Duration, Instant};
 
-use crate::administration::finalized;
 use crate::client::Client;
 use crate::node::TestDir;
+use crate::propagation;
 use crate::released::{KEEP_OFFSETS, unpack};
 
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -21,28 +19,19 @@ const ELIGIBLE: &str = "eligible.leader.replicas.version is 1";
 /// started. The nodes are killed on drop.
 pub struct User {
     pub folder: TestDir,
-    /// A loopback address unique to this process, so that tests can use fixed ports. It replaces
+    /// A loopback address unique to this test, so that it can use fixed ports. It replaces
     /// `HOST` in commands.
     pub host: String,
 }
 
 impl User {
     pub fn new() -> Self {
-        let [_, high, middle, low] = std::process::id().to_be_bytes();
-        Self {
-            folder: TestDir::new(),
-            host: Ipv4Addr::new(127, 64 + high % 64, middle, low).to_string(),
-        }
+        Self { folder: TestDir::new(), host: headwater_testkit::test_host().to_string() }
     }
 
-    /// Creates a test environment with a loopback IP address that no other test in this process
-    /// uses, so that it can bind fixed ports.
+    /// Creates a user whose loopback address differs from those of the other users of this test.
     pub fn with_own_address() -> Self {
-        static NEXT: AtomicU8 = AtomicU8::new(128);
-        let [.., middle, low] = std::process::id().to_be_bytes();
-        let host =
-            Ipv4Addr::new(127, NEXT.fetch_add(1, Ordering::Relaxed), middle, low).to_string();
-        Self { folder: TestDir::new(), host }
+        Self { folder: TestDir::new(), host: headwater_testkit::unused_host().to_string() }
     }
 
     pub fn spawn(&self, words: &str) -> Child {
@@ -59,9 +48,30 @@ impl User {
         command.spawn().unwrap()
     }
 
+    /// Runs a command that must succeed. If it changes metadata, waits until every broker has the
+    /// change.
     #[track_caller]
     pub fn ok(&self, words: &str) -> String {
-        succeeded(self.spawn(words))
+        let said = succeeded(self.spawn(words));
+        self.wait_for_effect(words);
+        said
+    }
+
+    /// Waits until every broker has the metadata that a successful command has changed.
+    pub fn wait_for_effect(&self, words: &str) {
+        if !propagation::changes_metadata(words) {
+            return;
+        }
+
+        // A command without an address goes to the only cluster that this user runs.
+        let named = words.replace("HOST", &self.host).split(' ').find_map(|it| it.parse().ok());
+        let first_listed = || {
+            let listed = self.ok("list");
+            let port =
+                listed.lines().find_map(|row| row.split_whitespace().next()?.parse::<u16>().ok());
+            format!("{}:{}", self.host, port.expect(&listed)).parse().unwrap()
+        };
+        propagation::wait_for_cluster(named.unwrap_or_else(first_listed));
     }
 
     pub fn refused(&self, words: &str, why: &str) {
@@ -82,21 +92,11 @@ impl User {
         }
     }
 
-    /// Waits until the brokers at these ports have all metadata that one of them has now, because a
+    /// Waits until the brokers at these ports have all committed metadata, because a
     /// command may read from any of them.
     pub fn wait_for_metadata(&self, ports: RangeInclusive<u16>) {
-        // Read a broker's metadata offset from its finalized features epoch, which equals that
-        // offset.
-        let offset = |port: u16| {
-            let mut client = Client::connect(format!("{}:{port}", self.host).parse().unwrap());
-            finalized(&mut client, "metadata.version").1
-        };
-        let latest = ports.clone().map(offset).max().unwrap();
-        for port in ports {
-            headwater_testkit::wait_until("the broker has the latest metadata", || {
-                offset(port) >= latest
-            });
-        }
+        let connect = |port| Client::connect(format!("{}:{port}", self.host).parse().unwrap());
+        propagation::wait_for_brokers(&mut Vec::from_iter(ports.map(connect)));
     }
 
     pub fn status(&self, wanted: &str) -> String {
@@ -121,7 +121,7 @@ impl User {
     /// Sends SIGKILL to the nodes whose data directories have this suffix.
     pub fn kill(&self, folder: &str) {
         while let alive @ [_, ..] = self.pids(folder).as_slice() {
-            Command::new("kill").arg("-KILL").args(alive).output().unwrap();
+            headwater_testkit::kill_command().arg("-KILL").args(alive).output().unwrap();
         }
     }
 }
@@ -235,10 +235,12 @@ fn three_nodes_start_together_are_all_killed_and_shrink_to_one() {
         "The target replication factor of 4 cannot be reached because only 3 broker(s) are \
          registered",
     );
+
     user.kill("");
     user.refused("start --cluster 2", "holds 3 nodes");
     says(&user.ok("start --cluster 3 --background"), &[":21013"]);
     user.status(SAFE);
+
     let said = user.ok("cluster remove 1");
     says(
         &said,
@@ -248,10 +250,12 @@ fn three_nodes_start_together_are_all_killed_and_shrink_to_one() {
             "Node 1 is removed and stopped.",
         ],
     );
+
     user.ok("stop --all");
     std::fs::remove_dir_all(user.folder.path().join("headwater-cluster/node-1")).unwrap();
     says(&user.ok("start --cluster 2 --background --listen HOST:21011"), &[":21012", ":21013"]);
     user.produce("t", "two");
+
     let voter = if said.contains("depends on node 2 now") { 2 } else { 3 };
     says(
         &user.ok(&format!("cluster remove {voter}")),
@@ -261,6 +265,7 @@ fn three_nodes_start_together_are_all_killed_and_shrink_to_one() {
     assert_eq!(user.ok("consume t"), "three\ntwo\none\n");
     user.ok("topics create u");
     user.refused(&format!("cluster remove {}", 5 - voter), "last broker");
+
     user.ok("reset --data headwater-cluster --yes");
     assert_eq!(user.folder.path().join("headwater-cluster").read_dir().unwrap().count(), 0);
 }
@@ -361,6 +366,7 @@ fn a_directory_of_another_cluster_does_not_join() {
 #[test]
 fn controllers_from_files_are_changed_with_kafkas_tool() {
     const DIRECTORIES: [&str; 2] = ["JEXY6aqzQY-32P5TStzaFg", "MvDxzVmcRsaTz33bUuRU6A"];
+
     let user = User::new();
     let first = format!(
         "--initial-controllers 1@HOST:21041:{},2@HOST:21042:{}",
@@ -384,9 +390,11 @@ fn controllers_from_files_are_changed_with_kafkas_tool() {
             ));
             user.spawn(&format!("--log error server -c {id}.properties"))
         });
+
     for port in 21041..=21043 {
         user.until("list", &format!("{port}  ready"));
     }
+
     // Bootstrap the quorum tool from controller 3, which is not the leader, so that the tool has to
     // find the leader.
     let tool =
@@ -395,12 +403,14 @@ fn controllers_from_files_are_changed_with_kafkas_tool() {
     user.until(&tool("describe --replication"), "Observer");
     user.until(&add, "Added controller 3 with directory id");
     user.until(&add, "DuplicateVoterException");
+
     for (id, directory) in (1..).zip(DIRECTORIES) {
         let remove = tool(&format!("remove-controller -i {id} -d {directory}"));
         says(&user.ok(&remove), &[&format!("Removed  KRaft controller {id}")]);
         user.until(&remove, "VoterNotFoundException");
     }
     user.until(&tool("describe --status"), "LeaderId:               3");
+
     user.kill("");
     drop(servers.map(ended));
 }

@@ -3,7 +3,7 @@
 
 use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
@@ -154,14 +154,15 @@ fn a_fourth_node_gets_its_share_although_the_command_is_killed() {
 
 /// Runs a command on a pseudo-terminal, and types one line.
 fn on_terminal(user: &User, words: &str, typed: &str) -> String {
-    let mut script = std::process::Command::new("script");
-    script.args(["-qc", &format!("'{}' {words}", env!("CARGO_BIN_EXE_headwater")), "/dev/null"]);
-    script.env("HEADWATER_RUN_DIR", user.folder.path().join("run"));
-    let mut child =
-        script.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-    writeln!(child.stdin.as_ref().unwrap(), "{typed}").unwrap();
-    let _open = child.stdin.take();
-    ended(child).1
+    let terminal = user.folder.path().join("terminal");
+    let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/terminal.c");
+    let compiler = std::env::var("CC").unwrap_or_else(|_| "cc".to_owned());
+    assert!(Command::new(compiler).args([source, "-o"]).arg(&terminal).status().unwrap().success());
+
+    let mut command = Command::new(terminal);
+    command.args([typed, env!("CARGO_BIN_EXE_headwater")]).args(words.split(' '));
+    command.env("HEADWATER_RUN_DIR", user.folder.path().join("run"));
+    ended(command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()).1
 }
 
 #[test]
@@ -414,6 +415,7 @@ fn the_doctor_finds_a_certificate_that_expires_within_a_month() {
         "tls.properties",
         "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location=trusted.pem\n",
     );
+
     for (days, expected) in [(10, 1), (40, 0)] {
         let key = rcgen::KeyPair::generate().unwrap();
         let mut parameters = rcgen::CertificateParams::new([user.host.clone()]).unwrap();
@@ -423,6 +425,7 @@ fn the_doctor_finds_a_certificate_that_expires_within_a_month() {
         let certificate = parameters.self_signed(&key).unwrap().pem();
         write("trusted.pem", &certificate);
         write("node.pem", &(key.serialize_pem() + &certificate));
+
         user.ok("start --background --listen HOST:9092 --services off --override \
                  ssl.keystore.type=PEM --override ssl.keystore.location=node.pem --override \
                  listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT \

@@ -79,10 +79,12 @@ fn p8_unread_responses_mute_the_connection_and_keep_their_order() {
 fn a_produce_to_many_new_partitions_stays_ahead_of_the_next_request() {
     const PARTITIONS: i32 = 40;
     const ROUNDS: i64 = 3;
+
     let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", PARTITIONS, &[]);
+
     let all: Vec<_> = (0..PARTITIONS).map(|partition| (partition, batch(&["x"]))).collect();
     // Pipeline a Produce to all new partitions, which waits for an I/O thread to create their
     // files, and a Produce to only the last partition. The second must not overtake the first.
@@ -91,6 +93,7 @@ fn a_produce_to_many_new_partitions_stays_ahead_of_the_next_request() {
         sent.push(client.send(ApiKey::Produce, 9, &produce_request("t", 1, &all)));
         sent.push(client.send(ApiKey::Produce, 9, &produce_request("t", 1, &all[all.len() - 1..])));
     }
+
     for (place, id) in (0..).zip(sent) {
         let (answered, produced): (i32, ProduceResponse) = client.receive_as(ApiKey::Produce, 9);
         assert_eq!(answered, id);
@@ -110,20 +113,21 @@ fn a_produce_to_many_new_partitions_stays_ahead_of_the_next_request() {
 
 #[test]
 fn a_long_poll_does_not_keep_the_next_request_from_starting() {
-    a_poll_of(1);
+    check_produce_completes_waiting_fetch(1);
 }
 
 /// Uses 700 partitions, so that the broker reads the Fetch on an I/O thread, in several rounds.
 #[test]
 fn a_long_poll_of_many_partitions_is_woken_by_the_last_one() {
-    a_poll_of(700);
+    check_produce_completes_waiting_fetch(700);
 }
 
-fn a_poll_of(partitions: i32) {
+fn check_produce_completes_waiting_fetch(partitions: i32) {
     let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", partitions, &[]);
+
     let wanted = |partition| FetchPartition {
         partition,
         partition_max_bytes: 1 << 20,
@@ -135,28 +139,30 @@ fn a_poll_of(partitions: i32) {
         ..FetchTopic::default()
     };
     let fetch = FetchRequest {
-        max_wait_ms: 30_000,
+        // A broker that waits this long exceeds the client's read timeout.
+        max_wait_ms: 600_000,
         min_bytes: 1,
         max_bytes: 1 << 20,
         topics: vec![topic],
         ..FetchRequest::default()
     };
-    let begun = Instant::now();
+
     let last = partitions - 1;
     let first = client.send(ApiKey::Fetch, 12, &fetch);
     // Send a Produce on the same connection while the Fetch waits. The broker must process it,
     // which completes the Fetch.
     let second =
         client.send(ApiKey::Produce, 9, &produce_request("t", -1, &[(last, batch(&["x"]))]));
+
     let (answered, fetched): (i32, FetchResponse) = client.receive_as(ApiKey::Fetch, 12);
     assert_eq!(answered, first);
     let told = &fetched.responses[0].partitions;
     assert_eq!(told.len(), partitions as usize);
     assert!(told[last as usize].records.len() > 61);
+
     let (answered, produced): (i32, ProduceResponse) = client.receive_as(ApiKey::Produce, 9);
     assert_eq!(answered, second);
     assert_eq!(produced.responses[0].partition_responses[0].error_code, 0);
-    assert!(begun.elapsed() < Duration::from_secs(10));
 }
 
 #[test]
@@ -168,6 +174,7 @@ fn e3_more_requests_than_memory_wait_for_their_turn() {
     );
     let mut client = node.client();
     client.create_topic("t", 4, &[("max.message.bytes", "3000000")]);
+
     let before = node.resident_kib();
     let value = "x".repeat(2_000_000);
     let address = node.address;
@@ -186,6 +193,7 @@ fn e3_more_requests_than_memory_wait_for_their_turn() {
     for thread in threads {
         thread.join().unwrap();
     }
+
     let grown = node.resident_kib().saturating_sub(before);
     assert!(grown < 48 * 1024, "memory grew by {grown} KiB with a pool of 4 MiB");
     assert!(client.is_served());

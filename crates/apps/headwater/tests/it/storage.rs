@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::io::Write as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Stdio};
 
 use crate::node::TestDir;
@@ -121,9 +121,10 @@ fn ours(root: &Path) -> Vec<String> {
     RUNS.iter().map(run).collect()
 }
 
-fn theirs(jars: &Path, root: &Path) -> Vec<String> {
+fn run_kafka_storage_tool(jars: &Path, root: &Path) -> Vec<String> {
     let source = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../../../conformance/oracles/storage/StorageCases.java");
+
     let mut child = Command::new("java")
         .args([
             "-Xmx256m",
@@ -139,10 +140,12 @@ fn theirs(jars: &Path, root: &Path) -> Vec<String> {
         .stderr(Stdio::null())
         .spawn()
         .expect("java");
+
     let lines: Vec<String> = RUNS.iter().map(|run| arguments(run, root).join("\t")).collect();
     child.stdin.take().unwrap().write_all((lines.join("\n") + "\n").as_bytes()).unwrap();
     let output = child.wait_with_output().unwrap();
     assert!(output.status.success(), "{}", output.status);
+
     let mut said = vec![String::new()];
     for line in String::from_utf8(output.stdout).unwrap().lines() {
         let current = said.last_mut().unwrap();
@@ -184,31 +187,17 @@ fn meta(root: &Path, directory: &str) -> BTreeSet<String> {
         .collect()
 }
 
-fn jars() -> Option<PathBuf> {
-    let cache = match std::env::var_os("HEADWATER_CACHE") {
-        Some(cache) => PathBuf::from(cache),
-        None => PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater"),
-    };
-    let libs = cache.join("kafka-4.3.1/libs");
-    let required =
-        std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
-    assert!(libs.is_dir() || !required, "the reference's jars are required but absent");
-    libs.is_dir().then_some(libs)
-}
-
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn reference_storage_commands_say_and_write_the_same() {
-    let Some(jars) = jars() else {
-        eprintln!("skipped: the reference's jars are absent");
-        return;
-    };
+    let jars = headwater_testkit::kafka_jars_of("4.3.1");
     // Run both tools at the same path, one after the other, because the reported directory depends
     // on the hashes of the paths.
     let folder = TestDir::new();
     let here = folder.path().join("place");
     let there = folder.path().join("theirs");
     prepare(&here);
-    let theirs = theirs(&jars, &here);
+    let theirs = run_kafka_storage_tool(&jars, &here);
     std::fs::rename(&here, &there).unwrap();
     prepare(&here);
     let ours = ours(&here);

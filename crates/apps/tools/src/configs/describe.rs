@@ -52,8 +52,9 @@ pub(super) async fn describe(
             }
             vec![name.clone()]
         }
-        None => everything(admin, kind).await?,
+        None => list_entity_names(admin, kind).await?,
     };
+
     let mut json = Vec::new();
     for name in names {
         let title = if name.is_empty() {
@@ -68,6 +69,7 @@ pub(super) async fn describe(
         if format == Format::Kafka {
             console.line(&title);
         }
+
         let found = entries(admin, kind, &name, true, all).await?;
         match format {
             Format::Kafka => found.iter().for_each(|entry| console.line(line(entry))),
@@ -83,6 +85,7 @@ pub(super) async fn describe(
             }
         }
     }
+
     if format == Format::Json {
         console.line(Json::Array(json).to_string());
     }
@@ -159,7 +162,7 @@ async fn group_resources(admin: &Admin) -> Result<Option<Vec<String>>, Stop> {
     }
 }
 
-async fn everything(admin: &Admin, kind: &str) -> Result<Vec<String>, Stop> {
+async fn list_entity_names(admin: &Admin, kind: &str) -> Result<Vec<String>, Stop> {
     Ok(match kind {
         "topics" => {
             let topics = admin.list_topics(true).await.map_err(execution)?;
@@ -253,11 +256,13 @@ pub(super) async fn entries(
         "client-metrics" => Some(7),
         _ => Some(8),
     };
+
     let resource = ConfigResource::new(resource_type(kind), name);
     let mut found = Vec::new();
     for (_, entries) in admin.describe_configs(vec![(resource, None)], synonyms, false).await {
         found.extend(entries.map_err(execution)?);
     }
+
     found.retain(|entry| all || wanted.is_none_or(|wanted| entry.config_source == wanted));
     found.sort_by(|one, other| one.name.cmp(&other.name));
     Ok(found)

@@ -171,6 +171,7 @@ impl Test<'_> {
         let mut random = JavaRandom::new(0);
         let mut total = Duration::ZERO;
         let mut latencies_ms = Vec::new();
+
         for index in 0..self.sizes.records {
             let record = self.record(&mut random);
             let begin = self.runtime.now();
@@ -180,7 +181,8 @@ impl Test<'_> {
             })?;
             let batch = self.consumer.poll(POLL).await?;
             let elapsed = self.runtime.now().since(begin);
-            if let Some(fault) = fault(&record, &batch) {
+
+            if let Some(fault) = find_mismatch(&record, &batch) {
                 self.consumer.commit().await?;
                 return Err(Thrown::new("java.lang.RuntimeException", fault));
             }
@@ -189,9 +191,11 @@ impl Test<'_> {
                 console.line(format!("{index}\t{ms}"));
                 console.flush();
             }
+
             total += elapsed;
             latencies_ms.push(elapsed.as_millis());
         }
+
         let average = total.as_nanos() as f64 / f64::from(self.sizes.records) / 1000.0 / 1000.0;
         console.line(format!("Avg latency: {} ms", fixed4(average)));
         latencies_ms.sort_unstable();
@@ -249,7 +253,7 @@ impl Test<'_> {
 }
 
 /// Describes the mismatch unless the poll returned exactly the record that was sent.
-fn fault(sent: &Record, batch: &Batch) -> Option<String> {
+fn find_mismatch(sent: &Record, batch: &Batch) -> Option<String> {
     let text = |bytes: &Option<Vec<u8>>| utf8_text(bytes.as_deref().unwrap_or_default());
     let Some(read) = batch.records().next().map(|record| record.to_owned()) else {
         return Some("poll() timed out before finding a result (timeout:[60000ms])".to_owned());
@@ -312,7 +316,7 @@ mod tests {
     #[test]
     fn a_poll_must_return_the_sent_record() {
         let sent = Record::new("t", "v").with_key("k");
-        let timed_out = fault(&sent, &Batch::default());
+        let timed_out = find_mismatch(&sent, &Batch::default());
         assert_eq!(
             timed_out.as_deref(),
             Some("poll() timed out before finding a result (timeout:[60000ms])")

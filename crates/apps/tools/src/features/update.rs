@@ -25,13 +25,15 @@ pub async fn update(admin: &Admin, values: &Values, console: &mut Console) -> Re
         (_, false) => SAFE_DOWNGRADE,
         (_, true) => UNSAFE_DOWNGRADE,
     };
+
     let levels = match command {
-        "disable" => disabled(values)?,
-        _ => wanted(values, kind, console)?,
+        "disable" => disabled_levels(values)?,
+        _ => requested_levels(values, kind, console)?,
     };
     if levels.is_empty() {
         return Err(terse(format!("You must specify at least one feature to {command}")));
     }
+
     let dry_run = values.flag("dry_run");
     let updates: Vec<FeatureUpdate> = levels
         .iter()
@@ -48,6 +50,7 @@ pub async fn update(admin: &Admin, values: &Values, console: &mut Console) -> Re
         Ok(results) => results.into_iter().collect::<BTreeMap<_, _>>(),
         Err(error) => asked.into_iter().map(|feature| (feature, Err(error.clone()))).collect(),
     };
+
     let mut failures = 0;
     for (feature, result) in results {
         let level = levels.get(&feature).copied().unwrap_or_default();
@@ -67,6 +70,7 @@ pub async fn update(admin: &Admin, values: &Values, console: &mut Console) -> Re
             }
         }
     }
+
     if failures > 0 {
         return Err(terse(format!("{failures} out of {} operation(s) failed.", levels.len())));
     }
@@ -91,7 +95,7 @@ fn add(levels: &mut Levels, feature: &str, level: i16, kind: i8) -> Result<(), S
     }
 }
 
-fn disabled(values: &Values) -> Result<Levels, Stop> {
+fn disabled_levels(values: &Values) -> Result<Levels, Stop> {
     let mut levels = Levels::new();
     for feature in values.list("feature").unwrap_or_default() {
         add(&mut levels, &feature, 0, SAFE_DOWNGRADE)?;
@@ -100,7 +104,7 @@ fn disabled(values: &Values) -> Result<Levels, Stop> {
 }
 
 /// The levels that `--release-version`, `--metadata` and `--feature` ask for.
-fn wanted(values: &Values, kind: i8, console: &mut Console) -> Result<Levels, Stop> {
+fn requested_levels(values: &Values, kind: i8, console: &mut Console) -> Result<Levels, Stop> {
     let (release, metadata) = (values.text("release_version"), values.text("metadata"));
     let named = values.list("feature");
     if release.is_some() && (metadata.is_some() || named.is_some()) {

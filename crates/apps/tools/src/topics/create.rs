@@ -22,21 +22,25 @@ impl TopicSpec {
             name: options.value("topic")?.unwrap_or_default(),
             partitions: options.integer("partitions")?,
             replication_factor: options.integer("replication-factor")?,
-            assignments: assignments(&options.value("replica-assignment")?.unwrap_or_default())?,
+            assignments: parse_assignments(
+                &options.value("replica-assignment")?.unwrap_or_default(),
+            )?,
             configs: configs(&options.values("config")?)?,
         })
     }
 }
 
 /// Parses a replica assignment such as `0:1,1:0` into the broker ids of each partition.
-fn assignments(text: &str) -> Result<Vec<(i32, Vec<i32>)>, Thrown> {
+fn parse_assignments(text: &str) -> Result<Vec<(i32, Vec<i32>)>, Thrown> {
     let mut all: Vec<(i32, Vec<i32>)> = Vec::new();
     if text.is_empty() {
         return Ok(all);
     }
+
     for (index, list) in (0_i32..).zip(text.trim_end_matches(',').split(',')) {
         let mut brokers = Vec::new();
         let mut doubled = Vec::new();
+
         // Like Java's `split`, drop trailing empty parts unless the whole list is empty.
         let list = if list.is_empty() { list } else { list.trim_end_matches(':') };
         for broker in list.split(':') {
@@ -50,6 +54,7 @@ fn assignments(text: &str) -> Result<Vec<(i32, Vec<i32>)>, Thrown> {
             }
             brokers.push(id);
         }
+
         if !doubled.is_empty() {
             let doubled = crate::java::hash_order(doubled, |id| *id);
             let doubled: Vec<String> = doubled.iter().map(i32::to_string).collect();
@@ -61,6 +66,7 @@ fn assignments(text: &str) -> Result<Vec<(i32, Vec<i32>)>, Thrown> {
                 ),
             ));
         }
+
         let first = all.first().map_or(brokers.len(), |(_, first)| first.len());
         if brokers.len() != first {
             return Err(Thrown::new(
@@ -68,8 +74,10 @@ fn assignments(text: &str) -> Result<Vec<(i32, Vec<i32>)>, Thrown> {
                 format!("Partition {index} has different replication factor: {brokers:?}"),
             ));
         }
+
         all.push((index, brokers));
     }
+
     Ok(all)
 }
 
@@ -97,6 +105,7 @@ pub(super) async fn create(
     console: &mut Console,
 ) -> Result<(), Stop> {
     let wanted = TopicSpec::of(options)?;
+
     if wanted.name.contains(['.', '_']) {
         console.line(
             "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore \
@@ -111,6 +120,7 @@ pub(super) async fn create(
     if wanted.partitions.is_some_and(|partitions| partitions < 1) {
         return Err(Thrown::illegal_argument("The partitions must be greater than 0").into());
     }
+
     let mut topic = NewTopic::new(&wanted.name);
     topic.configs = wanted.configs;
     if wanted.assignments.is_empty() {
@@ -120,12 +130,14 @@ pub(super) async fn create(
     } else {
         topic.assignments = wanted.assignments;
     }
+
     if wanted.name.is_empty() {
         let message = "The given topic name '' cannot be represented in a request.";
         return Err(
             Thrown::new("org.apache.kafka.common.errors.InvalidTopicException", message).into()
         );
     }
+
     for (_, result) in admin.create_topics(vec![topic], false).await? {
         match result {
             Ok(_) => console.line(format!("Created topic {}.", wanted.name)),

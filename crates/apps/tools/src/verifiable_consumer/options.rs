@@ -25,7 +25,7 @@ pub(super) fn parser() -> Parser {
         Parser::new("verifiable-consumer", about).group(connection, [servers.required()]).argument(
             option(&["--topic"], "Consumes messages from this topic.").required().metavar("TOPIC"),
         );
-    reading(membership(parser))
+    add_consumption_options(add_membership_options(parser))
 }
 
 /// Declares a command-line option whose value is shown as `metavar` in the help.
@@ -39,7 +39,7 @@ fn text(text: &str) -> Value {
 }
 
 /// Adds the group membership options.
-fn membership(parser: Parser) -> Parser {
+fn add_membership_options(parser: Parser) -> Parser {
     let protocol = "Group protocol (must be one of CLASSIC, CONSUMER)";
     let assignor = "Group remote assignor; only used if the group protocol is CONSUMER";
     let group = "The group id of the consumer group";
@@ -61,7 +61,7 @@ fn membership(parser: Parser) -> Parser {
 
 /// Adds the command-line options that control consumption: message limit, timeouts, auto-commit,
 /// offset reset and assignment strategy.
-fn reading(parser: Parser) -> Parser {
+fn add_consumption_options(parser: Parser) -> Parser {
     let most = "Consume this many messages. If -1 (the default), the consumer will consume until \
                 the process is killed externally";
     let session = "Set the consumer's session timeout, note that this configuration is not \
@@ -76,10 +76,12 @@ fn reading(parser: Parser) -> Parser {
                future version. Use --command-config instead";
     let file = "Config properties file (config options shared with command line parameters will be \
                 overridden).";
+
     let most = named("--max-messages", "maxMessages", "MAX-MESSAGES", most);
     let reset = named("--reset-policy", "resetPolicy", "RESET-POLICY", reset);
     let strategy =
         named("--assignment-strategy", "assignmentStrategy", "ASSIGNMENT-STRATEGY", strategy);
+
     parser
         .argument(most.kind(Kind::Integer).default(Value::Integer(-1)))
         .argument(
@@ -117,6 +119,7 @@ pub(super) fn properties<'a>(
     console: &mut Console,
 ) -> Result<Properties, Fault<'a>> {
     let refused = |message: &str| Fault::Refused(Halt::refused(parser, message));
+
     let (old, new) = (values.text("consumer.config"), values.text("commandConfigFile"));
     if old.is_some() && new.is_some() {
         return Err(refused(
@@ -129,10 +132,12 @@ pub(super) fn properties<'a>(
              Use --command-config instead.",
         );
     }
+
     let mut properties = match old.or(new) {
         Some(file) => load_client_properties(&file).map_err(|thrown| refused(thrown.text()))?,
         None => Properties::new(),
     };
+
     let mut set = |key: &str, value: Option<String>| {
         if let Some(value) = value {
             properties.insert(key.to_owned(), value);
@@ -149,6 +154,7 @@ pub(super) fn properties<'a>(
             return Err(Fault::Thrown(Thrown::illegal_argument(message)));
         }
     }
+
     set("group.protocol", Some(protocol));
     set("session.timeout.ms", values.text("sessionTimeout"));
     set("group.id", values.text("groupId"));
@@ -156,5 +162,6 @@ pub(super) fn properties<'a>(
     set("bootstrap.servers", values.text("bootstrapServer"));
     set("enable.auto.commit", Some(values.flag("useAutoCommit").to_string()));
     set("auto.offset.reset", values.text("resetPolicy"));
+
     Ok(properties)
 }

@@ -44,7 +44,8 @@ pub struct Monitor {
     settings: Comparison,
     omissions: Vec<String>,
     notes_timer: Timer,
-    was_ready: bool,
+    /// Whether consumers could switch at the previous check, without and with the running sinks.
+    readiness: (bool, bool),
 }
 
 /// A mirrored partition's offset ranges in the source and target clusters, and the copy position.
@@ -77,7 +78,7 @@ impl Monitor {
             settings: Comparison::default(),
             omissions: Vec::new(),
             notes_timer: Timer::new(Some(NOTES_INTERVAL)),
-            was_ready: false,
+            readiness: (false, false),
             flow,
             admins,
         })
@@ -145,10 +146,15 @@ impl Monitor {
         let mut status = Status::default();
         let partitions = self.check_partitions(&topics, stored, &mut status).await?;
         self.check_groups(&partitions, &mut status).await?;
-        if status.progress.can_switch() && !self.was_ready {
+
+        // The command may end in either state of readiness, so its notes must be current then.
+        let readiness =
+            (status.progress.can_switch_except_running_sinks(), status.progress.can_switch());
+        if readiness > self.readiness {
             self.refresh_notes(&topics).await?;
         }
-        self.was_ready = status.progress.can_switch();
+        self.readiness = readiness;
+
         status.notes.extend(self.settings.notes());
         status.notes.extend(self.omissions.iter().cloned());
         fail_on_warning(&self.flow).map(|()| status)
@@ -175,18 +181,22 @@ impl Monitor {
                 .iter()
                 .map(|(partition, map)| (partition.clone(), map.downstream_end())),
         );
+
         let copies = topics::list_copies(&self.flow, &self.admins, topics.keys()).await?;
         let targets = topics::extents(&self.flow, self.admins.of(Cluster::Target), &copies).await?;
         let sources = topics::extents(&self.flow, self.admins.of(Cluster::Source), topics).await?;
+
         status.progress.topics = topics.len();
         status.progress.partitions =
             topics.values().map(|topic| topic.partition_count as usize).sum();
         status.is_settled = sources.len() == status.progress.partitions;
+
         let mut partitions = BTreeMap::new();
         for (partition, &source) in &sources {
             let remote = self.flow.remote_partition(partition);
             let target = targets.get(&remote).copied();
             let position = Position::read(stored.get(&source_partition(&self.flow, partition)));
+
             // Ignore the mirror task's stored position if it is outdated: the topic was recreated
             // or truncated, or unread records were deleted, and the task has not noticed yet.
             let is_outdated = position.next_offset > 0
@@ -198,9 +208,11 @@ impl Monitor {
                             .is_none_or(|copy| copy.id != position.target_topic_id)));
             let next_offset =
                 if is_outdated { source.start } else { position.next_offset.max(source.start) };
+
             status.progress.total += source.end - source.start;
             status.progress.lag += source.end - next_offset;
             let mirrored = MirroredPartition { source, target, next_offset };
+
             if let Some((_, cause)) =
                 position.stopped.as_ref().filter(|(time_ms, _)| *time_ms >= self.started_ms)
             {
@@ -209,14 +221,17 @@ impl Monitor {
                     .insert(partition.clone(), MirroredPartition { target: None, ..mirrored });
                 continue;
             }
+
             let goal = self
                 .previous
                 .get(partition)
                 .map_or(source.end, |previous| previous.end.min(source.end));
             status.is_settled &= target.is_some() && !is_outdated && next_offset >= goal;
+
             if !is_outdated {
                 describe_history(partition, &position, status);
                 let synced_end = synced_ends.get(partition).copied().unwrap_or(0);
+
                 // Detect other producers' records in the target, allowing for one transaction
                 // marker after the last mirrored record.
                 if next_offset == source.end
@@ -229,8 +244,10 @@ impl Monitor {
                 }
                 status.differences.extend(self.find_loss(partition, mirrored, synced_end).await?);
             }
+
             partitions.insert(partition.clone(), mirrored);
         }
+
         status.progress.is_caught_up = status.is_settled && status.failures.is_empty();
         if status.is_settled {
             status.notes.extend(
@@ -238,6 +255,7 @@ impl Monitor {
             );
             status.notes.extend(replication_notes(&self.flow, topics, &copies));
         }
+
         self.previous = sources;
         Ok(partitions)
     }
@@ -256,6 +274,7 @@ impl Monitor {
         if next_offset == source.start || !self.flow.is_migration() {
             return Ok(None);
         }
+
         if target.end < synced_end
             || self.syncs.state().get(partition).is_some_and(|map| map.was_truncated)
         {
@@ -270,12 +289,14 @@ impl Monitor {
                 )
             }));
         }
+
         let retention = self.settings.retention.get(&partition.topic).copied().unwrap_or_default();
         if (retention.is_compacted && target.start == 0)
             || self.is_present(partition, source.start, target).await?
         {
             return Ok(None);
         }
+
         // Do not count records older than the retention time as lost, because the two clusters
         // delete them at different times.
         if let Some(retention_ms) = retention.time_ms {
@@ -291,6 +312,7 @@ impl Monitor {
                 return Ok(None);
             }
         }
+
         Ok(Some(format!(
             "The target has deleted records of {partition} that the source still has. Check its \
              retention. {COPY_AGAIN}"

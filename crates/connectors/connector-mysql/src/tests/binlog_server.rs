@@ -32,13 +32,13 @@ async fn failure(database: &mut Database, settings: &[(&str, &str)]) -> String {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn it_passes_the_shared_suite() {
     check_source(&BinlogConnector::MariaDb, &mut Database::create("suite").await).await;
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn a_restart_after_each_batch_repeats_no_row_of_a_snapshot_or_a_transaction() {
     let mut database = Database::create("restarts").await;
     let mut found = Vec::new();
@@ -55,7 +55,7 @@ async fn a_restart_after_each_batch_repeats_no_row_of_a_snapshot_or_a_transactio
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn old_rows_are_decoded_with_the_definition_of_their_time() {
     let mut database = streaming("history").await;
     database
@@ -65,6 +65,7 @@ async fn old_rows_are_decoded_with_the_definition_of_their_time() {
         )
         .await;
     assert_eq!(database.read(&[], 1).await, rows(&["id=1,a=é,b=b"]));
+
     database
         .run(
             "INSERT INTO t VALUES (2, 'é', 'b'); ALTER TABLE t CHANGE a b char(1), CHANGE b a \
@@ -83,12 +84,13 @@ async fn old_rows_are_decoded_with_the_definition_of_their_time() {
              DROP TABLE t",
         )
         .await;
+
     let expected = rows(&["id=2,a=é,b=b", "id=3,b=é,a=a", "id=4,a=a", "x=z"]);
     assert_eq!(database.read(&[("table.include.list", "history.t")], 4).await, expected);
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn an_offset_without_definitions_uses_the_catalog_only_for_tables_that_have_not_changed_since()
  {
     let mut database = streaming("foreign_offset").await;
@@ -113,7 +115,7 @@ async fn an_offset_without_definitions_uses_the_catalog_only_for_tables_that_hav
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn a_purged_log_stops_the_task_unless_a_snapshot_is_allowed() {
     let mut database = streaming("purged").await;
     database.run("UPDATE t SET id = 1; FLUSH BINARY LOGS").await;
@@ -136,7 +138,7 @@ async fn a_purged_log_stops_the_task_unless_a_snapshot_is_allowed() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn after_a_failover_the_stream_continues_by_gtids_whatever_the_file() {
     let mut database = streaming("failover").await;
     let key = partition("failover");
@@ -153,7 +155,7 @@ async fn after_a_failover_the_stream_continues_by_gtids_whatever_the_file() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn writers_continue_during_a_snapshot_and_their_changes_follow_it() {
     let mut database = Database::create("unlocked").await;
     database.append(0..3).await;
@@ -172,19 +174,21 @@ async fn writers_continue_during_a_snapshot_and_their_changes_follow_it() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn settings_that_lose_data_are_named() {
     let mut database = streaming("minimal").await;
     database
         .run("ALTER TABLE t ADD a int; SET binlog_row_image = MINIMAL; UPDATE t SET a = 1")
         .await;
     assert!(failure(&mut database, &[]).await.contains("binlog_row_image=FULL"));
+
     database
         .run(
             "CREATE TABLE child (big bigint unsigned, id int, FOREIGN KEY (id) REFERENCES t (id) \
              ON DELETE CASCADE)",
         )
         .await;
+
     let context = database.context.clone();
     let check = async |settings| {
         let problems =
@@ -195,15 +199,18 @@ async fn settings_that_lose_data_are_named() {
             .collect::<Vec<_>>()
             .join("\n")
     };
+
     let warnings = check(&[]).await;
     assert!(
         warnings.contains("true A foreign key of minimal.child")
             && warnings.contains("true minimal.child has a BIGINT"),
         "{warnings}"
     );
+
     assert!(check(&[("database.server.id", "1")]).await.starts_with("false database.server.id"));
     let denied = check(&[("database.password", "a-secret")]).await;
     assert!(denied.contains("Access denied") && !denied.contains("a-secret"), "{denied}");
+
     database.run("SET GLOBAL binlog_format = MIXED").await;
     let refusal = check(&[]).await;
     database.run("SET GLOBAL binlog_format = ROW").await;
@@ -211,7 +218,7 @@ async fn settings_that_lose_data_are_named() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn snapshot_and_stream_give_the_same_values() {
     let mut database = Database::create("same").await;
     let (columns, values, setting) = match database.is_mariadb().await {
@@ -233,23 +240,27 @@ async fn snapshot_and_stream_give_the_same_values() {
     };
     let common = "f float, z decimal(6, 2) zerofill, e enum('ü') CHARSET latin1, c char(3) CHARSET \
                   utf32, b char(3) CHARSET binary, h int INVISIBLE DEFAULT 5";
+
     database.run(&format!("CREATE TABLE wide (id int, {common}, {columns})")).await;
     let insert = format!("INSERT INTO wide VALUES (1, 1.2345678, 1.5, 'ü', '😀', 'a', {values})");
     database.run(&insert).await;
+
     let snapshot = database.read(&[], 1).await.expect("a row");
     assert!(
         snapshot[0].starts_with("Struct{id=1,f=1.2345678,z=1.50,e=ü,c=😀,b=YQAA,h=5,"),
         "{snapshot:?}"
     );
+
     database.run(&format!("DELETE FROM wide; {setting}; {insert}")).await;
     let streamed = database.read(&[("skipped.operations", "d")], 1).await;
     database.run("SET GLOBAL binlog_row_metadata = DEFAULT").await;
+
     let short = |rows: Vec<String>| rows.concat().replace("\\\\ \\\\ ", "");
     assert_eq!(streamed.map(short), Ok(short(snapshot)));
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn a_user_with_a_password_and_without_the_global_lock_can_capture() {
     let mut database = Database::create("restricted").await;
     // Require TLS only on MySQL, which generates its own server certificate.
@@ -279,7 +290,7 @@ async fn a_user_with_a_password_and_without_the_global_lock_can_capture() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn a_table_that_is_swapped_during_the_snapshot_is_read_again() {
     let mut database = Database::create("swapped").await;
     database.run("INSERT INTO t VALUES (1); CREATE TABLE ghost LIKE t").await;
@@ -297,7 +308,7 @@ async fn a_table_that_is_swapped_during_the_snapshot_is_read_again() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn the_metadata_in_the_log_corrects_a_definition() {
     let mut database = Database::create("unlogged").await;
     let special = if database.is_mariadb().await { "uuid" } else { "vector(2)" };
@@ -313,7 +324,7 @@ async fn the_metadata_in_the_log_corrects_a_definition() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn the_key_follows_changes_of_unique_indexes() {
     let mut database = streaming("unique_keys").await;
     database
@@ -358,7 +369,7 @@ async fn next_records(task: &mut dyn SourceTask, database: &mut Database) -> Vec
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn only_statements_about_captured_tables_give_warnings() {
     let mut database = streaming("warned").await;
     database
@@ -381,7 +392,7 @@ async fn only_statements_about_captured_tables_give_warnings() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn a_table_that_is_swapped_during_the_stream_is_named_in_a_warning() {
     let mut database = streaming("renamed").await;
     database.run("CREATE TABLE ghost LIKE t; INSERT INTO ghost VALUES (7)").await;
@@ -393,7 +404,7 @@ async fn a_table_that_is_swapped_during_the_stream_is_named_in_a_warning() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn a_logged_statement_from_another_database_gives_a_warning() {
     let mut database = streaming("qualified").await;
     database
@@ -411,7 +422,7 @@ async fn a_logged_statement_from_another_database_gives_a_warning() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn a_file_position_of_another_server_is_refused() {
     let mut database = streaming("other_server").await;
     let key = partition("other_server");
@@ -428,7 +439,7 @@ async fn a_file_position_of_another_server_is_refused() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn an_incremental_snapshot_gives_each_row_despite_changes_ddl_and_restarts() {
     for (name, ignores_gtids) in [("incremental", "false"), ("incremental_by_file", "true")] {
         let mut database = Database::create(name).await;
@@ -437,6 +448,7 @@ async fn an_incremental_snapshot_gives_each_row_despite_changes_ddl_and_restarts
             CREATE TABLE items (e enum('z', 'a'), c char(1) CHARSET latin1, d datetime(3), b binary(2), big bigint, id int, n int, PRIMARY KEY (e, c, d, b, big));
             INSERT INTO items SELECT 1 + id % 2, ELT(1 + id % 3, 'a', 'Z', 'é'), '2024-01-01 00:00:00.5' + INTERVAL id DIV 60 DAY,
               CHAR(200 + id DIV 30), (1 << 60) + id, id, 0 FROM t").await;
+
         let signals = format!("{name}.signals");
         let settings = [
             ("snapshot.mode", "no_data"),
@@ -444,8 +456,10 @@ async fn an_incremental_snapshot_gives_each_row_despite_changes_ddl_and_restarts
             ("incremental.snapshot.chunk.size", "7"),
             ("gtid.ignore.on.recovery", ignores_gtids),
         ];
+
         let mut task = database.start(&settings).await.expect("a task");
         database.run(r#"INSERT INTO signals VALUES ('a', 'execute-snapshot', '{"data-collections": [".*items"]}')"#).await;
+
         let mut copy = BTreeMap::new();
         for round in 1.. {
             match round {
@@ -460,6 +474,7 @@ async fn an_incremental_snapshot_gives_each_row_despite_changes_ddl_and_restarts
                     .await,
                 _ => {}
             }
+
             for record in next_records(&mut *task, &mut database).await {
                 let number = |row, name| record.value.value.get(row)?.get(name)?.as_i64();
                 match (number("before", "id"), number("after", "id").zip(number("after", "n"))) {
@@ -470,6 +485,7 @@ async fn an_incremental_snapshot_gives_each_row_despite_changes_ddl_and_restarts
                     (None, None) => {}
                 }
             }
+
             let expected = database
                 .connection
                 .rows("SELECT id, n FROM items ORDER BY id")
@@ -483,7 +499,7 @@ async fn an_incremental_snapshot_gives_each_row_despite_changes_ddl_and_restarts
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn a_server_that_leaves_changes_out_of_its_log_is_refused() {
     let mut database = Database::create("ignored").await;
     database.append(0..1).await;
@@ -508,7 +524,7 @@ async fn a_server_that_leaves_changes_out_of_its_log_is_refused() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn a_table_that_is_added_to_the_lists_is_named_in_a_warning() {
     let mut database = Database::create("added").await;
     database.run("CREATE TABLE u (id int PRIMARY KEY); INSERT INTO t VALUES (1)").await;
@@ -522,7 +538,7 @@ async fn a_table_that_is_added_to_the_lists_is_named_in_a_warning() {
 }
 
 #[tokio::test]
-#[ignore = "needs a server"]
+#[ignore = "needs MySQL"]
 async fn a_definition_that_was_stored_without_unique_indexes_gets_them() {
     let mut database = Database::create("completed").await;
     database.run("CREATE TABLE u (a int NOT NULL, UNIQUE one (a)); INSERT INTO u VALUES (1)").await;

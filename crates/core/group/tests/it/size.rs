@@ -1,7 +1,7 @@
 //! Scale tests (case T9) with 100,000 groups, and with 10,000 members in one group. Every
 //! coordinator operation must be fast, because it blocks other requests to the shard.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use headwater_base::error_code::ErrorCode;
 use headwater_group::Caller;
@@ -12,6 +12,7 @@ use headwater_protocol::messages::join_group_request::{
 use headwater_protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
+use headwater_testkit::CpuTimer;
 
 use crate::asked::{Answer, Input};
 use crate::consumer::topic_id;
@@ -37,7 +38,7 @@ impl TimedWorld {
     }
 
     fn ask(&mut self, client: &str, input: Input) -> Outcome {
-        let begun = Instant::now();
+        let begun = CpuTimer::start();
         let outcome = self.world.ask(client, input);
         self.longest = self.longest.max(begun.elapsed());
         outcome
@@ -68,6 +69,7 @@ impl TimedWorld {
 #[test]
 fn t9_a_hundred_thousand_groups() {
     let mut watched = TimedWorld::new();
+
     for number in 0..GROUPS {
         let partition = OffsetCommitRequestPartition {
             committed_offset: number as i64,
@@ -86,10 +88,12 @@ fn t9_a_hundred_thousand_groups() {
         };
         watched.ask("A", Input::CommitOffsets(request, 9));
     }
+
     assert_eq!(watched.world.shard.offset_count(), GROUPS);
     assert!(watched.longest < LONG, "{:?} for a commit", watched.longest);
     let groups: usize = watched.world.shard.group_counts().values().sum();
     assert_eq!(groups, GROUPS);
+
     // All offsets expire at once, and each pass removes one batch of them.
     watched.world.now_ms += 8 * 24 * 3_600 * 1_000;
     let mut looks = 0;
@@ -123,6 +127,7 @@ fn t9_ten_thousand_members_of_a_classic_group() {
     let mut watched = TimedWorld::new();
     watched.world.config.max_size = MEMBERS;
     watched.world.config.initial_rebalance_delay_ms = 3_000;
+
     let join = |watched: &mut TimedWorld, client: &str| {
         let request = JoinGroupRequest {
             group_id: "large".to_owned(),
@@ -137,12 +142,14 @@ fn t9_ten_thousand_members_of_a_classic_group() {
         };
         watched.ask(client, Input::Join(request, Caller::default(), 3))
     };
+
     for number in 0..MEMBERS {
         assert!(
             join(&mut watched, &format!("member-{number}")).answers.is_empty(),
             "member {number} waits"
         );
     }
+
     let refused = join(&mut watched, "one-more").answers;
     assert!(
         matches!(
@@ -151,9 +158,10 @@ fn t9_ten_thousand_members_of_a_classic_group() {
         ),
         "{refused:?}"
     );
+
     // Advance time by the whole rebalance timeout, because the continuous joins have extended the
     // initial rebalance delay that far.
-    let begun = Instant::now();
+    let begun = CpuTimer::start();
     let answered: usize =
         watched.world.pass(60_000).iter().map(|(_, outcome)| outcome.answers.len()).sum();
     assert_eq!(answered, MEMBERS, "all are in the first generation");

@@ -41,23 +41,29 @@ fn disk_sync_root(disk: &MemDisk) {
 /// Runs `operation` with a power loss after 0, 1, 2, … disk changes, and checks recovery for
 /// several outcomes of the unsynced changes. `kept` is the number of durable batches that must
 /// always survive.
-fn enumerate(operation: impl Fn(&mut Log, &MemDisk) -> bool, kept: impl Fn(&Case) -> usize) {
+fn check_every_crash_point(
+    operation: impl Fn(&mut Log, &MemDisk) -> bool,
+    kept: impl Fn(&Case) -> usize,
+) {
     let mut points = 0;
     for changes in 0.. {
         let mut finished = false;
         for seed in 0..12 {
             let disk = MemDisk::new();
             let (mut log, case) = prepared(&disk);
+
             disk.fail_after_changes(changes);
             finished = operation(&mut log, &disk);
             let recovery_point = case.recovery_point.min(log.recovery_point());
             let end = log.log_end_offset();
             drop(log);
             disk.power_loss(seed);
+
             let context =
                 OpenContext { gapless: true, ..OpenContext::unclean(recovery_point, true, NOW) };
             let (mut log, report) = open(&disk, small(), context);
             let found = contents(&log);
+
             let what = format!("{changes} changes, seed {seed}: {report:?}");
             assert!(
                 found.len() >= kept(&case),
@@ -70,11 +76,13 @@ fn enumerate(operation: impl Fn(&mut Log, &MemDisk) -> bool, kept: impl Fn(&Case
             assert!(log.log_end_offset() <= end.max(Offset(32)), "{what}");
             check_producer(&mut log, &what);
         }
+
         points = changes;
         if finished {
             break;
         }
     }
+
     assert!(points > 3, "{points} crash points");
 }
 
@@ -104,7 +112,7 @@ fn d1_d3_appends_and_rolls() {
         }
         true
     };
-    enumerate(appends, |case| case.durable);
+    check_every_crash_point(appends, |case| case.durable);
 }
 
 #[test]
@@ -117,13 +125,16 @@ fn d16_checkpoint_and_snapshot() {
         }
         done
     };
-    enumerate(checkpoint, |case| case.durable);
+    check_every_crash_point(checkpoint, |case| case.durable);
 }
 
 #[test]
 fn d16_roll_and_close() {
-    enumerate(|log, _| log.roll(NOW).is_ok(), |case| case.durable);
-    enumerate(|log, _| log.roll(NOW).and_then(|()| log.close()).is_ok(), |case| case.durable);
+    check_every_crash_point(|log, _| log.roll(NOW).is_ok(), |case| case.durable);
+    check_every_crash_point(
+        |log, _| log.roll(NOW).and_then(|()| log.close()).is_ok(),
+        |case| case.durable,
+    );
 }
 
 #[test]
@@ -131,7 +142,10 @@ fn d16_truncate() {
     // Truncate above and below the recovery point. All batches before the target offset must
     // survive.
     for end in [28, 9] {
-        enumerate(|log, _| log.truncate_to(Offset(end), NOW).is_ok(), |_| end as usize / 2);
+        check_every_crash_point(
+            |log, _| log.truncate_to(Offset(end), NOW).is_ok(),
+            |_| end as usize / 2,
+        );
     }
 }
 
@@ -171,21 +185,25 @@ fn d16_retention() {
         Ok(removal) => removal.run(disk).is_ok(),
         Err(_) => false,
     };
+
     for changes in 0.. {
         let mut finished = false;
         for seed in 0..12 {
             let disk = MemDisk::new();
             let (mut log, case) = prepared(&disk);
             let start = log.segment_bases().nth(2).unwrap_or(log.log_end_offset());
+
             disk.fail_after_changes(changes);
             finished = delete(&mut log, &disk);
             drop(log);
             disk.power_loss(seed);
+
             let context = OpenContext {
                 gapless: true,
                 ..OpenContext::unclean(case.recovery_point, true, NOW)
             };
             let (mut log, report) = open(&disk, small(), context);
+
             // Segments whose deletion was not synced may reappear, but never with a gap between
             // them.
             let found = contents(&log);
@@ -194,6 +212,7 @@ fn d16_retention() {
             assert!(found[0].0 <= start.0, "nothing more is gone than was to go");
             check_producer(&mut log, "retention");
         }
+
         if finished {
             break;
         }
@@ -249,6 +268,7 @@ fn d3_an_unsynced_directory_is_synced_with_its_first_records() {
                 if clean {
                     log.close().unwrap();
                 }
+
                 drop(log);
                 disk.process_crash();
                 let context = if clean {
@@ -257,9 +277,11 @@ fn d3_an_unsynced_directory_is_synced_with_its_first_records() {
                     OpenContext::unclean(Offset(0), false, NOW)
                 };
                 let (mut log, _) = open(&disk, small(), context);
+
                 append(&mut log, records(2));
                 sync(&mut log, &disk, SyncKind::Data);
                 let expected = contents(&log);
+
                 drop(log);
                 disk.power_loss(seed);
                 let (log, _) = open(&disk, small(), OpenContext::unclean(Offset(0), true, NOW));

@@ -22,12 +22,14 @@ impl<L: RaftLog> Raft<L> {
         if self.leader().is_none_or(|leader| now_ms < leader.announce_at_ms) {
             return;
         }
+
         let mut silent = self.other_voters();
         let State::Leader(leader) = &mut self.state else { return };
         leader.announce_at_ms = now_ms + interval_ms;
         silent.retain(|(voter, _)| {
             leader.replicas.of(*voter).is_none_or(|it| it.heard_at_ms + interval_ms <= now_ms)
         });
+
         for (voter, address) in silent {
             let partition = PartitionData {
                 partition_index: 0,
@@ -52,7 +54,7 @@ impl<L: RaftLog> Raft<L> {
         if let Some(response) = &response
             && let Some(partition) = the_partition!(response)
         {
-            self.learn(&told!(response, partition));
+            self.apply_leader_info(&told!(response, partition));
         }
     }
 
@@ -73,6 +75,10 @@ impl<L: RaftLog> Raft<L> {
             self.hear_from_leader(said.leader_epoch, NodeId(said.leader_id), endpoints);
             self.check_receiver(request.voter_id, said.voter_directory_id)
         });
-        election_response!(response::BeginQuorumEpochResponse, self.tell(listener), outcome)
+        election_response!(
+            response::BeginQuorumEpochResponse,
+            self.current_leader_info(listener),
+            outcome
+        )
     }
 }

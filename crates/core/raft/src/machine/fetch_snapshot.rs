@@ -38,6 +38,7 @@ impl<L: RaftLog> Raft<L> {
                 );
             }
         };
+
         let mut response = self.snapshot_response(listener, topic, asked.partition);
         let partition = &mut response.topics[0].partitions[0];
         if topic != METADATA_TOPIC || asked.partition != 0 {
@@ -45,17 +46,21 @@ impl<L: RaftLog> Raft<L> {
             partition.current_leader = LeaderIdAndEpoch::default();
             return self.answer(ticket, response);
         }
-        let (SnapshotInfo { id, size_bytes, .. }, position) = match self.find_piece(asked) {
+
+        let (SnapshotInfo { id, size_bytes, .. }, position) = match self.find_snapshot_chunk(asked)
+        {
             Ok(piece) => piece,
             Err(error) => {
                 partition.error_code = error.code();
                 return self.answer(ticket, response);
             }
         };
+
         if let State::Leader(leader) = &mut self.state {
             let key = ReplicaKey::new(NodeId(request.replica_id), asked.replica_directory_id);
             leader.replicas.heard(key, &self.history.latest().voters, self.now.monotonic_ms);
         }
+
         partition.snapshot_id =
             response::SnapshotId { end_offset: id.end_offset.0, epoch: id.epoch.0 };
         (partition.size, partition.position) = (size_bytes.cast_signed(), asked.position);
@@ -64,7 +69,7 @@ impl<L: RaftLog> Raft<L> {
         self.actions.push_back(Action::AnswerWithSnapshot { ticket, response, id, bytes });
     }
 
-    fn find_piece(
+    fn find_snapshot_chunk(
         &self,
         asked: &request::PartitionSnapshot,
     ) -> Result<(SnapshotInfo, u64), ErrorCode> {
@@ -84,7 +89,7 @@ impl<L: RaftLog> Raft<L> {
     }
 
     fn snapshot_response(&self, listener: &str, topic: &str, index: i32) -> FetchSnapshotResponse {
-        let told = self.tell(listener);
+        let told = self.current_leader_info(listener);
         let partition = PartitionSnapshot {
             index,
             current_leader: LeaderIdAndEpoch {

@@ -104,6 +104,7 @@ impl Planner<'_> {
             id.as_ref().map(|id| self.catalog.query(id).map_or(id, |query| &query.id).clone())
         };
         let has_type = |name: &Name| self.catalog.types().any(|(known, _)| known == name.text);
+
         let prepared = match statement {
             Statement::Select(query) => return Ok(Planned::Select(Box::new(self.select(query)?))),
             Statement::InsertValues { target, columns, values } => {
@@ -121,6 +122,16 @@ impl Planner<'_> {
             }
             Statement::InsertSelect { target, properties, query } => {
                 self.insert_select(target, properties, query, text)
+            }
+            Statement::Drop { name, if_exists, .. }
+                if name.text == PROCESSING_LOG && self.catalog.source(PROCESSING_LOG).is_none() =>
+            {
+                let message =
+                    format!("{PROCESSING_LOG} is a built-in stream and cannot be dropped.");
+                if *if_exists {
+                    return Ok(Planned::Nothing(message));
+                }
+                Err(Error::at(name.position, message))
             }
             Statement::Drop { kind, name, if_exists: true, .. }
                 if self.catalog.source(&name.text).is_none() =>
@@ -154,6 +165,7 @@ impl Planner<'_> {
             }
             _ => Err(Error::new("This statement has no plan.")),
         };
+
         prepared.map(|prepared| Planned::Command(Box::new(prepared)))
     }
 

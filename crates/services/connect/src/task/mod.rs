@@ -19,6 +19,7 @@ mod writer;
 use std::sync::Arc;
 use std::time::Duration;
 
+use headwater_connect_data::transforms::TransformChain;
 use headwater_connect_data::{ConnectError, ErrorTolerance, Properties, Result};
 use headwater_connector_api::Plugin;
 use tokio::sync::watch;
@@ -91,6 +92,7 @@ impl Task {
     async fn run(self) -> Result<()> {
         let mut backoff = Backoff::default();
         let mut throttle = sink::PutThrottle::new();
+
         while self.command() != Command::Stop {
             // Resolve the configuration's variables again for each attempt to run the task, so that
             // a changed password takes effect.
@@ -98,6 +100,12 @@ impl Task {
             self.status.set_secrets(connector.secrets.clone());
             self.status.context.set_progress(None);
             self.status.context.set_retrying(None);
+
+            // A stored connector is not submitted again, so its user sees these warnings only here.
+            for warning in TransformChain::warnings(connector.properties()) {
+                self.status.context.warn(warning.message);
+            }
+
             let properties = connector.task_properties(&self.worker.config, &self.task_config)?;
             let mut attempt = Attempt {
                 task: &self,
@@ -112,6 +120,7 @@ impl Task {
                 Plugin::Source(source) => source::run(&mut attempt, source).await,
                 Plugin::Sink(sink) => sink::run(&mut attempt, sink, &mut throttle).await,
             };
+
             if let Err(error) = outcome {
                 backoff.has_failed_after_start |= attempt.has_started;
                 let delay = backoff.after(&connector, error, &self.status, Instant::now())?;
@@ -123,6 +132,7 @@ impl Task {
                 self.unless_stopped(sleep(delay)).await;
             }
         }
+
         tracing::info!("the task has stopped");
         Ok(())
     }

@@ -15,11 +15,11 @@ use headwater_health::unknown::{Unknown, silent_brokers};
 use headwater_health::{IntegrityReport, TierReport};
 use headwater_protocol::Records;
 
-use super::access::{PROTECTED_TOPICS, STRICT_SUBJECTS};
+use super::access::BROKER_SETTINGS;
 use super::facts::{Access, Facts, Group, Log, OpenTransaction, Sample, ShareGroup, ShareProgress};
 use super::queues::ACCEPTS_DEAD_LETTERS;
 use crate::error::Result;
-use crate::inventory::{Inventory, REMOTE_STORAGE, TopicSettings, topic_names};
+use crate::inventory::{Inventory, REMOTE_STORAGE, Survey, TopicSettings, topic_names};
 
 const SETTINGS: [&str; 9] = [
     "min.insync.replicas",
@@ -57,6 +57,8 @@ struct OffsetSnapshot {
 /// milliseconds since 1970.
 pub struct Examination {
     inventory: Inventory,
+    /// The topics whose offsets the user may not read.
+    protected: Vec<String>,
     unknown: Vec<Unknown>,
     settings: BTreeMap<String, TopicSettings>,
     began_ms: i64,
@@ -65,12 +67,13 @@ pub struct Examination {
 
 impl Examination {
     pub async fn begin(admin: &Admin, clock: impl Fn() -> i64) -> Result<Self> {
-        let (inventory, unknown) = Inventory::survey(admin).await?;
+        let Survey { inventory, protected, unknown } = Inventory::survey(admin).await?;
         let settings =
             TopicSettings::of_readable(admin, &topic_names(&inventory.view), Some(&SETTINGS))
                 .await?;
-        let (began_ms, first) = (clock(), Reader::new(admin, &inventory).snapshot().await?);
-        Ok(Self { inventory, unknown, settings, began_ms, first })
+        let (began_ms, first) =
+            (clock(), Reader::new(admin, &inventory, &protected).snapshot().await?);
+        Ok(Self { inventory, protected, unknown, settings, began_ms, first })
     }
 
     /// Takes the second sample of the cluster's offsets, and returns all facts for the doctor's
@@ -81,19 +84,22 @@ impl Examination {
         bootstrap_servers: Option<&str>,
         clock: impl Fn() -> i64,
     ) -> Result<Facts> {
-        let Self { mut inventory, mut unknown, settings, began_ms, first } = self;
+        let Self { mut inventory, protected, mut unknown, settings, began_ms, first } = self;
         let silent =
             silent_brokers(admin, &Vec::from_iter(inventory.directories.keys().copied())).await;
         inventory.directories.retain(|id, _| !silent.contains(id));
         unknown.extend(Unknown::list(silent, Vec::new()));
-        let reader = Reader::new(admin, &inventory);
+
+        let reader = Reader::new(admin, &inventory, &protected);
         let (now_ms, second) = (clock(), reader.snapshot().await?);
         let local_starts =
             reader.offsets(OffsetSpec::EarliestLocal, IsolationLevel::ReadUncommitted).await;
         let logs = reader.logs(&inventory, &first, &second, &local_starts, now_ms).await;
+
         let brokers = Vec::from_iter(inventory.directories.keys().copied());
         let tiers = TierReport::of(admin, &brokers).await?;
         unknown.extend(tiers.unknown());
+
         let mut up = inventory.directories.keys().filter_map(|id| inventory.view.members.get(id));
         let any_broker = up.find_map(|member| Some(member.broker.as_ref()?.to_string()));
         Ok(Facts {
@@ -129,13 +135,13 @@ struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    fn new(admin: &'a Admin, inventory: &Inventory) -> Self {
+    fn new(admin: &'a Admin, inventory: &Inventory, protected: &[String]) -> Self {
         let responds = |id: &i32| inventory.directories.contains_key(id);
         let online = inventory
             .view
             .partitions
             .iter()
-            .filter(|it| responds(&it.leader))
+            .filter(|it| responds(&it.leader) && !protected.contains(&it.name.topic))
             .map(|it| it.name.clone());
         Self {
             admin,
@@ -165,6 +171,7 @@ impl<'a> Reader<'a> {
     async fn snapshot(&self) -> Result<OffsetSnapshot> {
         let mut commits = BTreeMap::new();
         let mut shares = BTreeMap::new();
+
         let groups = if self.all_brokers_respond {
             self.admin.list_groups(&[], &[]).await?
         } else {
@@ -192,6 +199,7 @@ impl<'a> Reader<'a> {
                 commits.insert(group.group_id, offsets.collect());
             }
         }
+
         Ok(OffsetSnapshot {
             commits,
             shares,
@@ -210,6 +218,7 @@ impl<'a> Reader<'a> {
         let sizes = inventory.sizes();
         let mut logs = BTreeMap::new();
         let mut fully_local = Reader { partitions: Vec::new(), ..*self };
+
         for (name, start) in
             self.offsets(OffsetSpec::Earliest, IsolationLevel::ReadUncommitted).await
         {
@@ -224,6 +233,7 @@ impl<'a> Reader<'a> {
                 Log { bytes, records: distance(start, end), new_records, records_per_day: 0.0 },
             );
         }
+
         let since_yesterday = fully_local
             .listed(OffsetSpec::Timestamp(now_ms - DAY_MS), IsolationLevel::ReadUncommitted);
         for (name, offset, timestamp) in since_yesterday.await {
@@ -239,6 +249,7 @@ impl<'a> Reader<'a> {
                 log.records_per_day = records as f64 * DAY_MS as f64 / span_ms as f64;
             }
         }
+
         logs
     }
 
@@ -255,11 +266,13 @@ impl<'a> Reader<'a> {
             .filter(|(name, log)| log.records > 0 && ids.contains_key(&name.topic))
             .collect();
         largest.sort_by_key(|(_, log)| Reverse(log.bytes));
+
         let mut samples = BTreeMap::new();
         for (name, log) in largest {
             if samples.len() == SAMPLED_TOPICS || samples.contains_key(&name.topic) {
                 continue;
             }
+
             let fetch_offset = ends[name] - SAMPLED_RECORDS.min(log.records.cast_signed());
             let fetch_offset = fetch_offset.max(local_starts.get(name).copied().unwrap_or(0));
             let partition = FetchPartition {
@@ -278,6 +291,7 @@ impl<'a> Reader<'a> {
                 topics: vec![topic],
                 ..FetchRequest::default()
             };
+
             let response = self
                 .admin
                 .call(&Target::Leader(name.topic.clone(), name.partition.0), &request)
@@ -289,6 +303,7 @@ impl<'a> Reader<'a> {
             };
             samples.insert(name.topic.clone(), sample);
         }
+
         Ok(samples)
     }
 
@@ -298,6 +313,7 @@ impl<'a> Reader<'a> {
         let mut described: BTreeMap<_, _> = described
             .filter_map(|(id, it)| Some((id, ConsumerGroupDescription::from(it.ok()?))))
             .collect();
+
         let mut groups = Vec::new();
         for (id, commits) in &second.commits {
             let mut group = Group { id: id.clone(), ..Group::default() };
@@ -312,6 +328,7 @@ impl<'a> Reader<'a> {
                 (group.members, group.idle_members, group.topics) =
                     (members.len(), idle.count(), Vec::from_iter(topics));
             }
+
             for (name, &committed) in commits {
                 let committed_before = first.commits.get(id).and_then(|commits| commits.get(name));
                 let (Some(&end), Some(&end_before), Some(&before)) =
@@ -325,6 +342,7 @@ impl<'a> Reader<'a> {
             }
             groups.push(group);
         }
+
         groups
     }
 
@@ -364,6 +382,7 @@ impl<'a> Reader<'a> {
         if stable.is_empty() || !self.all_brokers_respond {
             return Ok(Vec::new());
         }
+
         let states = vec![
             TransactionState::Ongoing,
             TransactionState::PrepareCommit,
@@ -377,6 +396,7 @@ impl<'a> Reader<'a> {
         let known = self.admin.describe_transactions(&ids).await.into_iter();
         let known: BTreeMap<_, _> =
             known.filter_map(|(id, it)| it.ok().map(|it| (it.producer_id, (id, it)))).collect();
+
         let mut open = Vec::new();
         for (partition, producers) in
             self.admin.describe_producers(&Vec::from_iter(stable.into_keys())).await
@@ -416,21 +436,18 @@ async fn access(admin: &Admin, inventory: &Inventory) -> Result<Option<Access>> 
         Err(error) if error.is(ErrorCode::SecurityDisabled) => return Ok(None),
         described => Access { topic_acls: described?, ..Access::default() },
     };
-    let names = vec![PROTECTED_TOPICS.to_owned(), STRICT_SUBJECTS.to_owned()];
+
+    let names = BROKER_SETTINGS.map(str::to_owned).to_vec();
     let wanted = inventory.directories.keys().map(|id| {
         (ConfigResource::new(ResourceType::Broker, &id.to_string()), Some(names.clone()))
     });
-    for settings in admin
-        .describe_configs(wanted.collect(), false, false)
-        .await
-        .into_iter()
-        .filter_map(|(_, it)| it.ok())
-    {
-        let value = |name: &str| settings.iter().find(|it| it.name == name)?.value.clone();
-        access.protected_topics.push(value(PROTECTED_TOPICS).unwrap_or_default());
-        access.has_lenient_subjects |=
-            value(STRICT_SUBJECTS).is_some_and(|it| it.trim().eq_ignore_ascii_case("false"));
+    for (broker, settings) in admin.describe_configs(wanted.collect(), false, false).await {
+        let Ok(settings) = settings else { continue };
+        access.add_broker(&broker.name, |name| {
+            settings.iter().find(|it| it.name == name)?.value.clone()
+        });
     }
+
     Ok(Some(access))
 }
 

@@ -66,7 +66,7 @@ fn visible_queries<'a>(state: &'a State, visible: &BTreeSet<String>) -> Vec<&'a 
         .collect()
 }
 
-fn running(call: &Call, state: &State, query: &PersistentQuery) -> RunningQuery {
+fn describe_running_query(call: &Call, state: &State, query: &PersistentQuery) -> RunningQuery {
     let application = state.application(&query.id);
     let error = call
         .server
@@ -74,6 +74,7 @@ fn running(call: &Call, state: &State, query: &PersistentQuery) -> RunningQuery 
         .get(&application)
         .and_then(|instance| instance.error)
         .filter(|_| !query.paused);
+
     RunningQuery {
         id: query.id.clone(),
         statement: query.statement.clone(),
@@ -111,7 +112,11 @@ async fn with_lag(call: &Call, state: &State, queries: &[&PersistentQuery]) -> V
         .await;
         let (lag, skipped_records) =
             progress.ok().and_then(Result::ok).map(|it| (it.lag, it.skipped_records)).unzip();
-        all.push(RunningQuery { lag, skipped_records, ..running(call, state, query) });
+        all.push(RunningQuery {
+            lag,
+            skipped_records,
+            ..describe_running_query(call, state, query)
+        });
     }
     all
 }
@@ -321,13 +326,15 @@ async fn source_description(
             .unwrap_or_default(),
         false => Vec::new(),
     };
+
     let queries = visible_queries(state, visible);
     let summaries = |of: Vec<&PersistentQuery>| -> Vec<QuerySummary> {
         of.into_iter()
             .filter(|it| queries.contains(it))
-            .map(|it| query_summary(it, &running(call, state, it)))
+            .map(|it| query_summary(it, &describe_running_query(call, state, it)))
             .collect()
     };
+
     Ok(SourceDescription {
         kind: kind_name(source.kind),
         name: source.name.clone(),
@@ -445,6 +452,7 @@ pub(crate) async fn names(call: &Call) -> Result<Names> {
     let state = call.state().await?;
     let visible = call.visible_topics(&state).await?;
     let topics = call.caller.clients().admin()?.list_topics().await?;
+
     let source = |it: &Source| SourceNames {
         name: spelled(&it.name, false),
         columns: it.columns.iter().map(|it| spelled(&it.name, false)).collect(),

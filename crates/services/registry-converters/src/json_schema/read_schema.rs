@@ -78,10 +78,10 @@ impl<'a> Mapper<'a> {
     }
 
     pub fn schema(&mut self, located: Located<'a>, is_optional: bool) -> Result<Schema> {
-        self.enter(located, |mapper, located| mapper.resolved(located, is_optional))
+        self.enter(located, |mapper, located| mapper.convert_resolved(located, is_optional))
     }
 
-    fn resolved(&mut self, located: Located<'a>, is_optional: bool) -> Result<Schema> {
+    fn convert_resolved(&mut self, located: Located<'a>, is_optional: bool) -> Result<Schema> {
         let json = located.json;
         let is_null = |json: &Value| json.as_str().or(text(json, "type")) == Some("null");
         let branches = items(json.get("oneOf").or(json.get("anyOf")));
@@ -89,6 +89,7 @@ impl<'a> Mapper<'a> {
             if one.as_str().is_some() { vec![one] } else { items(Some(one)).iter().collect() }
         });
         let symbols = items(json.get("enum"));
+
         let is_optional = is_optional
             || branches.iter().chain(types.iter().copied()).any(is_null)
             || symbols.contains(&Value::Null);
@@ -96,6 +97,7 @@ impl<'a> Mapper<'a> {
         let types: Vec<&str> =
             types.iter().filter_map(|name| name.as_str()).filter(|name| *name != "null").collect();
         let has_properties = json.get("properties").is_some();
+
         let builder = match (
             &types[..],
             &branches[..],
@@ -114,24 +116,26 @@ impl<'a> Mapper<'a> {
             ([_, _, ..], ..) => {
                 let schemas = types
                     .iter()
-                    .map(|name| self.typed(name, located)?.optional().try_build())
+                    .map(|name| self.convert_type(name, located)?.optional().try_build())
                     .collect::<Result<_>>()?;
                 self.one_of(schemas)
             }
-            ([name], ..) => self.typed(name, located)?,
+            ([name], ..) => self.convert_type(name, located)?,
             _ if !symbols.is_empty()
                 && symbols.iter().all(|symbol| symbol.is_null() || symbol.as_str().is_some()) =>
             {
                 SchemaBuilder::new(SchemaType::String)
             }
-            _ => self.typed("object", located)?,
+            _ => self.convert_type("object", located)?,
         };
+
         let shape = builder.clone().build();
         let builder = builder
             .name_if(shape.name().or(text(json, "title")))
             .optional_if(is_optional || shape.is_optional());
         let builder = text(json, "description").into_iter().fold(builder, SchemaBuilder::doc);
         let schema = document::read_connect_metadata(builder, json).try_build()?;
+
         let default = json.get("default").and_then(|default| {
             read_slowly(&document::print(default).ok()?, &schema, self.options.json).ok()
         });
@@ -153,7 +157,7 @@ impl<'a> Mapper<'a> {
         SchemaBuilder::new(SchemaType::String).name(JSON_TEXT).optional()
     }
 
-    fn typed(&mut self, name: &str, located: Located<'a>) -> Result<SchemaBuilder> {
+    fn convert_type(&mut self, name: &str, located: Located<'a>) -> Result<SchemaBuilder> {
         let json = located.json;
         let connect_type = text(json, "connect.type");
         let declared = SchemaType::PRIMITIVES
@@ -164,6 +168,7 @@ impl<'a> Mapper<'a> {
                 .filter(|subschema| matches!(subschema, Value::Map(_)))
                 .map(|subschema| located.at(subschema))
         };
+
         Ok(match (name, subschema("items"), subschema("additionalProperties")) {
             ("integer", ..) => SchemaBuilder::new(declared.unwrap_or(SchemaType::Int64)),
             ("number", ..) => SchemaBuilder::new(declared.unwrap_or(SchemaType::Float64)),

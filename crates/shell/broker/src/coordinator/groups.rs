@@ -14,7 +14,7 @@ use headwater_protocol::group::group_metadata_key::GroupMetadataKey;
 use headwater_records::Codec;
 use headwater_runtime::sync::lock;
 use headwater_runtime::{LineLimit, LocalBoxFuture, Runtime, Tick};
-use headwater_security::acl::{Client, Groups, Member, ProtectedResources, StandardAuthorizer};
+use headwater_security::acl::{Client, Groups, Member, NodeProtection, StandardAuthorizer};
 use headwater_storage::partition::Partition;
 use headwater_storage::partition::table::PartitionTable;
 
@@ -197,11 +197,13 @@ impl CoordinatorService for GroupService {
     ) -> LocalBoxFuture<'static, Outcome<Shard>> {
         let authorizer = self.config.file().authorizer.clone().map(StandardAuthorizer);
         let user_groups = Arc::clone(&self.user_groups);
-        let protected = ProtectedResources::of_node(self.config.file());
+        let protected = NodeProtection::of_node(self.config.file());
+
         Box::pin(async move {
             let EffectContext { runtime, partition, image } = surroundings;
             let image = image.get();
             let wall_ms = runtime.wall_clock_ms();
+
             let resolve = move || {
                 let groups = OnceCell::new();
                 let may_describe = |member: &Caller, topic: &str| {
@@ -211,10 +213,11 @@ impl CoordinatorService for GroupService {
                     });
                     let client =
                         Member { client: Client { principal: &member.principal, host }, groups };
+
                     authorizer.as_ref().is_none_or(|it| {
                         let topic = Resource::Topic(topic);
                         it.authorize_protecting(
-                            &protected,
+                            protected.for_resource(&image.configs, topic),
                             &image.acls,
                             client,
                             AclOperation::Describe,
@@ -225,6 +228,7 @@ impl CoordinatorService for GroupService {
                 };
                 effect.run(&image, wall_ms, may_describe)
             };
+
             let resolved = partition.directory().io.run(resolve).await;
             outcome(resolved)
         })

@@ -54,7 +54,7 @@ pub(crate) async fn run(broker: Arc<Broker>) {
 async fn watch(broker: &Broker, directory: &Arc<LogDirectory>) {
     loop {
         directory.impaired.notified().await;
-        while round(broker, directory).await || directory.is_full() {
+        while hand_over_impaired(broker, directory).await || directory.is_full() {
             broker.runtime.sleep(INTERVAL).await;
         }
     }
@@ -62,12 +62,13 @@ async fn watch(broker: &Broker, directory: &Arc<LogDirectory>) {
 
 /// Makes one attempt to remove a log directory's impaired replicas (full disk or damaged log) from
 /// their ISRs. Returns whether it has any.
-async fn round(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
+async fn hand_over_impaired(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
     let mut is_impaired = false;
     let mut leaving = Vec::new();
     for partition in partitions_in(&broker.storage, directory) {
         let Some(impairment) = partition.impairment() else { continue };
         is_impaired = true;
+
         if impairment == Impairment::Damaged && partition.must_skip_missing() {
             let now_ms = broker.runtime.wall_clock_ms();
             directory.io.run(move || partition.skip_missing(now_ms)).await;
@@ -79,15 +80,18 @@ async fn round(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
             leaving.push(ImpairedReplica { partition, impairment, log_end_offset });
         }
     }
+
     if leaving.is_empty() {
         return is_impaired;
     }
+
     let deadline = broker.runtime.now() + DRAIN_TIMEOUT;
     let is_drained = |it: &ImpairedReplica| it.partition.is_replicated_to(it.log_end_offset);
     while !leaving.iter().all(is_drained) && broker.runtime.now() < deadline {
         broker.runtime.sleep(DRAIN_POLL).await;
     }
-    let outcomes = leave(broker, &leaving).await;
+
+    let outcomes = leave_isrs(broker, &leaving).await;
     let mut counts: BTreeMap<(Impairment, HandoverOutcome), usize> = BTreeMap::new();
     for ImpairedReplica { partition, impairment, .. } in leaving {
         let outcome = outcomes.get(&(partition.id.topic_id, partition.id.partition.0));
@@ -95,6 +99,7 @@ async fn round(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
         partition.end_handover(impairment, outcome);
         *counts.entry((impairment, outcome)).or_default() += 1;
     }
+
     for ((cause, outcome), partitions) in counts {
         let dir = &directory.path;
         match outcome {
@@ -114,6 +119,7 @@ async fn round(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
             HandoverOutcome::Retry => {}
         }
     }
+
     true
 }
 
@@ -143,7 +149,7 @@ fn leave_request(broker: &Broker, partition: &Partition) -> Option<request::Part
 
 /// Sends one request to leave the ISR of all these partitions. The results are keyed by topic id
 /// and partition index.
-async fn leave(
+async fn leave_isrs(
     broker: &Broker,
     leaving: &[ImpairedReplica],
 ) -> BTreeMap<(Uuid, i32), HandoverOutcome> {
@@ -151,6 +157,7 @@ async fn leave(
     for ImpairedReplica { partition, .. } in leaving {
         topics.entry(partition.id.topic_id).or_default().extend(leave_request(broker, partition));
     }
+
     let topics = topics
         .into_iter()
         .map(|(topic_id, partitions)| request::TopicData { topic_id, partitions });
@@ -159,6 +166,7 @@ async fn leave(
         broker_epoch: broker.broker_epoch(),
         topics: topics.collect(),
     };
+
     let mut outcomes = BTreeMap::new();
     for topic in
         broker.quorum.ask(request).await.map(|response| response.topics).unwrap_or_default()
@@ -174,5 +182,6 @@ async fn leave(
             outcomes.insert((topic.topic_id, partition.partition_index), outcome);
         }
     }
+
     outcomes
 }

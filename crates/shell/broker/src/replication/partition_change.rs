@@ -43,6 +43,7 @@ impl PartitionChange {
     pub(super) fn run(self, now_ms: i64) -> Result<(), FollowError> {
         let Self { partition, epoch, change } = self;
         let log_end = partition.extent().1;
+
         match change {
             Change::Records { from, purpose, answer, records, leader } => {
                 let records = &answer.frame[answer.body..][records];
@@ -67,7 +68,7 @@ impl PartitionChange {
                 let local = known.map(|(epoch, offset)| LogEnd { offset, epoch });
                 let offset = truncation_offset(local, diverging);
                 tracing::info!(partition = %partition.name, %offset, %log_end, leader_epoch = %epoch, epoch = %diverging.epoch,
-                    "log truncated: the leader has other records from there on");
+                    "log truncated: it diverged from the leader's log");
                 partition.truncate_as_follower(epoch, offset, now_ms)
             }
             Change::Reset(Reset::TruncateTo(offset)) => {

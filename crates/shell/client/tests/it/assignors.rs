@@ -4,11 +4,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
-use std::path::PathBuf;
 use std::process::Command;
 
 use headwater_base::{PartitionIndex, TopicPartition};
 use headwater_client::machine::assignor::{Assignor, Member};
+use headwater_testkit::CpuTimer;
 
 const ASSIGNORS: [Assignor; 4] =
     [Assignor::Range, Assignor::RoundRobin, Assignor::Sticky, Assignor::CooperativeSticky];
@@ -64,6 +64,7 @@ impl Group {
         if rng.below(4) == 0 {
             self.topics.values_mut().for_each(|count| *count += rng.below(3) as i32);
         }
+
         for _ in 0..rng.below(3) {
             self.joined += 1;
             let id = format!("m{}-{}", rng.below(100), self.joined);
@@ -78,10 +79,12 @@ impl Group {
                 generation: -1,
             });
         }
+
         if self.members.len() > 1 && rng.below(2) == 0 {
             let gone = rng.below(self.members.len() as u64) as usize;
             self.members.remove(gone);
         }
+
         for index in 0..self.members.len() {
             let fresh = self.subscription(rng);
             if self.same || rng.below(4) == 0 {
@@ -227,12 +230,12 @@ fn a_large_group_is_assigned_quickly() {
             Member { id: format!("m{index:04}"), topics: names, generation: 1, ..Member::default() }
         };
         let mut members: Vec<Member> = (0..1_000).map(member).collect();
-        let begin = std::time::Instant::now();
+        let begin = CpuTimer::start();
         let shares = Assignor::Sticky.assign(&members, &topics);
         let first = begin.elapsed();
         members.iter_mut().for_each(|it| it.owned = shares[&it.id].clone());
         members.push(member(1_000));
-        let begin = std::time::Instant::now();
+        let begin = CpuTimer::start();
         let shares = Assignor::Sticky.assign(&members, &topics);
         let sizes: Vec<usize> = shares.values().map(Vec::len).collect();
         assert!(sizes.iter().all(|size| (9..=10).contains(size)), "even");
@@ -245,11 +248,14 @@ fn a_large_group_is_assigned_quickly() {
 }
 
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn reference_assigns_the_same() {
-    let Some(jars) = jars() else { return };
+    let jars = headwater_testkit::kafka_jars();
+
     let cases = rounds(5, 600);
     let mut text = String::new();
     cases.iter().for_each(|(group, _)| group.text(&mut text));
+
     let directory = headwater_testkit::TempDir::new("client-assignors");
     let file = directory.join("input");
     std::fs::write(&file, text).unwrap();
@@ -270,24 +276,29 @@ fn reference_assigns_the_same() {
         .output()
         .expect("java runs");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+
     let theirs = String::from_utf8_lossy(&output.stdout);
     let mut theirs = theirs.lines();
     let mut equal = 0;
     let mut cooperative = 0;
     let mut better = 0;
     let mut more_moves = 0;
+
     for (group, shares) in &cases {
         let ours = group.lines(shares);
         let ours: Vec<&str> = ours.iter().map(String::as_str).collect();
         let theirs: Vec<&str> = theirs.by_ref().take(ours.len()).collect();
         let mut case = String::new();
         group.text(&mut case);
+
         if ours == theirs {
             equal += 1;
             continue;
         }
+
         let sticky = matches!(group.assignor, Assignor::Sticky | Assignor::CooperativeSticky);
         assert!(sticky, "{case}ours {ours:#?}\ntheirs {theirs:#?}");
+
         let cost = |lines: &[&str]| (unevenness(lines), usize::MAX - kept(group, lines));
         let (our_cost, their_cost) = (cost(&ours), cost(&theirs));
         if group.assignor == Assignor::CooperativeSticky {
@@ -296,12 +307,14 @@ fn reference_assigns_the_same() {
             cooperative += 1;
             continue;
         }
+
         let shown = format!("{case}ours {ours:?} {our_cost:?}\ntheirs {theirs:?} {their_cost:?}");
         assert!(our_cost.0 <= their_cost.0, "less even: {shown}");
         assert!(!group.same || our_cost <= their_cost, "more moves: {shown}");
         more_moves += usize::from(our_cost.0 == their_cost.0 && our_cost > their_cost);
         better += usize::from(our_cost < their_cost);
     }
+
     assert!(theirs.next().is_none());
     // Tolerate a few cases with more moves than Kafka's assignor: with differing subscriptions,
     // neither implementation guarantees the fewest.
@@ -312,23 +325,6 @@ fn reference_assigns_the_same() {
         equal > 2_500 && better > more_moves && more_moves < 20 && cooperative < 400,
         "{counts}"
     );
-}
-
-/// The directory of Apache Kafka's jars. Panics if they are required and absent.
-fn jars() -> Option<PathBuf> {
-    let cache = match std::env::var_os("HEADWATER_CACHE") {
-        Some(cache) => PathBuf::from(cache),
-        None => PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater"),
-    };
-    let libs = cache.join("kafka-4.4.0/libs");
-    if libs.is_dir() {
-        return Some(libs);
-    }
-    let required =
-        std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
-    assert!(!required, "the reference's jars are required but absent");
-    eprintln!("skipped: the reference's jars are absent");
-    None
 }
 
 #[test]

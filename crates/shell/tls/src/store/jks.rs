@@ -28,6 +28,7 @@ pub(super) fn read(
         .checked_sub(DIGEST_BYTES)
         .and_then(|at| bytes.split_at_checked(at))
         .ok_or(Unusable::CorruptJks)?;
+
     if let Some(password) = password {
         let expected = Sha1::new()
             .chain_update(utf16(password))
@@ -37,12 +38,13 @@ pub(super) fn read(
             return Err(Unusable::WrongPassword.at("key store"));
         }
     }
+
     let mut reader = Reader(content);
     let mut contents = entries(&mut reader).ok_or(Unusable::CorruptJks)?;
     for entry in &mut contents.keys {
         entry.key = match key_password {
             None => Vec::new(),
-            Some(password) => unprotected(&entry.key, password).ok_or_else(|| {
+            Some(password) => decrypt_key(&entry.key, password).ok_or_else(|| {
                 Unusable::WrongPassword.at(&format!("private key {}", entry.alias))
             })?,
         };
@@ -71,7 +73,7 @@ fn entries(reader: &mut Reader<'_>) -> Option<Contents> {
 }
 
 /// Decrypts a private key, which is XORed with a keystream derived from the password and a salt.
-fn unprotected(mut protected: &[u8], password: &str) -> Option<Vec<u8>> {
+fn decrypt_key(mut protected: &[u8], password: &str) -> Option<Vec<u8>> {
     let mut info = Element::read(&mut protected, SEQUENCE)?.content;
     let _algorithm = Element::read(&mut info, SEQUENCE)?;
     let (salt, rest) =

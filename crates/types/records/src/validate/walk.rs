@@ -64,6 +64,7 @@ impl<'a> Walk<'a> {
     fn new(header: &'a BatchHeader, rules: &'a Rules<'a>) -> Walk<'a> {
         let append_time = (header.timestamp_type() == TimestampType::LogAppendTime)
             .then_some(header.max_timestamp);
+
         // Producers must not send `LogAppendTime` batches. As in Kafka, this is checked only if the
         // timestamp range check does not apply: on a `LogAppendTime` topic, or for a timestamp of
         // -1.
@@ -77,6 +78,7 @@ impl<'a> Walk<'a> {
         } else {
             (i64::MIN, i64::MAX)
         };
+
         Walk {
             header,
             rules,
@@ -172,7 +174,7 @@ impl<'a> Walk<'a> {
             if self.next >= self.header.record_count {
                 return Ok(at);
             }
-            at += self.one(bytes, at)?;
+            at += self.check_record(bytes, at)?;
         }
     }
 
@@ -217,7 +219,7 @@ impl<'a> Walk<'a> {
 
     /// The slow path: validates any one record and returns its size.
     #[inline(never)]
-    fn one(&mut self, bytes: &[u8], at: usize) -> Result<usize, Stop> {
+    fn check_record(&mut self, bytes: &[u8], at: usize) -> Result<usize, Stop> {
         let (fields, size) = match parse(&bytes[at..]) {
             Ok(read) => read,
             Err(RecordParseError::More) => return Err(Stop::More(at)),
@@ -225,6 +227,7 @@ impl<'a> Walk<'a> {
                 return Err(Stop::refused(malformed(self.next, what)));
             }
         };
+
         if let Some(last) = &mut self.sparse_delta {
             if fields.offset_delta <= *last || fields.offset_delta > self.header.last_offset_delta {
                 return Err(Stop::refused(malformed(
@@ -236,6 +239,7 @@ impl<'a> Walk<'a> {
         } else if fields.offset_delta != self.next {
             return Err(Stop::refused(malformed(self.next, "offsets are not consecutive")));
         }
+
         let created = self.header.base_timestamp.wrapping_add(fields.timestamp_delta);
         let timestamp = self.append_time.unwrap_or(created);
         let keyless = self.rules.compacted && fields.key.is_none();
@@ -243,15 +247,16 @@ impl<'a> Walk<'a> {
             timestamp != -1 && (timestamp < self.earliest || timestamp > self.latest);
         if keyless || early_or_late || self.wrong_type {
             self.faulty = true;
-            self.write_down(&fields, timestamp, keyless, early_or_late);
+            self.report_record_error(&fields, timestamp, keyless, early_or_late);
         }
+
         self.max_timestamp = self.max_timestamp.max(timestamp);
         self.next += 1;
         Ok(size)
     }
 
     #[cold]
-    fn write_down(
+    fn report_record_error(
         &mut self,
         fields: &Fields<'_>,
         timestamp: i64,

@@ -1,10 +1,7 @@
 //! Compatibility tests against Apache Kafka's Java classes: each side reads the other's record
 //! batches, and both validate the same input.
-//!
-//! Runs where the reference's jars are (`$HEADWATER_CACHE/kafka-4.4.0/libs`); with
-//! `HEADWATER_REQUIRE_REFERENCE=1` their absence is a failure.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
 use headwater_base::{LeaderEpoch, Offset};
@@ -18,25 +15,10 @@ use crate::cases::{self, Reference};
 use crate::random::Random;
 use crate::show;
 
-fn jars() -> Option<PathBuf> {
-    let cache = match std::env::var_os("HEADWATER_CACHE") {
-        Some(cache) => PathBuf::from(cache),
-        None => PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater"),
-    };
-    let libs = cache.join("kafka-4.4.0/libs");
-    libs.is_dir().then_some(libs)
-}
-
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn agrees_with_the_reference() {
-    let Some(jars) = jars() else {
-        assert!(
-            std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_none_or(|value| value != "1"),
-            "the reference's jars are required but absent"
-        );
-        eprintln!("skipped: the reference's jars are absent");
-        return;
-    };
+    let jars = headwater_testkit::kafka_jars();
     let seed = 20_261_121;
     let folder = headwater_testkit::TempDir::new("records");
     let expected = write_ours(&folder, seed);
@@ -140,6 +122,7 @@ fn random_batch(random: &mut Random, codec: Codec, out: &mut Vec<String>) -> Vec
         log_append_time: random.one_in(4).then_some(now),
         delete_horizon_ms: None,
     };
+
     let mut builder = BatchBuilder::new(options.clone());
     let count = 1 + random.below(20);
     let mut delta = 0;
@@ -156,6 +139,7 @@ fn random_batch(random: &mut Random, codec: Codec, out: &mut Vec<String>) -> Vec
             .iter()
             .map(|(key, value)| Header { key: key.as_bytes(), value: value.as_deref() })
             .collect();
+
         if index > 0 {
             delta += if random.one_in(20) { 7 } else { 1 };
         }
@@ -169,6 +153,7 @@ fn random_batch(random: &mut Random, codec: Codec, out: &mut Vec<String>) -> Vec
             &show::headers(headers.into_iter()),
         ));
     }
+
     let batch = builder.build();
     out.push(show::header(BatchView::parse(&batch).unwrap().header()));
     out.extend(body);

@@ -59,6 +59,9 @@ pub struct ConsumeArguments {
     /// Show the bytes as they are, also on a terminal.
     #[arg(long, conflicts_with = "decode")]
     pub raw: bool,
+    /// With --format json, omit the Base64 bytes and the checksum beside a decoded key or value.
+    #[arg(long, conflicts_with = "raw")]
+    pub omit_bytes: bool,
     #[command(flatten)]
     pub registry: RegistryOption,
     /// The output format. JSON has the partition, offset, timestamp, key, value and headers of each
@@ -93,6 +96,7 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
         (false, false) => None,
     };
     let decoder = Decoder::new(registry, arguments.decode);
+
     // The filter always evaluates decoded records, even if the output shows their raw bytes.
     let has_filter = arguments.selection.filter.is_some();
     let filter_decoder = Decoder::for_filter(if has_filter {
@@ -100,6 +104,7 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
     } else {
         None
     });
+
     ask(&arguments.server, async |runtime, mut given| {
         registry::remove_settings(&mut given);
         let admin = Admin::from_properties(&runtime, &given)?;
@@ -107,13 +112,17 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
             Watch::new(&runtime, &given, Topics::Named(vec![arguments.topic.name().to_owned()]))?;
         let selection =
             Selection::new(&arguments.selection, filter_decoder, runtime.wall_clock_ms())?;
-        let ends = watch.run(ends(&admin, arguments, isolation(arguments, &mut given))).await?;
-        let mut starts = watch.run(starts(&admin, arguments, selection.since_ms, &ends)).await?;
+
+        let ends =
+            watch.run(end_offsets(&admin, arguments, isolation(arguments, &mut given))).await?;
+        let mut starts =
+            watch.run(start_offsets(&admin, arguments, selection.since_ms, &ends)).await?;
         if !starts.is_empty() {
             // Default to `auto.offset.reset=earliest`, because the record at a requested start
             // offset may have been deleted.
             given.entry("auto.offset.reset".to_owned()).or_insert_with(|| "earliest".to_owned());
         }
+
         let consumer = Consumer::from_properties(&runtime, &given)?;
         let left = arguments.max_messages.unwrap_or(u64::MAX);
         let mut reader = Reader {
@@ -129,6 +138,7 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
         if let Some(count) = arguments.selection.tail {
             starts = reader.find_tails(count, starts, &ends).await?;
         }
+
         reader.start(&starts, ends)?;
         reader.run().await?;
         consumer.close().await?;
@@ -237,6 +247,7 @@ impl Reader<'_> {
     async fn next_batch(&self, follows: bool) -> Result<Option<Batch>, Failure> {
         let mut silences = 0;
         let mut earlier_positions = None;
+
         loop {
             let batch = self.consumer.poll(SILENCE).await?;
             if !batch.is_empty() {
@@ -245,6 +256,7 @@ impl Reader<'_> {
             if follows {
                 continue;
             }
+
             // Compare the positions with the end offsets, because markers and aborted records may
             // follow the last visible record.
             let positions = self.consumer.positions();
@@ -253,6 +265,7 @@ impl Reader<'_> {
                     && positions.get(*partition).is_none_or(|it| it.offset < **end)
             });
             let Some((partition, end)) = unfinished else { return Ok(None) };
+
             silences =
                 if earlier_positions.as_ref() == Some(&positions) { silences + 1 } else { 1 };
             earlier_positions = Some(positions);
@@ -262,6 +275,7 @@ impl Reader<'_> {
                      {end}. `headwater status` may show why."
                 )));
             }
+
             if silences % SILENCES_PER_DIAGNOSIS == 0 {
                 self.watch.check().await?;
             }
@@ -285,7 +299,9 @@ impl Reader<'_> {
                 continue;
             }
             if self.arguments.format == OutputFormat::Json {
-                text.extend(json::line(&record, &mut self.decoder).await?.as_bytes());
+                let line =
+                    json::line(&record, &mut self.decoder, self.arguments.omit_bytes).await?;
+                text.extend(line.as_bytes());
             } else {
                 if self.arguments.keys {
                     self.decoder.write(&record, Part::Key, &mut text).await?;
@@ -340,7 +356,7 @@ fn isolation(arguments: &ConsumeArguments, given: &mut Properties) -> IsolationL
 }
 
 /// The start offsets. A partition without an entry is read from its beginning.
-async fn starts(
+async fn start_offsets(
     admin: &Admin,
     arguments: &ConsumeArguments,
     since_ms: Option<i64>,
@@ -351,12 +367,15 @@ async fn starts(
         committed.retain(|partition, _| ends.contains_key(partition));
         return Ok(committed);
     }
+
     let SelectionArguments { offset, tail, .. } = arguments.selection;
     if offset.is_none() && tail.is_none() && since_ms.is_none() {
         return Ok(Offsets::new());
     }
+
     let spec = since_ms.map_or(OffsetSpec::Earliest, |since| OffsetSpec::Timestamp(since.max(0)));
     let wanted = ends.keys().map(|partition| (partition.clone(), spec)).collect();
+
     let mut starts = Offsets::new();
     for (partition, listed) in admin.list_offsets(wanted, IsolationLevel::ReadUncommitted).await {
         let end = ends[&partition];
@@ -371,11 +390,12 @@ async fn starts(
         }
         starts.insert(partition, start);
     }
+
     Ok(starts)
 }
 
 /// The current end offset of each selected partition.
-async fn ends(
+async fn end_offsets(
     admin: &Admin,
     arguments: &ConsumeArguments,
     isolation: IsolationLevel,

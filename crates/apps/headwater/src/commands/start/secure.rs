@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 
 use headwater_base::config::jaas;
 use headwater_base::config::node::{NodeConfig, SaslMechanism};
+use headwater_base::config::protection::{PROFILE, SECURED};
 use headwater_base::properties;
 use headwater_security::{base64, scram};
 
@@ -54,6 +55,7 @@ impl Secured {
             std::path::absolute(folder).map_err(|error| Failure::about(folder.display(), error))?;
         let is_secured = folder.join(AUTHORITY_KEY_FILE).exists();
         let lacks_key = !is_secured && was_secured(&folder);
+
         if arguments.insecure {
             if is_secured || lacks_key {
                 tracing::warn!(
@@ -63,6 +65,7 @@ impl Secured {
             }
             return Ok(None);
         }
+
         // With `--join`, never create a new CA: the node could not connect to the others.
         if lacks_key && (!arguments.secure || arguments.join.is_some()) {
             return Err(Failure(format!(
@@ -76,6 +79,7 @@ impl Secured {
         if !is_secured && !arguments.secure {
             return Ok(None);
         }
+
         let password =
             if is_secured { password_in(&folder.join(CLIENT_FILE))? } else { new_password()? };
         Ok(Some(Self { folder, password }))
@@ -117,6 +121,7 @@ impl Secured {
         for (_, listeners) in texts.iter_mut().filter(|(key, _)| key.ends_with("listeners")) {
             *listeners = listeners.replace("PLAINTEXT://", &format!("{LISTENER}://"));
         }
+
         let module = format!(
             "{MODULE} required username=\"{USER}\" password=\"{0}\" user_{USER}=\"{0}\";",
             self.password
@@ -128,6 +133,7 @@ impl Secured {
         );
         let node_file = self.folder.join(NODE_FILE).display().to_string();
         let authority_file = self.folder.join(AUTHORITY_FILE).display().to_string();
+
         let entries = [
             ("listener.security.protocol.map", "SASL_SSL:SASL_SSL,CONTROLLER:SASL_SSL"),
             ("inter.broker.listener.name", LISTENER),
@@ -141,7 +147,7 @@ impl Secured {
             ("listener.name.sasl_ssl.plain.sasl.jaas.config", &with_services),
             ("listener.name.controller.plain.sasl.jaas.config", &module),
             ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
-            ("headwater.audit.enable", "true"),
+            (PROFILE, SECURED),
             ("headwater.metrics.security.protocol", "SSL"),
             ("headwater.metrics.token", &self.metrics_token()),
         ];
@@ -308,14 +314,6 @@ pub fn accept_sign_on(services: &Plan, texts: &mut BTreeMap<String, String>) {
     let reserved = texts.entry("headwater.oauth.reserved.users".to_owned()).or_default();
     let users = reserved.split(',').map(str::trim).filter(|user| !user.is_empty());
     *reserved = Vec::from_iter(BTreeSet::from_iter(users.chain([USER, SERVICES_USER]))).join(",");
-}
-
-/// Returns the cluster-wide setting that enables `headwater.acl.strict.subjects` for a new secured
-/// cluster, unless it is already configured. An existing cluster keeps the default, on which its
-/// clients may rely.
-pub fn new_cluster_settings(config: &NodeConfig) -> Option<(String, String)> {
-    const STRICT_SUBJECTS: &str = "headwater.acl.strict.subjects";
-    (!config.is_set(STRICT_SUBJECTS)).then(|| (STRICT_SUBJECTS.to_owned(), "true".to_owned()))
 }
 
 /// Configures the services to connect to a secured node, using the password in its client

@@ -1,12 +1,12 @@
 //! `headwater storage format` (`kafka.tools.StorageTool`).
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use headwater_base::config::node::NodeConfig;
 
 use crate::failure::Failure;
+use crate::security_profile;
 use crate::settings;
 use crate::storage::{
     FormatError, Levels, Plan, Progress, Voter, directories, format_directories, parse_scram,
@@ -71,7 +71,7 @@ fn plan(arguments: &FormatArguments, config: &NodeConfig) -> Result<Plan, Format
         initial_voters,
         controller_listener,
         levels,
-        cluster_level: BTreeMap::new(),
+        cluster_level: security_profile::new_cluster_settings(config),
         credentials,
         ignore_formatted: arguments.ignore_formatted,
     })
@@ -91,6 +91,7 @@ fn initial_voters(
                 .to_owned(),
         ));
     }
+
     if let Some(text) = &arguments.initial_controllers {
         return parse_voters(text).map(Some);
     }
@@ -100,6 +101,7 @@ fn initial_voters(
         }
         return Ok(Some(vec![standalone(config)?]));
     }
+
     if config.roles.controller && !fixed && !arguments.no_initial_controllers {
         return Err(Failure(
             "Because controller.quorum.voters is not set on this controller, you must specify one \

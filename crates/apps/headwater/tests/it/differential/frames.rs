@@ -18,7 +18,7 @@ fn software(name: &str, version: &str) -> ApiVersionsRequest {
 pub fn chapter(target: &mut Target) {
     api_versions(target);
     expected_node(target);
-    foreign_versions(target);
+    unsupported_versions(target);
     cut_and_trailing(target);
     tagged_fields(target);
     foreign_frames(target);
@@ -30,6 +30,7 @@ fn api_versions(target: &mut Target) {
             if version < 3 { ApiVersionsRequest::default() } else { software("corpus", "1.0") };
         target.ask_raw("ApiVersions", ApiKey::ApiVersions, version, &body(&request, version));
     }
+
     for (what, name, of) in [
         ("no name", "", "1.0"),
         ("no version", "corpus", ""),
@@ -50,6 +51,7 @@ fn api_versions(target: &mut Target) {
             );
         }
     }
+
     // The response to an unsupported version uses version 0.
     for version in [6, 100, i16::MAX, -1] {
         let frame = raw_frame(
@@ -108,7 +110,7 @@ fn raw_frame(target: &mut Target, key: i16, version: i16, body: &[u8]) -> Vec<u8
     writer.into_bytes()
 }
 
-fn foreign_versions(target: &mut Target) {
+fn unsupported_versions(target: &mut Target) {
     for (key, above) in [
         (ApiKey::Produce, 14),
         (ApiKey::Fetch, 19),
@@ -129,6 +131,7 @@ fn foreign_versions(target: &mut Target) {
             target.send(&format!("{name} in version {version}, not served,"), key, lowest, &frame);
         }
     }
+
     for version in 0..3 {
         let bytes = produce_batch(target, 3, "bad", batch(T0, &["old"]));
         let frame = raw_frame(target, 0, version, &bytes[2..]);
@@ -139,6 +142,7 @@ fn foreign_versions(target: &mut Target) {
             &frame,
         );
     }
+
     for key in [4, 5, 6, 7, 1000, -1, i16::MAX] {
         let frame = raw_frame(target, key, 0, &[0; 16]);
         target.send(&format!("key {key}"), ApiKey::ApiVersions, 0, &frame);
@@ -146,7 +150,7 @@ fn foreign_versions(target: &mut Target) {
 }
 
 /// Valid bodies of a few requests.
-fn valid(target: &Target) -> Vec<(ApiKey, i16, Vec<u8>)> {
+fn valid_requests(target: &Target) -> Vec<(ApiKey, i16, Vec<u8>)> {
     let metadata = m::metadata_request::MetadataRequest::default();
     let cluster = m::describe_cluster_request::DescribeClusterRequest::default();
     let find = m::find_coordinator_request::FindCoordinatorRequest {
@@ -161,6 +165,7 @@ fn valid(target: &Target) -> Vec<(ApiKey, i16, Vec<u8>)> {
     let delete = m::delete_topics_request::DeleteTopicsRequest::default();
     let epochs = m::offset_for_leader_epoch_request::OffsetForLeaderEpochRequest::default();
     let pages = m::describe_topic_partitions_request::DescribeTopicPartitionsRequest::default();
+
     vec![
         (ApiKey::Produce, 7, produce_batch(target, 7, "plain", batch(T0, &["x"]))),
         (ApiKey::Produce, 12, produce_batch(target, 12, "plain", batch(T0, &["x"]))),
@@ -187,7 +192,7 @@ fn valid(target: &Target) -> Vec<(ApiKey, i16, Vec<u8>)> {
 }
 
 fn cut_and_trailing(target: &mut Target) {
-    for (key, version, bytes) in valid(target) {
+    for (key, version, bytes) in valid_requests(target) {
         let name = key.row().name;
         if let Some((_, cut)) = bytes.split_last() {
             target.ask_raw(&format!("{name} without its last byte"), key, version, cut);
@@ -199,7 +204,7 @@ fn cut_and_trailing(target: &mut Target) {
 }
 
 fn tagged_fields(target: &mut Target) {
-    for (key, version, bytes) in valid(target) {
+    for (key, version, bytes) in valid_requests(target) {
         // The last byte of a flexible body is its number of tagged fields, zero here.
         if version < key.row().flexible_from || bytes.is_empty() {
             continue;

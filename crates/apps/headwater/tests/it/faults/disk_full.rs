@@ -1,7 +1,7 @@
 //! Tests a running node on a real file system that is full or read-only (failure case D6).
 //!
 //! The node gets a small in-memory file system in its own mount namespace, so that nothing is left
-//! over. If the system does not allow that, the tests print a notice and are skipped.
+//! over.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -21,14 +21,13 @@ struct OnSmallDisk {
 
 impl OnSmallDisk {
     /// Starts a node whose data directory is on a tmpfs of `size`, in its own mount namespace.
-    /// Returns `None` if mount namespaces are unavailable, except in CI, where it panics.
-    fn start(size: &str, overrides: &[&str]) -> Option<OnSmallDisk> {
+    fn start(size: &str, overrides: &[&str]) -> OnSmallDisk {
         let allowed = Command::new("unshare").args(["-Urm", "true"]).stderr(Stdio::null()).status();
-        if !allowed.is_ok_and(|status| status.success()) {
-            assert!(std::env::var_os("CI").is_none(), "no mount namespaces here");
-            eprintln!("skipped: this system gives no mount namespaces");
-            return None;
-        }
+        assert!(
+            allowed.is_ok_and(|status| status.success()),
+            "`unshare -Urm` fails on this system"
+        );
+
         let folder = TestDir::new();
         let disk = folder.path().join("disk");
         std::fs::create_dir(&disk).unwrap();
@@ -45,7 +44,7 @@ impl OnSmallDisk {
         }
         command.stdin(Stdio::null()).stdout(Stdio::null());
         let node = Node::start_as(&folder, command);
-        Some(OnSmallDisk { folder, node })
+        OnSmallDisk { folder, node }
     }
 
     /// The path of `name` on the small test disk, reached through the node's mount namespace.
@@ -82,20 +81,21 @@ impl OnSmallDisk {
 }
 
 #[test]
+#[ignore = "needs user namespaces"]
 fn d6_a_full_disk_refuses_records_and_serves_other_requests() {
-    let Some(it) = OnSmallDisk::start("16m", &["log.flush.offset.checkpoint.interval.ms=300"])
-    else {
-        return;
-    };
+    let it = OnSmallDisk::start("16m", &["log.flush.offset.checkpoint.interval.ms=300"]);
+
     let mut client = it.node.client();
     client.create_topic("t", 1, &[]);
     client.create_topic("ballast", 1, &[]);
+
     let value = "x".repeat(50_000);
     for _ in 0..40 {
         assert_eq!(client.produce_one("ballast", batch(&[&value])).error_code, 0);
     }
     let taken = it.fill(&mut client, &value);
     assert!(taken > 100, "{taken}");
+
     // Produce keeps failing, while reads, metadata, topic creation and checkpoints still work.
     for _ in 0..20 {
         assert_eq!(client.produce_one("t", batch(&["small", &value])).error_code, STORAGE_ERROR);
@@ -104,6 +104,7 @@ fn d6_a_full_disk_refuses_records_and_serves_other_requests() {
     client.create_topic("new", 1, &[]);
     client.new_producer();
     std::thread::sleep(std::time::Duration::from_millis(700));
+
     let log = log_of(&it.folder);
     assert_eq!(
         log.lines().filter(|line| line.contains("disk full: records are refused")).count(),
@@ -114,6 +115,7 @@ fn d6_a_full_disk_refuses_records_and_serves_other_requests() {
         !log.contains("goes offline") && !log.contains("not enough free space for a checkpoint"),
         "{log}"
     );
+
     // Free disk space by deleting a topic. The node must then accept records again, without a
     // restart.
     client.delete_topic("ballast");
@@ -130,14 +132,17 @@ fn d6_a_full_disk_refuses_records_and_serves_other_requests() {
 /// On a full disk only the commit fails: the member stays in the group, and the coordinator does
 /// not reload.
 #[test]
+#[ignore = "needs user namespaces"]
 fn d6_a_full_disk_refuses_commits_and_keeps_group_members() {
     let few = ["offsets.topic.num.partitions=1", "log.flush.offset.checkpoint.interval.ms=300"];
-    let Some(it) = OnSmallDisk::start("16m", &few) else { return };
+    let it = OnSmallDisk::start("16m", &few);
+
     let mut client = it.node.client();
     client.create_topic("t", 1, &[]);
     let mut member = Member::new(&it.node, "g");
     member.alone(b"all");
     assert_eq!(member.commit(1, 1, ""), ErrorCode::None);
+
     it.fill(&mut client, &"x".repeat(50_000));
     let mut refused = ErrorCode::None;
     for offset in 2..1_000 {
@@ -147,29 +152,29 @@ fn d6_a_full_disk_refuses_commits_and_keeps_group_members() {
         }
     }
     assert_eq!(refused, ErrorCode::NotCoordinator, "as for a log that cannot be written");
+
     let before = member.offsets();
     for _ in 0..10 {
         assert_eq!(member.commit(1, 5_000, &"m".repeat(4_000)), ErrorCode::NotCoordinator);
         assert_eq!(member.heartbeat(), ErrorCode::None);
     }
     assert_eq!(member.offsets(), before);
+
     it.remount("size=32m");
     wait_until("it recovers", || member.commit(1, 6_000, "") == ErrorCode::None);
     assert_eq!(member.offsets(), [(0, 6_000)]);
     assert_eq!(member.heartbeat(), ErrorCode::None);
     assert_eq!(member.describe().members.len(), 1);
+
     let log = log_of(&it.folder);
     assert!(!log.contains("group coordinator ends") && !log.contains("goes offline"), "{log}");
 }
 
 #[test]
+#[ignore = "needs user namespaces"]
 fn d6_without_a_reserve_the_last_byte_is_refused_and_it_recovers_as_well() {
     let reserve = "headwater.log.dir.reserve.bytes=0";
-    let Some(it) =
-        OnSmallDisk::start("8m", &[reserve, "log.flush.offset.checkpoint.interval.ms=300"])
-    else {
-        return;
-    };
+    let it = OnSmallDisk::start("8m", &[reserve, "log.flush.offset.checkpoint.interval.ms=300"]);
     let mut client = it.node.client();
     client.create_topic("t", 1, &[]);
     let taken = it.fill(&mut client, &"x".repeat(30_000));
@@ -191,8 +196,9 @@ fn d6_without_a_reserve_the_last_byte_is_refused_and_it_recovers_as_well() {
 }
 
 #[test]
+#[ignore = "needs user namespaces"]
 fn doctor_predicts_a_full_disk_and_its_command_prevents_it() {
-    let Some(it) = OnSmallDisk::start("256m", &[]) else { return };
+    let it = OnSmallDisk::start("256m", &[]);
     let run = |words: &str| {
         let output =
             Command::new(env!("CARGO_BIN_EXE_headwater")).args(words.split(' ')).output().unwrap();

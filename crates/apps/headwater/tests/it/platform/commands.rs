@@ -23,6 +23,7 @@ impl Platform {
 fn a_user_is_created_authorized_and_deleted() {
     let platform = Platform::start("--topic orders");
     platform.ok_with("produce orders", "tea\n");
+
     let created = platform.ok("users create ann");
     platform.write_client_file("ann", created.split_whitespace().last().unwrap());
     let consume = "consume orders --command-config ann";
@@ -47,6 +48,7 @@ fn a_user_is_created_authorized_and_deleted() {
     ] {
         platform.prints(line, succeeds, text);
     }
+
     assert_eq!(
         platform.ok_with("users password ann --password-file -", "\u{feff}a b\r\n"),
         "Updated user ann\n"
@@ -54,6 +56,7 @@ fn a_user_is_created_authorized_and_deleted() {
     platform.prints(consume, false, "uthentication");
     platform.write_client_file("ann", "a b");
     platform.prints(consume, true, "tea");
+
     platform.prints("users delete ann", true, "the ACLs of ann stay");
     platform.prints(consume, false, "uthentication");
 }
@@ -68,6 +71,7 @@ fn topics_groups_and_subjects_are_configured_and_deleted() {
     wait_until("the marker is written", || {
         platform.ok("topics --format json").contains(r#""records":3"#)
     });
+
     for (line, succeeds, text) in [
         ("topics", true, "_schemas"),
         ("topics t", true, "TOPIC PARTITION LEADER"),
@@ -114,6 +118,21 @@ fn an_import_warns_if_a_schema_id_means_another_schema_in_its_topic() {
     assert_eq!(output.matches("schema id 1, which means another schema").count(), 1, "{output}");
     platform.expect(200, "admin", &register(":.eu:copy-value", "\"int\""));
     assert_eq!(import(), "");
+}
+
+#[test]
+fn the_bytes_of_a_decoded_value_can_be_omitted() {
+    let platform = Platform::start("--topic refunds");
+    platform.expect(200, "admin", &register("refunds-value", "\"int\""));
+    platform.ok_with("produce refunds --schema refunds-value", "7\n");
+    assert!(platform.run("produce refunds --raw", b"\xff\n").0);
+
+    let export = platform.ok("consume refunds --format json");
+    assert!(export.contains(r#""value":7,"valueBase64":"AAAAAAEO","valueChecksum""#), "{export}");
+
+    let decoded = platform.ok("consume refunds --format json --omit-bytes");
+    assert!(decoded.contains(r#""key":null,"value":7,"headers":[]}"#), "{decoded}");
+    assert!(decoded.contains(r#""key":null,"valueBase64":"/w==","headers""#), "{decoded}");
 }
 
 #[test]

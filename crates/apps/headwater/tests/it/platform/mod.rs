@@ -4,8 +4,10 @@
 mod access;
 mod audit;
 mod commands;
+mod earlier_releases;
 mod failover;
 mod report;
+mod subject_access;
 mod token_groups;
 
 use std::fs;
@@ -103,6 +105,10 @@ impl Platform {
 
     fn allow(&self, user: &str, acl: &str) {
         self.ok(&format!("kafka-acls --add --allow-principal User:{user} {acl}"));
+    }
+
+    fn deny(&self, user: &str, acl: &str) {
+        self.ok(&format!("kafka-acls --add --deny-principal User:{user} {acl}"));
     }
 
     fn write_client_file(&self, user: &str, password: &str) {

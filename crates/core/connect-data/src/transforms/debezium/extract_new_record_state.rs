@@ -16,6 +16,8 @@ const MODE: &str = "delete.tombstone.handling.mode";
 pub(in crate::transforms) struct ExtractNewRecordState {
     deletes: Deletes,
     keeps_tombstones: bool,
+    /// Whether `drop.tombstones` and `delete.handling.mode` decide how deletes are handled.
+    uses_legacy_settings: bool,
     route_by_field: Option<String>,
     added_fields: Vec<Reference>,
     added_headers: Vec<Reference>,
@@ -130,6 +132,7 @@ impl Configurable for ExtractNewRecordState {
             Some(OldDeleteMode::Rewrite) => DeleteMode::Rewrite,
             Some(OldDeleteMode::Drop) | None => DeleteMode::Drop,
         };
+
         let deletes = match mode {
             DeleteMode::Drop => Deletes::Drop,
             DeleteMode::Tombstone => Deletes::Null,
@@ -138,19 +141,14 @@ impl Configurable for ExtractNewRecordState {
         };
         let keeps_tombstones = mode == DeleteMode::RewriteWithTombstone
             || (is_old && config.drops_tombstones == Some(false));
-        if is_old && deletes == Deletes::Drop && !keeps_tombstones {
-            return Err(ConnectError::config(format!(
-                "These values of drop.tombstones and delete.handling.mode remove all deletes \
-                 before Debezium 3.2, and later versions ignore them. Set {MODE}=tombstone to keep \
-                 deletes, or {MODE}=drop to remove them."
-            )));
-        }
+
         let references = |prefix: &str, list: &[String]| {
             list.iter().map(|text| Reference::parse(prefix, text)).collect::<Result<Vec<_>>>()
         };
         Ok(Self {
             deletes,
             keeps_tombstones,
+            uses_legacy_settings: is_old,
             route_by_field: config.route_by_field,
             added_fields: references(&config.field_prefix, &config.added_fields)?,
             added_headers: references(&config.header_prefix, &config.added_headers)?,
@@ -243,6 +241,7 @@ impl DroppedFields {
         let Some(Value::Array(names)) = header.map(|header| &header.value.value) else {
             return Ok(());
         };
+
         for data in [Some(&mut record.value), self.from_key.then_some(&mut record.key)]
             .into_iter()
             .flatten()
@@ -250,6 +249,7 @@ impl DroppedFields {
             let Some(schema) = data.value.as_struct().map(|value| value.schema().clone()) else {
                 continue;
             };
+
             let is_dropped = |name: &str| {
                 names.iter().any(|listed| listed.as_str() == Some(name))
                     && schema
@@ -267,6 +267,7 @@ impl DroppedFields {
                     .into();
             }
         }
+
         Ok(())
     }
 }
@@ -280,6 +281,17 @@ fn routed_topic(row: &Struct, field: &str) -> Result<Option<Arc<str>>> {
 }
 
 impl Transform for ExtractNewRecordState {
+    fn config_warning(&self) -> Option<String> {
+        let removes_all_deletes = self.deletes == Deletes::Drop && !self.keeps_tombstones;
+        (self.uses_legacy_settings && removes_all_deletes).then(|| {
+            format!(
+                "These values of drop.tombstones and delete.handling.mode remove all deletes, as \
+                 before Debezium 3.2. Set {MODE}=tombstone to keep deletes, or {MODE}=drop to \
+                 remove them without this warning."
+            )
+        })
+    }
+
     fn apply(&mut self, mut record: Record) -> Result<Option<Record>> {
         if record.is_tombstone() {
             let operations = self.added_headers.iter().filter(|reference| reference.field == "op");
@@ -290,15 +302,18 @@ impl Transform for ExtractNewRecordState {
             );
             return Ok(self.keeps_tombstones.then_some(record));
         }
+
         if envelope(&record).is_none() {
             return Ok(Some(record));
         }
+
         let mut event = require_struct(std::mem::take(&mut record.value.value), PURPOSE)?;
         let schema = event.schema().clone();
         let rewrites = self.deletes == Deletes::Rewrite;
         let plan = self.plans.get_or_try_insert(&schema, || {
             Plan::new(&schema, rewrites, &self.added_fields, &self.added_headers)
         })?;
+
         record.headers.extend(plan.headers.iter().map(|located| {
             Header::new(
                 located.target.name.clone(),
@@ -306,6 +321,7 @@ impl Transform for ExtractNewRecordState {
             )
         }));
         let added: Vec<Value> = plan.fields.iter().map(|located| located.value(&event)).collect();
+
         let is_delete = event.get("after").is_none_or(Value::is_null);
         let index = schema
             .field_index(if is_delete { "before" } else { "after" })
@@ -317,9 +333,11 @@ impl Transform for ExtractNewRecordState {
             Value::Struct(row) if row.has_fields_of(&schema.fields()[index].schema) => row,
             other => return Err(other.mismatch(&schema.fields()[index].schema)),
         };
+
         if let Some(field) = &self.route_by_field {
             record.topic = routed_topic(&row, field)?.unwrap_or(record.topic);
         }
+
         record.value = match self.deletes {
             Deletes::Drop if is_delete => return Ok(None),
             Deletes::Tombstone if is_delete => SchemaAndValue::NULL,
@@ -340,6 +358,7 @@ impl Transform for ExtractNewRecordState {
                 .into()
             }
         };
+
         self.dropped_fields.iter().try_for_each(|dropped| dropped.apply(&mut record))?;
         Ok(Some(record))
     }

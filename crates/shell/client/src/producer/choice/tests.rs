@@ -1,7 +1,6 @@
 //! Tests of the partitioner, including a comparison with the Java client.
 
 use std::io::Write as _;
-use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use headwater_base::Uuid;
@@ -108,24 +107,10 @@ fn fewer_records_go_where_many_batches_wait() {
     assert_eq!(count(&mut choice), [40; 3]);
 }
 
-fn jars() -> Option<PathBuf> {
-    let cache = match std::env::var_os("HEADWATER_CACHE") {
-        Some(cache) => PathBuf::from(cache),
-        None => PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater"),
-    };
-    let libs = cache.join("kafka-4.4.0/libs");
-    libs.is_dir().then_some(libs)
-}
+/// Runs `conformance/clients/native/Choices.java` on the input lines.
+fn ask(questions: &str) -> Vec<String> {
+    let jars = headwater_testkit::kafka_jars();
 
-/// Runs `conformance/clients/native/Choices.java` on the input lines; `None` without Kafka's jars.
-fn ask(questions: &str) -> Option<Vec<String>> {
-    let Some(jars) = jars() else {
-        let required =
-            std::env::var_os("HEADWATER_REQUIRE_REFERENCE").is_some_and(|value| value == "1");
-        assert!(!required, "the reference's jars are required but absent");
-        eprintln!("skipped: the reference's jars are absent");
-        return None;
-    };
     let program =
         concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/clients/native/Choices.java");
     let folder = headwater_testkit::TempDir::new("choices");
@@ -141,6 +126,7 @@ fn ask(questions: &str) -> Option<Vec<String>> {
         .output();
     let compiled = compiled.expect("javac runs");
     assert!(compiled.status.success(), "{}", String::from_utf8_lossy(&compiled.stderr));
+
     let class_path = format!("{}:{}", folder.display(), classes.display());
     let mut child = Command::new("java")
         .args([
@@ -157,20 +143,24 @@ fn ask(questions: &str) -> Option<Vec<String>> {
         .stderr(Stdio::null())
         .spawn()
         .expect("java runs");
+
     let mut input = child.stdin.take().unwrap();
     let questions = questions.to_owned();
     let writer = std::thread::spawn(move || input.write_all(questions.as_bytes()).unwrap());
     let output = child.wait_with_output().unwrap();
     writer.join().unwrap();
+
     assert!(output.status.success());
-    Some(String::from_utf8(output.stdout).unwrap().lines().map(str::to_owned).collect())
+    String::from_utf8(output.stdout).unwrap().lines().map(str::to_owned).collect()
 }
 
 #[test]
+#[ignore = "needs Apache Kafka"]
 fn reference_chooses_the_same_partitions() {
     let mut random = Random::new(20_261_121);
     let mut questions = String::new();
     let mut expected = Vec::new();
+
     for _ in 0..200 {
         let leaders: Vec<Option<i32>> =
             (0..1 + random.below(6)).map(|_| (!random.chance(4)).then_some(1)).collect();
@@ -181,6 +171,7 @@ fn reference_chooses_the_same_partitions() {
         let shown: String =
             leaders.iter().map(|leader| if leader.is_some() { '1' } else { '-' }).collect();
         questions += &format!("topic {batch_size} {shown}\n");
+
         for _ in 0..60 {
             let dice = random.below(1 << 31);
             match random.below(10) {
@@ -220,7 +211,8 @@ fn reference_chooses_the_same_partitions() {
             }
         }
     }
-    let Some(found) = ask(&questions) else { return };
+
+    let found = ask(&questions);
     let asked: Vec<&str> = questions
         .lines()
         .filter(|line| !line.starts_with("topic") && !line.starts_with("loads"))

@@ -9,7 +9,7 @@ use headwater_health::{IntegrityReport, PartitionRange};
 
 use super::Row;
 use crate::commands::status::health::{Health, Severity};
-use crate::commands::status::json::{Object, list, object, quoted};
+use crate::commands::status::json::{Object, integer_label, list, object, value};
 use crate::commands::status::metrics::Metrics;
 use crate::commands::status::text::size;
 
@@ -64,6 +64,7 @@ fn read(health: &mut Health, metrics: &Metrics<'_>) {
                 last_offset: first_offset + *offsets as i64 - 1,
             })
         });
+
     let truncated = samples.of("headwater_partition_truncated_committed_bytes").iter().filter_map(
         |(labels, bytes)| {
             let topic = labels.get("topic")?.clone();
@@ -71,8 +72,10 @@ fn read(health: &mut Health, metrics: &Metrics<'_>) {
             Some(Truncated { topic, partition, bytes: *bytes as u64 })
         },
     );
+
     let full = samples.of("headwater_log_directory_full").iter().filter(|(_, full)| *full > 0.0);
     let full = full.filter_map(|(labels, _)| labels.get("directory").cloned());
+
     health.integrity = Integrity {
         damaged: damaged.collect(),
         truncated: truncated.collect(),
@@ -83,29 +86,29 @@ fn read(health: &mut Health, metrics: &Metrics<'_>) {
 
 fn fields(health: &Health, out: &mut Object) {
     let damaged = health.integrity.damaged.iter().map(|it| {
-        object(&[
-            ("topic", quoted(&it.topic)),
-            ("partition", it.partition.clone()),
-            ("first_offset", it.first_offset.to_string()),
-            ("last_offset", it.last_offset.to_string()),
+        object([
+            ("topic", value(&it.topic)),
+            ("partition", integer_label(&it.partition)),
+            ("first_offset", value(it.first_offset)),
+            ("last_offset", value(it.last_offset)),
         ])
     });
     out.field("damaged", list(damaged));
     let truncated = health.integrity.truncated.iter().map(|it| {
-        object(&[
-            ("topic", quoted(&it.topic)),
-            ("partition", it.partition.clone()),
-            ("bytes", it.bytes.to_string()),
+        object([
+            ("topic", value(&it.topic)),
+            ("partition", integer_label(&it.partition)),
+            ("bytes", value(it.bytes)),
         ])
     });
     out.field("truncated_committed", list(truncated));
     let unreadable = health.integrity.of_cluster.unreadable(&health.nodes.view);
     let unreadable = unreadable.iter().map(|PartitionRange { partition, offsets }| {
-        object(&[
-            ("topic", quoted(&partition.topic)),
-            ("partition", partition.partition.0.to_string()),
-            ("first_offset", offsets.start.to_string()),
-            ("last_offset", (offsets.end - 1).to_string()),
+        object([
+            ("topic", value(&partition.topic)),
+            ("partition", value(partition.partition.0)),
+            ("first_offset", value(offsets.start)),
+            ("last_offset", value(offsets.end - 1)),
         ])
     });
     out.field("unreadable", list(unreadable));
@@ -135,6 +138,7 @@ fn cluster_findings(health: &Health) -> Vec<(Severity, String)> {
     let report = &health.integrity.of_cluster;
     let unreadable = report.unreadable(&health.nodes.view);
     let is_other = |broker: &i32| health.node_id != Some(broker.to_string());
+
     let mut warnings = Vec::new();
     for (name, ranges) in
         report.damaged.iter().filter(|(name, _)| unreadable.iter().all(|it| it.partition != **name))
@@ -152,11 +156,13 @@ fn cluster_findings(health: &Health) -> Vec<(Severity, String)> {
             size(*bytes as f64)
         ));
     }
+
     if warnings.len() > SHOWN {
         let rest = warnings.split_off(SHOWN).len();
         warnings
             .push(format!("more damaged or truncated ranges: {rest}; see the status of each node"));
     }
+
     let problems = unreadable.iter().map(|range| {
         format!(
             "no in-sync replica has {range}; see `headwater cluster accept-loss {}`",

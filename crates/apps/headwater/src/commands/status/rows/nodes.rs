@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::{Row, line};
 use crate::cluster::{Member, VOTERS, View};
 use crate::commands::status::health::{Health, Severity};
-use crate::commands::status::json::{Object, list, object, optional, quoted};
+use crate::commands::status::json::{Object, list, object, value};
 use crate::commands::status::paint::{Paint, Style};
 use headwater_health::words::{listed, things};
 
@@ -120,6 +120,7 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
     if nodes.view.members.len() < 2 {
         return Vec::new();
     }
+
     let heading = "id   state  quorum     lag  leads      in sync  address";
     let mut lines = vec![line(paint, "nodes", &paint.text(Style::Faint, heading))];
     for (id, member, NodeLoad { leads, replicas, out_of_sync, .. }) in nodes.each() {
@@ -130,6 +131,7 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
         } else {
             paint.text(Style::Bad, "DOWN")
         };
+
         let role = nodes.role(id, member);
         let lag = member.lag.map_or("-".to_owned(), |lag| lag.to_string());
         let in_sync = format!("{} of {replicas}", replicas - out_of_sync);
@@ -140,6 +142,7 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
             &format!("{id:<4} {state}   {role:<8} {lag:>5} {leads:>6} {in_sync:>12}  {address}"),
         ));
     }
+
     let risks = nodes.risks();
     if risks.is_empty() && health.unknown.is_empty() && nodes.view.leader.is_some() {
         lines.push(line(paint, "at risk", "nothing if one more node is lost"));
@@ -150,26 +153,27 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
             .zip(risks)
             .map(|(title, risk)| line(paint, title, &paint.text(Style::Warning, risk))),
     );
+
     lines
 }
 
 fn fields(health: &Health, out: &mut Object) {
     let nodes = health.nodes.each().map(|(id, member, share)| {
         let if_lost = [
-            ("no_controller", share.needed_for_quorum.to_string()),
-            ("offline", share.only_copies.to_string()),
-            ("under_min_isr", share.needed_for_writes.to_string()),
+            ("no_controller", value(share.needed_for_quorum)),
+            ("offline", value(share.only_copies)),
+            ("under_min_isr", value(share.needed_for_writes)),
         ];
-        object(&[
-            ("id", id.to_string()),
-            ("address", optional(address(member).map(quoted))),
-            ("up", member.is_up.to_string()),
-            ("quorum", quoted(health.nodes.role(id, member))),
-            ("metadata_lag", optional(member.lag)),
-            ("leads", share.leads.to_string()),
-            ("replicas", share.replicas.to_string()),
-            ("out_of_sync", share.out_of_sync.to_string()),
-            ("if_lost", object(&if_lost)),
+        object([
+            ("id", value(id)),
+            ("address", value(address(member))),
+            ("up", value(member.is_up)),
+            ("quorum", value(health.nodes.role(id, member))),
+            ("metadata_lag", value(member.lag)),
+            ("leads", value(share.leads)),
+            ("replicas", value(share.replicas)),
+            ("out_of_sync", value(share.out_of_sync)),
+            ("if_lost", object(if_lost)),
         ])
     });
     out.field("nodes", list(nodes));
