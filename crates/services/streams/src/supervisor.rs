@@ -268,7 +268,7 @@ pub(crate) async fn run(Prepared { instance, listener }: Prepared) {
 
     match listener {
         Some(listener) => {
-            drop(select2(instance.stopping(), server::accept(&instance, listener)).await)
+            select2(instance.stopping(), server::accept(&instance, listener)).await;
         }
         None => instance.stopping().await,
     }

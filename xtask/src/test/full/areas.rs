@@ -185,7 +185,7 @@ pub(super) const AREAS: &[Area] = &[
                lost volume, scaling",
         build: &[RELEASE],
         parts: Parts::Named {
-            names: &["compose", "helm", "helm-secure"],
+            names: &["compose", "helm", "helm-secure", "helm-profile", "helm-profile-upgrade"],
             run: "conformance/scenarios/deployment/run $part",
         },
     },

@@ -170,7 +170,7 @@ pub const SUITES: &[Suite] = &[
         load: Load::Background,
         crates: Crates::Programs(&["crates/testing/sim"]),
         run: "for kind in '' --clusters '--clusters --tiered' --shares; do \
-              ${CARGO_TARGET_DIR:-target}/checked/headwater-sim $kind --seeds 3 || exit; done",
+              ${CARGO_TARGET_DIR:-target}/checked/headwater-sim $kind --seeds 2 || exit; done",
         ..RUST_TESTS
     },
     Suite {

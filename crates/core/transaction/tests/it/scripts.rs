@@ -190,7 +190,7 @@ impl Player {
                         names.split(',').filter_map(TransactionState::from_name).collect();
                 }
                 ("producer", id) => {
-                    drop(request.producer_ids.insert(ProducerId(id.parse().expect("an id"))))
+                    request.producer_ids.insert(ProducerId(id.parse().expect("an id")));
                 }
                 ("longer", ms) => request.duration_ms = ms.parse().expect("milliseconds"),
                 ("id", pattern) => match ListTransactions::pattern(pattern) {

@@ -175,7 +175,7 @@ impl<'a> Scan<'a> {
             }
 
             steps += 1;
-            if is_chunk_end || steps % clock_stride == 0 {
+            if is_chunk_end || steps.is_multiple_of(clock_stride) {
                 if self.started.elapsed() >= limits.time && !self.heads.is_empty() {
                     return Ok(EndReason::Budget);
                 }
