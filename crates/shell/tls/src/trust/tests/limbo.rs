@@ -93,7 +93,7 @@ fn listed_differences() -> BTreeMap<&'static str, &'static str> {
 }
 
 #[test]
-#[ignore = "needs the x509-limbo vectors: ./test --full x509-limbo"]
+#[ignore = "needs the x509-limbo vectors"]
 fn verdicts_differ_from_x509_limbo_only_as_listed() {
     let path = std::env::var("HEADWATER_LIMBO_CASES").expect("HEADWATER_LIMBO_CASES is set");
     let cases = std::fs::read_to_string(path).expect("the file of cases");
