@@ -22,7 +22,11 @@ pub(super) fn check(root: &Path) -> Result<Vec<String>, String> {
     for folder in super::LAYERS.iter().map(|row| row.folder) {
         let mut files = Vec::new();
         let source = root.join(folder).join("src");
-        collect(&source, &source, &mut files)?;
+        // A package may consist of tests alone.
+        if source.exists() {
+            collect(&source, &source, &mut files)?;
+        }
+
         let lines: usize = files.iter().map(|(_, text)| text.lines().count()).sum();
         if lines > MAX_UNCHECKED_LINES || ALWAYS_CHECKED.contains(&folder) {
             findings.extend(

@@ -9,7 +9,8 @@ export type Report = {
  */
 instance: string, services: Array<ServiceReport>,
 /**
- * The caller lacks DESCRIBE on the cluster, so connectors and other users' objects are left out.
+ * The caller lacks DESCRIBE on the cluster, so connectors and other users' objects are left
+ * out.
  */
 is_partial: boolean, };
 
@@ -24,12 +25,13 @@ instances: Array<string>,
 error: string | null, problems: Array<Problem>, topics: Array<Owned>, groups: Array<Owned>, jobs: Array<Job>, dead_letters: Array<DeadLetterTopic>, };
 
 /**
- * An internal topic or consumer group that a service uses, with its owner. It may not have been created yet.
+ * An internal topic or consumer group that a service uses, with its owner. It may not have been
+ * created yet.
  */
 export type Owned = { name: string,
 /**
- * Whether `name` is a prefix, so that the owner applies to every name that starts with it. If several entries match, the longest is
- * used.
+ * Whether `name` is a prefix, so that the owner applies to every name that starts with it. If
+ * several entries match, the longest is used.
  */
 is_prefix: boolean, owner: Subject, };
 
@@ -54,11 +56,13 @@ export type JobState = "running" | "starting" | "paused" | "stopped" | "retrying
 
 export type DeadLetterTopic = { topic: string,
 /**
- * The number of dead letters that have not been redriven (resent); null if they have not been counted.
+ * The number of dead letters that have not been redriven (resent); null if they have not been
+ * counted.
  */
 waiting: number | null,
 /**
- * Whether counting the dead letters timed out, so that the reported count is only a lower bound.
+ * Whether counting the dead letters timed out, so that the reported count is only a lower
+ * bound.
  */
 is_lower_bound: boolean,
 /**
@@ -100,7 +104,8 @@ export type SubjectKind = "service" | "connector" | "query" | "group" | "topic";
 
 export type RecordLocation = { topic: string, partition: number,
 /**
- * The record's offset as a decimal string, because JavaScript numbers are exact only up to 53 bits.
+ * The record's offset as a decimal string, because JavaScript numbers are exact only up to 53
+ * bits.
  */
 offset: string, };
 
@@ -124,7 +129,8 @@ export type RunStatus = {
  */
 id?: number | null, state: RunState, trace?: string | null, version: string | null, worker_id: string | null,
 /**
- * The error message of the temporary failure that a running task is currently retrying, if any.
+ * The error message of the temporary failure that a running task is currently retrying, if
+ * any.
  */
 retrying?: string | null, progress?: RunProgress | null, gauges?: { [key in string]: number }, warnings?: Array<string>,
 /**
@@ -139,11 +145,13 @@ skipped_record?: RecordLocation | null, };
 export type RunProgress = { description: string, done: number, total: number | null, };
 
 /**
- * One connector in the response to `GET /connectors?expand=…`. Only the fields requested with `expand` are present.
+ * One connector in the response to `GET /connectors?expand=…`. Only the fields requested with
+ * `expand` are present.
  */
 export type ExpandedConnector = { info?: ConnectorInfo | null,
 /**
- * A sink connector's lag: the number of offsets that it has not committed yet. Null for a source connector, or if unknown.
+ * A sink connector's lag: the number of offsets that it has not committed yet. Null for a
+ * source connector, or if unknown.
  */
 lag?: number | null | null, status?: ConnectorStatus | null, };
 
@@ -152,14 +160,16 @@ lag?: number | null | null, status?: ConnectorStatus | null, };
  */
 export type ConnectorInfo = {
 /**
- * The connector's configuration. Values are optional, because a Java Connect worker can return nulls.
+ * The connector's configuration. Values are optional, because a Java Connect worker can return
+ * nulls.
  */
 config: { [key in string]: string | null }, name: string, tasks: Array<TaskName>, type: string, };
 
 export type TaskName = { connector: string, task: number, };
 
 /**
- * The topics that a connector has used. The response of `GET /connectors/NAME/topics` maps the connector's name to this object.
+ * The topics that a connector has used. The response of `GET /connectors/NAME/topics` maps the
+ * connector's name to this object.
  */
 export type ActiveTopics = { topics: Array<string>, };
 
@@ -175,7 +185,8 @@ export type ValidationResult = { configs: Array<ValidatedSetting>, error_count: 
 
 export type ValidatedSetting = {
 /**
- * The setting's definition; null if validation reported a problem for a setting that has no definition.
+ * The setting's definition; null if validation reported a problem for a setting that has no
+ * definition.
  */
 definition: SettingDefinition | null,
 /**
@@ -195,13 +206,14 @@ importance: string, name: string, order_in_group: number, required: boolean, typ
 export type SettingValue = { errors: Array<string>, name: string, recommended_values: Array<string>, value: string | null, visible: boolean, warnings?: Array<string>, };
 
 /**
- * The request of `POST /connectors`. The worker checks the types of the values, so that its errors can name a setting.
+ * The request of `POST /connectors`. The worker checks the types of the values, so that its errors
+ * can name a setting.
  */
 export type CreateConnector = { config: Record<string, string>, initial_state?: 'RUNNING' | 'PAUSED' | 'STOPPED', name: string | null, };
 
 /**
- * An event in the line-delimited JSON response to a SQL script. The response's other lines are result rows, which are JSON arrays, and
- * empty keep-alive lines.
+ * An event in the line-delimited JSON response to a SQL script. The response's other lines are
+ * result rows, which are JSON arrays, and empty keep-alive lines.
  */
 export type ScriptEvent = { "message": string } | { "header": { columns: Array<ColumnInfo>, live: boolean, } } | { "tombstone": unknown[] } | { "progress": { read: number, total: number, } } | { "end": string } | { "session": SessionState } | { "error": { message: string, line: number | null, } } | { "done": boolean };
 
@@ -235,13 +247,15 @@ state: 'RUNNING' | 'PAUSED' | 'ERROR', error: string | null, createdBy: string, 
  */
 lag: number | null,
 /**
- * The number of records that the query has skipped because it could not process them, summed over all servers.
+ * The number of records that the query has skipped because it could not process them, summed
+ * over all servers.
  */
 skippedRecords: number | null, guarantee: string, };
 
 /**
- * The request body of `/ksql`, `/query`, `/query-stream` and `/script`. ksqlDB's `commandSequenceNumber` field is ignored, because every
- * statement already waits until all acknowledged catalog changes are applied.
+ * The request body of `/ksql`, `/query`, `/query-stream` and `/script`. ksqlDB's
+ * `commandSequenceNumber` field is ignored, because every statement already waits until all
+ * acknowledged catalog changes are applied.
  */
 export type Statements = { sql: string, properties?: Record<string, unknown>, streamsProperties?: Record<string, unknown>, sessionVariables?: Record<string, unknown>, };
 

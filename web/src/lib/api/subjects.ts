@@ -5,7 +5,8 @@
  */
 export type SchemaRequest = {
 /**
- * The schema text; empty in a registration that only changes the metadata or the rule set of the latest version.
+ * The schema text; empty in a registration that only changes the metadata or the rule set of
+ * the latest version.
  */
 schema: string, schemaType: 'AVRO' | 'PROTOBUF' | 'JSON', references: Array<Reference>, metadata?: Metadata, ruleSet?: RuleSet,
 /**
@@ -13,17 +14,20 @@ schema: string, schemaType: 'AVRO' | 'PROTOBUF' | 'JSON', references: Array<Refe
  */
 id?: number,
 /**
- * The subject version that a registration requests. 0 accepts any existing version that has this schema, and -1 only the latest. A
- * positive number is the exact version to match or create.
+ * The subject version that a registration requests. 0 accepts any existing version that has
+ * this schema, and -1 only the latest. A positive number is the exact version to match or
+ * create.
  */
 version: number, };
 
 /**
- * One version of a subject in a REST response. Fields that the request itself specified, such as the subject or the id, may be omitted.
+ * One version of a subject in a REST response. Fields that the request itself specified, such as
+ * the subject or the id, may be omitted.
  */
 export type SchemaVersion = { subject?: string, version?: number, id?: number, guid: string, maxId?: number, ts?: number, deleted?: boolean,
 /**
- * The schema type. A topic that another registry wrote may hold types of its plugins, which are served but never parsed.
+ * The schema type. A topic that another registry wrote may hold types of its plugins, which
+ * are served but never parsed.
  */
 schemaType: 'AVRO' | 'PROTOBUF' | 'JSON', references?: Array<Reference>, metadata?: Metadata, ruleSet?: RuleSet, schema: string, };
 
@@ -50,7 +54,8 @@ export type CompatibilityResult = { is_compatible: boolean,
 messages?: Array<string>, };
 
 /**
- * The settings of a subject, a context or the whole registry. A member that is `None` is not set at that scope.
+ * The settings of a subject, a context or the whole registry. A member that is `None` is
+ * not set at that scope.
  */
 export type Config = {
 /**
@@ -58,7 +63,8 @@ export type Config = {
  */
 alias?: string, aliasForDeks?: string, normalize?: boolean,
 /**
- * If true, the metadata property `confluent:reserved` lists field names that a schema must not use.
+ * If true, the metadata property `confluent:reserved` lists field names that a schema must not
+ * use.
  */
 validateFields?: boolean,
 /**
@@ -66,7 +72,8 @@ validateFields?: boolean,
  */
 validateNewSchemas?: boolean, validateRules?: boolean, compatibilityLevel?: CompatibilityLevel, compatibilityPolicy?: string,
 /**
- * The name of a schema metadata property. Compatibility is checked only between versions that have the same value for that property.
+ * The name of a schema metadata property. Compatibility is checked only between versions that
+ * have the same value for that property.
  */
 compatibilityGroup?: string, defaultMetadata?: Metadata, overrideMetadata?: Metadata, defaultRuleSet?: RuleSet, overrideRuleSet?: RuleSet, };
 

@@ -1,11 +1,13 @@
 // Generated from crates/services/console/src/api, whose headers list the routes. Do not edit.
 
 /**
- * The cluster's users, ACLs and quotas. Each list has its own error field, because it can fail to load independently of the others.
+ * The cluster's users, ACLs and quotas. Each list has its own error field, because it can fail to
+ * load independently of the others.
  */
 export type Access = { users: Array<User>, users_error: ApiError | null, acls: Array<Acl>,
 /**
- * Why the ACLs could not be listed. The error's kind is `unsupported` if the cluster has no authorizer.
+ * Why the ACLs could not be listed. The error's kind is `unsupported` if the cluster has no
+ * authorizer.
  */
 acls_error: ApiError | null, quotas: Array<Quota>, quotas_error: ApiError | null, };
 
@@ -43,11 +45,13 @@ host: string,
  */
 permission: string,
 /**
- * `ALL`, `READ`, `WRITE`, `CREATE`, `DELETE`, `ALTER`, `DESCRIBE`, `CLUSTER_ACTION`, `DESCRIBE_CONFIGS`, `ALTER_CONFIGS`, …
+ * `ALL`, `READ`, `WRITE`, `CREATE`, `DELETE`, `ALTER`, `DESCRIBE`, `CLUSTER_ACTION`,
+ * `DESCRIBE_CONFIGS`, `ALTER_CONFIGS`, …
  */
 operation: string,
 /**
- * `TOPIC`, `GROUP`, `CLUSTER` (named `kafka-cluster`), `TRANSACTIONAL_ID`, `DELEGATION_TOKEN` or `USER`.
+ * `TOPIC`, `GROUP`, `CLUSTER` (named `kafka-cluster`), `TRANSACTIONAL_ID`, `DELEGATION_TOKEN`
+ * or `USER`.
  */
 resource_type: string, resource_name: string,
 /**
@@ -57,13 +61,13 @@ pattern_type: string, };
 
 export type Quota = {
 /**
- * The quota's entity, as a map from entity type (`user`, `client-id` or `ip`) to name. A `null` name means the default entity of
- * that type.
+ * The quota's entity, as a map from entity type (`user`, `client-id` or `ip`) to name. A
+ * `null` name means the default entity of that type.
  */
 entity: { [key in string]: string | null },
 /**
- * The quota values, keyed by quota name: `producer_byte_rate`, `consumer_byte_rate`, `request_percentage`,
- * `controller_mutation_rate` or `connection_creation_rate`.
+ * The quota values, keyed by quota name: `producer_byte_rate`, `consumer_byte_rate`,
+ * `request_percentage`, `controller_mutation_rate` or `connection_creation_rate`.
  */
 values: { [key in string]: number }, };
 
@@ -72,11 +76,13 @@ values: { [key in string]: number }, };
  */
 export type AccessQuery = {
 /**
- * The principal whose access is checked. A name without a principal type gets the prefix `User:`.
+ * The principal whose access is checked. A name without a principal type gets the prefix
+ * `User:`.
  */
 principal: string, operation: string, resource_type: string, resource_name: string,
 /**
- * The client address for which to check access. If absent, only ACLs that apply to all hosts are considered.
+ * The client address for which to check access. If absent, only ACLs that apply to all hosts
+ * are considered.
  */
 host?: string, };
 
@@ -86,7 +92,8 @@ export type AccessDecision = { allowed: boolean, reason: string,
  */
 acl: Acl | null,
 /**
- * What the console could not take into account, such as super users that the broker does not report.
+ * What the console could not take into account, such as super users that the broker does not
+ * report.
  */
 caveat: string | null, };
 
@@ -149,7 +156,8 @@ export type AbortTransaction = { transactional_id: string, };
 export type Int64 = string;
 
 /**
- * The JSON body of an API error response. It also reports the failure of one item within an otherwise successful response.
+ * The JSON body of an API error response. It also reports the failure of one item within an
+ * otherwise successful response.
  */
 export type ApiError = { kind: ErrorKind,
 /**
@@ -190,7 +198,8 @@ resource_type: string, resource_name: string, };
 export type Span = { start: number, end: number, };
 
 /**
- * The data for a chart: time series that share one list of timestamps, oldest first. A missing sample is `null`.
+ * The data for a chart: time series that share one list of timestamps, oldest first. A missing
+ * sample is `null`.
  */
 export type Chart = { times: Array<number>, series: Array<Series>, };
 
@@ -241,7 +250,8 @@ export type GroupQuery = { id: string, };
 
 export type GroupSummary = { id: string,
 /**
- * `classic`, `consumer`, `share` or `streams`; for a classic group of another protocol its name, such as `connect`.
+ * `classic`, `consumer`, `share` or `streams`; for a classic group of another protocol its
+ * name, such as `connect`.
  */
 kind: string,
 /**
@@ -249,7 +259,8 @@ kind: string,
  */
 state: string, members: number, topics: Array<string>,
 /**
- * Offsets left to read; 0 where only transaction markers remain. `null` without committed offsets.
+ * Offsets left to read; 0 where only transaction markers remain. `null` without committed
+ * offsets.
  */
 lag: number | null,
 /**
@@ -265,7 +276,8 @@ export type Pace = { "type": "caught_up" } | { "type": "catching_up", eta_ms: nu
 
 export type Group = { summary: GroupSummary, coordinator: number | null, assignor: string, members: Array<Member>, partitions: Array<GroupPartition>,
 /**
- * The group's rebalances, newest first. `null` if the cluster does not report them, which is the case for Apache Kafka.
+ * The group's rebalances, newest first. `null` if the cluster does not report them, which is
+ * the case for Apache Kafka.
  */
 rebalances: Array<Rebalance> | null,
 /**
@@ -289,7 +301,8 @@ export type Rebalance = { time: number, reason: string, };
 
 export type ResetRequest = { target: ResetTarget,
 /**
- * The topic whose offsets are reset. By default, all topics for which the group has committed offsets.
+ * The topic whose offsets are reset. By default, all topics for which the group has committed
+ * offsets.
  */
 topic?: string,
 /**
@@ -305,7 +318,8 @@ export type ResetPlan = {
  */
 members: number, changes: Array<OffsetChange>,
 /**
- * The number of offsets that the group would consume again after the reset, summed over all partitions.
+ * The number of offsets that the group would consume again after the reset, summed over all
+ * partitions.
  */
 reads_again: number, skips: number, };
 
@@ -316,8 +330,8 @@ export type OffsetChange = { topic: string, partition: number,
 old: Int64 | null, new: Int64 | null, };
 
 /**
- * A request to apply the `changes` of an offset reset plan. It fails with HTTP 409 if the group has members, or if a committed offset no
- * longer equals the plan's `old` value.
+ * A request to apply the `changes` of an offset reset plan. It fails with HTTP 409 if the group
+ * has members, or if a committed offset no longer equals the plan's `old` value.
  */
 export type SetOffsets = { changes: Array<OffsetChange>, };
 
@@ -345,8 +359,8 @@ disk_bytes: number | null,
  */
 disk_free_bytes: number | null,
 /**
- * The estimated days until the disk is full, at the last day's growth rate; `null` if the logs are not growing or there is too
- * little history.
+ * The estimated days until the disk is full, at the last day's growth rate; `null` if the logs
+ * are not growing or there is too little history.
  */
 disk_days_left: number | null, busiest_topics: Array<BusyTopic>, groups_behind: Array<GroupSummary>, };
 
@@ -362,7 +376,8 @@ cause: string, link: Link, record: import('./platform').RecordLocation | null, }
 
 export type FindingsQuery = {
 /**
- * Whether to observe the traffic for ten seconds first, which is needed to detect growing lag and tiny batches.
+ * Whether to observe the traffic for ten seconds first, which is needed to detect growing lag
+ * and tiny batches.
  */
 watch: boolean, };
 
@@ -388,7 +403,8 @@ export type Rates = { topics: { [key in string]: number }, groups: { [key in str
 export type ReassignmentTarget = { brokers: Array<number>, replication_factor: number, };
 
 /**
- * A partition's replica lists before and after a reassignment. The first replica of a list is the preferred leader.
+ * A partition's replica lists before and after a reassignment. The first replica of a list is the
+ * preferred leader.
  */
 export type ReplicaChange = { partition: number, old: Array<number>, new: Array<number>, };
 
@@ -400,27 +416,31 @@ rate: number, sparkline: Array<number | null>, };
 
 export type NewRecord = {
 /**
- * The partition to produce to. If absent, it is chosen from the key's murmur2 hash, or arbitrarily for a null key.
+ * The partition to produce to. If absent, it is chosen from the key's murmur2 hash, or
+ * arbitrarily for a null key.
  */
 partition?: number, key: Input, value: Input, headers?: Array<NewHeader>, };
 
 export type NewHeader = { name: string, value: Input, };
 
 /**
- * The content of a key, value or header to produce. The UI should send content that the user did not edit as `base64`, which preserves
- * its bytes.
+ * The content of a key, value or header to produce. The UI should send content that the user did
+ * not edit as `base64`, which preserves its bytes.
  */
 export type Input = { "type": "null" } | { "type": "text", text: string, } | { "type": "json", text: string, } | { "type": "base64", text: string, } | { "type": "hex", text: string, } | { "type": "int32", text: string, } | { "type": "int64", text: string, } | { "type": "msgpack", text: string,
 /**
- * When an existing record is edited: its original bytes, in Base64. They are used to preserve data that the JSON does not show.
+ * When an existing record is edited: its original bytes, in Base64. They are used to
+ * preserve data that the JSON does not show.
  */
 original?: string, } | { "type": "schema", id: number, text: string,
 /**
- * The subject in whose schema registry context the schema id is looked up. Defaults to the topic's subject.
+ * The subject in whose schema registry context the schema id is looked up. Defaults to the
+ * topic's subject.
  */
 subject?: string,
 /**
- * When editing a record: its original bytes, in Base64. Any content that the JSON does not show is preserved from them.
+ * When editing a record: its original bytes, in Base64. Any content that the JSON does not
+ * show is preserved from them.
  */
 original?: string, };
 
@@ -441,8 +461,8 @@ export type CopyRecords = { source_topic: string,
  */
 records: Array<RecordId>,
 /**
- * Whether each copied record keeps its original partition number instead of being partitioned by key. True by default when copying
- * within one topic.
+ * Whether each copied record keeps its original partition number instead of being partitioned
+ * by key. True by default when copying within one topic.
  */
 keep_partition?: boolean, };
 
@@ -474,13 +494,13 @@ skip_columns?: string,
  */
 decimal_separator?: DecimalSign,
 /**
- * When importing records that were downloaded from the console: whether they are partitioned by key instead of keeping their
- * original partitions.
+ * When importing records that were downloaded from the console: whether they are partitioned
+ * by key instead of keeping their original partitions.
  */
 repartition?: boolean,
 /**
- * When importing records that were downloaded from the console: whether they get the current time instead of their original
- * timestamps.
+ * When importing records that were downloaded from the console: whether they get the current
+ * time instead of their original timestamps.
  */
 new_timestamps?: boolean,
 /**
@@ -493,7 +513,8 @@ export type DecimalSign = "point" | "comma";
 export type ImportFormat = "download" | "json" | "csv" | "lines";
 
 /**
- * The result of producing several records in one console request. No record is written unless the whole input is valid.
+ * The result of producing several records in one console request. No record is written unless the
+ * whole input is valid.
  */
 export type ProducedMany = { format: ImportFormat | null, records: number,
 /**
@@ -505,45 +526,52 @@ written: number, last: Produced | null,
  */
 error: ApiError | null,
 /**
- * Warnings about parts of the imported file that may be interpreted differently than the user intended.
+ * Warnings about parts of the imported file that may be interpreted differently than the user
+ * intended.
  */
 warnings: Array<string>, };
 
 /**
- * A request to redrive dead letters. Its fields correspond to the `headwater redrive` options of the same names.
+ * A request to redrive dead letters. Its fields correspond to the `headwater redrive` options of
+ * the same names.
  */
 export type RedriveRequest = { cause?: string, source?: string, since?: number, until?: number, filter?: string, max_redrives?: number, trust_offsets?: boolean, allow_duplicates?: boolean, to?: string, ignore_source?: boolean,
 /**
- * A search-and-replace edit to apply to each resent record: the text to find, and its replacement.
+ * A search-and-replace edit to apply to each resent record: the text to find, and its
+ * replacement.
  */
 replace?: [string, string],
 /**
- * The edits to apply to each record before it is resent: `PATH=TEXT` sets the field at that path, and `PATH` alone removes it.
+ * The edits to apply to each record before it is resent: `PATH=TEXT` sets the field at that
+ * path, and `PATH` alone removes it.
  */
 edits?: Array<string>, keep_timestamps?: boolean, rate?: number,
 /**
- * The end offsets, by partition, that an earlier preview returned. They keep the redrive from resending dead-letter records that the
- * preview did not count.
+ * The end offsets, by partition, that an earlier preview returned. They keep the redrive from
+ * resending dead-letter records that the preview did not count.
  */
 end_offsets?: { [key in number]: Int64 }, };
 
 /**
- * An event that is streamed to the browser while dead-letter records are resent. The last event is `end` or `error`.
+ * An event that is streamed to the browser while dead-letter records are resent. The last event is
+ * `end` or `error`.
  */
 export type RedriveEvent = { "type": "progress", read_offsets: number, total_offsets: number, sent: number, } | { "type": "end", report: DeadLetters, } | { "type": "error", error: ApiError, };
 
 export type DeadLetters = { already_sent: number, filtered_out: number, selected: number, sent: number,
 /**
- * The dead letters grouped by failure cause, including both those selected for resending and those skipped.
+ * The dead letters grouped by failure cause, including both those selected for resending and
+ * those skipped.
  */
 causes: Array<DeadLetterCause>, skipped: Array<SkippedLetters>, targets: Array<RedriveTarget>, warnings: Array<string>,
 /**
- * An example of the requested edit: the first value that it changes, before and after the change.
+ * An example of the requested edit: the first value that it changes, before and after the
+ * change.
  */
 edit_example: [string, string] | null,
 /**
- * Whether all dead letters were examined. False if a preview reached the time limit `scan.max.ms`, or if the services are shutting
- * down.
+ * Whether all dead letters were examined. False if a preview reached the time limit
+ * `scan.max.ms`, or if the services are shutting down.
  */
 is_complete: boolean, end_offsets: { [key in number]: Int64 }, };
 
@@ -554,7 +582,8 @@ export type DeadLetterCause = { cause: string, source: string | null, message: s
  */
 export type SkippedLetters = {
 /**
- * Why the dead letters were skipped, such as `failed_again`. The names are the same as in the JSON output of the `redrive` command.
+ * Why the dead letters were skipped, such as `failed_again`. The names are the same as in the
+ * JSON output of the `redrive` command.
  */
 reason: string, letters: number, partition: number, offset: Int64, message: string, };
 
@@ -581,12 +610,13 @@ export type Direction = "backward" | "forward";
 
 export type ScanQuery = {
 /**
- * Where the scan starts: `newest` (default), `oldest`, `time:MS`, `offset:N` (in each selected partition), `group:ID` or
- * `cursor:CURSOR`.
+ * Where the scan starts: `newest` (default), `oldest`, `time:MS`, `offset:N` (in each selected
+ * partition), `group:ID` or `cursor:CURSOR`.
  */
 start?: string,
 /**
- * The direction in which the topic is scanned. The default is backward if the scan starts at `newest`, and forward otherwise.
+ * The direction in which the topic is scanned. The default is backward if the scan starts at
+ * `newest`, and forward otherwise.
  */
 direction?: Direction,
 /**
@@ -594,8 +624,8 @@ direction?: Direction,
  */
 partitions?: string, filter?: string,
 /**
- * The maximum number of records to return: 200 by default, at most 1,000. For a download, it is 10,000 by default and at most
- * 1,000,000.
+ * The maximum number of records to return: 200 by default, at most 1,000. For a download, it
+ * is 10,000 by default and at most 1,000,000.
  */
 limit?: number,
 /**
@@ -611,16 +641,18 @@ to?: number,
  */
 uncommitted?: boolean,
 /**
- * Whether a search by `key:` reads all partitions. With `false`, it reads only those to which the key's text hashes, and so can miss
- * keys that were serialized with a schema.
+ * Whether a search by `key:` reads all partitions. With `false`, it reads only those to which
+ * the key's text hashes, and so can miss keys that were serialized with a schema.
  */
 all_partitions?: boolean,
 /**
- * Whether to return only the latest record of each key, omitting deleted keys. Requires a backward scan.
+ * Whether to return only the latest record of each key, omitting deleted keys. Requires a
+ * backward scan.
  */
 latest?: boolean,
 /**
- * The fields to keep in preference to others when a record is shortened for display, as a comma-separated list of dotted paths.
+ * The fields to keep in preference to others when a record is shortened for display, as a
+ * comma-separated list of dotted paths.
  */
 columns?: string,
 /**
@@ -635,26 +667,29 @@ export type DownloadQuery = { format: DownloadFormat, };
 export type DownloadFormat = "jsonl" | "csv";
 
 /**
- * The format of a record's key or value. In a request, `avro`, `protobuf` and `json_schema` are equivalent: each means that the Schema
- * Registry is used.
+ * The format of a record's key or value. In a request, `avro`, `protobuf` and `json_schema` are
+ * equivalent: each means that the Schema Registry is used.
  */
 export type Format = "null" | "empty" | "json" | "avro" | "protobuf" | "json_schema" | "msgpack" | "text" | "integer" | "hex" | "group_record";
 
 /**
- * An event in the streamed response of a topic scan. The first event is `start`, and the last is `end` or `error`.
+ * An event in the streamed response of a topic scan. The first event is `start`, and the last is
+ * `end` or `error`.
  */
 export type ScanEvent = { "type": "start",
 /**
- * The cursor for the position at which this scan starts. It can also be used to scan from there in the opposite direction.
+ * The cursor for the position at which this scan starts. It can also be used to scan from
+ * there in the opposite direction.
  */
 cursor: string, direction: Direction, filter: FilterInfo,
 /**
- * The number of offsets in the selected partitions and time range, which approximates the number of records to scan.
+ * The number of offsets in the selected partitions and time range, which approximates the
+ * number of records to scan.
  */
 total: number,
 /**
- * The partitions to which a `key:` filter narrowed the scan, if it did. The UI should then offer to repeat the scan with
- * `all_partitions`.
+ * The partitions to which a `key:` filter narrowed the scan, if it did. The UI should then
+ * offer to repeat the scan with `all_partitions`.
  */
 key_partitions: Array<number> | null, } | { "type": "row" } & Row | { "type": "gap", partition: number, first_offset: Int64, count: number, } | { "type": "progress" } & Progress | { "type": "partition_error", partition: number, error: ApiError, } | { "type": "end", reason: EndReason, progress: Progress, } | { "type": "error", error: ApiError, };
 
@@ -664,7 +699,8 @@ export type Progress = {
  */
 cursor: string, scanned: number, scanned_bytes: number, matched: number,
 /**
- * The number of records that could not be decoded, or for which the filter expression exceeded its evaluation cost limit.
+ * The number of records that could not be decoded, or for which the filter expression exceeded
+ * its evaluation cost limit.
  */
 undecodable: number,
 /**
@@ -680,7 +716,8 @@ export type TailEvent = { "type": "rows",
  */
 rows: Array<Row>,
 /**
- * The number of records that the live tail has skipped since its previous event in order to keep up with the topic.
+ * The number of records that the live tail has skipped since its previous event in order
+ * to keep up with the topic.
  */
 skipped: number, cursor: string, } | { "type": "partition_error", partition: number, error: ApiError, } | { "type": "error", error: ApiError, };
 
@@ -693,16 +730,18 @@ export type TransactionOutcome = "committed" | "aborted" | "open";
 
 export type Preview = { format: Format, size: number,
 /**
- * The previewed content as text, JSON or hex digits. Empty if the content is listed field by field in `fields`.
+ * The previewed content as text, JSON or hex digits. Empty if the content is listed field by
+ * field in `fields`.
  */
 text: string,
 /**
- * If the value is an object, its fields with nested objects flattened, in their original order. An array counts as a single field.
+ * If the value is an object, its fields with nested objects flattened, in their original
+ * order. An array counts as a single field.
  */
 fields: Array<Field>, truncated: boolean, schema: SchemaRef | null,
 /**
- * Why the data cannot be decoded in the format that the user selected or the record indicates. The bytes are then shown as text or
- * hex.
+ * Why the data cannot be decoded in the format that the user selected or the record indicates.
+ * The bytes are then shown as text or hex.
  */
 error: string | null, };
 
@@ -735,8 +774,9 @@ name: string | null, subject: string | null, version: number | null, };
  */
 export type Content = { format: Format, size: number,
 /**
- * The decoded content. For the formats `json`, `avro`, `protobuf`, `json_schema`, `msgpack` and `integer` it is JSON, whose numbers
- * the client must parse without losing precision. For other formats it is plain text or hex.
+ * The decoded content. For the formats `json`, `avro`, `protobuf`, `json_schema`, `msgpack`
+ * and `integer` it is JSON, whose numbers the client must parse without losing precision. For
+ * other formats it is plain text or hex.
  */
 text: string,
 /**
@@ -744,7 +784,8 @@ text: string,
  */
 base64: string | null,
 /**
- * The length of the registry's prefix: a magic byte, four bytes of id, then Protobuf's message indexes.
+ * The length of the registry's prefix: a magic byte, four bytes of id, then Protobuf's message
+ * indexes.
  */
 prefix_bytes: number, schema: SchemaRef | null, error: string | null, };
 
@@ -763,7 +804,8 @@ export type Batch = { base_offset: Int64, records: number, size_bytes: number,
 compression: string, leader_epoch: number, producer_id: Int64 | null, producer_epoch: number | null, };
 
 /**
- * The history of one key: the records in a partition that have the same key as the record that the user selected.
+ * The history of one key: the records in a partition that have the same key as the record that the
+ * user selected.
  */
 export type KeyHistory = {
 /**
@@ -792,8 +834,8 @@ to?: number,
 buckets?: number, };
 
 /**
- * A histogram of a topic's record counts over time, estimated from offsets. Bucket `i` begins at `from + i * bucket_ms`. For an empty
- * topic, the list of counts is empty.
+ * A histogram of a topic's record counts over time, estimated from offsets. Bucket `i` begins at
+ * `from + i * bucket_ms`. For an empty topic, the list of counts is empty.
  */
 export type Timeline = { from: number, bucket_ms: number, counts: Array<number>,
 /**
@@ -803,7 +845,8 @@ local_only?: boolean, };
 
 export type SchemaQuery = {
 /**
- * A subject that selects the schema context in which the schema id is looked up. Without it, the default context is used.
+ * A subject that selects the schema context in which the schema id is looked up. Without it,
+ * the default context is used.
  */
 subject?: string, };
 
@@ -820,7 +863,8 @@ schema_type: string, name: string | null,
  */
 fields: Array<SchemaField>,
 /**
- * An example value for the schema, as JSON, which prefills the console's form for producing a record.
+ * An example value for the schema, as JSON, which prefills the console's form for producing a
+ * record.
  */
 example: string, };
 
@@ -884,7 +928,8 @@ name: string,
  */
 bootstrap_servers: string, health: Health, topics: number, groups: number, brokers: number, has_registry: boolean,
 /**
- * Whether the nodes have Headwater's metrics endpoint. Without it there are no byte rates, latencies or rebalance causes.
+ * Whether the nodes have Headwater's metrics endpoint. Without it there are no byte rates,
+ * latencies or rebalance causes.
  */
 has_metrics: boolean,
 /**
@@ -921,12 +966,13 @@ export type TopicStatsRequest = {
 names: Array<string>, };
 
 /**
- * A topic's statistics. A value is `null` if it is unknown or the caller is not authorized to see it.
+ * A topic's statistics. A value is `null` if it is unknown or the caller is not authorized to see
+ * it.
  */
 export type TopicStats = { name: string,
 /**
- * The record count, estimated as end offsets minus start offsets. It therefore includes transaction markers and records that
- * compaction has removed.
+ * The record count, estimated as end offsets minus start offsets. It therefore includes
+ * transaction markers and records that compaction has removed.
  */
 records: number | null,
 /**
@@ -950,7 +996,8 @@ last_write: number | null,
  */
 retention_ms: number | null, compacted: boolean,
 /**
- * Whether the topic's records can be deleted on request. False if `cleanup.policy` is only `compact`.
+ * Whether the topic's records can be deleted on request. False if `cleanup.policy` is only
+ * `compact`.
  */
 can_be_emptied: boolean,
 /**
@@ -962,7 +1009,8 @@ export type Reader = { group: string, lag: number, };
 
 export type Topic = { name: string, id: string, internal: boolean, stats: TopicStats, partitions: Array<Partition>,
 /**
- * The operations on the topic that the caller lacks, of `READ`, `WRITE`, `DELETE`, `ALTER`, `DESCRIBE_CONFIGS` and `ALTER_CONFIGS`.
+ * The operations on the topic that the caller lacks, of `READ`, `WRITE`, `DELETE`, `ALTER`,
+ * `DESCRIBE_CONFIGS` and `ALTER_CONFIGS`.
  */
 denied: Array<MissingAcl>,
 /**
@@ -1001,7 +1049,8 @@ export type EmptyTopic = {
 partitions?: Array<number>, };
 
 /**
- * A consumer group that reads the topic. The figures in its summary cover only this topic's partitions.
+ * A consumer group that reads the topic. The figures in its summary cover only this topic's
+ * partitions.
  */
 export type TopicGroup = { summary: GroupSummary, partitions: Array<GroupPartition>, };
 
