@@ -38,7 +38,7 @@ pub struct DoctorArguments {
 
 pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
     let mut reporter = Reporter::new(arguments.format);
-    let (mut findings, servers, sources) = ask(&arguments.server, async |runtime, given| {
+    let (facts, servers, sources) = ask(&arguments.server, async |runtime, given| {
         let sources = arguments
             .urls
             .of_servers(&given["bootstrap.servers"], arguments.server.command_config.as_deref());
@@ -62,8 +62,13 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
         admin.close();
 
         facts.add_certificates(&ClientConfig::from_properties(&given)?.0)?;
-        Ok((doctor::examine(&facts), given["bootstrap.servers"].clone(), sources))
+        Ok((facts, given["bootstrap.servers"].clone(), sources))
     })?;
+
+    let mut findings = doctor::examine(&facts);
+    for skipped in facts.skipped_checks() {
+        eprintln!("warning: {skipped}");
+    }
 
     if !arguments.skip_services {
         let platform = sources.read(platform::TIMEOUT);

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use headwater_client::TopicPartition;
 use headwater_client::admin::AclBinding;
 use headwater_health::unknown::Unknown;
+use headwater_health::words::{some_of, things};
 use headwater_health::{IntegrityReport, Placed, TierReport};
 
 use crate::inventory::{Inventory, TopicSettings};
@@ -18,6 +19,10 @@ pub struct Facts {
     pub(super) interval_ms: i64,
     pub(super) inventory: Inventory,
     pub(super) unknown: Vec<Unknown>,
+    /// The topics of which the user may see only the replicas and settings.
+    pub(super) protected_topics: Vec<String>,
+    /// The groups whose offsets could not be read, usually for lack of DESCRIBE.
+    pub(super) unread_groups: Vec<String>,
     pub(super) integrity: IntegrityReport,
     pub(super) tiers: TierReport,
     pub(super) settings: BTreeMap<String, TopicSettings>,
@@ -128,6 +133,25 @@ pub(super) struct Certificate {
 }
 
 impl Facts {
+    /// Warnings about the groups and topics that the checks skipped. They are not findings, because
+    /// a user with ACLs on `*` gets them on a healthy cluster.
+    pub fn skipped_checks(&self) -> Vec<String> {
+        let warning = |checks: &str, kind: &str, names: &[String]| {
+            let count = things(names.len() as u64, kind);
+            let listed = some_of(&Vec::from_iter(names.iter().map(String::as_str)));
+            (!names.is_empty()).then(|| {
+                format!(
+                    "{checks} were not checked for {count} whose offsets could not be read: \
+                     {listed}"
+                )
+            })
+        };
+
+        let groups = warning("lag and members", "group", &self.unread_groups);
+        let topics = warning("traffic and transactions", "protected topic", &self.protected_topics);
+        groups.into_iter().chain(topics).collect()
+    }
+
     /// The partitions of each topic.
     pub(super) fn topics(&self) -> impl Iterator<Item = (&str, &[Placed])> {
         let topics = self.inventory.view.partitions.chunk_by(|a, b| a.name.topic == b.name.topic);

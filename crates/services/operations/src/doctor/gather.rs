@@ -48,6 +48,8 @@ struct OffsetSnapshot {
     ends: Offsets,
     commits: BTreeMap<String, Offsets>,
     shares: BTreeMap<String, BTreeMap<TopicPartition, ShareProgress>>,
+    /// The listed groups whose offsets could not be read.
+    unread_groups: Vec<String>,
 }
 
 /// The first of the two cluster measurements that `headwater doctor` takes. Comparing them detects
@@ -118,6 +120,8 @@ impl Examination {
             tiers,
             inventory,
             unknown,
+            protected_topics: protected,
+            unread_groups: second.unread_groups.clone(),
             settings,
             logs,
             certificates: Vec::new(),
@@ -171,6 +175,7 @@ impl<'a> Reader<'a> {
     async fn snapshot(&self) -> Result<OffsetSnapshot> {
         let mut commits = BTreeMap::new();
         let mut shares = BTreeMap::new();
+        let mut unread_groups = Vec::new();
 
         let groups = if self.all_brokers_respond {
             self.admin.list_groups(&[], &[]).await?
@@ -180,6 +185,10 @@ impl<'a> Reader<'a> {
         for group in groups {
             if group.group_type.eq_ignore_ascii_case("share") {
                 let listed = self.admin.list_share_group_offsets(&group.group_id, None).await;
+                if listed.is_err() {
+                    unread_groups.push(group.group_id.clone());
+                }
+
                 let progress = listed.into_iter().flatten().filter_map(|(name, it)| {
                     let it = it.ok()??;
                     Some((
@@ -197,12 +206,16 @@ impl<'a> Reader<'a> {
                 let offsets =
                     listed.into_iter().filter_map(|(name, it)| Some((name, it.ok()??.offset)));
                 commits.insert(group.group_id, offsets.collect());
+            } else {
+                unread_groups.push(group.group_id);
             }
         }
+        unread_groups.sort_unstable();
 
         Ok(OffsetSnapshot {
             commits,
             shares,
+            unread_groups,
             ends: self.offsets(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await,
         })
     }

@@ -64,6 +64,21 @@ fn an_operator_with_wildcard_acls_runs_doctor_and_balance() {
 }
 
 #[test]
+fn doctor_names_the_groups_and_topics_that_wildcard_acls_do_not_cover() {
+    let platform = Platform::start("--topic orders");
+    platform.add_user("operator", &["--operation Describe --topic * --group * --cluster"]);
+    platform.audit_log_with(&["CreateAcls"]);
+    platform.ok_with("produce orders", "a\n");
+    platform.ok("consume orders --group connect-billing");
+
+    wait_until("doctor succeeds with both warnings", || {
+        let (has_succeeded, output) =
+            platform.run("doctor --interval-s 0 --command-config operator", b"");
+        has_succeeded && output.contains("connect-billing") && output.contains("__headwater_audit")
+    });
+}
+
+#[test]
 fn a_backup_needs_no_access_to_quotas_until_it_has_some() {
     let platform = Platform::start("--topic orders");
     platform.add_user("operator", &BACKUP_ACLS);
