@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures_util::future::select_all;
 use headwater_base::acl::AclResourceType;
 use headwater_base::config::protection::{PROTECT_SHARED_NAMES, shared_names};
-use headwater_base::config::remote::METADATA_TOPIC;
+use headwater_base::config::remote::{METADATA_TOPIC, is_system_topic};
 use headwater_client::admin::{ConfigResource, ResourceType, TopicDescription};
 use headwater_client::{Admin, ErrorCode};
 use headwater_health::unknown::Unknown;
@@ -192,25 +192,30 @@ impl Run<'_> {
 
         // A broker denies access to a name whether or not the topic exists. The log directories
         // show which topics the backup really lacks.
-        if !listing.unlisted.is_empty()
-            && let Some(UnlistedTopics { protected, hidden }) = unlisted_topics(self.admin).await
+        if self.only.is_empty()
+            && let Some(UnlistedTopics { protected, mut hidden }) =
+                unlisted_topics(self.admin).await
         {
-            let (of_services, mut others): (Vec<_>, Vec<_>) =
-                hidden.into_iter().partition(|name| {
-                    expected.contains(name)
+            if !listing.unlisted.is_empty() {
+                let of_services = Vec::from_iter(hidden.extract_if(.., |name| {
+                    expected.contains(name.as_str())
                         || prefixes.iter().any(|it| name.starts_with(it.as_str()))
-                });
-            expected = protected
-                .into_iter()
-                .chain(of_services)
-                .filter(|name| self.is_wanted(name))
-                .collect();
-            if expected.is_empty() {
-                listing.unlisted.clear();
+                }));
+                expected = protected
+                    .into_iter()
+                    .chain(of_services)
+                    .filter(|name| self.is_wanted(name))
+                    .collect();
+                if expected.is_empty() {
+                    listing.unlisted.clear();
+                }
             }
 
-            others.retain(|name| self.is_wanted(name) && !names.contains(name));
-            listing.hidden = others;
+            hidden.retain(|name| {
+                let is_reported = names.contains(name) || expected.contains(name);
+                self.is_wanted(name) && !is_reported && !is_system_topic(name)
+            });
+            listing.hidden = hidden;
         }
 
         names.extend(expected);

@@ -147,3 +147,21 @@ fn a_stalled_queue_shows_everywhere() {
     consumer.wait().unwrap();
     expect("group-behind", "it has no members");
 }
+
+#[test]
+fn a_backup_names_a_denied_topic_although_its_user_has_all_other_rights() {
+    let platform = Platform::start("--topic orders --topic salaries");
+    platform.ok_with("produce orders", "a\n");
+    platform.ok("consume orders --group billing");
+
+    platform.deny("operator", "--operation All --topic salaries --topic __consumer_offsets");
+    platform.add_user("operator", &["--operation All --topic * --group * --cluster"]);
+    for prefix in ["_schemas", "_headwater-", "default_ksql_processing_log"] {
+        platform.ok(&format!("acls create operator all --prefixed --topic {prefix}"));
+    }
+
+    wait_until("the backup names the topic", || {
+        let (_, output) = platform.run("backup saved --command-config operator", b"");
+        output.contains("the user lacks DESCRIBE on 1 topic: salaries")
+    });
+}
