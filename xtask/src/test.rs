@@ -104,6 +104,10 @@ pub fn run(arguments: &[String]) -> Outcome {
     }
 }
 
+fn in_ci() -> bool {
+    std::env::var_os("CI").is_some_and(|value| value == "true")
+}
+
 fn parse(arguments: &[String]) -> Result<TestCommand, String> {
     let mut quick = false;
     let mut limit = Duration::from_secs(30 * 60);

@@ -17,7 +17,7 @@ use self::areas::AREAS;
 use super::Directories;
 use super::controls::Fnv;
 use super::process::{Ended, Running, TIMED_OUT};
-use super::sums::{Sums, failures, skipped, skips, sums};
+use super::sums::{Sums, failures, skips, sums};
 use crate::Outcome;
 
 /// A test area of `--full`.
@@ -101,6 +101,7 @@ pub fn run(places: &Directories, name: &str, limit: Duration) -> Outcome {
         }
     }
 
+    let mut skipped = 0;
     let mut longest = Duration::ZERO;
     let parts = area.parts.all();
     for part in &parts {
@@ -115,11 +116,6 @@ pub fn run(places: &Directories, name: &str, limit: Duration) -> Outcome {
         longest = longest.max(ended.took);
 
         let output = String::from_utf8_lossy(&std::fs::read(&log).unwrap_or_default()).into_owned();
-        if let Some(reason) = skipped(&output, ended.code) {
-            eprintln!("{name} {}: skipped: {reason}", part.key);
-            continue;
-        }
-
         let sums = sums(&output, ended.code);
         eprintln!(
             "{name} {}: {} passed, {} failed, {} s",
@@ -131,14 +127,24 @@ pub fn run(places: &Directories, name: &str, limit: Duration) -> Outcome {
         for line in failures(&output, 20) {
             eprintln!("    {line}");
         }
-        for reason in skips(&output) {
-            eprintln!("    skipped: {reason}");
-        }
 
-        results.add(&part.key, sums, ended.took)?;
+        // A part with a skip is not done: it runs again once its tool or server is there.
+        let reasons = skips(&output);
+        reasons.iter().for_each(|reason| eprintln!("    skipped: {reason}"));
+        if reasons.is_empty() || sums.failed > 0 {
+            results.add(&part.key, sums, ended.took)?;
+        } else {
+            skipped += 1;
+        }
     }
 
-    let outcome = results.closing(name, &parts);
+    let outcome = match results.closing(name, &parts) {
+        Ok(closing) if skipped > 0 && !super::in_ci() => {
+            Ok(format!("{closing}, {skipped} skipped"))
+        }
+        Ok(closing) | Err(closing) if skipped > 0 => Err(format!("{closing}, {skipped} skipped")),
+        outcome => outcome,
+    };
     let (Ok(closing) | Err(closing)) = &outcome;
     crate::say(closing);
     outcome

@@ -81,7 +81,7 @@ pub fn run(places: &Directories, quick: bool, selection: &Selection) -> Outcome 
         begun: Instant::now(),
         selection,
         lines: Vec::new(),
-        report: Report::new(std::env::var_os("CI").is_some_and(|value| value == "true")),
+        report: Report::new(super::in_ci()),
         failed_suites: Vec::new(),
     };
     run.run_suites(suites.clone())?;

@@ -69,7 +69,7 @@ pub fn failed_setup(output: &str) -> Option<&str> {
 
 /// The reason why a suite was skipped, if `skip` of `conformance/lib/env.sh` ended it and no check
 /// had failed.
-pub fn skipped(output: &str, code: i32) -> Option<&str> {
+fn skipped(output: &str, code: i32) -> Option<&str> {
     let reason = skips(output).pop();
     reason.filter(|_| code == 77 && failures(output, 1).is_empty())
 }
