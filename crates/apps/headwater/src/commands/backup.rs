@@ -81,6 +81,8 @@ pub fn run_backup(arguments: &BackupArguments) -> Result<ExitCode, Failure> {
     if arguments.format == OutputFormat::Json {
         reporter.json(&json!(report));
     }
+
+    report.omissions.iter().for_each(|omission| eprintln!("Warning: {omission}"));
     Ok(warn(&report.losses))
 }
 

@@ -46,8 +46,10 @@ impl Request {
     /// by replacing the default exclusions.
     #[must_use]
     pub fn selects_sink_groups(&self) -> bool {
+        // A pattern such as `connect.*` names them without the hyphen.
+        let word = SINK_GROUP_PREFIX.trim_end_matches('-');
         self.settings.contains_key("groups.exclude")
-            || self.settings.get("groups").is_some_and(|it| it.contains(SINK_GROUP_PREFIX))
+            || self.settings.get("groups").is_some_and(|it| it.contains(word))
     }
 
     /// Builds the configurations of the mirror's source connector and checkpoint connector. This

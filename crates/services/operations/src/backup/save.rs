@@ -42,6 +42,9 @@ pub struct BackupReport {
     pub notes: Vec<String>,
     /// Messages about data that is, or may be, missing from the backup.
     pub losses: Vec<String>,
+    /// Messages about what the user may not read. Unlike losses, they do not fail the run.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub omissions: Vec<String>,
 }
 
 /// Incrementally backs up the topics in `only`, or all topics if it is empty, to the directory
@@ -87,6 +90,7 @@ pub async fn backup(
         saved_at_ms: runtime.now().as_millis(),
     };
 
+    let mut omissions = Vec::new();
     let mut earlier_files = BTreeSet::new();
     for round in 1..=MAX_ROUNDS {
         earlier_files.extend(directory.files(&run.manifest.topics)?.into_keys());
@@ -94,6 +98,7 @@ pub async fn backup(
         let listing = run.list_topics().await?;
         run.update_topics(&listing).await?;
         if round == 1 {
+            omissions.extend(run.hidden_topics(&listing).await);
             observer.say(&format!(
                 "Copying {} to {}.",
                 things(run.current.len() as u64, "topic"),
@@ -111,15 +116,17 @@ pub async fn backup(
     for omission in cluster_state::save(&admin, &mut run.manifest).await {
         // Unreadable cluster state fails only a full backup. A user who backs up selected topics
         // may lack cluster permissions.
-        if only.is_empty() && !omission.is_optional {
-            run.failures.insert(omission.message);
-        } else {
+        if !only.is_empty() {
             run.notes.insert(omission.message);
+        } else if omission.is_optional {
+            omissions.push(omission.message);
+        } else {
+            run.failures.insert(omission.message);
         }
     }
 
     admin.close();
-    run.commit(earlier_files)
+    Ok(BackupReport { omissions, ..run.commit(earlier_files)? })
 }
 
 pub(super) struct Run<'a> {

@@ -31,8 +31,6 @@ pub(super) struct Listing {
     /// Messages that the topic listing may be incomplete. They are reported as failures of the
     /// backup.
     unlisted: Vec<String>,
-    /// Other topics that exist, but that the user may not describe. They are reported in a note.
-    hidden: Vec<String>,
 }
 
 impl Listing {
@@ -192,34 +190,39 @@ impl Run<'_> {
 
         // A broker denies access to a name whether or not the topic exists. The log directories
         // show which topics the backup really lacks.
-        if self.only.is_empty()
-            && let Some(UnlistedTopics { protected, mut hidden }) =
-                unlisted_topics(self.admin).await
+        if !listing.unlisted.is_empty()
+            && let Some(UnlistedTopics { protected, hidden }) = unlisted_topics(self.admin).await
         {
-            if !listing.unlisted.is_empty() {
-                let of_services = Vec::from_iter(hidden.extract_if(.., |name| {
-                    expected.contains(name.as_str())
-                        || prefixes.iter().any(|it| name.starts_with(it.as_str()))
-                }));
-                expected = protected
-                    .into_iter()
-                    .chain(of_services)
-                    .filter(|name| self.is_wanted(name))
-                    .collect();
-                if expected.is_empty() {
-                    listing.unlisted.clear();
-                }
-            }
-
-            hidden.retain(|name| {
-                let is_reported = names.contains(name) || expected.contains(name);
-                self.is_wanted(name) && !is_reported && !is_system_topic(name)
+            let of_services = hidden.into_iter().filter(|name| {
+                expected.contains(name) || prefixes.iter().any(|it| name.starts_with(it.as_str()))
             });
-            listing.hidden = hidden;
+            expected = protected
+                .into_iter()
+                .chain(of_services)
+                .filter(|name| self.is_wanted(name))
+                .collect();
+            if expected.is_empty() {
+                listing.unlisted.clear();
+            }
         }
 
         names.extend(expected);
         Ok(listing)
+    }
+
+    /// Returns a message if a full backup lacks topics that the user may not describe, other than
+    /// those that `listing` reports.
+    pub(super) async fn hidden_topics(&self, listing: &Listing) -> Option<String> {
+        if !self.only.is_empty() {
+            return None;
+        }
+
+        let mut hidden = unlisted_topics(self.admin).await?.hidden;
+        hidden.retain(|name| {
+            self.is_wanted(name) && !is_system_topic(name) && !listing.skipped.contains_key(name)
+        });
+        (!hidden.is_empty())
+            .then(|| format!("The backup omits topics, because {}.", Unknown::HiddenTopics(hidden)))
     }
 
     fn is_wanted(&self, name: &String) -> bool {
@@ -292,10 +295,6 @@ impl Run<'_> {
                 .map(|(name, cause)| format!("Topic {name} was not copied: {cause}")),
         );
         self.failures.extend(listing.unlisted.iter().cloned());
-        if !listing.hidden.is_empty() {
-            let cause = Unknown::HiddenTopics(listing.hidden.clone());
-            self.notes.insert(format!("The backup omits topics, because {cause}."));
-        }
         self.find_current(listing);
 
         let names = Vec::from_iter(listing.topics.keys().cloned());

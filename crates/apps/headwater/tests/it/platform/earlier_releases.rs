@@ -98,7 +98,10 @@ fn a_backup_needs_no_access_to_quotas_until_it_has_some() {
         .ok("acls create operator describe --prefixed --group schema-registry --group headwater- \
          --transactional-id headwater- --transactional-id _headwater- --transactional-id connect-");
     wait_until("the backup is complete", || backup().0);
-    says(&backup().1, &["The quotas were not copied", "The group settings were not copied"]);
+    says(
+        &backup().1,
+        &["Warning: The quotas were not copied", "Warning: The group settings were not copied"],
+    );
 
     platform.ok("kafka-configs --alter --user ann --add-config producer_byte_rate=1000");
     wait_until("outdated quotas fail the backup", || {
