@@ -62,14 +62,25 @@ impl<'a> AclNames<'a> {
         }
     }
 
+    /// The topics whose DENY applies to a subject that names no topic for certain. The title of a
+    /// JSON Schema can be any text, so `hr-salary-changed` may belong to `hr` or to `hr-salary`.
+    fn possible_topics(self) -> impl Iterator<Item = &'a str> {
+        let own = match self {
+            Self::Own(own) | Self::Ambiguous { own, .. } => own,
+            Self::Topic(_) | Self::Record { .. } => "",
+        };
+        own.match_indices('-').map(move |(at, _)| &own[..at]).filter(|it| is_topic_name(it))
+    }
+
     /// The names on which the broker must be asked for the caller's permission.
     fn to_check(self, operation: AclOperation) -> Vec<&'a str> {
-        let is_read = operation == AclOperation::Describe;
         match self {
-            Self::Own(_) if is_read => Vec::new(),
-            Self::Ambiguous { topic, .. } if is_read => vec![topic],
-            Self::Topic(name) | Self::Own(name) => vec![name],
-            Self::Record { topic, own } | Self::Ambiguous { topic, own } => vec![topic, own],
+            Self::Topic(topic) => vec![topic],
+            Self::Record { topic, own } => vec![topic, own],
+            Self::Own(own) | Self::Ambiguous { own, .. } => {
+                let is_change = operation != AclOperation::Describe;
+                self.possible_topics().chain(is_change.then_some(own)).collect()
+            }
         }
     }
 }
@@ -110,18 +121,17 @@ impl Facts<'_> {
         let is_read = self.operation == AclOperation::Describe;
         let allows = |name: &str| self.allowed.contains(name);
 
+        if let Some(topic) = names.possible_topics().find(|it| self.denies(it)) {
+            return Denied(topic);
+        }
+
         match names {
             AclNames::Own(_) if is_read => Allowed,
             AclNames::Topic(name) | AclNames::Own(name) if allows(name) => Allowed,
             AclNames::Topic(name) | AclNames::Own(name) if self.denies(name) => Denied(name),
             AclNames::Topic(name) | AclNames::Own(name) => Missing(name),
 
-            AclNames::Record { topic, .. } | AclNames::Ambiguous { topic, .. }
-                if self.denies(topic) =>
-            {
-                Denied(topic)
-            }
-
+            AclNames::Record { topic, .. } if self.denies(topic) => Denied(topic),
             AclNames::Record { own, .. } if self.denies(own) => Denied(own),
             AclNames::Record { topic, .. } if allows(topic) => Allowed,
             AclNames::Record { topic, own } => {

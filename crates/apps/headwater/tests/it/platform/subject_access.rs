@@ -64,7 +64,15 @@ fn requests(base: &str, subject: &str) -> Vec<String> {
 
 #[test]
 fn a_deny_on_a_topic_protects_its_subjects_on_every_route() {
-    let subjects = [RECORD_SUBJECT, "hr-Salary", "hr-salary", "hr-key", "hr-value"];
+    let subjects = [
+        RECORD_SUBJECT,
+        "hr-Salary",
+        "hr-salary",
+        "hr-salary-changed",
+        "hr-Salary.v1.0",
+        "hr-key",
+        "hr-value",
+    ];
     let platform = start(&subjects);
     platform.allow("denied", &format!("--operation All --topic {RECORD_SUBJECT} --cluster"));
 
