@@ -180,14 +180,7 @@ impl Plan {
 
     /// Whether the query emits some results only when their window closes, as with EMIT FINAL.
     pub fn emits_on_close(&self) -> bool {
-        self.pipeline.steps.iter().any(|step| match step {
-            Step::Aggregate(aggregate) => aggregate.emit_final,
-            Step::Join(join) => {
-                join.kind != JoinKind::Inner
-                    && matches!(join.method, JoinMethod::Streams(Within { grace_ms: Some(_), .. }))
-            }
-            _ => false,
-        })
+        self.pipeline.emits_on_close()
     }
 
     /// Returns the source topics that must be partitioned by the murmur2 hash of their keys, as
@@ -220,6 +213,17 @@ impl Pipeline {
         self.steps.iter().find(|step| match step {
             Step::Aggregate(aggregate) => !aggregate.of_table,
             step => matches!(step, Step::Repartition { .. } | Step::Join(_)),
+        })
+    }
+
+    pub fn emits_on_close(&self) -> bool {
+        self.steps.iter().any(|step| match step {
+            Step::Aggregate(aggregate) => aggregate.emit_final,
+            Step::Join(join) => {
+                join.kind != JoinKind::Inner
+                    && matches!(join.method, JoinMethod::Streams(Within { grace_ms: Some(_), .. }))
+            }
+            _ => false,
         })
     }
 

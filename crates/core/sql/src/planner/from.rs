@@ -511,6 +511,14 @@ impl Planner<'_> {
                 );
             }
             JoinMethod::StreamTable => {
+                if left.pipeline.emits_on_close() {
+                    self.host.warn(
+                        "The outer join of streams delays each record without a partner, so that \
+                         record gets the table's row of a later time. Join the table first."
+                            .to_owned(),
+                    );
+                }
+
                 right.materialize(None);
                 left.partition(
                     left_key,
