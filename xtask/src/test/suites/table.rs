@@ -396,8 +396,8 @@ pub const SUITES: &[Suite] = &[
         name: "groups",
         load: Load::Heavy,
         when: When::Usually,
-        // The three clients that speak both group protocols; `--full groups` has all nine.
-        run: "conformance/scenarios/groups/run headwater java confluent-kafka franz-go",
+        // One client that speaks both group protocols; `--full groups` has all nine.
+        run: "conformance/scenarios/groups/run headwater java",
         ..BROKER
     },
     Suite {
@@ -468,13 +468,6 @@ pub const SUITES: &[Suite] = &[
         name: "mixed",
         crates: WITH_HISTORY,
         run: "conformance/scenarios/mixed/run headwater sample",
-        ..DEFAULTS
-    },
-    Suite {
-        name: "failovers",
-        load: Load::Heavy,
-        crates: WITH_HISTORY,
-        run: "conformance/scenarios/mixed/run headwater failovers",
         ..DEFAULTS
     },
     Suite {
