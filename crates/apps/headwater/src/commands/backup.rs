@@ -103,6 +103,8 @@ fn verify(arguments: &BackupArguments, reporter: &mut Reporter) -> Result<ExitCo
         things(verification.files, "file"),
         size(verification.bytes as f64)
     ));
+
+    verification.omissions.iter().for_each(|omission| eprintln!("Warning: {omission}"));
     Ok(warn(&verification.losses))
 }
 

@@ -38,6 +38,9 @@ pub(crate) struct Manifest {
     /// until a run completes and reports them.
     #[serde(default)]
     pub unreported: Losses,
+    /// Messages about what the user of the last full run was not allowed to read.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub omissions: Vec<String>,
 }
 
 impl Manifest {

@@ -222,6 +222,12 @@ impl Selection {
                 .iter()
                 .map(|failure| format!("The last run of the backup reported: {failure}")),
         );
+        notes.extend(
+            manifest
+                .omissions
+                .iter()
+                .map(|omission| format!("The last full run of the backup reported: {omission}")),
+        );
 
         let row = |topic: &Topic| TopicRestore {
             name: topic.name.clone(),
@@ -398,6 +404,18 @@ mod tests {
             .plan(manifest, 1)
             .notes
             .join("\n")
+    }
+
+    #[test]
+    fn the_plan_names_what_the_backups_user_could_not_read() {
+        let omission = "The quotas were not copied: Cluster authorization failed.";
+        let manifest = Manifest {
+            topics: vec![Topic { name: "orders".to_owned(), ..Topic::default() }],
+            omissions: vec![omission.to_owned()],
+            ..Manifest::default()
+        };
+
+        assert!(notes(&manifest, None).contains(omission));
     }
 
     #[test]

@@ -125,6 +125,11 @@ pub async fn backup(
         }
     }
 
+    // A run for selected topics does not look for omissions, so it keeps the earlier ones.
+    if only.is_empty() {
+        run.manifest.omissions.clone_from(&omissions);
+    }
+
     admin.close();
     Ok(BackupReport { omissions, ..run.commit(earlier_files)? })
 }

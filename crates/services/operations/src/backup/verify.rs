@@ -26,6 +26,10 @@ pub struct Verification {
     /// Messages about the data that the last backup run could not copy, and about offset gaps from
     /// all runs.
     pub losses: Vec<String>,
+    /// Messages about what the user of the last full run was not allowed to read. Unlike losses,
+    /// they do not fail the verification.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub omissions: Vec<String>,
 }
 
 /// Verifies a backup by reading every file of the topics in `only`, or of all topics if it is
@@ -48,6 +52,7 @@ pub fn verify(root: &Path, only: &[String], observer: &mut dyn Observer) -> Resu
             .map(Error::to_string)
             .collect(),
         losses: manifest.failures.into_iter().collect(),
+        omissions: manifest.omissions,
     })
 }
 

@@ -103,6 +103,10 @@ fn a_backup_needs_no_access_to_quotas_until_it_has_some() {
         &["Warning: The quotas were not copied", "Warning: The group settings were not copied"],
     );
 
+    let (is_verified, output) = platform.run("backup saved --verify", b"");
+    assert!(is_verified, "{output}");
+    says(&output, &["Warning: The quotas were not copied"]);
+
     platform.ok("kafka-configs --alter --user ann --add-config producer_byte_rate=1000");
     wait_until("outdated quotas fail the backup", || {
         platform.ok("backup saved");
