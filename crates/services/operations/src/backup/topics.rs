@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use futures_util::future::select_all;
 use headwater_base::acl::AclResourceType;
 use headwater_base::config::protection::{PROTECT_SHARED_NAMES, shared_names};
-use headwater_base::config::remote::METADATA_TOPIC;
+use headwater_base::config::remote::{METADATA_TOPIC, is_system_topic};
 use headwater_client::admin::{ConfigResource, ResourceType, TopicDescription};
 use headwater_client::{Admin, ErrorCode};
 use headwater_health::unknown::Unknown;
@@ -31,8 +31,6 @@ pub(super) struct Listing {
     /// Messages that the topic listing may be incomplete. They are reported as failures of the
     /// backup.
     unlisted: Vec<String>,
-    /// Other topics that exist, but that the user may not describe. They are reported in a note.
-    hidden: Vec<String>,
 }
 
 impl Listing {
@@ -195,11 +193,9 @@ impl Run<'_> {
         if !listing.unlisted.is_empty()
             && let Some(UnlistedTopics { protected, hidden }) = unlisted_topics(self.admin).await
         {
-            let (of_services, mut others): (Vec<_>, Vec<_>) =
-                hidden.into_iter().partition(|name| {
-                    expected.contains(name)
-                        || prefixes.iter().any(|it| name.starts_with(it.as_str()))
-                });
+            let of_services = hidden.into_iter().filter(|name| {
+                expected.contains(name) || prefixes.iter().any(|it| name.starts_with(it.as_str()))
+            });
             expected = protected
                 .into_iter()
                 .chain(of_services)
@@ -208,13 +204,25 @@ impl Run<'_> {
             if expected.is_empty() {
                 listing.unlisted.clear();
             }
-
-            others.retain(|name| self.is_wanted(name) && !names.contains(name));
-            listing.hidden = others;
         }
 
         names.extend(expected);
         Ok(listing)
+    }
+
+    /// Returns a message if a full backup lacks topics that the user may not describe, other than
+    /// those that `listing` reports.
+    pub(super) async fn hidden_topics(&self, listing: &Listing) -> Option<String> {
+        if !self.only.is_empty() {
+            return None;
+        }
+
+        let mut hidden = unlisted_topics(self.admin).await?.hidden;
+        hidden.retain(|name| {
+            self.is_wanted(name) && !is_system_topic(name) && !listing.skipped.contains_key(name)
+        });
+        (!hidden.is_empty())
+            .then(|| format!("The backup omits topics, because {}.", Unknown::HiddenTopics(hidden)))
     }
 
     fn is_wanted(&self, name: &String) -> bool {
@@ -287,10 +295,6 @@ impl Run<'_> {
                 .map(|(name, cause)| format!("Topic {name} was not copied: {cause}")),
         );
         self.failures.extend(listing.unlisted.iter().cloned());
-        if !listing.hidden.is_empty() {
-            let cause = Unknown::HiddenTopics(listing.hidden.clone());
-            self.notes.insert(format!("The backup omits topics, because {cause}."));
-        }
         self.find_current(listing);
 
         let names = Vec::from_iter(listing.topics.keys().cloned());

@@ -64,6 +64,21 @@ fn an_operator_with_wildcard_acls_runs_doctor_and_balance() {
 }
 
 #[test]
+fn doctor_names_the_groups_and_topics_that_wildcard_acls_do_not_cover() {
+    let platform = Platform::start("--topic orders");
+    platform.add_user("operator", &["--operation Describe --topic * --group * --cluster"]);
+    platform.audit_log_with(&["CreateAcls"]);
+    platform.ok_with("produce orders", "a\n");
+    platform.ok("consume orders --group connect-billing");
+
+    wait_until("doctor succeeds with both warnings", || {
+        let (has_succeeded, output) =
+            platform.run("doctor --interval-s 0 --command-config operator", b"");
+        has_succeeded && output.contains("connect-billing") && output.contains("__headwater_audit")
+    });
+}
+
+#[test]
 fn a_backup_needs_no_access_to_quotas_until_it_has_some() {
     let platform = Platform::start("--topic orders");
     platform.add_user("operator", &BACKUP_ACLS);
@@ -83,7 +98,14 @@ fn a_backup_needs_no_access_to_quotas_until_it_has_some() {
         .ok("acls create operator describe --prefixed --group schema-registry --group headwater- \
          --transactional-id headwater- --transactional-id _headwater- --transactional-id connect-");
     wait_until("the backup is complete", || backup().0);
-    says(&backup().1, &["The quotas were not copied", "The group settings were not copied"]);
+    says(
+        &backup().1,
+        &["Warning: The quotas were not copied", "Warning: The group settings were not copied"],
+    );
+
+    let (is_verified, output) = platform.run("backup saved --verify", b"");
+    assert!(is_verified, "{output}");
+    says(&output, &["Warning: The quotas were not copied"]);
 
     platform.ok("kafka-configs --alter --user ann --add-config producer_byte_rate=1000");
     wait_until("outdated quotas fail the backup", || {
