@@ -217,7 +217,13 @@ impl Run<'_> {
             return None;
         }
 
-        let mut hidden = unlisted_topics(self.admin).await?.hidden;
+        // While a broker is down, the others still show the topics that they store.
+        let unknown = Inventory::survey(self.admin).await.ok()?.unknown;
+        let mut hidden = unknown.into_iter().find_map(|it| match it {
+            Unknown::HiddenTopics(names) => Some(names),
+            _ => None,
+        })?;
+
         hidden.retain(|name| {
             self.is_wanted(name) && !is_system_topic(name) && !listing.skipped.contains_key(name)
         });
