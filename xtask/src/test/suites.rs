@@ -108,10 +108,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn commits_rotate_through_the_heavy_servers() {
-        let selected =
-            ["ec08a1", "ec09a1", "ec0aa1", "ec0ba1"].map(|commit| in_rotation(commit).name);
-        assert_eq!(selected, ["mysql-server", "mongodb-server", "opensearch-server", "s3-server"]);
+    fn commits_rotate_through_the_heavy_suites() {
+        let selected = ["ec09a1", "ec0aa1", "ec0ba1", "ec0ca1", "ec0da1"]
+            .map(|commit| in_rotation(commit).name);
+        assert_eq!(
+            selected,
+            [
+                "mysql-server",
+                "mongodb-server",
+                "opensearch-server",
+                "s3-server",
+                "command-line-files"
+            ]
+        );
     }
 
     #[test]

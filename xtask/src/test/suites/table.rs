@@ -274,6 +274,7 @@ pub const SUITES: &[Suite] = &[
     Suite {
         name: "command-line-files",
         load: Load::Alone,
+        when: When::InRotation,
         run: "conformance/oracles/command-line/run none",
         ..BROKER
     },
