@@ -186,3 +186,13 @@ fn a_stored_backup_with_codecs_and_an_origin_is_restored() {
         &["headwater.copy.origin=ZGPwp-E9ToqUXMCCpf82NQ:8;eRJxD6YaQxy1n5l2gFMllQ:5"],
     );
 }
+
+#[test]
+fn the_restore_of_a_stored_backup_names_its_omissions() {
+    let user = User::with_own_address();
+    let fixture = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/9e8cb10/backup");
+    std::os::unix::fs::symlink(fixture, user.folder.path().join("saved")).unwrap();
+    let node = Node::start(&user, 9092, &[]);
+
+    says(&node.ok("restore saved"), &["1 topic: salaries", "The quotas were not copied"]);
+}
