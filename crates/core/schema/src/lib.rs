@@ -28,9 +28,11 @@ mod schema;
 mod tags;
 mod value;
 
+pub use avro::records::DecimalForms;
 pub use avro::view::{AvroField, AvroShape, AvroType};
 pub use codec::{
-    DecimalSeparator, Frame, KEY_ID_HEADER, RecordCodec, RowEncoder, SchemaId, VALUE_ID_HEADER,
+    DecimalSeparator, Frame, KEY_ID_HEADER, RecordCodec, RowCell, RowEncoder, SchemaId,
+    VALUE_ID_HEADER,
 };
 pub use error::SchemaError;
 pub use guid::guid;

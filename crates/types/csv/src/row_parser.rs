@@ -12,6 +12,8 @@ pub struct RowParser {
     text: String,
     /// Where each complete cell ends in `text`.
     ends: Vec<usize>,
+    /// The indexes of the cells that have quotes, in ascending order.
+    quoted: Vec<usize>,
     state: State,
 }
 
@@ -42,6 +44,7 @@ impl RowParser {
             max_bytes,
             text: String::new(),
             ends: Vec::new(),
+            quoted: Vec::new(),
             state: State::StreamStart,
         }
     }
@@ -53,6 +56,10 @@ impl RowParser {
             let (cell, rest) =
                 read_cell(input, position, |next| next == delimiter || LINE_BREAKS.contains(&next));
             self.text.extend([cell.quoted.as_deref().unwrap_or_default(), cell.unquoted]);
+            if cell.quoted.is_some() && self.quoted.last() != Some(&self.ends.len()) {
+                self.quoted.push(self.ends.len());
+            }
+
             let mut rest = rest.chars();
             let terminator = rest.next();
             *input = rest.as_str();
@@ -105,8 +112,15 @@ impl RowParser {
         starts.zip(&self.ends).map(|(start, end)| &self.text[start..*end])
     }
 
+    /// Whether a cell of the current row has quotes, by which databases tell an empty string from
+    /// NULL.
+    pub fn is_quoted(&self, cell: usize) -> bool {
+        self.quoted.binary_search(&cell).is_ok()
+    }
+
     pub fn clear(&mut self) {
         self.text.clear();
+        self.quoted.clear();
         self.ends.clear();
     }
 }

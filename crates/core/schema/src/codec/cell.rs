@@ -37,6 +37,12 @@ pub enum DecimalSeparator {
 pub(super) fn convert(cell: &str, field: FieldInfo, separator: DecimalSeparator) -> Walked<Value> {
     let text = cell.trim();
     let types = field.types;
+    if types.intersects(Types::BYTES)
+        && let Some(bytes) = read_bytea(cell)
+    {
+        return Ok(Value::String(bytes));
+    }
+
     if types.intersects(Types::STRING) {
         // If the field accepts strings, keep the cell as a string unless it is valid JSON of
         // another type that the field accepts. For example, `007` is not a JSON number, and so
@@ -69,10 +75,17 @@ pub(super) fn convert(cell: &str, field: FieldInfo, separator: DecimalSeparator)
     }
 
     Ok(match text.to_ascii_lowercase().as_str() {
-        "true" | "1" if types.intersects(Types::BOOLEAN) => Value::Bool(true),
-        "false" | "0" if types.intersects(Types::BOOLEAN) => Value::Bool(false),
+        "true" | "t" | "1" if types.intersects(Types::BOOLEAN) => Value::Bool(true),
+        "false" | "f" | "0" if types.intersects(Types::BOOLEAN) => Value::Bool(false),
         _ => text.into(),
     })
+}
+
+/// Reads PostgreSQL's form of binary data, `\x00ff`, as a string with one character for each byte.
+fn read_bytea(cell: &str) -> Option<String> {
+    let (pairs, []) = cell.strip_prefix("\\x")?.as_bytes().as_chunks::<2>() else { return None };
+    let digit = |byte: u8| char::from(byte).to_digit(16);
+    pairs.iter().map(|[high, low]| char::from_u32(digit(*high)? << 4 | digit(*low)?)).collect()
 }
 
 /// The number with a decimal point and without thousands separators; `None` if the text is no

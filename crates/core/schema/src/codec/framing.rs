@@ -30,6 +30,17 @@ pub enum SchemaId {
     Guid([u8; 16]),
 }
 
+impl SchemaId {
+    /// The magic byte and the id, without Protobuf's message indexes.
+    #[doc(hidden)]
+    pub fn to_prefix(self) -> Vec<u8> {
+        match self {
+            Self::Id(id) => [&[MAGIC_ID][..], &id.to_be_bytes()].concat(),
+            Self::Guid(guid) => [&[MAGIC_GUID][..], &guid].concat(),
+        }
+    }
+}
+
 /// Formats a schema id as a number, and a GUID as a UUID.
 impl fmt::Display for SchemaId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -95,10 +106,7 @@ impl RecordCodec {
     /// The schema id prefix for this codec's records, which goes before the payload or into a
     /// record header.
     pub fn prefix(&self, id: SchemaId) -> Vec<u8> {
-        let mut prefix = match id {
-            SchemaId::Id(id) => [&[MAGIC_ID][..], &id.to_be_bytes()].concat(),
-            SchemaId::Guid(guid) => [&[MAGIC_GUID][..], &guid].concat(),
-        };
+        let mut prefix = id.to_prefix();
         if let Model::Protobuf(messages, message) = &self.model {
             // Confluent's wire format encodes the common message index `[0]`, the schema's first
             // message, as an empty list.

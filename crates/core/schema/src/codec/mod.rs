@@ -9,6 +9,7 @@ mod rows;
 use std::sync::Arc;
 
 use crate::SchemaError;
+use crate::avro::records::DecimalForms;
 use crate::avro::{self, AvroSchema};
 use crate::json::records::Validator;
 use crate::limits::{MAX_DEPTH, MAX_JSON_VALUES};
@@ -21,7 +22,7 @@ use crate::value::{self, Value};
 
 pub use cell::DecimalSeparator;
 pub use framing::{Frame, KEY_ID_HEADER, SchemaId, VALUE_ID_HEADER};
-pub use rows::RowEncoder;
+pub use rows::{RowCell, RowEncoder};
 
 /// Validates the records of one schema and converts them to and from JSON. A record is a key or
 /// value without its [`Frame`]. Cloning is cheap.
@@ -171,6 +172,12 @@ impl RecordCodec {
     /// that an Avro record or a Protobuf message does not have is an error. An absent Avro field
     /// gets its default, or else null.
     pub fn from_json(&self, text: &str, out: &mut Vec<u8>) -> Result<(), RecordError> {
+        self.encode_json(text, out).map(drop)
+    }
+
+    /// Like [`Self::from_json`], and also tells how the text writes Avro decimals.
+    #[doc(hidden)]
+    pub fn encode_json(&self, text: &str, out: &mut Vec<u8>) -> Result<DecimalForms, RecordError> {
         parse(text)
             .and_then(|value| self.encode(&value, text.len(), out))
             .map_err(|stop| stop.finish(self.kind()))
@@ -197,18 +204,23 @@ impl RecordCodec {
 
     /// Encodes a JSON value as a record. `text_bytes` is the size of the value's source text, which
     /// bounds the work.
-    fn encode(&self, value: &Value, text_bytes: usize, out: &mut Vec<u8>) -> Walked {
+    fn encode(&self, value: &Value, text_bytes: usize, out: &mut Vec<u8>) -> Walked<DecimalForms> {
         let start = out.len();
         let result = match &self.model {
             Model::Avro(schema) => {
                 avro::records::encode(schema, value, text_bytes, self.options.avro_style, out)
             }
-            Model::Json(validator) => validator
-                .check(value, text_bytes)
-                .map(|()| out.extend_from_slice(value.to_string().as_bytes())),
-            Model::Protobuf(messages, id) => protobuf::encode(messages, *id, value, out),
+            Model::Json(validator) => validator.check(value, text_bytes).map(|()| {
+                out.extend_from_slice(value.to_string().as_bytes());
+                DecimalForms::default()
+            }),
+            Model::Protobuf(messages, id) => {
+                protobuf::encode(messages, *id, value, out).map(|()| DecimalForms::default())
+            }
         };
-        result.and_then(|()| check_length(out.len() - start)).inspect_err(|_| out.truncate(start))
+        result
+            .and_then(|decimals| check_length(out.len() - start).map(|()| decimals))
+            .inspect_err(|_| out.truncate(start))
     }
 }
 

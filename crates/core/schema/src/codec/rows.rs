@@ -21,6 +21,22 @@ pub struct RowEncoder {
     separator: DecimalSeparator,
 }
 
+/// One cell of a row.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum RowCell<'a> {
+    /// A cell without content, in a file that does not tell null from an empty string.
+    #[default]
+    Empty,
+    Null,
+    Text(&'a str),
+}
+
+impl<'a> RowCell<'a> {
+    fn text(self) -> &'a str {
+        if let Self::Text(text) = self { text } else { "" }
+    }
+}
+
 #[derive(Clone, Debug)]
 struct Target {
     name: String,
@@ -65,7 +81,7 @@ impl RecordCodec {
             Model::Protobuf(..) => of_types(Types::OBJECT),
         };
         convert(cell, field, separator)
-            .and_then(|value| self.encode(&value, cell.len(), out))
+            .and_then(|value| self.encode(&value, cell.len(), out).map(drop))
             .map_err(|stop| stop.finish(self.kind()))
     }
 
@@ -178,28 +194,46 @@ impl RowEncoder {
     /// Encodes one row of text cells as a record and appends it to `out`, which is unchanged on
     /// error. Missing trailing cells are treated as empty.
     pub fn encode(&self, cells: &[impl AsRef<str>], out: &mut Vec<u8>) -> Result<(), RecordError> {
-        let mut cells: Vec<&str> = cells.iter().map(AsRef::as_ref).collect();
-        cells.resize(cells.len().max(self.columns), "");
-        self.encode_cells(&mut cells, out).map_err(|stop| stop.finish(self.codec.kind()))
+        let cells = cells.iter().map(|cell| match cell.as_ref() {
+            "" => RowCell::Empty,
+            text => RowCell::Text(text),
+        });
+        self.encode_cells(cells.collect(), out)
     }
 
-    fn encode_cells(&self, cells: &mut [&str], out: &mut Vec<u8>) -> Walked {
-        let text_bytes = cells.iter().map(|cell| cell.len() + 8).sum();
+    /// Like [`Self::encode`], for a file that tells null from an empty string.
+    pub fn encode_cells(
+        &self,
+        mut cells: Vec<RowCell<'_>>,
+        out: &mut Vec<u8>,
+    ) -> Result<(), RecordError> {
+        cells.resize(cells.len().max(self.columns), RowCell::Empty);
+        self.encode_row(&mut cells, out).map_err(|stop| stop.finish(self.codec.kind()))
+    }
+
+    /// Whether the field of a column accepts any text, so that a word such as `NULL` is kept.
+    pub fn is_text_column(&self, column: usize) -> bool {
+        self.targets.iter().any(|target| target.has_text_column(column))
+    }
+
+    fn encode_row(&self, cells: &mut [RowCell<'_>], out: &mut Vec<u8>) -> Walked {
+        let text_bytes = cells.iter().map(|cell| cell.text().len() + 8).sum();
         check_length(text_bytes)?;
+
         let value = take_object(&self.targets, cells, self.separator)?;
-        if let Some(column) = cells.iter().position(|cell| !cell.trim().is_empty()) {
+        if let Some(column) = cells.iter().position(|cell| !cell.text().trim().is_empty()) {
             let number = column + 1;
-            let cell = Quoted(cells[column]);
+            let cell = Quoted(cells[column].text());
             return Err(stop(format_args!("column {number} has no name, but has the text {cell}")));
         }
-        self.codec.encode(&value, text_bytes, out)
+        self.codec.encode(&value, text_bytes, out).map(drop)
     }
 }
 
 /// Builds a JSON object from a row, and clears the cells that it uses.
 fn take_object(
     targets: &[Target],
-    cells: &mut [&str],
+    cells: &mut [RowCell<'_>],
     separator: DecimalSeparator,
 ) -> Walked<Value> {
     let mut members = Vec::new();
@@ -212,27 +246,61 @@ fn take_object(
 }
 
 impl Target {
-    fn is_empty(&self, cells: &[&str]) -> bool {
-        match self.column {
-            Some(column) if self.field.types.intersects(Types::STRING) => cells[column].is_empty(),
-            Some(column) => cells[column].trim().is_empty(),
-            None => self.nested.iter().all(|target| target.is_empty(cells)),
+    fn has_text_column(&self, column: usize) -> bool {
+        self.column == Some(column) && self.field.types.intersects(Types::STRING)
+            || self.nested.iter().any(|target| target.has_text_column(column))
+    }
+
+    /// The cell as this field reads it. Databases write `NULL` or `\N`, which has no other meaning
+    /// unless the field accepts text or symbols.
+    fn read<'a>(&self, cell: RowCell<'a>) -> RowCell<'a> {
+        let types = self.field.types;
+        let is_typed =
+            types.intersects(Types::BOOLEAN | Types::NUMBER | Types::ARRAY | Types::OBJECT);
+        match cell {
+            _ if types.intersects(Types::STRING) => cell,
+            RowCell::Text(text) if text.trim().is_empty() => RowCell::Empty,
+            RowCell::Text("NULL" | "\\N") if is_typed => RowCell::Null,
+            _ => cell,
         }
     }
 
+    fn has_content(&self, cells: &[RowCell<'_>]) -> bool {
+        match self.column {
+            Some(column) => matches!(self.read(cells[column]), RowCell::Text(_)),
+            None => self.nested.iter().any(|target| target.has_content(cells)),
+        }
+    }
+
+    fn clear(&self, cells: &mut [RowCell<'_>]) {
+        if let Some(column) = self.column {
+            cells[column] = RowCell::Empty;
+        }
+        self.nested.iter().for_each(|target| target.clear(cells));
+    }
+
     /// Builds a field's value from a row; `None` omits the field.
-    fn take_value(&self, cells: &mut [&str], separator: DecimalSeparator) -> Walked<Option<Value>> {
+    fn take_value(
+        &self,
+        cells: &mut [RowCell<'_>],
+        separator: DecimalSeparator,
+    ) -> Walked<Option<Value>> {
         let FieldInfo { types, is_required, .. } = self.field;
-        if self.is_empty(cells) {
-            if types.intersects(Types::NULL) {
+        if !self.has_content(cells) {
+            // An explicit null does not get the field's default. The encoder may refuse it.
+            let is_null = self.column.is_some_and(|it| self.read(cells[it]) == RowCell::Null);
+            if is_null || types.intersects(Types::NULL) {
+                self.clear(cells);
                 return Ok(Some(Value::Null));
             } else if !is_required || self.column.is_some() && !types.intersects(Types::STRING) {
+                self.clear(cells);
                 return Ok(None);
             }
         }
+
         match self.column {
             Some(column) => {
-                convert(std::mem::take(&mut cells[column]), self.field, separator).map(Some)
+                convert(std::mem::take(&mut cells[column]).text(), self.field, separator).map(Some)
             }
             None => take_object(&self.nested, cells, separator).map(Some),
         }

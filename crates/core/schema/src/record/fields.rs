@@ -19,6 +19,8 @@ impl Types {
     pub const STRING: Self = Self(16);
     pub const ARRAY: Self = Self(32);
     pub const OBJECT: Self = Self(64);
+    /// Set beside `STRING` if a string can only be Avro bytes.
+    pub const BYTES: Self = Self(128);
 
     pub fn intersects(self, other: Self) -> bool {
         self.0 & other.0 != 0

@@ -75,15 +75,31 @@ pub fn parse_time(text: &str) -> Option<i128> {
 /// has one. A space may replace the `T`.
 pub fn parse_date_time(text: &str) -> Option<(i128, Option<i128>)> {
     let (date, time) = text.split_once(['T', 't', ' '])?;
-    let (time, zone) = time.split_at(time.find(['Z', 'z', '+', '-']).unwrap_or(time.len()));
-    let offset = match zone.split_at_checked(1) {
-        None => None,
-        Some(("Z" | "z", "")) => Some(0),
-        Some(("+", offset)) if offset.len() == 5 => Some(parse_time(offset)?),
-        Some(("-", offset)) if offset.len() == 5 => Some(-parse_time(offset)?),
-        Some(_) => return None,
+    let zone_start = time.find(['Z', 'z', '+', '-', ' ']).unwrap_or(time.len());
+    let (time, zone) = time.split_at(zone_start);
+    let offset = match zone.strip_prefix(' ').unwrap_or(zone) {
+        "" if zone.is_empty() => None,
+        "Z" | "z" | "UTC" | "GMT" => Some(0),
+        offset => Some(parse_offset(offset)?),
     };
     Some((parse_date(date)? * DAY + parse_time(time)?, offset))
+}
+
+/// Parses `+01:00`, `+0100`, or `+01` as PostgreSQL writes it.
+fn parse_offset(text: &str) -> Option<i128> {
+    let (sign, digits) = text.split_at_checked(1)?;
+    let (hours, minutes) = digits.split_at_checked(2)?;
+    let amount = match minutes.len() {
+        0 => parse_time(&format!("{hours}:00")),
+        2 => parse_time(&format!("{hours}:{minutes}")),
+        3 => parse_time(digits),
+        _ => None,
+    };
+    match sign {
+        "+" => amount,
+        "-" => amount.map(|amount| -amount),
+        _ => None,
+    }
 }
 
 #[cfg(test)]
@@ -122,6 +138,13 @@ mod tests {
             Some((SECOND * 3 / 2, Some(-5400 * SECOND)))
         );
         assert_eq!(parse_date_time("1970-01-02T00:00"), Some((DAY, None)));
+        for (zone, seconds) in [("+01", 3600), ("-0130", -5400), (" +01:00", 3600), (" UTC", 0)] {
+            let text = format!("1970-01-02 00:00:00{zone}");
+            assert_eq!(parse_date_time(&text), Some((DAY, Some(seconds * SECOND))), "{text}");
+        }
+        for zone in [" ", " CET", "+1", "+01:0", " 001"] {
+            assert_eq!(parse_date_time(&format!("1970-01-02 00:00:00{zone}")), None, "{zone}");
+        }
         assert_eq!(
             ["24:00", "00:00:60", "00:00:00.", "00:00:00.0000000001", "0:00"].map(parse_time),
             [None; 5]

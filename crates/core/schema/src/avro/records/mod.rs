@@ -1,5 +1,6 @@
 //! Records in Avro's binary encoding.
 
+mod decimal_forms;
 mod edit;
 mod logical;
 mod read;
@@ -11,6 +12,7 @@ use super::{AvroSchema, Node, NodeId, Primitive, Shape};
 use crate::record::fields::{FieldInfo, Fields, TimeField, Types};
 use logical::Logical;
 
+pub use decimal_forms::DecimalForms;
 pub(crate) use edit::check_branches;
 pub(crate) use read::{to_json, validate};
 pub(crate) use resolve::resolve;
@@ -53,10 +55,17 @@ impl AvroSchema {
             Logical::Timestamp { unit, .. } => Some(TimeField::Timestamp { unit }),
             Logical::Decimal { .. } => None,
         });
+
+        let nodes = || alternatives.iter().map(|id| &self.nodes[*id]);
+        let mut types = nodes().fold(Types::default(), |types, node| types | node.cell_types());
+        let has_text =
+            nodes().any(|node| matches!(node.shape, Shape::Primitive(Primitive::String)));
+        if types.intersects(Types::STRING) && !has_text {
+            types = types | Types::BYTES;
+        }
+
         FieldInfo {
-            types: alternatives
-                .iter()
-                .fold(Types::default(), |types, id| types | self.nodes[*id].cell_types()),
+            types,
             is_required: true,
             time,
             owner: alternatives

@@ -4,6 +4,7 @@
 //! further defaults. Both can take exponential time, so the encoder limits its total number of
 //! steps.
 
+use super::DecimalForms;
 use super::logical::Logical;
 use crate::avro::{AvroSchema, Field, Node, NodeId, Primitive, Record, Shape};
 use crate::binary::avro::{write_bytes, write_long};
@@ -26,33 +27,26 @@ pub fn encode(
     text_bytes: usize,
     style: AvroStyle,
     out: &mut Vec<u8>,
-) -> Walked {
+) -> Walked<DecimalForms> {
     let budget = &mut Budget::for_record(text_bytes, schema.nodes.len());
-    let mut encoder =
-        Encoder { schema, start: out.len(), out, style, is_in_default: false, budget };
+    let mut encoder = Encoder::new(schema, style, out, budget);
     if schema.is_raw_bytes() {
         let root = &schema.nodes[schema.root];
         let bytes =
             encoder.bytes(root, value, None).ok_or_else(|| mismatch(expected(root), value))?;
         encoder.out.extend(bytes);
-        return Ok(());
+        encoder.decimals.add(root, value);
+    } else {
+        encoder.value(schema.root, value)?;
     }
-    encoder.value(schema.root, value)
+    Ok(encoder.decimals)
 }
 
 /// Encodes a field that is missing from the input, as its default value or, if it has none, as
 /// null.
 pub(super) fn encode_absent(schema: &AvroSchema, field: &Field, out: &mut Vec<u8>) -> Walked {
     let budget = &mut Budget::new(MAX_RECORD_STEPS);
-    Encoder {
-        schema,
-        start: out.len(),
-        out,
-        style: AvroStyle::Standard,
-        is_in_default: false,
-        budget,
-    }
-    .absent(field)
+    Encoder::new(schema, AvroStyle::Standard, out, budget).absent(field)
 }
 
 /// Whether the JSON for a union value must name its branch, because the bare value would not be
@@ -65,8 +59,7 @@ pub fn needs_name(
     budget: &mut Budget,
 ) -> bool {
     let out = &mut Vec::new();
-    let mut encoder =
-        Encoder { schema, start: 0, out, style: AvroStyle::Plain, is_in_default: false, budget };
+    let mut encoder = Encoder::new(schema, AvroStyle::Plain, out, budget);
     !encoder
         .union(branches, value)
         .is_ok_and(|(chosen, content)| chosen == index && std::ptr::eq(content, value))
@@ -82,9 +75,20 @@ struct Encoder<'a> {
     /// values take the first branch that fits.
     is_in_default: bool,
     budget: &'a mut Budget,
+    decimals: DecimalForms,
 }
 
-impl Encoder<'_> {
+impl<'a> Encoder<'a> {
+    fn new(
+        schema: &'a AvroSchema,
+        style: AvroStyle,
+        out: &'a mut Vec<u8>,
+        budget: &'a mut Budget,
+    ) -> Self {
+        let decimals = DecimalForms::default();
+        Self { schema, start: out.len(), out, style, is_in_default: false, budget, decimals }
+    }
+
     fn value(&mut self, id: NodeId, value: &Value) -> Walked {
         self.budget.descend().map_err(too_complex)?;
         let node = &self.schema.nodes[id];
@@ -115,6 +119,9 @@ impl Encoder<'_> {
             .spend((text_bytes + symbols * (1 + text_bytes / 32)) / 32)
             .map_err(too_complex)?;
         self.try_scalar(node, value).ok_or_else(|| mismatch(expected(node), value))?;
+        if !self.is_in_default {
+            self.decimals.add(node, value);
+        }
         check_length(self.out.len() - self.start)
     }
 
@@ -268,6 +275,7 @@ impl Encoder<'_> {
         self.budget.spend(branches.len() * (1 + name_bytes / 32) / 4).map_err(too_complex)?;
 
         let start = self.out.len();
+        let decimals = self.decimals;
         let mut furthest: Option<(usize, Stop)> = None;
         for (index, attempt) in self.candidate_branches(branches, value) {
             let steps_before = self.budget.remaining();
@@ -283,6 +291,7 @@ impl Encoder<'_> {
             };
 
             self.out.truncate(start);
+            self.decimals = decimals;
             // If the value explicitly names a union branch, prefer that branch's error over all
             // others.
             let progress = if std::ptr::eq(attempt, value) {
