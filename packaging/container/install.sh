@@ -25,10 +25,10 @@ done
 for script in /etc/confluent/docker/run /usr/bin/docker/run; do
   install -D -m 755 "$here/run" "$root$script"
 done
-# Health checks and scripts call the tools by the paths of Apache's, Bitnami's and Confluent's images.
-install -d "$root/opt/kafka/bin" "$root/opt/bitnami/kafka/bin"
+# Health checks and scripts call the tools by the paths of Apache's, Bitnami's, Confluent's and Debezium's images.
+install -d "$root/opt/kafka/bin" "$root/opt/bitnami/kafka/bin" "$root/kafka/bin"
 for tool in $(in_root headwater tools list | cut -d' ' -f1); do
-  for link in "/opt/kafka/bin/$tool.sh" "/opt/bitnami/kafka/bin/$tool.sh" "/usr/local/bin/$tool.sh" "/usr/local/bin/$tool" "/usr/bin/$tool"; do
+  for link in "/opt/kafka/bin/$tool.sh" "/opt/bitnami/kafka/bin/$tool.sh" "/kafka/bin/$tool.sh" "/usr/local/bin/$tool.sh" "/usr/local/bin/$tool" "/usr/bin/$tool"; do
     ln -sf /usr/local/bin/headwater "$root$link"
   done
 done
@@ -36,4 +36,4 @@ for folder in /mnt/shared/config /etc/kafka/secrets /opt/kafka/config; do
   in_root install -d -o appuser -g appuser "$folder"
 done
 # A container that is given another user is in group 0. The services' directory is created beside the data.
-in_root install -d -o appuser -g root -m 775 /var/lib/kafka /var/lib/kafka/data /bitnami/kafka /bitnami/kafka/data
+in_root install -d -o appuser -g root -m 775 /var/lib/kafka /var/lib/kafka/data /bitnami/kafka /bitnami/kafka/data /kafka/data

@@ -51,9 +51,15 @@ const DEFAULTS: &[(&str, &str)] = &[
     ("controller.listener.names", CONTROLLER),
 ];
 const CONTROLLER: &str = "CONTROLLER";
-/// The controller listener's default port, and a fallback port for when a client listener already
-/// uses the default.
-const CONTROLLER_PORTS: [u16; 2] = [9093, 19093];
+/// The controller listener's default port, and the ports to try if a client listener already uses
+/// it.
+const CONTROLLER_PORTS: [u16; 6] = [9093, 19093, 29093, 39093, 49093, 59093];
+/// What makes several containers one cluster. Without it, each is a healthy cluster of its own.
+const QUORUM_ADVICE: &str = "Brokers that form one cluster each need \
+    KAFKA_PROCESS_ROLES=broker,controller, KAFKA_NODE_ID, \
+    KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER, CONTROLLER://:9093 in KAFKA_LISTENERS, \
+    CONTROLLER:PLAINTEXT in KAFKA_LISTENER_SECURITY_PROTOCOL_MAP, and the same \
+    KAFKA_CONTROLLER_QUORUM_VOTERS=1@HOST1:9093,2@HOST2:9093,3@HOST3:9093.";
 const ADVERTISED: &str = "PLAINTEXT://localhost:9092";
 
 type Texts = BTreeMap<String, String>;
@@ -99,8 +105,28 @@ pub fn read() -> Result<FromEnv, Failure> {
     let has_roles =
         file.contains_key("process.roles") || variables.contains_key("KAFKA_PROCESS_ROLES");
     let mut found = of(file, variables, Path::new(secrets::DIRECTORY))?;
+    if let Some(sign) = sign_of_cluster(&found.texts).filter(|_| !has_roles) {
+        tracing::warn!(
+            "This node is a cluster of its own, although it has {sign}. Clients that list several \
+             such nodes see only a part of their records. {QUORUM_ADVICE}"
+        );
+    }
+
     log_directory::choose(&mut found.texts, has_roles, Path::new("/"));
     Ok(found)
+}
+
+/// A setting that suggests that a single node was meant to be one of several.
+fn sign_of_cluster(texts: &Texts) -> Option<String> {
+    if texts.get("controller.quorum.voters").is_some_and(|voters| voters.contains(',')) {
+        return None;
+    }
+
+    let exceeds_one = |key: &&str| {
+        texts.get(*key).and_then(|it| it.trim().parse::<i64>().ok()).is_some_and(|it| it > 1)
+    };
+    let keys = ["node.id", "offsets.topic.replication.factor", "default.replication.factor"];
+    keys.into_iter().find(exceeds_one).map(|key| format!("{key}={}", texts[key]))
 }
 
 fn of(mut texts: Texts, variables: Texts, secrets: &Path) -> Result<FromEnv, Failure> {
@@ -173,15 +199,15 @@ pub fn property_value(name: &str, value: &str) -> Result<String, Failure> {
 /// Adds the settings that a single-node cluster needs.
 fn apply_single_node_defaults(texts: &mut Texts) -> Result<(), Failure> {
     if texts.contains_key("zookeeper.connect") {
-        return Err(Failure(
+        return Err(Failure(format!(
             "KAFKA_ZOOKEEPER_CONNECT is for a broker with ZooKeeper, which Kafka 4 does not have \
              either.\n\
              Remove this variable and the container of ZooKeeper: the node then is a cluster of \
              its own.\n\
+             {QUORUM_ADVICE}\n\
              In place of AclAuthorizer, use \
              org.apache.kafka.metadata.authorizer.StandardAuthorizer."
-                .to_owned(),
-        ));
+        )));
     }
 
     if let Some(id) = texts.get("broker.id").cloned() {
@@ -202,8 +228,8 @@ fn apply_single_node_defaults(texts: &mut Texts) -> Result<(), Failure> {
     if let Some(listeners) = texts.get_mut("listeners")
         && !names(listeners).any(|name| name == controller)
     {
-        let [port, other] = CONTROLLER_PORTS;
-        let port = if listeners.contains(&format!(":{port}")) { other } else { port };
+        let is_free = |port: &u16| !listeners.contains(&format!(":{port}"));
+        let port = CONTROLLER_PORTS.into_iter().find(is_free).unwrap_or(CONTROLLER_PORTS[0]);
         listeners.push_str(&format!(",{controller}://:{port}"));
         let voter = format!("{}@localhost:{port}", texts["node.id"]);
         texts.entry("controller.quorum.voters".to_owned()).or_insert(voter);
@@ -496,5 +522,25 @@ mod tests {
         let zookeeper =
             of(&[("KAFKA_ZOOKEEPER_CONNECT", "zookeeper:2181")]).expect_err("there is none");
         assert!(zookeeper.0.contains("Remove this variable"), "{zookeeper}");
+        assert!(zookeeper.0.contains("KAFKA_CONTROLLER_QUORUM_VOTERS"), "{zookeeper}");
+
+        let taken = [("KAFKA_ADVERTISED_LISTENERS", "PLAINTEXT://a:19093,SSL://b:9093")];
+        let voters = &of(&taken).expect("valid").texts["controller.quorum.voters"];
+        assert_eq!(voters, "1@localhost:29093");
+    }
+
+    #[test]
+    fn a_single_node_that_looks_like_one_of_several_is_recognized() {
+        let sign =
+            |variables| sign_of_cluster(&of(Texts::new(), texts(variables)).expect("valid").texts);
+
+        assert_eq!(sign(&[("KAFKA_BROKER_ID", "1")]), None);
+        assert_eq!(sign(&[("KAFKA_BROKER_ID", "2")]).as_deref(), Some("node.id=2"));
+        assert_eq!(
+            sign(&[("KAFKA_DEFAULT_REPLICATION_FACTOR", "3")]).as_deref(),
+            Some("default.replication.factor=3")
+        );
+        let voters = ("KAFKA_CONTROLLER_QUORUM_VOTERS", "1@a:9093,2@b:9093");
+        assert_eq!(sign(&[("KAFKA_BROKER_ID", "2"), voters]), None);
     }
 }
