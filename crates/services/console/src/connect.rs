@@ -21,6 +21,7 @@ use serde::de::DeserializeOwned;
 use crate::api::{ApiError, ErrorKind};
 use crate::error::Result;
 use crate::kafka::concurrently;
+use crate::remote_reports::{self, RemoteReport};
 
 /// The service name under which an external Kafka Connect cluster appears in the status report.
 pub(crate) const SERVICE: &str = "external-connect";
@@ -161,6 +162,13 @@ impl ExternalConnect {
     }
 
     pub(crate) async fn report(self: Arc<Self>) -> ServiceReport {
+        // Headwater's worker also reports its internal topics and the problems of running tasks.
+        let authorization = self.authorization.as_ref();
+        let own = remote_reports::fetch(&self.context, "connect", &self.url, authorization).await;
+        if let RemoteReport::Found(report) = own {
+            return *report;
+        }
+
         let mut report = ServiceReport::default();
         let listing: Listing =
             self.get("/connectors?expand=status&expand=info").await.unwrap_or_else(|error| {

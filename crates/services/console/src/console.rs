@@ -18,6 +18,7 @@ use crate::lag::NextRecords;
 use crate::metrics::{Metrics, MetricsEndpoint};
 use crate::records::{Budget, Timelines};
 use crate::registry::{Registries, Registry};
+use crate::remote_reports;
 
 const MAX_EXAMINATIONS: usize = 2;
 
@@ -99,7 +100,10 @@ pub(crate) struct Call {
 
 impl Call {
     pub(crate) async fn report(&self) -> Result<Report> {
-        Ok(self.console.context.report_for(&self.caller).await?)
+        let context = &self.console.context;
+        let mut report = context.report_for(&self.caller).await?;
+        remote_reports::add_to(&mut report, context, self.authorization.as_ref()).await;
+        Ok(report)
     }
 
     /// A schema registry client with the caller's credentials. Fails with `Unsupported` if no

@@ -37,6 +37,7 @@ mod log_bounds;
 mod metrics;
 mod records;
 mod registry;
+mod remote_reports;
 mod report;
 mod routes;
 mod settings;

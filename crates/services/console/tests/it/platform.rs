@@ -8,6 +8,7 @@ use axum::{Json, Router};
 use headwater_client::Record;
 use headwater_client::shared::SharedConsumer;
 use headwater_console::CONSOLE;
+use headwater_host::platform::{Problem, ServiceReport};
 use headwater_host::{Host, Options, Service};
 use headwater_test_broker::TestBroker;
 use headwater_testkit::{eventually, wait_until};
@@ -170,4 +171,26 @@ fn an_existing_connect_cluster_is_shown_without_its_secrets() {
     }
     drop(worker);
     expect_problems(&world, "Service external-connect is not available");
+}
+
+#[test]
+fn a_sql_server_in_another_process_is_part_of_the_overview() {
+    static SQL: Service = Service::new("sql", "", |context| {
+        let state = std::sync::Arc::new(());
+        context.add_report("sql", &state, |_| async {
+            let problems = vec![Problem::of_service("sql", "has failed", "It was asked to.")];
+            ServiceReport { problems, ..ServiceReport::default() }
+        });
+        Router::new().layer(axum::Extension(state))
+    });
+    let options = Options::new("127.0.0.1:1").set("headwater.services.listener", "127.0.0.1:0");
+    let server = Host::open(&[&SQL], &options).unwrap();
+    let world = World::new(TestBroker::builder(), &[("sql.url", &format!("{}/sql", server.url()))]);
+
+    let overview = || world.get("/overview").text().to_string();
+    wait_until("the overview has the problem", || overview().contains("Service sql has failed"));
+    assert_eq!(world.get("/cluster").ok()["health"], "critical");
+
+    drop(server);
+    wait_until("the overview names the server", || overview().contains("sql is not available"));
 }

@@ -74,13 +74,15 @@ pub(super) fn kafbat_settings(environment: &Properties) -> Result<Properties, Fa
     let mut given = settings_after("KAFKA_CLUSTERS_0_", &variables)?;
 
     let mut settings = Properties::new();
-    if let (Some(user), Some(password)) =
-        (given.remove("schemaregistryauth.username"), given.remove("schemaregistryauth.password"))
+    for (prefix, service) in
+        [("schemaregistryauth", "schema.registry"), ("kafkaconnect.0", "connect")]
     {
-        settings.insert(
-            "schema.registry.basic.auth.user.info".to_owned(),
-            format!("{user}:{password}"),
-        );
+        let user = given.remove(&format!("{prefix}.username"));
+        let password = given.remove(&format!("{prefix}.password"));
+        if let (Some(user), Some(password)) = (user, password) {
+            settings
+                .insert(format!("{service}.basic.auth.user.info"), format!("{user}:{password}"));
+        }
     }
 
     for (key, value) in given {
@@ -89,6 +91,8 @@ pub(super) fn kafbat_settings(environment: &Properties) -> Result<Properties, Fa
             "name" => "cluster.name",
             "readonly" => "read.only",
             "schemaregistry" => "schema.registry.url",
+            "kafkaconnect0address" => "connect.url",
+            "kafkaconnect0name" => continue,
             "ksqldbserver" => "sql.url",
             "ssltruststorelocation" => "client.ssl.truststore.location",
             "ssltruststorepassword" => "client.ssl.truststore.password",
@@ -115,6 +119,7 @@ pub(super) fn control_center_settings(variables: &Properties) -> Result<Properti
         _ if key.starts_with("ksql.") && key.ends_with(".url") && !key.contains(".advertised.") => {
             "sql.url".to_owned()
         }
+        _ if key.starts_with("connect.") && key.ends_with(".cluster") => "connect.url".to_owned(),
         _ if ["streams.security.", "streams.sasl.", "streams.ssl."]
             .iter()
             .any(|it| key.starts_with(it)) =>
@@ -129,10 +134,24 @@ pub(super) fn control_center_settings(variables: &Properties) -> Result<Properti
         .collect())
 }
 
+/// The first of a list of addresses. Control Center also accepts them without a scheme.
+fn first_url(addresses: &str) -> String {
+    let first = addresses.split(',').next().unwrap_or_default().trim();
+    if first.is_empty() || first.contains("://") {
+        first.to_owned()
+    } else {
+        format!("http://{first}")
+    }
+}
+
 pub(super) fn run(mut settings: Properties) -> Result<(), Failure> {
     let mut plan = Plan::default();
     listen(&mut settings, &mut plan).map_err(Failure::of)?;
     plan.set(ALLOW_PUBLIC, "true");
+    if let Some(workers) = settings.get_mut("connect.url") {
+        *workers = first_url(workers);
+    }
+
     for (key, value) in settings {
         match key.strip_prefix(CLIENT) {
             Some(name) => drop(plan.client.insert(name.to_owned(), value)),
@@ -171,6 +190,23 @@ mod tests {
                 kafbat_settings(&variables(&format!("{name}=x"))).expect_err(name).0.contains(name)
             );
         }
+    }
+
+    #[test]
+    fn the_connect_cluster_of_either_ui_is_adopted() {
+        let text = "KAFKA_CLUSTERS_0_KAFKACONNECT_0_NAME=n KAFKA_CLUSTERS_0_KAFKACONNECT_0_ADDRESS=w \
+                    KAFKA_CLUSTERS_0_KAFKACONNECT_0_USERNAME=a KAFKA_CLUSTERS_0_KAFKACONNECT_0_PASSWORD=b";
+        assert_eq!(
+            kafbat_settings(&variables(text)).expect("valid"),
+            variables("connect.url=w connect.basic.auth.user.info=a:b")
+        );
+
+        let text = "CONTROL_CENTER_CONNECT_CONNECT-DEFAULT_CLUSTER=w";
+        assert_eq!(
+            control_center_settings(&variables(text)).expect("valid"),
+            variables("connect.url=w")
+        );
+        assert_eq!(["a:1,b:2", "https://a"].map(first_url), ["http://a:1", "https://a"]);
     }
 
     #[test]

@@ -59,7 +59,11 @@ const ROLES: &[Role] = &[
         run: |settings| rest_start::run(providers::resolve_for_client(settings)?, "KAFKA_REST_*"),
     },
     Role {
-        selectors: &["KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS", "KAFKA_CLUSTERS_0_BOOTSTRAP_SERVERS"],
+        selectors: &[
+            "KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS",
+            "KAFKA_CLUSTERS_0_BOOTSTRAP_SERVERS",
+            "kafka.clusters.0.bootstrapServers",
+        ],
         settings: console::kafbat_settings,
         default_port: 8080,
         health_path: "/health",
@@ -260,7 +264,8 @@ mod tests {
         assert_eq!(port("KAFKA_REST_BOOTSTRAP_SERVERS=b"), Some(Some(8082)));
         assert_eq!(port("KSQL_BOOTSTRAP_SERVERS=b CONNECT_BOOTSTRAP_SERVERS=b"), None);
         assert_eq!(port("SCHEMA_REGISTRY_KAFKASTORE_CONNECTION_URL=zookeeper"), None);
-        assert_eq!(port("kafka.clusters.0.bootstrapServers=b"), None);
+        assert_eq!(port("kafka.clusters.0.bootstrapServers=b"), Some(Some(8080)));
+        assert_eq!(port("kafka.clusters.0.name=b"), None);
     }
 
     #[test]
