@@ -83,6 +83,11 @@ pub(super) const ROWS: &[Row] = &[
         ours: &["macros", "filter", "client", "serdes"],
         others: &["serde", "serde_json"],
     },
+    Row {
+        folder: "crates/services/export",
+        ours: &["import", "schema", "serdes", "redrive"],
+        others: &[],
+    },
     // A backup has record batches, and a manifest in JSON with their SHA-256 sums.
     Row {
         folder: "crates/services/operations",
@@ -110,6 +115,7 @@ pub(super) const ROWS: &[Row] = &[
             "records",
             "filter",
             "import",
+            "export",
             "schema",
             "security",
             "client",
@@ -468,6 +474,7 @@ pub(super) const ROWS: &[Row] = &[
             "demo",
             "filter",
             "import",
+            "export",
             "host",
             "query",
             "registry",

@@ -55,6 +55,10 @@ pub fn checksum(json: &str, bytes: &[u8]) -> String {
     BASE64_STANDARD.encode(&hash.finalize()[..9])
 }
 
+pub(crate) fn hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
 /// Whether an exported JSON value matches the raw bytes exported with it. `None` for binary content
 /// without a checksum.
 pub(crate) fn matches_stored_bytes(
@@ -66,8 +70,7 @@ pub(crate) fn matches_stored_bytes(
         return Some(stored == checksum(json.get(), bytes));
     }
     let shown = text_of(json).unwrap_or_default();
-    let hex: String = bytes.iter().map(|byte| format!("{byte:02x}")).collect();
-    if json.get() != "null" && (shown.as_bytes() == bytes || shown.replace(' ', "") == hex) {
+    if json.get() != "null" && (shown.as_bytes() == bytes || shown.replace(' ', "") == hex(bytes)) {
         return Some(true);
     }
     let is_text = |text: &&str| !text.contains(|it: char| it.is_control() && !it.is_whitespace());

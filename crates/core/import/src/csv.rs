@@ -5,6 +5,7 @@ use headwater_csv::{
     most_frequent_delimiter,
 };
 
+use crate::table::{Cell, Notation, Row};
 use crate::{Error, ErrorKind, MAX_ITEM_BYTES};
 
 pub(crate) struct Rows {
@@ -77,7 +78,7 @@ impl Rows {
 
     /// Parses the next line of CSV input. Returns the non-blank rows that this line completes, each
     /// with the number of the line on which it started.
-    pub fn push(&mut self, number: u64, line: &str) -> Result<Vec<(u64, Vec<String>)>, Error> {
+    pub fn push(&mut self, number: u64, line: &str) -> Result<Vec<Row>, Error> {
         let first_line = self.first_line;
         let rows = self.parse(number, line)?;
         let Some(mut header) = self.header.take() else { return Ok(rows) };
@@ -95,7 +96,7 @@ impl Rows {
         Ok(rows)
     }
 
-    fn parse(&mut self, number: u64, line: &str) -> Result<Vec<(u64, Vec<String>)>, Error> {
+    fn parse(&mut self, number: u64, line: &str) -> Result<Vec<Row>, Error> {
         let mut rows = Vec::new();
         if std::mem::take(&mut self.skips_line) {
             return Ok(rows);
@@ -107,7 +108,7 @@ impl Rows {
             match self.parser.parse(&mut rest) {
                 RowState::Complete => {
                     if self.parser.cells().any(|cell| !cell.trim().is_empty()) {
-                        rows.push((first_line, self.parser.cells().map(str::to_owned).collect()));
+                        rows.push((first_line, self.cells()));
                     }
                     self.parser.clear();
                 }
@@ -118,6 +119,14 @@ impl Rows {
             }
         }
         Ok(rows)
+    }
+
+    fn cells(&self) -> Vec<Cell> {
+        let cell = |(index, text): (usize, &str)| Cell {
+            text: text.to_owned(),
+            notation: if self.parser.is_quoted(index) { Notation::Quoted } else { Notation::Bare },
+        };
+        self.parser.cells().enumerate().map(cell).collect()
     }
 
     pub fn finish(&self) -> Result<(), Error> {
@@ -158,9 +167,12 @@ mod tests {
             let lines = (1..).zip(text.split_inclusive('\n'));
             let found =
                 lines.flat_map(|(number, line)| rows.push(number, line).expect("the row is short"));
-            let found = Vec::from_iter(
-                found.map(|(number, cells)| format!("{number}: {}", cells.join("/"))),
-            );
+            let found = Vec::from_iter(found.map(|(number, cells)| {
+                format!(
+                    "{number}: {}",
+                    Vec::from_iter(cells.into_iter().map(|it| it.text)).join("/")
+                )
+            }));
             assert_eq!(found, ["1: first\nname/net\nprice/id", "4: a/1/2"]);
         }
     }

@@ -19,6 +19,9 @@ pub enum ErrorKind {
     Binary,
     TooLong,
     DownloadTooLarge,
+    SchemasTooLarge,
+    /// Some decimals are written as digits, and others as bytes.
+    MixedDecimals,
     UnclosedQuote,
     InvalidJson(String),
     InvalidExport(String),
@@ -80,6 +83,15 @@ impl fmt::Display for ErrorKind {
                  more",
                 crate::export::MAX_DOWNLOAD_BYTES >> 20
             ),
+            Self::SchemasTooLarge => write!(
+                f,
+                "the schemas of the export have more than {} MiB; import it in parts",
+                crate::MAX_ITEM_BYTES >> 20
+            ),
+            Self::MixedDecimals => f.write_str(
+                "some decimals of the input are bytes, as in Avro's JSON encoding, and others were \
+                 read as digits; choose the format avro-json, or write all of them as numbers",
+            ),
             Self::UnclosedQuote => f.write_str("a quote is not closed"),
             Self::InvalidJson(problem) => write!(f, "this is not JSON: {problem}"),
             Self::InvalidExport(problem) => write!(f, "this is not an exported record: {problem}"),
@@ -128,6 +140,10 @@ pub enum Warning {
     OtherSchemaId,
     OpenTransaction,
     UncheckedJson,
+    UndecodedSchemaId,
+    AmbiguousDecimal,
+    NullAsText,
+    EscapeAsText,
 }
 
 impl fmt::Display for Warning {
@@ -159,8 +175,24 @@ impl fmt::Display for Warning {
                  bytes, even if their JSON was edited."
             }
             Self::OtherSchemaId => {
-                "was written with another schema than the selected one. Such records keep their \
-                 bytes and schema ids."
+                "has another schema id than the selected schema. Such records are not encoded \
+                 again."
+            }
+            Self::UndecodedSchemaId => {
+                "has a value that begins like a schema id, but was exported without being decoded. \
+                 Such records keep their bytes, although another registry has other ids."
+            }
+            Self::AmbiguousDecimal => {
+                "has a decimal in quotes, which is read as digits. If the file is in Avro's JSON \
+                 encoding, as from kafka-avro-console-consumer, choose the format avro-json."
+            }
+            Self::NullAsText => {
+                "has a cell NULL or \\N, which is kept as text. If it means null, set it as the \
+                 null text."
+            }
+            Self::EscapeAsText => {
+                "has a backslash, which is kept as text. If the file is from PostgreSQL's COPY or \
+                 from MySQL, choose the format database-text."
             }
         })
     }

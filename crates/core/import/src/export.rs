@@ -2,17 +2,19 @@
 //!
 //! In both export formats, a key or value is a string for text and JSON for decoded content. If the
 //! raw bytes cannot be derived from that field, a second field has them in Base64, and a third has
-//! a checksum of both. Only `consume` includes the topic.
+//! a checksum of both. A fourth has the label of the schema. Only `consume` includes the topic.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use headwater_schema::{Frame, RecordError};
+use headwater_schema::{Frame, KEY_ID_HEADER, RecordError, SchemaId, VALUE_ID_HEADER};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 
-use crate::checksum::matches_stored_bytes;
+use crate::checksum::{checksum, hex, matches_stored_bytes};
 use crate::error::{Warnings, json_problem};
 use crate::json::text_of;
-use crate::{ErrorKind, Options, Record, RegisteredSchema, Warning};
+use crate::{
+    Decoding, ErrorKind, Options, Record, RegisteredSchema, SchemaDefinition, Schemas, Warning,
+};
 
 pub(crate) const MAX_DOWNLOAD_BYTES: usize = 1 << 30;
 
@@ -34,6 +36,14 @@ struct Line<'a> {
     key_checksum: Option<String>,
     #[serde(alias = "valueChecksum")]
     value_checksum: Option<String>,
+    #[serde(alias = "keySchema")]
+    key_schema: Option<String>,
+    #[serde(alias = "valueSchema")]
+    value_schema: Option<String>,
+    #[serde(alias = "partitionCount")]
+    partition_count: Option<i32>,
+    #[serde(default)]
+    schemas: Vec<SchemaDefinition>,
     #[serde(borrow)]
     headers: Vec<Header<'a>>,
     transaction: Option<String>,
@@ -72,6 +82,7 @@ pub(crate) struct Export {
     /// The records buffered until the input ends, each with its original offset for sorting.
     held: Vec<(i64, Record)>,
     held_bytes: usize,
+    pub schemas: Schemas,
 }
 
 impl Export {
@@ -85,6 +96,7 @@ impl Export {
     ) -> Result<Option<Record>, ErrorKind> {
         let line: Line<'_> = serde_json::from_str(text)
             .map_err(|error| ErrorKind::InvalidExport(json_problem(&error)))?;
+        line.schemas.into_iter().try_for_each(|definition| self.schemas.add(definition))?;
 
         if line.transaction.as_deref() == Some("aborted") {
             warnings.add(number, Warning::Aborted);
@@ -119,16 +131,35 @@ impl Export {
             headers.push((it.name, reader.unedited(&content)?));
         }
 
-        let record = Record {
+        let mut record = Record {
             line: number,
             key: reader.restore(&key, options.key_schema.as_ref(), ErrorKind::Key)?,
             value: reader.restore(&value, options.value_schema.as_ref(), ErrorKind::Value)?,
             headers,
             partition: Some(line.partition),
             timestamp: Some(line.timestamp).filter(|timestamp| *timestamp >= 0),
-            topic: line.topic,
+            partition_count: line.partition_count,
+            ..Record::default()
         };
-        if record.topic.is_some() {
+
+        let frame_of = |name: &str, bytes| {
+            let header = record.headers.iter().rfind(|(other, _)| other == name);
+            Frame::read(header.and_then(|(_, value)| value.as_deref()), bytes).ok()
+        };
+        let key_frame = record.key.as_deref().and_then(|it| frame_of(KEY_ID_HEADER, it));
+        let value_frame = record.value.as_deref().and_then(|it| frame_of(VALUE_ID_HEADER, it));
+        let key_decoding = key_frame.and(key.decoding(record.key.as_deref(), line.key_schema));
+        let value_decoding =
+            value_frame.and(value.decoding(record.value.as_deref(), line.value_schema));
+
+        let has_id = value_frame.is_some_and(|it| matches!(it.id, SchemaId::Id(1..)));
+        if has_id && !value.has_json() && options.value_schema.is_none() {
+            reader.warnings.add(number, Warning::UndecodedSchemaId);
+        }
+
+        record.key_decoding = key_decoding;
+        record.value_decoding = value_decoding;
+        if line.topic.is_some() {
             return Ok(Some(record));
         }
 
@@ -156,6 +187,30 @@ struct Content<'a> {
     json: Option<&'a RawValue>,
     base64: Option<String>,
     checksum: Option<String>,
+}
+
+impl Content<'_> {
+    /// Whether the export has more than the bytes, as text, in Base64 or in hexadecimal digits.
+    fn has_json(&self) -> bool {
+        let Some(json) = self.json else { return false };
+        let Ok(text) = serde_json::from_str::<String>(json.get()) else { return true };
+        let Ok(Some(bytes)) = bytes_of(self.json, self.base64.as_deref()) else { return false };
+        text != String::from_utf8_lossy(&bytes) && text != hex(&bytes)
+    }
+
+    /// How a schema of the exporting cluster read `bytes`, which have a schema id. `None` if the
+    /// export did not decode them, or if they have been encoded again.
+    fn decoding(&self, bytes: Option<&[u8]>, label: Option<String>) -> Option<Decoding> {
+        let (json, bytes) = self.json.zip(bytes)?;
+        if *self.checksum.as_ref()? != checksum(json.get(), bytes) {
+            return None;
+        }
+
+        // The console also shows a key of eight bytes as a number.
+        let as_long = bytes.try_into().map(|bytes| i64::from_be_bytes(bytes).to_string());
+        let has_schema = self.has_json() && !as_long.is_ok_and(|number| number == json.get());
+        (label.is_some() || has_schema).then(|| Decoding { label, json: json.get().to_owned() })
+    }
 }
 
 /// Restores the bytes of the key, value and headers of one exported record.
@@ -188,12 +243,11 @@ impl Reader<'_> {
         if let Some(schema) = schema
             && let Some(stored) = bytes_of(content.json, content.base64.as_deref())?
         {
-            // Re-encode an exported JSON string with the schema only if the user edited it. An
-            // unedited string can be the hex dump of a record that the export could not decode.
-            let is_decoded = |json: &&RawValue| {
-                !is_string
-                    || matches_stored_bytes(json, &stored, content.checksum.as_deref())
-                        == Some(false)
+            // Encode the JSON only if the user may have edited it. Otherwise it can be the hex dump
+            // of a record that the export could not decode, or belong to another registry's id.
+            let is_decoded = |json: &&RawValue| match &content.checksum {
+                None if !is_string => true,
+                checksum => matches_stored_bytes(json, &stored, checksum.as_deref()) == Some(false),
             };
             if !Frame::read(None, &stored).is_ok_and(|frame| frame.id == schema.id) {
                 self.warnings.add(self.number, Warning::OtherSchemaId);

@@ -2,19 +2,21 @@
 
 use std::collections::VecDeque;
 
+use headwater_schema::{AvroStyle, DecimalForms, JsonOptions};
 use serde::de::IgnoredAny;
 
 use crate::error::Warnings;
+use crate::escaped::EscapedRows;
 use crate::export::{Export, is_export};
-use crate::table::Table;
+use crate::table::{Cell, Row, Table};
 use crate::text::Lines;
-use crate::{Error, ErrorKind, Format, KeySource, Options, Record, Warning, csv, json};
+use crate::{Error, ErrorKind, Format, KeySource, Options, Record, Schemas, Warning, csv, json};
 
 /// A unit of input, such as a line or CSV row, that becomes at most one record. It is encoded
 /// lazily, because the record can be much larger than the input.
 enum Item {
     Text(String),
-    Row { cells: Vec<String>, delimiter: char },
+    Row { cells: Vec<Cell>, delimiter: char },
     Sorted(Box<Record>),
 }
 
@@ -28,7 +30,12 @@ pub struct Importer {
     /// The characters among which the CSV delimiter is detected.
     delimiters: &'static [char],
     rows: Option<csv::Rows>,
+    escaped_rows: EscapedRows,
     table: Option<Table>,
+    /// Whether JSON is in Avro's own encoding, whichever way it is split into records.
+    is_avro_json: bool,
+    /// The forms of all decimals in the JSON so far.
+    decimals: DecimalForms,
     export: Export,
     items: VecDeque<(u64, Item)>,
     warnings: Warnings,
@@ -38,7 +45,17 @@ impl Importer {
     /// Creates an importer for a stream. Without a format in the options, the first line decides
     /// between JSON and CSV.
     pub fn new(mut options: Options) -> Self {
-        if let (Some(KeySource::Separator(_)), None | Some(Format::Json)) =
+        let is_avro_json = options.format == Some(Format::AvroJson);
+        if is_avro_json {
+            let standard =
+                JsonOptions { avro_style: AvroStyle::Standard, ..JsonOptions::default() };
+            for schema in [&mut options.key_schema, &mut options.value_schema].into_iter().flatten()
+            {
+                schema.codec = schema.codec.clone().with_options(standard);
+            }
+        }
+
+        if let (Some(KeySource::Separator(_)), None | Some(Format::Json | Format::AvroJson)) =
             (&options.key, options.format)
         {
             options.format = Some(Format::Lines);
@@ -50,7 +67,10 @@ impl Importer {
             values: json::Values::default(),
             delimiters: headwater_csv::DELIMITERS,
             rows: None,
+            escaped_rows: EscapedRows::default(),
             table: None,
+            is_avro_json,
+            decimals: DecimalForms::default(),
             export: Export::default(),
             items: VecDeque::new(),
             warnings: Warnings::default(),
@@ -59,6 +79,15 @@ impl Importer {
 
     /// Creates an importer for a whole file, which allows every format to be detected.
     pub fn of_file(options: Options, file: &[u8]) -> Self {
+        Self::of_named_file(options, "", file)
+    }
+
+    /// Like [`Self::of_file`], but a file whose name has the extension of a table is never taken
+    /// for lines of text.
+    pub fn of_named_file(options: Options, name: &str, file: &[u8]) -> Self {
+        let name = name.to_ascii_lowercase();
+        let has_table_name = name.ends_with(".csv") || name.ends_with(".tsv");
+
         let mut importer = Self::new(options);
         importer.lines.push(file, true);
         let text = importer.lines.rest().trim_start();
@@ -77,7 +106,10 @@ impl Importer {
             None if is_export(text) => Some(Format::Export),
             None if is_json => Some(Format::Json),
             None if importer.options.value_schema.is_some() => None,
-            None if table_delimiters.is_some() || importer.options.key.is_some() => {
+            None if has_table_name
+                || table_delimiters.is_some()
+                || importer.options.key.is_some() =>
+            {
                 Some(Format::Csv)
             }
             chosen => chosen.or(Some(Format::Lines)),
@@ -97,6 +129,11 @@ impl Importer {
     /// The input format; `None` until it has been detected.
     pub fn format(&self) -> Option<Format> {
         self.options.format
+    }
+
+    /// The schemas that the lines of an export have defined so far.
+    pub fn schemas(&self) -> &Schemas {
+        &self.export.schemas
     }
 
     /// Returns the warnings collected since the last call, with their line numbers.
@@ -126,6 +163,8 @@ impl Importer {
 
     fn finish(&mut self) -> Result<(), Error> {
         self.rows.as_ref().map_or(Ok(()), csv::Rows::finish)?;
+        let last_row = self.escaped_rows.finish();
+        self.add_rows(last_row, '\t');
         // Check only for an error: JSON that is still buffered at the end of the input has an
         // unclosed bracket and cannot yield a value.
         self.values.finish()?;
@@ -148,7 +187,7 @@ impl Importer {
         }
 
         match self.options.format {
-            Some(Format::Json | Format::Export) => {
+            Some(Format::Json | Format::AvroJson | Format::Export) => {
                 for (number, value) in self.values.push(number, line)? {
                     let values = self
                         .records_in_array(number, &value)
@@ -162,11 +201,11 @@ impl Importer {
                 let rows = self.rows.get_or_insert_with(|| csv::Rows::new(line, self.delimiters));
                 let completed = rows.push(number, line)?;
                 let delimiter = rows.delimiter;
-                self.items.extend(
-                    completed
-                        .into_iter()
-                        .map(|(number, cells)| (number, Item::Row { cells, delimiter })),
-                );
+                self.add_rows(completed, delimiter);
+            }
+            Some(Format::Escaped) => {
+                let completed = self.escaped_rows.push(number, line)?;
+                self.add_rows(completed, '\t');
             }
             Some(Format::Lines) if !is_blank => self
                 .items
@@ -175,6 +214,11 @@ impl Importer {
         }
 
         Ok(())
+    }
+
+    fn add_rows(&mut self, rows: impl IntoIterator<Item = Row>, delimiter: char) {
+        let item = |(number, cells)| (number, Item::Row { cells, delimiter });
+        self.items.extend(rows.into_iter().map(item));
     }
 
     /// Splits a JSON array into one record per element if the array is the whole file, the input is
@@ -195,7 +239,10 @@ impl Importer {
             (Item::Text(text), _) if options.format == Some(Format::Export) => {
                 self.export.record(line, &text, options, warnings)
             }
-            (Item::Text(text), _) => record_of_text(line, &text, options).map(Some),
+            (Item::Text(text), _) => {
+                let record = record_of_text(line, &text, options, &mut self.decimals)?;
+                self.check_decimals(line).map(|()| Some(record))
+            }
             (Item::Row { cells, .. }, Some(table)) => {
                 table.record(line, cells, options, warnings).map(Some)
             }
@@ -205,22 +252,49 @@ impl Importer {
             }
         }
     }
+
+    /// Requires that a file writes all its decimals in one way. Otherwise a string that is valid in
+    /// both could not be read correctly.
+    fn check_decimals(&mut self, line: u64) -> Result<(), ErrorKind> {
+        let DecimalForms { has_digits, has_bytes, has_ambiguous } = self.decimals;
+        if self.is_avro_json {
+            return Ok(());
+        }
+        if has_bytes && (has_digits || has_ambiguous) {
+            return Err(ErrorKind::MixedDecimals);
+        }
+        if has_ambiguous && !has_digits {
+            self.warnings.add(line, Warning::AmbiguousDecimal);
+        }
+        Ok(())
+    }
 }
 
-fn record_of_text(line: u64, text: &str, options: &Options) -> Result<Record, ErrorKind> {
+fn record_of_text(
+    line: u64,
+    text: &str,
+    options: &Options,
+    decimals: &mut DecimalForms,
+) -> Result<Record, ErrorKind> {
     let (key, value) = match &options.key {
         Some(KeySource::Separator(separator)) => match text.split_once(separator.as_str()) {
-            Some((key, value)) => (Some(options.encode_key(key)?), value),
+            Some((key, value)) => (Some(options.encode_key(key, decimals)?), value),
             None => (None, text),
         },
         Some(KeySource::Field(name)) => {
             let member = json::key_member(text, name)?;
             let key = json::text_of(member).map(|key| {
-                options.encode_key(if options.key_schema.is_some() { member.get() } else { &key })
+                let text = if options.key_schema.is_some() { member.get() } else { &key };
+                options.encode_key(text, decimals)
             });
             (key.transpose()?, text)
         }
         None => (None, text),
     };
-    Ok(Record { line, key, value: Some(options.encode_value(value)?), ..Record::default() })
+    Ok(Record {
+        line,
+        key,
+        value: Some(options.encode_value(value, decimals)?),
+        ..Record::default()
+    })
 }

@@ -6,18 +6,22 @@
 //!
 //! **Invariants.** The records do not depend on how the input is split into chunks. Ambiguous input
 //! is rejected or reported in a warning. Memory holds the pushed bytes and one row or JSON value,
-//! except that a console export is buffered until it can be sorted.
+//! except that a console export is buffered until it can be sorted. The schemas of an export are
+//! kept too.
 //!
 //! **Out of scope:** topics, producers and the schema registry. The caller passes the schemas.
 
 mod checksum;
 mod csv;
 mod error;
+mod escaped;
 mod export;
 mod importer;
 mod json;
 mod options;
+mod partitions;
 mod retention;
+mod schemas;
 mod table;
 #[cfg(test)]
 mod tests;
@@ -30,7 +34,9 @@ pub use headwater_schema::DecimalSeparator;
 pub use importer::Importer;
 pub use json::members;
 pub use options::{Format, KeySource, Options, RegisteredSchema};
+pub use partitions::{ExportedPartitions, PartitionFit};
 pub use retention::retention_warning;
+pub use schemas::{SchemaDefinition, SchemaReference, Schemas};
 
 /// The longest line, CSV row or JSON value. An array counts as one value.
 const MAX_ITEM_BYTES: usize = 64 << 20;
@@ -46,6 +52,16 @@ pub struct Record {
     pub headers: Vec<(String, Option<Vec<u8>>)>,
     pub partition: Option<i32>,
     pub timestamp: Option<i64>,
-    /// The topic that was exported. Only the output of `consume` names it.
-    pub topic: Option<String>,
+    /// The partition count of the exported topic, if the export has it.
+    pub partition_count: Option<i32>,
+    pub key_decoding: Option<Decoding>,
+    pub value_decoding: Option<Decoding>,
+}
+
+/// How the exporting cluster read a key or value that has one of its schema ids.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Decoding {
+    /// The label of the schema in [`Importer::schemas`]. Exports of release 0.2.0 have none.
+    pub label: Option<String>,
+    pub json: String,
 }

@@ -1,7 +1,7 @@
 //! The options for importing a file's records into a topic, such as the input format and the source
 //! of the record keys.
 
-use headwater_schema::{DecimalSeparator, RecordCodec, RecordError, SchemaId};
+use headwater_schema::{DecimalForms, DecimalSeparator, RecordCodec, RecordError, SchemaId};
 
 use crate::ErrorKind;
 
@@ -11,6 +11,10 @@ pub enum Format {
     Export,
     /// JSON values one after the other, or an array of them.
     Json,
+    /// Like `Json`, in Avro's JSON encoding, as `kafka-avro-console-consumer` prints it.
+    AvroJson,
+    /// The tab-separated text of PostgreSQL's `COPY` and of `mysql --batch`, with a header row.
+    Escaped,
     /// CSV with a header row. Without a schema, each row becomes a JSON object of strings.
     Csv,
     /// Each line that is not blank is a value.
@@ -36,6 +40,8 @@ pub struct Options {
     pub skipped_columns: Vec<String>,
     /// The decimal separator of numbers in CSV. If `None`, it is inferred from the cell delimiter.
     pub decimal_separator: Option<DecimalSeparator>,
+    /// The text of an unquoted cell that stands for null.
+    pub null_text: Option<String>,
 }
 
 impl Options {
@@ -45,20 +51,25 @@ impl Options {
 
     /// Encodes a record key. With a key schema, text that is not valid JSON for that schema is
     /// encoded as a string.
-    pub(crate) fn encode_key(&self, text: &str) -> Result<Vec<u8>, ErrorKind> {
+    pub(crate) fn encode_key(
+        &self,
+        text: &str,
+        decimals: &mut DecimalForms,
+    ) -> Result<Vec<u8>, ErrorKind> {
         let Some(schema) = &self.key_schema else { return Ok(text.into()) };
-        let as_string = |error| {
-            schema
-                .encode(&serde_json::Value::from(text).to_string())
-                .map_err(|_| ErrorKind::Key(error))
-        };
-        schema.encode(text).or_else(as_string)
+        schema.encode_noting(text, decimals).or_else(|error| {
+            let string = serde_json::Value::from(text).to_string();
+            schema.encode_noting(&string, decimals).map_err(|_| ErrorKind::Key(error))
+        })
     }
 
-    pub(crate) fn encode_value(&self, text: &str) -> Result<Vec<u8>, ErrorKind> {
-        self.value_schema
-            .as_ref()
-            .map_or_else(|| Ok(text.into()), |schema| schema.encode(text).map_err(ErrorKind::Value))
+    pub(crate) fn encode_value(
+        &self,
+        text: &str,
+        decimals: &mut DecimalForms,
+    ) -> Result<Vec<u8>, ErrorKind> {
+        let Some(schema) = &self.value_schema else { return Ok(text.into()) };
+        schema.encode_noting(text, decimals).map_err(ErrorKind::Value)
     }
 }
 
@@ -71,7 +82,17 @@ pub struct RegisteredSchema {
 impl RegisteredSchema {
     /// Encodes JSON text as a record key or value with this schema, prefixed with the schema id.
     pub fn encode(&self, json: &str) -> Result<Vec<u8>, RecordError> {
+        self.encode_noting(json, &mut DecimalForms::default())
+    }
+
+    /// Like [`Self::encode`], and adds the forms of the text's decimals to `decimals`.
+    fn encode_noting(
+        &self,
+        json: &str,
+        decimals: &mut DecimalForms,
+    ) -> Result<Vec<u8>, RecordError> {
         let mut bytes = self.codec.prefix(self.id);
-        self.codec.from_json(json, &mut bytes).map(|()| bytes)
+        *decimals = decimals.union(self.codec.encode_json(json, &mut bytes)?);
+        Ok(bytes)
     }
 }

@@ -2,13 +2,33 @@
 
 use std::collections::BTreeSet;
 
-use headwater_schema::{DecimalSeparator, RowEncoder};
+use headwater_schema::{DecimalSeparator, RowCell, RowEncoder};
 use serde_json::Value;
 
 use crate::error::Warnings;
-use crate::{ErrorKind, Options, Record, Warning};
+use crate::{ErrorKind, Format, Options, Record, Warning};
 
 const DOWNLOAD_HEADER: [&str; 6] = ["partition", "offset", "timestamp", "key", "value", "headers"];
+const ESCAPES: [&str; 3] = ["\\t", "\\n", "\\\\"];
+
+/// The number of the line on which a row starts, and its cells.
+pub(crate) type Row = (u64, Vec<Cell>);
+
+#[derive(Clone, Default)]
+pub(crate) struct Cell {
+    pub text: String,
+    pub notation: Notation,
+}
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Notation {
+    /// Text that may stand for NULL.
+    #[default]
+    Bare,
+    /// Text that is meant literally, even if it is empty.
+    Quoted,
+    Null,
+}
 
 pub(crate) struct Table {
     /// The column names; empty for the columns in `skipped`.
@@ -21,17 +41,21 @@ pub(crate) struct Table {
     /// Whether an ambiguous number such as `2.500` is read with a decimal point, after a warning.
     may_assume_point: bool,
     separator: DecimalSeparator,
+    /// Whether `""` is an empty string. It is not in a file whose writer quotes every cell.
+    has_empty_strings: bool,
+    /// Whether a backslash may be an escape that was not read as one.
+    may_have_escapes: bool,
 }
 
 impl Table {
     pub fn new(
         line: u64,
-        header: &[String],
+        header: &[Cell],
         delimiter: char,
         options: &Options,
         warnings: &mut Warnings,
     ) -> Result<Self, ErrorKind> {
-        let mut names: Vec<String> = header.iter().map(|name| name.trim().to_owned()).collect();
+        let mut names: Vec<String> = header.iter().map(|it| it.text.trim().to_owned()).collect();
         let find = |wanted: &str| {
             let exact = names.iter().position(|name| name == wanted);
             let found =
@@ -51,7 +75,9 @@ impl Table {
 
         // Infer the decimal separator from the delimiter: spreadsheets use semicolons in locales
         // with a decimal comma, whereas tabs occur in every locale.
-        let by_delimiter = if delimiter == ',' {
+        let by_delimiter = if options.format == Some(Format::Escaped) {
+            DecimalSeparator::Point
+        } else if delimiter == ',' {
             DecimalSeparator::AssumedPoint
         } else {
             DecimalSeparator::Unknown
@@ -59,8 +85,17 @@ impl Table {
         let may_assume_point =
             options.decimal_separator.is_none() && !matches!(delimiter, ',' | ';');
         let separator = options.decimal_separator.unwrap_or(by_delimiter);
-        let mut table =
-            Self { names, skipped, key_column, encoder: None, may_assume_point, separator };
+        let is_escaped = options.format == Some(Format::Escaped);
+        let mut table = Self {
+            names,
+            skipped,
+            key_column,
+            encoder: None,
+            may_assume_point: may_assume_point && !is_escaped,
+            separator,
+            has_empty_strings: is_escaped || header.iter().any(|it| it.notation == Notation::Bare),
+            may_have_escapes: delimiter == '\t' && !is_escaped,
+        };
 
         let Some(schema) = &options.value_schema else {
             return table.check_unique().map(|()| table);
@@ -89,7 +124,7 @@ impl Table {
     pub fn record(
         &mut self,
         line: u64,
-        mut cells: Vec<String>,
+        mut cells: Vec<Cell>,
         options: &Options,
         warnings: &mut Warnings,
     ) -> Result<Record, ErrorKind> {
@@ -99,21 +134,23 @@ impl Table {
 
         if cells.len() < self.names.len() {
             warnings.add(line, Warning::ShortRow);
-            cells.resize(self.names.len(), String::new());
+            cells.resize(self.names.len(), Cell::default());
         }
 
-        let key = self.key_column.map(|column| &cells[column]).filter(|cell| !cell.is_empty());
-        let key = key.map(|cell| self.encode_key(cell, options)).transpose()?;
+        let mut row = self.read(&cells, options);
+        let key = match self.key_column.map(|column| row[column]) {
+            Some(RowCell::Text(text)) if !text.is_empty() => Some(self.encode_key(text, options)?),
+            _ => None,
+        };
 
-        self.skipped.iter().for_each(|column| cells[*column].clear());
+        self.skipped.iter().for_each(|column| row[*column] = RowCell::Empty);
+        if let Some(warning) = self.database_warning(&cells, &row, options) {
+            warnings.add(line, warning);
+        }
+
         let Some((prefix, rows)) = &mut self.encoder else {
-            match self
-                .names
-                .iter()
-                .zip(&cells)
-                .filter(|(name, cell)| name.is_empty() && !cell.is_empty())
-                .count()
-            {
+            let unnamed = self.names.iter().zip(&row).filter(|(name, _)| name.is_empty());
+            match unnamed.filter(|(_, cell)| has_text(**cell)).count() {
                 0 => {}
                 1 => warnings.add(line, Warning::UnnamedColumn),
                 _ => return Err(ErrorKind::UnnamedColumns),
@@ -121,23 +158,58 @@ impl Table {
             return Ok(Record {
                 line,
                 key,
-                value: Some(self.object(cells).into_bytes()),
+                value: Some(self.object(&row).into_bytes()),
                 ..Record::default()
             });
         };
 
-        self.may_assume_point =
-            self.may_assume_point && !cells.iter().any(|cell| has_decimal_comma(cell));
+        let has_comma =
+            |cell: &RowCell<'_>| matches!(cell, RowCell::Text(it) if has_decimal_comma(it));
+        self.may_assume_point = self.may_assume_point && !row.iter().any(has_comma);
         let mut value = prefix.clone();
-        if let Err(error) = rows.encode(&cells, &mut value) {
+        if let Err(error) = rows.encode_cells(row.clone(), &mut value) {
             rows.set_decimal_separator(DecimalSeparator::AssumedPoint);
-            if !self.may_assume_point || rows.encode(&cells, &mut value).is_err() {
+            if !self.may_assume_point || rows.encode_cells(row, &mut value).is_err() {
                 return Err(ErrorKind::Value(error));
             }
             warnings.add(line, Warning::AssumedDecimalPoint);
         }
 
         Ok(Record { line, key, value: Some(value), ..Record::default() })
+    }
+
+    fn read<'a>(&self, cells: &'a [Cell], options: &Options) -> Vec<RowCell<'a>> {
+        let read = |cell: &'a Cell| match cell.notation {
+            Notation::Null => RowCell::Null,
+            Notation::Bare if options.null_text.as_ref() == Some(&cell.text) => RowCell::Null,
+            Notation::Quoted if self.has_empty_strings => RowCell::Text(&cell.text),
+            _ if cell.text.is_empty() => RowCell::Empty,
+            _ => RowCell::Text(&cell.text),
+        };
+        cells.iter().map(read).collect()
+    }
+
+    /// Detects a database's NULL or escape that is being imported as text.
+    fn database_warning(
+        &self,
+        cells: &[Cell],
+        row: &[RowCell<'_>],
+        options: &Options,
+    ) -> Option<Warning> {
+        let is_text = |column| self.encoder.as_ref().is_none_or(|it| it.1.is_text_column(column));
+
+        cells.iter().zip(row).enumerate().find_map(|(column, (cell, read))| match read {
+            RowCell::Text(text) if cell.notation == Notation::Bare => match *text {
+                "NULL" | "\\N" if options.null_text.is_none() && is_text(column) => {
+                    Some(Warning::NullAsText)
+                }
+                _ if self.may_have_escapes && ESCAPES.iter().any(|it| text.contains(it)) => {
+                    Some(Warning::EscapeAsText)
+                }
+                _ => None,
+            },
+            _ => None,
+        })
     }
 
     fn encode_key(&self, cell: &str, options: &Options) -> Result<Vec<u8>, ErrorKind> {
@@ -147,17 +219,23 @@ impl Table {
         Ok(key)
     }
 
-    fn object(&self, cells: Vec<String>) -> String {
-        let members = self
-            .names
-            .iter()
-            .zip(cells)
-            .filter(|(name, cell)| !(name.is_empty() && cell.is_empty()));
-        let members: Vec<_> = members
-            .map(|(name, cell)| format!("{}:{}", Value::from(name.as_str()), Value::from(cell)))
-            .collect();
+    fn object(&self, row: &[RowCell<'_>]) -> String {
+        let member = |(name, cell): (&String, &RowCell<'_>)| {
+            let value = match *cell {
+                RowCell::Null => Value::Null,
+                RowCell::Empty => Value::from(""),
+                RowCell::Text(text) => Value::from(text),
+            };
+            (!name.is_empty() || has_text(*cell))
+                .then(|| format!("{}:{value}", Value::from(name.as_str())))
+        };
+        let members: Vec<_> = self.names.iter().zip(row).filter_map(member).collect();
         format!("{{{}}}", members.join(","))
     }
+}
+
+fn has_text(cell: RowCell<'_>) -> bool {
+    matches!(cell, RowCell::Text(text) if !text.is_empty())
 }
 
 /// Whether a cell is a number whose comma cannot separate thousands, such as 2,5 or 1.234,567.

@@ -292,6 +292,117 @@ fn an_edit_beside_base64_is_applied_or_refused() {
     assert_eq!(import(r#"{"n":2}"#, base64, None), r#"- #{"n":1.0}|1 UncheckedJson"#);
 }
 
+fn avro(fields: serde_json::Value) -> Options {
+    let field = |(name, kind)| json!({"name": name, "type": kind});
+    let fields = Vec::from_iter(fields.as_object().expect("an object").iter().map(field));
+    let text = json!({"type": "record", "name": "R", "fields": fields}).to_string();
+    let codec = Schema::parse(SchemaType::Avro, &text, &[]).and_then(|it| it.codec());
+    let schema = RegisteredSchema { id: SchemaId::Id(1), codec: codec.expect("valid") };
+    Options { value_schema: Some(schema), ..Options::default() }
+}
+
+/// The imported values as JSON, followed by the error or the warnings.
+fn decoded(options: Options, file: &str) -> Vec<String> {
+    let codec = options.value_schema.clone().expect("a schema").codec;
+    let mut importer = Importer::of_file(options, file.as_bytes());
+    let mut lines = Vec::new();
+
+    loop {
+        match importer.next_record() {
+            Ok(Some(record)) => {
+                let mut json = String::new();
+                codec.to_json(&record.value.expect("a value")[5..], &mut json).expect("valid");
+                lines.push(json);
+            }
+            Ok(None) => return [lines, drain(&mut importer)].concat(),
+            Err(error) => return [lines, vec![error.to_string()]].concat(),
+        }
+    }
+}
+
+#[test]
+fn a_file_writes_its_decimals_in_one_way() {
+    let options =
+        avro(json!({"d": {"type": "bytes", "logicalType": "decimal", "precision": 9, "scale": 2}}));
+    let lines =
+        |values: &[&str]| Vec::from_iter(values.iter().map(|it| format!(r#"{{"d":{it}}}"#)));
+    let import = |format, values: &[&str]| {
+        decoded(Options { format, ..options.clone() }, &lines(values).join("\n"))
+    };
+
+    let as_bytes = [r#""2""#, r#""\u0001©""#, r#""12""#, r##""#'""##];
+    assert_eq!(
+        import(Some(Format::AvroJson), &as_bytes),
+        lines(&["0.50", "4.25", "125.94", "89.99"])
+    );
+    for values in [&as_bytes[..2], &as_bytes[1..3], &["1", as_bytes[1]]] {
+        assert!(import(None, values)[1].contains("avro-json"), "{values:?}");
+    }
+
+    assert_eq!(import(None, &[r#""12""#]), [r#"{"d":12.00}"#, "1 AmbiguousDecimal"]);
+    assert_eq!(import(None, &[r#""19.99""#, r#""12""#]), lines(&["19.99", "12.00"]));
+    assert_eq!(import(None, &as_bytes[1..2]), lines(&["4.25"]));
+}
+
+#[test]
+fn the_exports_of_databases_are_read_as_they_are() {
+    let options = avro(json!({
+        "a": ["null", "string"],
+        "b": ["null", "boolean"],
+        "c": ["null", {"type": "long", "logicalType": "timestamp-millis"}],
+        "d": ["null", "bytes"],
+    }));
+    let expected = [
+        r#"{"a":"","b":true,"c":"2024-03-04T09:00:00Z","d":"Aÿ"}"#,
+        r#"{"a":null,"b":false,"c":null,"d":null}"#,
+        r#"{"a":"\"x\"\t\\\n","b":null,"c":null,"d":null}"#,
+    ];
+
+    for (format, null_text, file) in [
+        // PostgreSQL's CSV and text.
+        (
+            None,
+            None,
+            "a,b,c,d\n\"\",t,2024-03-04 10:00:00+01,\\x41ff\n,f,,\n\"\"\"x\"\"\t\\\n\",,,\n",
+        ),
+        (
+            Some(Format::Escaped),
+            None,
+            "a\tb\tc\td\n\tt\t2024-03-04 10:00:00+01\t\\\\x41ff\n\\N\tf\t\\N\t\\N\n\
+             \"x\"\\t\\\\\\n\t\\N\t\\N\t\\N\n",
+        ),
+        // `mysql --batch`, and a last row with the escapes of `INTO OUTFILE`.
+        (
+            Some(Format::Escaped),
+            Some("NULL"),
+            "a\tb\tc\td\n\t1\t2024-03-04 09:00:00\tAÿ\nNULL\t0\tNULL\tNULL\n\
+             \"x\"\\\t\\\\\\\n\t\\N\t\\N\t\\N",
+        ),
+    ] {
+        let null_text = null_text.map(str::to_owned);
+        assert_eq!(
+            decoded(Options { format, null_text, ..options.clone() }, file),
+            expected,
+            "{file}"
+        );
+    }
+
+    let import = |file| decoded(options.clone(), file);
+    let with_a = |a: &str| format!(r#"{{"a":{a},"b":null,"c":null,"d":null}}"#);
+    assert_eq!(import("a\tb\nNULL\tNULL"), [&with_a(r#""NULL""#), "2 NullAsText"]);
+    assert_eq!(import("a\tb\nx\\ty\t\\N"), [&with_a(r#""x\\ty""#), "2 EscapeAsText"]);
+    assert_eq!(import("\"a\",\"b\"\n\"\",\"NULL\""), [with_a("null")]);
+    assert!(decoded(avro(json!({"n": "int"})), "n\nNULL")[0].starts_with("line 2"));
+}
+
+#[test]
+fn an_irregular_file_with_the_name_of_a_table_is_refused() {
+    for file in ["a,b,c,d\n1,2,3", "# sales\na,b\n1,2"] {
+        let mut importer = Importer::of_named_file(Options::default(), "S.CSV", file.as_bytes());
+        assert!(drain(&mut importer)[0].starts_with("line 2: the row has"), "{file}");
+    }
+}
+
 #[test]
 fn a_key_field_with_two_values_is_refused() {
     for object in [r#"{"City":1,"City":2}"#, r#"{"city":1,"CITY":2}"#] {

@@ -474,6 +474,19 @@ export type ImportQuery = {
  */
 format?: ImportFormat,
 /**
+ * The name of the file, whose extension helps to detect the format.
+ */
+file_name?: string,
+/**
+ * The text of an unquoted cell that means null.
+ */
+null_text?: string,
+/**
+ * When importing exported records: whether they keep their schema ids, whatever those mean in
+ * this cluster's registry.
+ */
+keep_schema_ids?: boolean,
+/**
  * The field or column that becomes the key.
  */
 key_field?: string,
@@ -510,7 +523,7 @@ validate_only?: boolean, };
 
 export type DecimalSign = "point" | "comma";
 
-export type ImportFormat = "download" | "json" | "csv" | "lines";
+export type ImportFormat = "download" | "json" | "avro_json" | "database_text" | "csv" | "lines";
 
 /**
  * The result of producing several records in one console request. No record is written unless the
@@ -529,7 +542,11 @@ error: ApiError | null,
  * Warnings about parts of the imported file that may be interpreted differently than the user
  * intended.
  */
-warnings: Array<string>, };
+warnings: Array<string>,
+/**
+ * The beginnings of the first values of an imported file, as they were read.
+ */
+preview: Array<string>, };
 
 /**
  * A request to redrive dead letters. Its fields correspond to the `headwater redrive` options of

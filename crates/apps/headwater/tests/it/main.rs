@@ -19,6 +19,8 @@ mod demo;
 mod differential;
 mod everyday;
 mod explanations;
+#[cfg(feature = "services")]
+mod exports;
 mod faults;
 mod faults_on_demand;
 mod fetches;

@@ -35,6 +35,10 @@ impl User {
     }
 
     pub fn spawn(&self, words: &str) -> Child {
+        self.command(words).spawn().unwrap()
+    }
+
+    pub fn command(&self, words: &str) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
         command.args(words.replace("HOST", &self.host).split(' ')).current_dir(self.folder.path());
         command
@@ -45,7 +49,7 @@ impl User {
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped());
-        command.spawn().unwrap()
+        command
     }
 
     /// Runs a command that must succeed. If it changes metadata, waits until every broker has the

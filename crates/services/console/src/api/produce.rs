@@ -120,6 +120,13 @@ pub struct RecordId {
 pub struct ImportQuery {
     /// The format of the data to import. It is detected automatically if absent.
     pub format: Option<ImportFormat>,
+    /// The name of the file, whose extension helps to detect the format.
+    pub file_name: Option<String>,
+    /// The text of an unquoted cell that means null.
+    pub null_text: Option<String>,
+    /// When importing exported records: whether they keep their schema ids, whatever those mean in
+    /// this cluster's registry.
+    pub keep_schema_ids: Option<bool>,
     /// The field or column that becomes the key.
     pub key_field: Option<String>,
     /// The id of the registered schema with which each imported value is encoded.
@@ -157,6 +164,10 @@ pub enum ImportFormat {
     Download,
     /// JSON Lines, or one JSON array: each element is a value.
     Json,
+    /// The same in Avro's JSON encoding.
+    AvroJson,
+    /// Tab-separated text with backslash escapes and a header row, from PostgreSQL or MySQL.
+    DatabaseText,
     /// CSV with a header row. Without a schema, each row becomes a JSON object whose values are
     /// strings.
     Csv,
@@ -179,4 +190,6 @@ pub struct ProducedMany {
     /// Warnings about parts of the imported file that may be interpreted differently than the user
     /// intended.
     pub warnings: Vec<String>,
+    /// The beginnings of the first values of an imported file, as they were read.
+    pub preview: Vec<String>,
 }

@@ -4,6 +4,7 @@
 use std::borrow::Cow;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use headwater_import::SchemaDefinition;
 use headwater_serdes::Part;
 use serde::Serialize;
 use serde_json::value::{RawValue, to_raw_value};
@@ -16,9 +17,6 @@ use crate::stream::push_line;
 /// The header row of a CSV download. It starts with a byte order mark, without which Excel does not
 /// read UTF-8.
 pub(crate) const CSV_HEADER: &str = "\u{feff}partition,offset,timestamp,key,value,headers\r\n";
-
-/// A function that formats one record and appends it to a download's output buffer.
-pub(crate) type Push = fn(&mut Vec<u8>, &mut Decoder, i32, &Entry, Stored<'_>);
 
 /// One record in a JSON Lines download. A field such as `value` is accompanied by its raw bytes in
 /// `value_base64`, unless those bytes equal the UTF-8 of its JSON string or the exact text of its
@@ -41,6 +39,14 @@ struct Line {
     key_checksum: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     value_checksum: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    key_schema: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    value_schema: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    partition_count: Option<usize>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    schemas: Vec<SchemaDefinition>,
 }
 
 #[derive(Serialize)]
@@ -109,10 +115,16 @@ pub(crate) fn push_json(
     partition: i32,
     entry: &Entry,
     stored: Stored<'_>,
+    partition_count: Option<usize>,
 ) {
-    let (key, key_base64, key_checksum) = member(&decoder.decode(Part::Key, stored), stored.key);
-    let (value, value_base64, value_checksum) =
-        member(&decoder.decode(Part::Value, stored), stored.value);
+    let mut describe = |part, bytes| {
+        let decoded = decoder.decode(part, stored);
+        let label = decoded.schema.as_ref().and_then(|_| decoder.label(part, stored));
+        (member(&decoded, bytes), label)
+    };
+    let ((key, key_base64, key_checksum), key_schema) = describe(Part::Key, stored.key);
+    let ((value, value_base64, value_checksum), value_schema) = describe(Part::Value, stored.value);
+
     let Entry { offset, timestamp, transaction, .. } = *entry;
     let headers = headers(stored);
     push_line(
@@ -129,6 +141,10 @@ pub(crate) fn push_json(
             value_base64,
             key_checksum,
             value_checksum,
+            key_schema,
+            value_schema,
+            partition_count,
+            schemas: decoder.take_definitions(),
         },
     );
 }

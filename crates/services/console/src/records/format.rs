@@ -9,6 +9,8 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use headwater_export::SchemaExporter;
+use headwater_import::SchemaDefinition;
 use headwater_schema::{
     Frame, KEY_ID_HEADER, RecordCodec, RecordError, SchemaId, SchemaType, VALUE_ID_HEADER,
 };
@@ -85,6 +87,7 @@ pub(crate) struct Decoder {
     value_format: Option<Format>,
     /// The cached results of schema lookups, by subject and schema id.
     schemas: HashMap<(String, SchemaId), Result<KnownSchema>>,
+    exporter: Option<SchemaExporter>,
 }
 
 struct KnownSchema {
@@ -102,6 +105,7 @@ impl Decoder {
     ) -> Self {
         Self {
             topic: topic.to_owned(),
+            exporter: registry.as_ref().ok().map(|it| SchemaExporter::new(it.client.clone())),
             registry,
             key_format,
             value_format,
@@ -199,6 +203,19 @@ impl Decoder {
             },
         };
         outcome.unwrap_or_else(|error| Decoded { error: Some(error.to_string()), ..detected() })
+    }
+
+    /// The label by which a download names the schema of a key or value that has been decoded.
+    pub(crate) fn label(&mut self, part: Part, stored: Stored<'_>) -> Option<String> {
+        let (bytes, header, _) = self.parts(part, stored);
+        let id = Frame::read(header, bytes?).ok()?.id;
+        let subject = self.subject(part, stored);
+        Handle::current().block_on(self.exporter.as_mut()?.label(&subject, id))
+    }
+
+    /// The schemas that [`Self::label`] has needed since the last call.
+    pub(crate) fn take_definitions(&mut self) -> Vec<SchemaDefinition> {
+        self.exporter.as_mut().map(SchemaExporter::take_definitions).unwrap_or_default()
     }
 
     fn subject(&self, part: Part, stored: Stored<'_>) -> String {

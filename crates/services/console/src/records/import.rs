@@ -1,7 +1,13 @@
 //! Reads an uploaded file as records, within the console's limits.
 
 use headwater_client::Record;
-use headwater_import::{DecimalSeparator, Format, Importer, KeySource, Options, RegisteredSchema};
+use headwater_export::SchemaTranslator;
+use headwater_import::{
+    DecimalSeparator, ExportedPartitions, Format, Importer, KeySource, Options, PartitionFit,
+    RegisteredSchema,
+};
+use headwater_schema::Frame;
+use headwater_serdes::block_on;
 
 use crate::api::{ApiError, DecimalSign, ImportFormat, ImportQuery};
 use crate::error::Result;
@@ -10,7 +16,10 @@ const MAX_RECORDS: usize = 100_000;
 /// The total size limit of imported records. They can be much larger than a CSV file, because each
 /// record repeats the column names.
 const MAX_BYTES: usize = 64 << 20;
-const FORMATS: [(ImportFormat, Format); 4] = [
+const PREVIEWED_RECORDS: usize = 3;
+const FORMATS: [(ImportFormat, Format); 6] = [
+    (ImportFormat::AvroJson, Format::AvroJson),
+    (ImportFormat::DatabaseText, Format::Escaped),
     (ImportFormat::Download, Format::Export),
     (ImportFormat::Json, Format::Json),
     (ImportFormat::Csv, Format::Csv),
@@ -24,6 +33,7 @@ pub(crate) struct Import {
     pub(crate) value_schema: Option<RegisteredSchema>,
     /// The partition count of the destination topic.
     pub(crate) partitions: i32,
+    pub(crate) translator: Option<SchemaTranslator>,
 }
 
 pub(crate) struct Imported {
@@ -31,11 +41,14 @@ pub(crate) struct Imported {
     /// The imported records, whose topic is not set yet.
     pub(crate) records: Vec<Record>,
     pub(crate) warnings: Vec<String>,
+    pub(crate) preview: Vec<String>,
 }
 
 impl Import {
-    pub(crate) fn read(&self, file: &[u8]) -> Result<Imported> {
-        let mut importer = Importer::of_file(self.options(), file);
+    /// Blocks while it translates the schema ids of an export.
+    pub(crate) fn read(mut self, file: &[u8]) -> Result<Imported> {
+        let name = self.query.file_name.as_deref().unwrap_or_default();
+        let mut importer = Importer::of_named_file(self.options(), name, file);
         let mut records = Vec::new();
         let mut bytes = 0;
 
@@ -51,14 +64,7 @@ impl Import {
                     MAX_BYTES >> 20
                 )));
             }
-            records.push(Record {
-                topic: String::new(),
-                partition: record.partition.filter(|_| self.query.repartition != Some(true)),
-                timestamp: record.timestamp.filter(|_| self.query.new_timestamps != Some(true)),
-                key: record.key,
-                value: record.value,
-                headers: record.headers,
-            });
+            records.push(record);
         }
 
         let mut warnings: Vec<_> = importer
@@ -72,12 +78,33 @@ impl Import {
             ));
         }
 
-        warnings.extend(self.fit_partitions(&mut records));
+        let preview = records.iter().take(PREVIEWED_RECORDS).map(|it| self.preview(it)).collect();
+        if let Some(translator) = &mut self.translator {
+            for record in &mut records {
+                block_on(translator.translate(record, importer.schemas())).map_err(|error| {
+                    ApiError::invalid(format!("Line {}: {}.", error.line, error.kind))
+                })?;
+            }
+            warnings.extend(translator.take_notices().iter().map(ToString::to_string));
+        }
+
+        let (keeps_partitions, warning) = self.fit_partitions(&records);
+        warnings.extend(warning);
+        let to_produce = |record: headwater_import::Record| Record {
+            topic: String::new(),
+            partition: record.partition.filter(|_| keeps_partitions),
+            timestamp: record.timestamp.filter(|_| self.query.new_timestamps != Some(true)),
+            key: record.key,
+            value: record.value,
+            headers: record.headers,
+        };
+        let records = records.into_iter().map(to_produce).collect();
+
         let format = FORMATS
             .into_iter()
             .find(|(_, format)| Some(*format) == importer.format())
             .map(|(name, _)| name);
-        Ok(Imported { format, records, warnings })
+        Ok(Imported { format, records, warnings, preview })
     }
 
     fn options(&self) -> Options {
@@ -101,26 +128,54 @@ impl Import {
                 DecimalSign::Point => DecimalSeparator::Point,
                 DecimalSign::Comma => DecimalSeparator::Comma,
             }),
+            null_text: query.null_text.clone().filter(|text| !text.is_empty()),
         }
     }
 
-    /// Clears the imported records' partition numbers if the topic lacks one of them. Returns a
-    /// warning if the file seems to come from a topic with a different partition count.
-    fn fit_partitions(&self, records: &mut [Record]) -> Option<String> {
-        let highest = records.iter().filter_map(|record| record.partition).max()?;
-        if highest >= self.partitions {
-            records.iter_mut().for_each(|record| record.partition = None);
-            return Some(format!(
-                "This topic has no partition {highest}, so the keys choose the partitions."
-            ));
+    fn preview(&self, record: &headwater_import::Record) -> String {
+        let Some(bytes) = &record.value else { return "null".to_owned() };
+        let encoded = || {
+            let schema = self.value_schema.as_ref()?;
+            let frame = Frame::read(None, bytes).ok().filter(|frame| frame.id == schema.id)?;
+            let (codec, payload) = schema.codec.open(&frame).ok()?;
+            let mut json = String::new();
+            codec.to_json(payload, &mut json).ok().map(|()| json)
+        };
+
+        let exported = record.value_decoding.as_ref().map(|it| it.json.clone());
+        let text =
+            exported.or_else(encoded).unwrap_or_else(|| String::from_utf8_lossy(bytes).into());
+        format!("{text:.200}")
+    }
+
+    /// Decides whether exported records keep their partitions. Also returns a warning if the file
+    /// seems to come from a topic with a different partition count.
+    fn fit_partitions(&self, records: &[headwater_import::Record]) -> (bool, Option<String>) {
+        if self.query.repartition == Some(true) {
+            return (false, None);
         }
-        (highest + 1 < self.partitions && records.iter().any(|record| record.key.is_some())).then(|| {
-            format!(
+
+        let mut exported = ExportedPartitions::default();
+        records.iter().for_each(|record| exported.add(record));
+
+        let fit = exported.fit(self.partitions);
+        let warning = match fit {
+            PartitionFit::Fits => None,
+            PartitionFit::Missing(last) => Some(format!(
+                "This topic has no partition {last}, so the keys choose the partitions."
+            )),
+            PartitionFit::KeysMove(count) => Some(format!(
+                "The records keep their partitions. They are from a topic with only {count}, so \
+                 later records with the same keys go to other partitions. Let the keys choose \
+                 instead."
+            )),
+            PartitionFit::KeysMayMove => Some(format!(
                 "The records keep their partitions. If they are from a topic with fewer than {}, \
                  let the keys choose instead.",
                 self.partitions
-            )
-        })
+            )),
+        };
+        (!matches!(fit, PartitionFit::Missing(_)), warning)
     }
 }
 

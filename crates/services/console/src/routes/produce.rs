@@ -9,6 +9,7 @@ use axum::extract::{Path, Query};
 use headwater_base::{AclOperation, Resource};
 use headwater_client::admin::{ConfigResource, ResourceType};
 use headwater_client::{Admin, Record};
+use headwater_export::{Mode, SchemaTranslator};
 use headwater_import::{RegisteredSchema, retention_warning};
 use headwater_records::partitioner::partition_for_key;
 use headwater_schema::SchemaId;
@@ -153,13 +154,25 @@ pub(super) async fn import(
 ) -> Result<Json<ProducedMany>> {
     let _permit = call.console.budget.scan().await?;
     let only_validates = query.validate_only == Some(true);
+    let topic = call.kafka.topic(&name).await?;
+    if !only_validates {
+        // An import may register schemas before it produces.
+        call.kafka.require(&topic, AclOperation::Write)?;
+    }
+
+    let translator = (query.keep_schema_ids != Some(true)).then(|| {
+        let registry = call.registry().ok().map(|registry| registry.client.clone());
+        let mode = if only_validates { Mode::Check } else { Mode::Register };
+        SchemaTranslator::new(registry, &name, mode)
+    });
     let import = Import {
         key_schema: registered(&call, &name, Part::Key, query.key_schema_id).await?,
         value_schema: registered(&call, &name, Part::Value, query.schema_id).await?,
-        partitions: call.kafka.topic(&name).await?.partitions.len() as i32,
+        partitions: topic.partitions.len() as i32,
+        translator,
         query,
     };
-    let Imported { format, records, mut warnings } =
+    let Imported { format, records, mut warnings, preview } =
         tokio::task::spawn_blocking(move || import.read(&file)).await??;
     if let Some(oldest_ms) = records.iter().filter_map(|record| record.timestamp).min() {
         warnings.extend(check_retention(&call, &name, oldest_ms).await?);
@@ -169,7 +182,7 @@ pub(super) async fn import(
     } else {
         send(&call, &name, records).await?
     };
-    Ok(Json(ProducedMany { format, warnings, ..outcome }))
+    Ok(Json(ProducedMany { format, warnings, preview, ..outcome }))
 }
 
 async fn check_retention(call: &Call, topic: &str, oldest_ms: i64) -> Result<Option<String>> {

@@ -168,17 +168,15 @@ pub(super) async fn download(
     }
 
     let permit = call.console.budget.search().await?;
-    let (content_type, extension, first_line, push) = match format {
-        DownloadFormat::Jsonl => {
-            (stream::JSON_LINES, "jsonl", "", download::push_json as download::Push)
-        }
-        DownloadFormat::Csv => (
-            "text/csv; charset=utf-8",
-            "csv",
-            download::CSV_HEADER,
-            download::push_csv as download::Push,
-        ),
+    let (content_type, extension, first_line) = match format {
+        DownloadFormat::Jsonl => (stream::JSON_LINES, "jsonl", ""),
+        DownloadFormat::Csv => ("text/csv; charset=utf-8", "csv", download::CSV_HEADER),
     };
+    // The records of selected partitions may also fit a smaller topic.
+    let is_whole =
+        plan.key_partitions.is_none() && query.partitions.is_none_or(|it| it.trim().is_empty());
+    let partition_count = Some(plan.partitions.len()).filter(|count| is_whole && *count > 1);
+
     let (sender, response) = stream::response(content_type);
     let mut out = Output { call, sender, buffer: first_line.into() };
 
@@ -188,7 +186,16 @@ pub(super) async fn download(
         let outcome = Scan::new(plan, selection, &mut decoder).run(limits, &mut |event| {
             flow = match event {
                 Event::Record { partition, entry, stored, decoder } => {
-                    push(&mut out.buffer, decoder, partition, entry, stored);
+                    let buffer = &mut out.buffer;
+                    match format {
+                        DownloadFormat::Jsonl => {
+                            let count = partition_count;
+                            download::push_json(buffer, decoder, partition, entry, stored, count);
+                        }
+                        DownloadFormat::Csv => {
+                            download::push_csv(buffer, decoder, partition, entry, stored);
+                        }
+                    }
                     out.send(false)
                 }
                 Event::PartitionError(..) => ControlFlow::Break(()),

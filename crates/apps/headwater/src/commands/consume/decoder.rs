@@ -1,7 +1,9 @@
 //! `consume`: keys and values that name a schema are shown as JSON.
 
 use headwater_client::ConsumedRecord;
-use headwater_serdes::{Frame, JsonOptions, Part, RegistryClient, header_in};
+use headwater_export::SchemaExporter;
+use headwater_import::SchemaDefinition;
+use headwater_serdes::{Frame, JsonOptions, Part, RegistryClient, header_in, topic_subject};
 
 use crate::failure::Failure;
 
@@ -13,11 +15,13 @@ pub struct Decoder {
     is_required: bool,
     has_warned: bool,
     options: JsonOptions,
+    schemas: Option<SchemaExporter>,
 }
 
 impl Decoder {
     pub fn new(registry: Option<RegistryClient>, is_required: bool) -> Self {
-        Self { registry, is_required, has_warned: false, options: JsonOptions::default() }
+        let schemas = registry.clone().map(SchemaExporter::new);
+        Self { registry, is_required, has_warned: false, options: JsonOptions::default(), schemas }
     }
 
     /// A decoder for evaluating record filters. It uses the declared Protobuf field names, as the
@@ -57,8 +61,7 @@ impl Decoder {
         let header = header_in(part, record.headers());
         let Ok(frame) = Frame::read(header, bytes) else { return Ok(None) };
 
-        let topic = headwater_redrive::source_topic(record.headers()).unwrap_or(record.topic);
-        match registry.decode_from(topic, part, frame, self.options).await {
+        match registry.decode_from(schema_topic(record), part, frame, self.options).await {
             Ok(decoded) => return Ok(Some(decoded.json)),
             // Warn only once about undecodable values, and never about keys: a small integer key
             // starts with a zero byte, and so looks like the schema registry's wire format.
@@ -80,4 +83,25 @@ impl Decoder {
         }
         Ok(None)
     }
+
+    /// The label by which an export names the schema of a key or value that has been decoded.
+    pub async fn label(
+        &mut self,
+        record: &ConsumedRecord<'_>,
+        part: Part,
+        bytes: &[u8],
+    ) -> Option<String> {
+        let frame = Frame::read(header_in(part, record.headers()), bytes).ok()?;
+        self.schemas.as_mut()?.label(&topic_subject(schema_topic(record), part), frame.id).await
+    }
+
+    /// The schemas that [`Self::label`] has needed since the last call.
+    pub fn take_definitions(&mut self) -> Vec<SchemaDefinition> {
+        self.schemas.as_mut().map(SchemaExporter::take_definitions).unwrap_or_default()
+    }
+}
+
+/// The topic by which a record's schema id is looked up. For a dead letter, it is the original one.
+fn schema_topic<'a>(record: &ConsumedRecord<'a>) -> &'a str {
+    headwater_redrive::source_topic(record.headers()).unwrap_or(record.topic)
 }

@@ -15,6 +15,7 @@ pub async fn line(
     record: &ConsumedRecord<'_>,
     decoder: &mut Decoder,
     omit_bytes: bool,
+    partition_count: Option<usize>,
 ) -> Result<String, Failure> {
     let place = record.place();
     let mut members = vec![format!(
@@ -32,11 +33,15 @@ pub async fn line(
             Some((json, _)) if omit_bytes => format!(r#""{name}":{json}"#),
             // Include the raw bytes too, because the decoded JSON lacks the schema id, the Protobuf
             // message type and unknown fields.
-            Some((json, bytes)) => format!(
-                r#""{name}":{json},"{name}Base64":"{}","{name}Checksum":"{}""#,
-                STANDARD.encode(bytes),
-                headwater_import::checksum(&json, bytes)
-            ),
+            Some((json, bytes)) => {
+                let label = decoder.label(record, part, bytes).await;
+                format!(
+                    r#""{name}":{json},"{name}Base64":"{}","{name}Checksum":"{}"{}"#,
+                    STANDARD.encode(bytes),
+                    headwater_import::checksum(&json, bytes),
+                    label.map(|it| format!(r#","{name}Schema":"{it}""#)).unwrap_or_default()
+                )
+            }
             None => member(name, bytes),
         });
     }
@@ -47,6 +52,16 @@ pub async fn line(
         r#""headers":[{}]"#,
         record.headers().map(header).collect::<Vec<_>>().join(",")
     ));
+
+    if let Some(count) = partition_count.filter(|_| !omit_bytes) {
+        members.push(format!(r#""partitionCount":{count}"#));
+    }
+    let schemas = decoder.take_definitions();
+    if !schemas.is_empty() {
+        let schemas = serde_json::to_string(&schemas).expect("a definition is JSON");
+        members.push(format!(r#""schemas":{schemas}"#));
+    }
+
     Ok(format!("{{{}}}", members.join(",")))
 }
 

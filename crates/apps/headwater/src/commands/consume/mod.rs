@@ -59,7 +59,8 @@ pub struct ConsumeArguments {
     /// Show the bytes as they are, also on a terminal.
     #[arg(long, conflicts_with = "decode")]
     pub raw: bool,
-    /// With --format json, omit the Base64 bytes and the checksum beside a decoded key or value.
+    /// With --format json, omit what only an import needs: the bytes and schemas of decoded keys
+    /// and values, and the partition count.
     #[arg(long, conflicts_with = "raw")]
     pub omit_bytes: bool,
     #[command(flatten)]
@@ -134,6 +135,9 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
             selection,
             open: Offsets::new(),
             left,
+            // The records of selected partitions may also fit a smaller topic.
+            partition_count: Some(ends.len())
+                .filter(|count| *count > 1 && arguments.selection.partitions.is_empty()),
         };
         if let Some(count) = arguments.selection.tail {
             starts = reader.find_tails(count, starts, &ends).await?;
@@ -157,6 +161,8 @@ struct Reader<'a> {
     open: Offsets,
     /// How many more records may be shown.
     left: u64,
+    /// The partition count that an export states.
+    partition_count: Option<usize>,
 }
 
 impl Reader<'_> {
@@ -299,8 +305,9 @@ impl Reader<'_> {
                 continue;
             }
             if self.arguments.format == OutputFormat::Json {
-                let line =
-                    json::line(&record, &mut self.decoder, self.arguments.omit_bytes).await?;
+                let omit_bytes = self.arguments.omit_bytes;
+                let line = json::line(&record, &mut self.decoder, omit_bytes, self.partition_count)
+                    .await?;
                 text.extend(line.as_bytes());
             } else {
                 if self.arguments.keys {

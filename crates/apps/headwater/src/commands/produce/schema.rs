@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::mpsc;
 use std::time::Duration;
 
-use headwater_import::{DecimalSeparator, Format, Importer, KeySource, Options, RegisteredSchema};
+use headwater_import::{DecimalSeparator, Format, KeySource, Options, RegisteredSchema};
 use headwater_serdes::{Part, SchemaId, Version, block_on, topic_subject};
 
 use super::ProduceArguments;
@@ -50,6 +50,12 @@ pub struct SchemaArguments {
     /// The decimal separator of the numbers in CSV. The other sign may then separate thousands.
     #[arg(long, value_enum, requires = "structured", value_name = "SIGN")]
     pub decimal_separator: Option<Sign>,
+    /// The text of an unquoted cell that means null, such as NULL.
+    #[arg(long, requires = "structured", value_name = "TEXT")]
+    pub null_text: Option<String>,
+    /// For an export: keep the schema ids, whatever they mean in this cluster's registry.
+    #[arg(long, requires = "input_format")]
+    pub keep_schema_ids: bool,
     /// For an export: choose partitions by the keys instead of keeping them.
     #[arg(long, requires = "input_format")]
     pub repartition: bool,
@@ -67,8 +73,13 @@ pub struct SchemaArguments {
 pub enum InputFormat {
     /// JSON Lines, or with --schema also an array.
     Json,
+    /// Avro's JSON encoding, as kafka-avro-console-consumer prints it.
+    AvroJson,
     /// With a header row.
     Csv,
+    /// Tab-separated text with backslash escapes and a header row, from PostgreSQL's COPY or
+    /// `mysql --batch`.
+    DatabaseText,
     /// The output of `consume --format json`, or a JSON Lines download of the console.
     Export,
 }
@@ -81,12 +92,17 @@ pub enum Sign {
     Comma,
 }
 
-/// Creates the importer that parses and encodes the input of `produce`. Returns `None` if no input
-/// format or schema is given, in which case each line is sent unchanged.
-pub fn importer(arguments: &ProduceArguments) -> Result<Option<Importer>, Failure> {
+/// How the input of `produce` is parsed and encoded. Returns `None` if no input format or schema is
+/// given, in which case each line is sent unchanged.
+pub fn import_options(arguments: &ProduceArguments) -> Result<Option<Options>, Failure> {
     let given = &arguments.schema;
     let format = match given.input_format {
         Some(InputFormat::Json) => Some(Format::Json),
+        Some(InputFormat::AvroJson) if given.schema.is_none() && given.key_schema.is_none() => {
+            return Err(Failure("--input-format avro-json needs --schema.".to_owned()));
+        }
+        Some(InputFormat::AvroJson) => Some(Format::AvroJson),
+        Some(InputFormat::DatabaseText) => Some(Format::Escaped),
         Some(InputFormat::Csv) => Some(Format::Csv),
         Some(InputFormat::Export) => Some(Format::Export),
         None if given.schema.is_none() && given.key_schema.is_none() => return Ok(None),
@@ -95,7 +111,8 @@ pub fn importer(arguments: &ProduceArguments) -> Result<Option<Importer>, Failur
 
     let separator =
         arguments.key_separator.clone().filter(|it| !it.is_empty()).map(KeySource::Separator);
-    if separator.is_some() && matches!(format, Some(Format::Csv | Format::Export)) {
+    if separator.is_some() && matches!(format, Some(Format::Csv | Format::Escaped | Format::Export))
+    {
         eprintln!("Warning: --key-separator has no effect on this input format.");
     }
     let key = separator.or(given.key_column.clone().map(KeySource::Field));
@@ -105,7 +122,7 @@ pub fn importer(arguments: &ProduceArguments) -> Result<Option<Importer>, Failur
         ));
     }
 
-    Ok(Some(Importer::new(Options {
+    Ok(Some(Options {
         format,
         key,
         key_schema: given
@@ -123,7 +140,8 @@ pub fn importer(arguments: &ProduceArguments) -> Result<Option<Importer>, Failur
             Sign::Point => DecimalSeparator::Point,
             Sign::Comma => DecimalSeparator::Comma,
         }),
-    })))
+        null_text: given.null_text.clone(),
+    }))
 }
 
 /// Resolves `name` to a registered schema: the latest version of that subject, or a schema file,

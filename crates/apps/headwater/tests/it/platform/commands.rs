@@ -106,7 +106,7 @@ fn topics_groups_and_subjects_are_configured_and_deleted() {
 }
 
 #[test]
-fn an_import_warns_if_a_schema_id_means_another_schema_in_its_topic() {
+fn an_import_translates_a_schema_id_that_means_another_schema_in_its_topic() {
     let platform = Platform::start("--topic refunds --topic copy");
     // Both schemas get id 1, because each schema context assigns ids from 1.
     platform.expect(200, "admin", &register("stock-value", "\"long\""));
@@ -115,9 +115,10 @@ fn an_import_warns_if_a_schema_id_means_another_schema_in_its_topic() {
     let export = platform.ok("consume refunds --format json");
     let import = || platform.ok_with("produce copy --input-format export", &export);
     let output = import();
-    assert_eq!(output.matches("schema id 1, which means another schema").count(), 1, "{output}");
-    platform.expect(200, "admin", &register(":.eu:copy-value", "\"int\""));
+    assert_eq!(output.matches("creates the subject copy-value").count(), 1, "{output}");
     assert_eq!(import(), "");
+    assert_eq!(platform.ok("consume copy --raw"), "\0\0\0\0\x02\x0e\n\0\0\0\0\x02\x10\n".repeat(2));
+    assert!(platform.expect(200, "admin", "GET /registry/schemas/ids/2").contains("int"));
 }
 
 #[test]

@@ -15,7 +15,9 @@
   const MAX_BYTES = 8 * 1024 * 1024
   const FORMATS: Record<ImportFormat, string> = {
     json: 'JSON Lines or a JSON array',
+    avro_json: "Avro's JSON encoding (avro-json)",
     csv: 'CSV with a header row',
+    database_text: 'Tab-separated text of PostgreSQL or MySQL (database-text)',
     lines: 'Lines of text',
     download: 'A download, or JSON of headwater consume',
   }
@@ -28,6 +30,8 @@
   let useKeySchema = $state(true)
   let skipColumns = $state('')
   let decimalSeparator = $state<DecimalSign | ''>('')
+  let nullText = $state('')
+  let keepSchemaIds = $state(false)
   let keepPartitions = $state(true)
   let keepTimestamps = $state(true)
   /** It outlasts a check, so that the options of a format stay while they are changed. */
@@ -40,6 +44,9 @@
   const shownFormat = $derived(format || detected)
   const query: ImportQuery = $derived({
     format: format || undefined,
+    file_name: file?.name,
+    null_text: nullText,
+    keep_schema_ids: keepSchemaIds,
     key_field: keyField.trim(),
     schema_id: useSchema ? schema?.outline.id : undefined,
     key_schema_id: useKeySchema ? keySchema?.outline.id : undefined,
@@ -92,12 +99,18 @@
     <label class="inline">
       <input type="checkbox" bind:checked={keepTimestamps} /> Keep the timestamps, from which retention counts
     </label>
+    <label class="inline">
+      <input type="checkbox" bind:checked={keepSchemaIds} /> Keep the schema ids, whatever they mean in this cluster
+    </label>
   {:else}
     <Field label="Key field" hint="The field or column that becomes each record's key.">
       <input class="mono" bind:value={keyField} placeholder="No key" />
     </Field>
   {/if}
-  {#if file && (shownFormat ?? 'csv') === 'csv'}
+  {#if file && ['csv', 'database_text'].includes(shownFormat ?? 'csv')}
+    <Field label="Null text" hint="An unquoted cell that means null, such as NULL.">
+      <input class="mono" bind:value={nullText} placeholder="None" />
+    </Field>
     <Field label="Columns to leave out" hint="Separated by commas.">
       <input class="mono" bind:value={skipColumns} placeholder="None" />
     </Field>
@@ -117,11 +130,22 @@
   {#if schema}<label class="inline">
       <input type="checkbox" bind:checked={useSchema} /> Encode with {schema.subject}, version {schema.version}
     </label>{/if}
+  {#if check.data?.preview.length}
+    <section aria-label="The first values">
+      {#each check.data.preview as value, index (index)}<p class="mono preview">{value}</p>{/each}
+    </section>
+  {/if}
   {#each check.data?.warnings ?? [] as warning (warning)}<p class="warn">{warning}</p>{/each}
   {#if check.error}<ErrorNote what="This file cannot be produced" error={check.error} flush />{/if}
 </Sheet>
 
 <style>
+  .preview {
+    margin: 0;
+    overflow: hidden;
+    text-overflow: ellipsis;
+    white-space: nowrap;
+  }
   input[type='file'] {
     padding: 24px 16px;
     border: 1px dashed var(--edge);
