@@ -279,3 +279,19 @@ fn an_import_checks_the_target_before_its_first_write() {
     let bytes = |cluster: &Cluster, topic| cluster.0.ok(&format!("consume {topic} --raw"));
     assert_eq!(bytes(&target, "taken"), bytes(&source, "pay"));
 }
+
+#[test]
+fn the_first_export_with_schemas_stays_readable() {
+    let target = Cluster::start();
+    target.register("a-value", &json!({"schema": "\"int\""}));
+    target.register("b-value", &json!({"schema": "\"string\""}));
+
+    let export = include_str!("../released/4d22dbf/export.jsonl");
+    target.produce("pay --input-format export --new-timestamps", export);
+
+    let expected = [
+        json!([1, "a", {"payer": "acme", "cents": 1250}]),
+        json!([1, "b", {"payer": "bolt", "cents": 7}]),
+    ];
+    assert_eq!(target.decoded("pay"), expected);
+}
