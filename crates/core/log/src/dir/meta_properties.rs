@@ -26,6 +26,12 @@ pub enum MetaPropertiesError {
     /// The named property is missing or invalid.
     #[error("{META_PROPERTIES}: no usable value for {0}")]
     Key(&'static str),
+    /// The file has version 0.
+    #[error(
+        "{META_PROPERTIES} has version 0, so the directory belongs to a broker with ZooKeeper; \
+         migrate that cluster to KRaft with Apache Kafka 3.9, or use an empty directory"
+    )]
+    ZooKeeper,
     /// The file cannot be decoded as text.
     #[error("{META_PROPERTIES}: not text")]
     NotText,
@@ -40,8 +46,10 @@ impl MetaProperties {
         let value = |key: &'static str| {
             values.get(key).map(|text| text.trim()).ok_or(MetaPropertiesError::Key(key))
         };
-        if value("version")? != "1" {
-            return Err(MetaPropertiesError::Key("version"));
+        match value("version")? {
+            "1" => {}
+            "0" => return Err(MetaPropertiesError::ZooKeeper),
+            _ => return Err(MetaPropertiesError::Key("version")),
         }
         let node_id = value("node.id")?.parse().map_err(|_| MetaPropertiesError::Key("node.id"))?;
         let directory_id = match values.get("directory.id") {
@@ -122,6 +130,8 @@ mod tests {
         assert_eq!((some.node_id, some.cluster_id.as_str()), (NodeId(1), "5L6g3nShT-eMCtK--X86sw"));
         assert!(some.directory_id.is_some());
         let error = MetaProperties::parse(b"version=0\nbroker.id=1\n").unwrap_err();
+        assert!(matches!(error, MetaPropertiesError::ZooKeeper));
+        let error = MetaProperties::parse(b"version=2\nnode.id=1\n").unwrap_err();
         assert!(matches!(error, MetaPropertiesError::Key("version")));
         // Parsing must accept a hand-edited file that starts with a byte order mark.
         let text = b"\xEF\xBB\xBFcluster.id : a\\:b\r\nnode.id 1\r\nversion=1 \r\n";
