@@ -31,3 +31,24 @@ fn requests_fail_are_delayed_and_are_dropped_as_configured() {
     let mut client = node.client();
     assert_eq!(client.produce_one("t", batch(&["last"])).error_code, 0, "there are no more faults");
 }
+
+#[cfg(feature = "services")]
+#[test]
+fn the_registry_does_not_use_up_a_fault() {
+    use std::io::Write as _;
+
+    use crate::membership::{User, ended};
+
+    let user = User::with_own_address();
+    user.ok("start --background --data node --listen HOST:9092 --services HOST:9021 --topic t \
+             --fault produce:1x:INVALID_RECORD");
+    std::fs::write(user.folder.path().join("t.avsc"), r#""int""#).unwrap();
+    user.ok("schemas register t-value t.avsc");
+
+    for is_written in [false, true] {
+        let mut producer = user.spawn("produce t --schema t-value");
+        writeln!(producer.stdin.take().unwrap(), "1").unwrap();
+        let (is_ok, output) = ended(producer);
+        assert_eq!(is_ok, is_written, "{output}");
+    }
+}

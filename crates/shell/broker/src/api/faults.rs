@@ -34,8 +34,12 @@ use super::{Close, Reply, RequestHeader, ResponseEncoder, Scope, Server};
 use crate::faults::FaultAction;
 use crate::request::Peer;
 
+/// The client id of Headwater's schema registry. A test's serializer registers its schema before
+/// the first record, and that write would use up the faults that are meant for the record.
+const REGISTRY_CLIENT_ID: &str = "headwater-registry";
+
 /// Dispatches a request like [`super::dispatch`], unless a fault is injected. Controller listeners
-/// are exempt.
+/// and the schema registry are exempt.
 ///
 /// # Errors
 /// Why the connection must be closed.
@@ -46,7 +50,8 @@ pub fn dispatch(
     body: &mut [u8],
 ) -> Result<Reply, Close> {
     let shared = server.shared();
-    if shared.limits.faults.is_empty() || peer.scope != Scope::Broker {
+    let is_registry = || header.client_id.as_deref() == Some(REGISTRY_CLIENT_ID);
+    if shared.limits.faults.is_empty() || peer.scope != Scope::Broker || is_registry() {
         return super::dispatch(server, peer, header, body);
     }
     let answerer = header.answerer;
