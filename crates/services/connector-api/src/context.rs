@@ -1,5 +1,5 @@
 //! The context through which a connector and its tasks access allowed files, and report progress,
-//! gauges and warnings to the worker.
+//! gauges, warnings and gaps to the worker.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -8,8 +8,9 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use headwater_connect_data::{ConnectError, Result};
 
 use crate::files::FileAccess;
+use crate::gaps::{self, Gap, GapLedger, GapState, GapSubject, RepairOutcome, StoredGap};
 use crate::sink::SinkRecord;
-use crate::warnings::{Kind, Warnings};
+use crate::warnings::{Kind, MAX_SHOWN, Warnings};
 
 /// How far a long job, such as a snapshot, has come.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,7 +31,7 @@ pub struct Report {
     pub progress: Option<Progress>,
     /// The gauge values set by [`Context::set_gauge`], by name.
     pub gauges: BTreeMap<&'static str, i64>,
-    /// The warning messages added by [`Context::warn`].
+    /// The messages of the task's latest open gaps, and then those added by [`Context::warn`].
     pub warnings: Vec<String>,
 }
 
@@ -44,6 +45,7 @@ pub struct Context {
     report: Arc<Mutex<Report>>,
     warnings: Arc<Mutex<Warnings>>,
     retrying: Arc<Mutex<Option<ConnectError>>>,
+    gaps: GapLedger,
 }
 
 impl Context {
@@ -58,6 +60,7 @@ impl Context {
             report: Arc::default(),
             warnings: Arc::default(),
             retrying: Arc::default(),
+            gaps: GapLedger::default(),
         }
     }
 
@@ -112,10 +115,60 @@ impl Context {
         self.warnings().add(Kind::Other, message.into());
     }
 
-    /// Warns, like [`Self::warn`], that data may be missing from the destination. The status shows
-    /// these warnings first, and others never displace them.
+    /// Reports that data may be missing from the destination, as a gap of the whole connector that
+    /// only an acknowledgement ends. [`Self::report_gap`] can name a table, a position and a repair.
     pub fn warn_of_gap(&self, message: impl Into<String>) {
-        self.warnings().add(Kind::Gap, message.into());
+        let message = message.into();
+        let kind = format!("warning-{}", gaps::digest(&[&message]));
+        let gap = Gap::new(GapSubject::Connector, &kind, message);
+
+        // Only the time distinguishes this loss from an acknowledged one with the same message.
+        if !self.gaps.is_open(&gap.id()) {
+            self.report_gap(gap.at(format_args!("time {} µs", crate::now_us())));
+        }
+    }
+
+    /// Reports a [gap](crate::gaps). The worker stores it before the offsets of the current call to
+    /// the task, also if that call fails.
+    pub fn report_gap(&self, gap: Gap) {
+        let message = gap.message();
+        if self.gaps.report(gap, self.task) {
+            self.warnings().log_gap(message);
+        }
+    }
+
+    /// The connector's gaps in every state, oldest first. A source task has the stored ones when it
+    /// starts, and a sink task unless Kafka is slow. The worker forgets the oldest of those that have ended.
+    #[must_use]
+    pub fn gaps(&self) -> Vec<StoredGap> {
+        self.gaps.gaps(|_| true)
+    }
+
+    /// The connector's gaps that are neither repaired nor acknowledged, oldest first.
+    #[must_use]
+    pub fn open_gaps(&self) -> Vec<StoredGap> {
+        self.gaps.gaps(GapState::is_open)
+    }
+
+    /// The gaps with [`Repair::Task`](gaps::Repair::Task) whose repair this task should begin; call
+    /// it in each poll. A request is returned once after each start of the task, until the task
+    /// has called [`Self::finish_repair`] and the worker has stored the outcome.
+    #[must_use]
+    pub fn take_repair_requests(&self) -> Vec<StoredGap> {
+        self.gaps.take_requests(self.task)
+    }
+
+    /// Reports the outcome of a repair, requested or not, that began when the gap had `revision`.
+    /// It has no effect if the gap has occurred again since. Call it no earlier than in the `poll`
+    /// that returns the repair's last records: the worker stores it when that batch is committed.
+    pub fn finish_repair(&self, id: &str, revision: i64, outcome: RepairOutcome) {
+        self.gaps.finish(id, revision, outcome);
+    }
+
+    /// The worker's side of the gaps; for the worker and for tests.
+    #[must_use]
+    pub fn gap_ledger(&self) -> &GapLedger {
+        &self.gaps
     }
 
     /// Warns that a sink has skipped `record`, and names its topic, partition and offset. These
@@ -151,7 +204,11 @@ impl Context {
     /// The progress, gauges and warnings that the task has reported so far.
     #[must_use]
     pub fn report(&self) -> Report {
-        let warnings = self.warnings().shown();
+        let mut gaps = self.open_gaps();
+        gaps.retain(|gap| gap.task == self.task);
+        let hidden = gaps.len().saturating_sub(MAX_SHOWN);
+        let mut warnings = Vec::from_iter(gaps[hidden..].iter().map(|it| it.gap.message()));
+        warnings.extend(self.warnings().shown(hidden as u64));
         Report { warnings, ..self.lock().clone() }
     }
 

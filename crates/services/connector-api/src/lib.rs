@@ -27,6 +27,7 @@ mod connector;
 mod context;
 mod file_path;
 mod files;
+pub mod gaps;
 mod numbers;
 mod offsets;
 mod problem;

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 /// The maximum number of warnings of each kind that a task's status shows.
-const MAX_SHOWN: usize = 20;
+pub(crate) const MAX_SHOWN: usize = 20;
 /// The number of recent warnings that are remembered in order to suppress duplicates.
 const MAX_REMEMBERED: usize = 1024;
 /// The maximum number of warnings of each kind that wait to be logged.
@@ -60,9 +60,16 @@ impl Warnings {
         self.unlogged.push(kind, message);
     }
 
-    pub(crate) fn shown(&self) -> Vec<String> {
+    /// Adds the message of a gap to the log only. The status shows it for as long as it is open.
+    pub(crate) fn log_gap(&mut self, message: String) {
+        self.unlogged.push(Kind::Gap, message);
+    }
+
+    /// The warnings for the status, and a count of those that do not fit, including `hidden_gaps`.
+    pub(crate) fn shown(&self, hidden_gaps: u64) -> Vec<String> {
         let Latest { by_kind, displaced } = &self.shown;
-        let rest = (*displaced > 0).then(|| {
+        let displaced = displaced + hidden_gaps;
+        let rest = (displaced > 0).then(|| {
             format!("Earlier warnings that are not shown: {displaced}. See the worker's log.")
         });
         by_kind.iter().flatten().cloned().chain(rest).collect()
@@ -84,10 +91,10 @@ mod tests {
     #[test]
     fn skipped_records_are_not_deduplicated_and_displace_no_other_warning() {
         let mut warnings = Warnings::default();
-        warnings.add(Kind::Gap, "gap".into());
+        warnings.log_gap("gap".into());
         warnings.add(Kind::Other, "other".into());
         (0..1030).for_each(|_| warnings.add(Kind::SkippedRecord, "skipped".into()));
-        assert_eq!(warnings.shown()[..4], ["gap", "other", "skipped", "skipped"]);
+        assert_eq!(warnings.shown(0)[..3], ["other", "skipped", "skipped"]);
         let logged = warnings.take_unlogged();
         assert_eq!(
             logged[..3],
