@@ -106,6 +106,10 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: {summary: '{{ or $labels.subject "a connector" }} waits for its external system or for a worker'}
+      - alert: HeadwaterConnectorGap
+        expr: max without (instance) (headwater_services_problems{kind="connector-gap"}) > 0
+        labels: {severity: warning}
+        annotations: {summary: '{{ or $labels.subject "a connector" }} has a gap: its topic or destination may differ from its source'}
       - alert: HeadwaterConnectorSkipsRecords
         expr: max without (instance) (headwater_services_problems{kind="connector-skips-records"}) > 0
         labels: {severity: warning}

@@ -109,7 +109,7 @@ pub fn run_connectors(
         };
         let run = async {
             let _stop_watching = stop.drop_guard_ref();
-            lifecycle::run(Arc::clone(&worker), stop.clone()).await
+            lifecycle::run(Arc::clone(&worker), None, stop.clone()).await
         };
 
         let (outcome, failure) = tokio::join!(run, watch);

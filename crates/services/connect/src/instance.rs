@@ -196,7 +196,7 @@ impl Instance {
         let java_stop = stop.child_token();
         let run = async {
             let _stop_java = java_stop.drop_guard_ref();
-            lifecycle::run(Arc::clone(&worker), stop).await
+            lifecycle::run(Arc::clone(&worker), self.java.as_ref(), stop).await
         };
         let run_java = async {
             if let Some(java) = &self.java {

@@ -5,12 +5,13 @@
 //! | --- | --- |
 //! | `rest/` | Kafka Connect's REST API; `instance.rs` starts the worker at its first use |
 //! | `config/` | a connector's settings: variables, validation, secrets |
-//! | `store/` | the config, status and offsets topics, and the offsets file |
+//! | `store/` | the config, status and offsets topics, and the offsets file; gaps are stored with the offsets |
 //! | `group/` | membership and the incremental assignment of tasks |
 //! | `worker.rs`, `lifecycle.rs` | the worker's shared state, and the order in which it starts and stops |
 //! | `herder.rs` | starts and stops tasks until they match the configurations and the assignment |
 //! | `leader.rs` | task configurations, and fencing earlier tasks |
 //! | `task/` | a running source or sink: offsets, transactions, errors |
+//! | `gap_repair.rs` | repairs the gaps that need a verification |
 //! | `pipeline.rs`, `converters.rs` | a task's transforms and converters |
 //! | `java/` | Kafka's own worker as a child process, for Java plugins |
 //! | `status/`, `status_publisher.rs` | the statuses of local connectors and tasks, and their records in the status topic |
@@ -18,6 +19,8 @@
 //! **Invariants**
 //! - An offset is stored only after the records before it are durable: in Kafka for a source, in
 //!   the external system or the dead-letter queue for a sink.
+//! - A gap is stored before the offsets that pass it, and the end of its repair after the repair's
+//!   records.
 //! - A task that moves has stopped before its new owner starts. With exactly-once support, its
 //!   producer is also fenced.
 //! - An outage is retried and never skips a record. Any other error, or a panic, fails only its
@@ -35,6 +38,7 @@ mod connector_file;
 mod converters;
 mod embedded;
 mod features;
+mod gap_repair;
 mod group;
 mod herder;
 mod instance;

@@ -1,4 +1,5 @@
-//! Runs a worker's three loops: the herder, the group membership and the status publisher.
+//! Runs a worker's loops: the herder, the group membership, the status publisher, and those that
+//! pass stored gaps to the tasks and repair them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -6,8 +7,10 @@ use std::time::Duration;
 use headwater_host::CancellationToken;
 use tokio::time::timeout;
 
+use crate::gap_repair;
 use crate::group::Membership;
 use crate::herder::Herder;
+use crate::java::JavaWorker;
 use crate::settings::Mode;
 use crate::status_publisher::Publisher;
 use crate::worker::Worker;
@@ -19,6 +22,7 @@ const LAST_ROUND_TIMEOUT: Duration = Duration::from_secs(2);
 /// worker leave its group.
 pub(crate) async fn run(
     worker: Arc<Worker>,
+    java: Option<&JavaWorker>,
     stop: CancellationToken,
 ) -> headwater_client::Result<()> {
     let mut membership =
@@ -34,6 +38,8 @@ pub(crate) async fn run(
         () = Herder::run(Arc::clone(&worker), stop) => {}
         () = run_membership => {}
         _ = publisher.run() => {}
+        _ = worker.follow_gaps() => {}
+        _ = gap_repair::run(&worker, java) => {}
     }
     let _ = timeout(LAST_ROUND_TIMEOUT, publisher.round()).await;
     if let Some(membership) = membership {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use headwater_client::shared::{BaseConfig, ClientThread, SharedAdmin};
 use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::gaps::GapLedger;
 use tokio::sync::watch;
 
 use crate::clients::{ClientSettings, connect_error};
@@ -12,6 +13,7 @@ use crate::config::ConnectorConfig;
 use crate::settings::{Mode, WorkerConfig};
 use crate::status::{LiveStatus, LocalStatuses};
 use crate::store::configs::{ConfigStore, Request};
+use crate::store::gaps::GapStore;
 use crate::store::offsets::{ConnectorOffsets, OffsetStore};
 use crate::store::statuses::{RunState, Status, Statuses, Subject};
 use crate::store::{self, Table, TaskId, startup};
@@ -50,6 +52,7 @@ pub(crate) struct Worker {
     pub configs: ConfigStore,
     pub statuses: Table<Statuses>,
     offsets: Arc<OffsetStore>,
+    pub gaps: GapStore,
     pub local: LocalStatuses,
     pub assignment: watch::Sender<Assignment>,
     /// The last `Assignment::epoch` for which all revoked tasks have stopped.
@@ -96,6 +99,7 @@ impl Worker {
             task_thread,
             configs: ConfigStore::new(configs, config.config_transactional_id()),
             statuses,
+            gaps: GapStore(Arc::clone(&offsets)),
             offsets,
             local: LocalStatuses::default(),
             assignment: watch::Sender::new(Assignment {
@@ -153,6 +157,36 @@ impl Worker {
     pub(crate) fn snapshot(&self, live: &LiveStatus) -> Status {
         let generation = self.assignment.borrow().generation;
         live.snapshot(&self.id, generation)
+    }
+
+    /// Copies the stored gaps of a task's connector into the task's ledger.
+    pub(crate) fn load_gaps(&self, id: &TaskId, ledger: &GapLedger) {
+        let task_count =
+            self.configs.table.read(|it| it.connectors.get(&id.connector).map(|it| it.tasks.len()));
+        self.gaps.read(&id.connector, |mut gaps| {
+            // The first task inherits the gaps of tasks that no longer exist.
+            for gap in gaps.iter_mut().filter(|gap| Some(gap.task as usize) >= task_count) {
+                gap.task = 0;
+            }
+            ledger.load(gaps);
+        });
+    }
+
+    pub(crate) fn load_local_gaps(&self) {
+        for (subject, status) in self.local.all() {
+            if let Subject::Task(id) = subject {
+                self.load_gaps(&id, status.context.gap_ledger());
+            }
+        }
+    }
+
+    /// Passes each change of the stored gaps, such as a request for a repair, to the local tasks.
+    pub(crate) async fn follow_gaps(&self) -> ! {
+        let mut version = 0;
+        loop {
+            version = self.gaps.until_changed(version).await;
+            self.load_local_gaps();
+        }
     }
 
     /// Whether any task of the connector is running or still stopping. Tasks on other workers are

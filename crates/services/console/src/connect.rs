@@ -78,7 +78,10 @@ impl ExternalConnect {
                 "GET",
                 ["connectors" | "connector-plugins"] | ["connectors", _, "status" | "topics"],
             ) => (AclOperation::Describe, ""),
-            ("POST", ["connectors", _, "restart"]) => (AclOperation::Alter, query),
+            ("POST", ["connectors", _, "restart"])
+            | ("POST", ["connectors", _, "gaps", _, "repair" | "acknowledge"]) => {
+                (AclOperation::Alter, query)
+            }
             ("GET" | "PATCH", ["connectors", _, "config"])
             | ("POST", ["connectors"])
             | ("DELETE", ["connectors", _])

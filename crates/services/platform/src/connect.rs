@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::RecordLocation;
+use crate::gaps::ConnectorGap;
 use crate::json::default_if_invalid;
 
 /// The name of the gauge that counts the bad records that a task has skipped since it started.
@@ -41,6 +42,9 @@ pub struct ConnectorStatus<R = RunStatus> {
     /// `source`, `sink` or `unknown`.
     #[serde(rename = "type")]
     pub kind: String,
+    /// The open gaps, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub gaps: Vec<ConnectorGap>,
 }
 
 impl ConnectorStatus {

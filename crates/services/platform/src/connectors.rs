@@ -50,6 +50,7 @@ impl ServiceReport {
         let skipped = skipped_records(&job, status)
             .filter(|_| job.dead_letter_topic.is_none() || !has_headers);
         self.problems.extend(interruption(&job, status).into_iter().chain(skipped));
+        self.problems.extend(open_gaps(&job, status));
         self.jobs.push(job);
     }
 }
@@ -98,6 +99,16 @@ fn interruption(job: &Job, status: &ConnectorStatus) -> Option<Problem> {
         }
         _ => None,
     }
+}
+
+fn open_gaps(job: &Job, status: &ConnectorStatus) -> Option<Problem> {
+    let predicate = match status.gaps.len() {
+        0 => return None,
+        1 => "has a gap in its data".to_owned(),
+        count => format!("has {count} gaps in its data"),
+    };
+    let causes = Vec::from_iter(status.gaps.iter().map(|gap| gap.cause.as_str())).join(" ");
+    Some(Problem::new(ProblemKind::ConnectorGap, &job.subject, &predicate, &causes))
 }
 
 fn skipped_records(job: &Job, status: &ConnectorStatus) -> Option<Problem> {

@@ -15,6 +15,7 @@
 
 pub mod connect;
 mod connectors;
+pub mod gaps;
 pub mod json;
 mod problem;
 mod report;

@@ -70,6 +70,7 @@ pub enum ProblemKind {
     ServiceFailed,
     ConnectorFailed,
     QueryFailed,
+    ConnectorGap,
     ConnectorRetrying,
     ConnectorUnassigned,
     ConnectorSkipsRecords,
@@ -83,10 +84,11 @@ pub enum ProblemKind {
 }
 
 impl ProblemKind {
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 11] = [
         Self::ServiceFailed,
         Self::ConnectorFailed,
         Self::QueryFailed,
+        Self::ConnectorGap,
         Self::ConnectorRetrying,
         Self::ConnectorUnassigned,
         Self::ConnectorSkipsRecords,
@@ -103,6 +105,7 @@ impl ProblemKind {
             Self::ServiceFailed => "service-failed",
             Self::ConnectorFailed => "connector-failed",
             Self::QueryFailed => "query-failed",
+            Self::ConnectorGap => "connector-gap",
             Self::ConnectorRetrying => "connector-retrying",
             Self::ConnectorUnassigned => "connector-unassigned",
             Self::ConnectorSkipsRecords => "connector-skips-records",

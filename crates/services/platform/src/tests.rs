@@ -55,6 +55,25 @@ fn the_status_of_a_task_decides_the_problem() {
 }
 
 #[test]
+fn the_gaps_of_a_stopped_connector_are_one_problem() {
+    let gap = |cause: &str| gaps::ConnectorGap { cause: cause.to_owned(), ..Default::default() };
+    let status = json!({
+        "name": "s",
+        "type": "source",
+        "connector": {"state": "STOPPED"},
+        "tasks": [],
+        "gaps": [gap("A was truncated."), gap("B was altered.")],
+    });
+    let connector = serde_json::from_value(json!({"status": status})).expect("a connector");
+    let mut service = ServiceReport::default();
+    service.add_connector(&connector, Default::default());
+    assert_eq!(
+        problems(&Report { services: vec![service], ..Default::default() }),
+        ["Connector s has 2 gaps in its data: A was truncated. B was altered."]
+    );
+}
+
+#[test]
 fn merged_reports_have_all_instances_and_each_problem_once() {
     let failed = |instance| {
         with_sink(instance, json!({"state": "FAILED"}), json!({"consumer.override.group.id": "g"}))

@@ -4,6 +4,7 @@
 use ts_rs::{Config, TS};
 
 use crate::connect::*;
+use crate::gaps::*;
 use crate::sql::*;
 use crate::*;
 
@@ -18,7 +19,7 @@ fn the_typescript_types_are_current() {
     let config = Config::new().with_large_int("number");
     let declarations = declarations![&config;
         Report, ServiceReport, Owned, Job, JobState, DeadLetterTopic, Problem, ProblemKind, Severity, Subject, SubjectKind, RecordLocation,
-        RunState, ConnectorStatus, RunStatus, RunProgress, ExpandedConnector, ConnectorInfo, TaskName, ActiveTopics, PluginInfo,
+        RunState, ConnectorStatus, ConnectorGap, GapState, RunStatus, RunProgress, ExpandedConnector, ConnectorInfo, TaskName, ActiveTopics, PluginInfo,
         ValidationResult, ValidatedSetting, SettingDefinition, SettingValue, CreateConnector,
         ScriptEvent, ColumnInfo, Names, SourceNames, RunningQuery, Statements, SessionState,
     ];

@@ -91,7 +91,7 @@ record: RecordLocation | null, };
 /**
  * The kinds of problems in a platform status report, ordered from most to least urgent.
  */
-export type ProblemKind = "service-failed" | "connector-failed" | "query-failed" | "connector-retrying" | "connector-unassigned" | "connector-skips-records" | "query-skips-records" | "group-stuck" | "group-behind" | "dead-letters" | "other";
+export type ProblemKind = "service-failed" | "connector-failed" | "query-failed" | "connector-gap" | "connector-retrying" | "connector-unassigned" | "connector-skips-records" | "query-skips-records" | "group-stuck" | "group-behind" | "dead-letters" | "other";
 
 export type Severity = "warning" | "critical";
 
@@ -118,7 +118,46 @@ export type ConnectorStatus = { connector: RunStatus, name: string, tasks: Array
 /**
  * `source`, `sink` or `unknown`.
  */
-type: string, };
+type: string,
+/**
+ * The open gaps, oldest first.
+ */
+gaps?: Array<ConnectorGap>, };
+
+/**
+ * A report that a connector's topic or destination may differ from its source.
+ */
+export type ConnectorGap = { id: string, state: GapState,
+/**
+ * `table`, `topic`, `resource` or `connector`.
+ */
+subject_type: string,
+/**
+ * The name of the table, topic or resource.
+ */
+subject: string,
+/**
+ * A short code for the cause.
+ */
+kind: string, cause: string, remedy: string,
+/**
+ * Where the latest occurrence is in the source; empty for a lasting condition.
+ */
+position: string, first_position: string, occurrences: number, opened_ms: number,
+/**
+ * Identifies the latest occurrence.
+ */
+revision: number,
+/**
+ * Whether a repair can be requested.
+ */
+is_repairable: boolean,
+/**
+ * Why the last repair has failed.
+ */
+repair_error: string | null, };
+
+export type GapState = "OPEN" | "REPAIRING" | "ACKNOWLEDGED" | "REPAIRED";
 
 /**
  * The status of a connector or of one task.

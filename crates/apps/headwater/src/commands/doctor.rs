@@ -106,6 +106,9 @@ fn finding_of(problem: &Problem, servers: &str) -> Finding {
         ProblemKind::ServiceFailed | ProblemKind::Other => "Check the log of the services.",
         ProblemKind::ConnectorFailed => "Remove the cause, and restart the connector.",
         ProblemKind::QueryFailed => "Remove the cause, and RESUME the query.",
+        ProblemKind::ConnectorGap => {
+            "Repair the data, or acknowledge the gap. The connector's status has the commands."
+        }
         ProblemKind::ConnectorRetrying => {
             "Check the external system. The connector continues when it responds."
         }

@@ -107,6 +107,11 @@ pub(super) async fn route(
                     "Connector {name} runs on the Java worker, which cannot verify it."
                 )));
             }
+            if path.ends_with("/gaps") {
+                return Err(bad_request(format!(
+                    "Connector {name} runs on the Java worker, which does not record gaps."
+                )));
+            }
             routing.forward().await
         }
         _ => Ok(routing.native(next).await),
@@ -443,6 +448,7 @@ impl Routing<'_> {
             name: name.to_owned(),
             tasks: Vec::new(),
             kind: info.kind.clone(),
+            gaps: Vec::new(),
         };
         to_sorted(&ExpandedConnector {
             info: expands("info").then_some(info),

@@ -3,6 +3,7 @@
 
 mod admin;
 mod connectors;
+mod gaps;
 mod java;
 mod offsets;
 mod plugins;
@@ -61,6 +62,9 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
             "/connectors/{name}/verification",
             get(verification::serve).post(verification::serve).delete(verification::serve),
         ),
+        ("/connectors/{name}/gaps", get(gaps::list)),
+        ("/connectors/{name}/gaps/{gap}/repair", post(gaps::repair)),
+        ("/connectors/{name}/gaps/{gap}/acknowledge", post(gaps::acknowledge)),
         ("/connectors/{name}/fence", put(internal)),
         ("/connectors/{name}/tasks/{task}/status", get(status::task)),
         ("/connectors/{name}/tasks/{task}/restart", post(status::restart_task)),
@@ -92,7 +96,8 @@ async fn authorize(
     let is_read = [Method::GET, Method::HEAD].contains(request.method());
     let is_public = path.is_empty() || path == "/health" || path.starts_with("/connector-plugins");
     let is_list = path == "/connectors" && !parameters.all("expand").any(|it| it == "info");
-    let is_status = is_list || path.ends_with("/status") || path.ends_with("/topics");
+    let is_status =
+        is_list || ["/status", "/topics", "/gaps"].iter().any(|end| path.ends_with(end));
     if !(is_read && is_public) {
         let operation =
             if is_read && is_status { AclOperation::Describe } else { AclOperation::Alter };

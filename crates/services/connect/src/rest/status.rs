@@ -13,7 +13,7 @@ use headwater_host::HttpError;
 use headwater_host::platform::connect::{ActiveTopics, ConnectorStatus, RunStatus};
 use tokio::time::timeout;
 
-use super::{Parameters, Result, State, connectors, find, not_found};
+use super::{Parameters, Result, State, connectors, find, gaps, not_found};
 use crate::instance::Instance;
 use crate::store::TaskId;
 use crate::store::configs::{Restart, StoredConnector, restart_entry};
@@ -21,11 +21,14 @@ use crate::store::statuses::{RunState, Subject};
 use crate::worker::Worker;
 
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(1);
+const GAPS_UNKNOWN: &str =
+    "The worker has not read the offsets topic yet, so the connector's gaps are not shown.";
 
-/// Reads the status topic to its end. Keeps the cached statuses if the brokers do not respond in
-/// time.
+/// Reads the statuses and the gaps to the end of their topics. Keeps the cached ones if the brokers
+/// do not respond in time.
 pub(super) async fn refresh(worker: &Worker) {
-    let _ = timeout(REFRESH_TIMEOUT, worker.statuses.refresh()).await;
+    let both = async { tokio::join!(worker.statuses.refresh(), worker.gaps.refresh()) };
+    let _ = timeout(REFRESH_TIMEOUT, both).await;
 }
 
 pub(super) async fn connector(
@@ -62,12 +65,13 @@ pub(super) fn of_connector(
         .map(|task| of_subject(worker, name, Some(task), restart))
         .collect();
     let kind = connectors::kind(&worker.config, &stored.config);
-    ConnectorStatus {
-        name: name.to_owned(),
-        connector: of_subject(worker, name, None, restart),
-        tasks,
-        kind: kind.to_owned(),
-    }
+
+    let mut connector = of_subject(worker, name, None, restart);
+    let gaps = gaps::open(worker, name).unwrap_or_else(|| {
+        connector.details.warnings.push(GAPS_UNKNOWN.to_owned());
+        Vec::new()
+    });
+    ConnectorStatus { name: name.to_owned(), connector, tasks, kind: kind.to_owned(), gaps }
 }
 
 fn of_subject(

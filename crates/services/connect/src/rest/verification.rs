@@ -7,17 +7,16 @@ use axum::extract::Path;
 use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
-use headwater_connect_data::Properties;
 use headwater_connector_api::Plugin;
 use headwater_host::HttpError;
 
 use super::{Parameters, Result, State, bad_request, connector_not_found, find, not_found, status};
 use crate::config::ConnectorConfig;
-use crate::java::{Call, JavaWorker};
+use crate::gap_repair::same_prefix;
+use crate::java::Call;
 use crate::store::TaskId;
 use crate::store::statuses::{RunState, Subject};
-use crate::task::verification::{self, shares_prefix};
-use crate::worker::Worker;
+use crate::task::verification;
 
 pub(super) async fn serve(
     instance: State,
@@ -98,28 +97,4 @@ pub(super) async fn serve(
             report.repair
         ))),
     }
-}
-
-/// Finds another connector, native or on the Java worker, that has the same `topic.prefix` as this
-/// one.
-async fn same_prefix(
-    worker: &Worker,
-    java: Option<&JavaWorker>,
-    name: &str,
-    config: &Properties,
-) -> Result<Option<String>> {
-    if let Some(java) = java {
-        for other in java.names(worker).await? {
-            if java.config(&other).is_some_and(|it| shares_prefix(config, &it)) {
-                return Ok(Some(other));
-            }
-        }
-    }
-    Ok(worker.configs.table.read(|configs| {
-        configs
-            .connectors
-            .iter()
-            .find(|(other, stored)| other.as_str() != name && shares_prefix(config, &stored.config))
-            .map(|(other, _)| other.clone())
-    }))
 }

@@ -46,7 +46,13 @@ pub(crate) struct LiveStatus {
 
 impl LiveStatus {
     pub(crate) fn set_secrets(&self, secrets: Secrets) {
+        let of_gaps = secrets.clone();
+        self.context.gap_ledger().scrub_with(move |text| of_gaps.scrub(text));
         self.lock().secrets = secrets;
+    }
+
+    pub(crate) fn is_retrying(&self) -> bool {
+        self.lock().retrying.is_some()
     }
 
     pub(crate) fn state(&self) -> RunState {

@@ -1,7 +1,9 @@
-//! The Connect worker's stores for configurations, statuses and source offsets. They use Kafka
-//! Connect's record formats.
+//! The Connect worker's stores for configurations, statuses, source offsets and gaps. They use
+//! Kafka Connect's record formats.
 
 pub(crate) mod configs;
+mod gap_records;
+pub(crate) mod gaps;
 mod offset_file;
 pub(crate) mod offsets;
 pub(crate) mod startup;

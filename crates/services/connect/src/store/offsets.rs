@@ -11,6 +11,7 @@ use headwater_connector_api::{Fields, SourceOffsets};
 use serde_json::Value;
 use tokio::sync::{Mutex, OnceCell};
 
+use super::gap_records::{GapRecords, NO_CONNECTOR};
 use super::{State, Table, offset_file};
 use crate::clients::connect_error;
 
@@ -22,15 +23,22 @@ struct StoredOffset {
     offset: Fields,
 }
 
-/// Source offsets, by connector and canonical source partition.
 #[derive(Default)]
-pub(crate) struct Offsets(BTreeMap<String, BTreeMap<String, StoredOffset>>);
+pub(crate) struct Offsets {
+    /// Source offsets, by connector and canonical source partition.
+    sources: BTreeMap<String, BTreeMap<String, StoredOffset>>,
+    pub(super) gaps: GapRecords,
+}
 
 impl State for Offsets {
     fn apply(&mut self, key: &str, value: Option<&[u8]>) -> Option<()> {
         let (connector, partition): (String, Value) = serde_json::from_str(key).ok()?;
         let partition = Fields::from_json(&partition)?;
-        let stored = self.0.entry(connector).or_default();
+        if connector == NO_CONNECTOR {
+            return self.gaps.apply(&partition, value);
+        }
+
+        let stored = self.sources.entry(connector).or_default();
         match value {
             Some(bytes) => {
                 let offset = Fields::from_json(&serde_json::from_slice(bytes).ok()?)?;
@@ -83,13 +91,17 @@ impl OffsetStore {
         self.table.get_or_try_init(open).await.map_err(connect_error)
     }
 
+    pub(super) fn table_if_open(&self) -> Option<&Table<Offsets>> {
+        self.table.get()
+    }
+
     /// All committed offsets of a connector.
     async fn read(&self, connector: &str) -> Result<SourceOffsets> {
         let table = self.table().await?;
         table.refresh().await.map_err(connect_error)?;
         let mut offsets = SourceOffsets::new();
         table.read(|state| {
-            for stored in state.0.get(connector).into_iter().flat_map(BTreeMap::values) {
+            for stored in state.sources.get(connector).into_iter().flat_map(BTreeMap::values) {
                 offsets.set(stored.partition.clone(), stored.offset.clone());
             }
         });
@@ -101,7 +113,7 @@ impl OffsetStore {
     pub(crate) fn entries(&self, connector: &str, offsets: &SourceOffsets) -> Vec<LogEntry> {
         let entry = |(partition, offset): (&Fields, Option<&Fields>)| {
             let find = |state: &Offsets| {
-                Some(state.0.get(connector)?.get(&partition.canonical())?.key.clone())
+                Some(state.sources.get(connector)?.get(&partition.canonical())?.key.clone())
             };
             let known = self.table.get().and_then(|table| table.read(find));
             let key = known.unwrap_or_else(|| format!("[{},{partition}]", Value::from(connector)));
@@ -114,8 +126,14 @@ impl OffsetStore {
     }
 
     async fn write(&self, connector: &str, offsets: &SourceOffsets) -> Result<()> {
+        // The entries reuse the stored keys, so the table must be open first.
+        self.table().await?;
+        self.write_entries(self.entries(connector, offsets)).await
+    }
+
+    /// Writes records, and waits until they are durable and applied.
+    pub(super) async fn write_entries(&self, entries: Vec<LogEntry>) -> Result<()> {
         let table = self.table().await?;
-        let entries = self.entries(connector, offsets);
         if let Some(file) = self.file.as_ref().filter(|_| !entries.is_empty()) {
             let (mut file, changes) = (Arc::clone(file).lock_owned().await, entries.clone());
             let save = tokio::task::spawn_blocking(move || {

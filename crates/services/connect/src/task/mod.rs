@@ -5,10 +5,12 @@
 //! | --- | --- |
 //! | `source.rs` | polls a source and stores its offsets; `writer.rs` produces on a client thread, in transactions or not |
 //! | `sink/` | consumes for a sink, commits what is durable, and writes dead letters |
+//! | `gaps.rs` | stores the task's gaps and the outcomes of their repairs |
 //! | `signals.rs` | reads a source's signal topic |
 //! | `verification/` | compares a connector's tables with its topics, and repairs a source's topics |
 //! | `topic_creation.rs` | `topic.creation.*` |
 
+mod gaps;
 mod signals;
 mod sink;
 mod source;
@@ -100,6 +102,8 @@ impl Task {
             self.status.set_secrets(connector.secrets.clone());
             self.status.context.set_progress(None);
             self.status.context.set_retrying(None);
+            self.status.context.gap_ledger().restart();
+            self.worker.load_gaps(&self.id, self.status.context.gap_ledger());
 
             // A stored connector is not submitted again, so its user sees these warnings only here.
             for warning in TransformChain::warnings(connector.properties()) {
@@ -121,7 +125,9 @@ impl Task {
                 Plugin::Sink(sink) => sink::run(&mut attempt, sink, &mut throttle).await,
             };
 
-            if let Err(error) = outcome {
+            // A connector may report a gap in the call that fails.
+            let stored = attempt.store_gaps().await;
+            if let Err(error) = outcome.and(stored) {
                 backoff.has_failed_after_start |= attempt.has_started;
                 let delay = backoff.after(&connector, error, &self.status, Instant::now())?;
                 self.status.set_state(if self.command() == Command::Pause {

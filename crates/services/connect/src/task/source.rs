@@ -50,6 +50,7 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
 
         // Offsets are read after fencing, so that no earlier task can still commit any.
         let stored = offsets.read().await?;
+        attempt.load_gaps().await?;
         let source =
             connector.start(&attempt.properties, &stored, task.status.context.clone()).await?;
         Ok::<_, ConnectError>((offsets, writer, source))
@@ -145,6 +146,7 @@ impl Running<'_, '_> {
             match self.attempt.apply_command() {
                 Command::Stop => return Ok(()),
                 Command::Pause => {
+                    self.source.wait(self.attempt.store_gaps()).await??;
                     self.send(Batch { is_flush: true, ..Batch::default() }).await?;
                     let _ = timeout(KEEP_ALIVE_INTERVAL, command.changed()).await;
                     self.source.keep_alive().await?;
@@ -231,6 +233,10 @@ impl Running<'_, '_> {
 
     async fn process(&mut self, batch: SourceBatch) -> Result<()> {
         let SourceBatch { records, offsets, boundary, confirm } = batch;
+        // Take the repairs first, so that the gaps of all of them are stored.
+        let repairs = self.attempt.take_finished_repairs();
+        self.source.wait(self.attempt.store_gaps()).await??;
+
         let mut encoded = EncodedRecords::default();
         let mut failures = Vec::new();
         encoded.records.reserve(records.len());
@@ -250,11 +256,15 @@ impl Running<'_, '_> {
         }
         if failures.is_empty() {
             let is_boundary = (!is_idle).then_some(boundary == Boundary::Commit);
+            let repairs = repairs.clone();
             failures = self
-                .write(Batch { encoded, offsets, is_boundary, confirm, is_flush: false })
+                .write(Batch { encoded, offsets, repairs, is_boundary, confirm, is_flush: false })
                 .await?;
         }
-        if failures.is_empty() { Ok(()) } else { self.source.rejected(&failures).await }
+
+        let Some(failure) = failures.first() else { return Ok(()) };
+        self.source.wait(self.attempt.store_repairs(&repairs, Some(&failure.message))).await??;
+        self.source.rejected(&failures).await
     }
 
     /// Passes a batch to the producer. If `confirm` is set, waits for the outcome and returns the
@@ -299,11 +309,12 @@ impl Running<'_, '_> {
 
     async fn handle(&mut self, event: Event) -> Result<()> {
         match event {
-            Event::Committed { offsets, is_confirmation } => {
+            Event::Committed { offsets, repairs, is_confirmation } => {
                 match self.attempt.task.worker.config.is_exactly_once() {
                     true => self.source.wait(self.offsets.mirror(&offsets)).await??,
                     false => self.source.wait(self.offsets.write(&offsets)).await??,
                 }
+                self.source.wait(self.attempt.store_repairs(&repairs, None)).await??;
                 if self.has_records {
                     self.attempt.note_progress();
                 }

@@ -18,6 +18,7 @@ use headwater_client::{
     Delivery, Error, ErrorCode, ErrorKind, Producer, RecordMetadata, Result, Runtime,
 };
 use headwater_connect_data::ConnectError;
+use headwater_connector_api::gaps::FinishedRepair;
 use headwater_connector_api::{RecordFailure, SourceOffsets, WriteObserver, WrittenRun};
 use tokio::sync::{mpsc, oneshot};
 
@@ -47,6 +48,8 @@ const MAX_TRANSACTION_TIMEOUT: Duration = Duration::from_secs(900);
 pub(super) struct Batch {
     pub encoded: EncodedRecords,
     pub offsets: SourceOffsets,
+    /// The repairs of gaps that end with this batch.
+    pub repairs: Vec<FinishedRepair>,
     /// Whether this batch ends a transaction of the source system. `None` for an empty poll, whose
     /// batch serves only to trigger time-based commits.
     pub is_boundary: Option<bool>,
@@ -59,7 +62,7 @@ pub(super) struct Batch {
 
 pub(super) enum Event {
     /// Kafka has acknowledged all records up to these source offsets.
-    Committed { offsets: SourceOffsets, is_confirmation: bool },
+    Committed { offsets: SourceOffsets, repairs: Vec<FinishedRepair>, is_confirmation: bool },
     /// The records that Kafka rejected from a source batch. Reported only if the source task asked
     /// for confirmation of that batch.
     Rejected(Vec<RecordFailure>),
@@ -408,7 +411,7 @@ impl ProducerLoop {
             match carried.take() {
                 None => return Ok(()),
                 Some(batch) if batch.confirm => self.write_confirmed(&mut producer, batch).await?,
-                Some(batch) if batch.is_boundary.is_some() => {
+                Some(batch) if batch.is_boundary.is_some() || !batch.repairs.is_empty() => {
                     carried = self.write_batches(runtime, producer.begin().await?, batch).await?
                 }
                 Some(_) => {}
@@ -427,6 +430,7 @@ impl ProducerLoop {
         let started = Instant::now();
         let mut may_end = true;
         let mut offsets = SourceOffsets::new();
+        let mut repairs = Vec::new();
 
         let carried = loop {
             let mut records = batch.encoded.records.iter();
@@ -444,6 +448,7 @@ impl ProducerLoop {
             }
 
             offsets.merge(batch.offsets);
+            repairs.extend(batch.repairs);
             may_end = !self.policy.follows_source || batch.is_boundary.unwrap_or(may_end);
             let is_drained = self.policy.is_eager && self.batches.is_empty();
             let is_due = batch.is_flush || started.elapsed() >= self.policy.interval;
@@ -465,7 +470,7 @@ impl ProducerLoop {
             }
         };
 
-        self.commit(session, offsets, false).await.map(|()| carried)
+        self.commit(session, offsets, repairs, false).await.map(|()| carried)
     }
 
     /// Writes a source batch and commits it separately from other batches. If Kafka rejects any of
@@ -474,7 +479,7 @@ impl ProducerLoop {
         let EncodedRecords { bytes, records } = &batch.encoded;
         let mut session = producer.begin().await?;
         let Some(mut refusal) = session.try_records(bytes, records).await? else {
-            return self.commit(session, batch.offsets, true).await;
+            return self.commit(session, batch.offsets, batch.repairs, true).await;
         };
         session.abort().await?;
         if !refusal.is_local && matches!(producer, AnyProducer::Transactional(_)) {
@@ -504,6 +509,7 @@ impl ProducerLoop {
         &mut self,
         mut session: Session<'_>,
         offsets: SourceOffsets,
+        repairs: Vec<FinishedRepair>,
         is_confirmation: bool,
     ) -> Result<()> {
         if self.observer.is_some() || matches!(session.channel, Channel::Plain(_)) {
@@ -535,7 +541,7 @@ impl ProducerLoop {
             }
         }
 
-        let _ = self.events.send(Event::Committed { offsets, is_confirmation });
+        let _ = self.events.send(Event::Committed { offsets, repairs, is_confirmation });
         Ok(())
     }
 

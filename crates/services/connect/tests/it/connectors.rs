@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use headwater_connect_data::{ConfigDef, Record, SchemaAndValue, Setting};
+use headwater_connector_api::gaps::{Gap, GapSubject, Repair, RepairOutcome, StoredGap};
 use headwater_connector_api::{
     BadRecords, Boundary, ConnectError, Connector, Context, Durable, Fields, Flush, Plugin,
     Problem, Progress, Properties, RecordFailure, Result, SinkConnector, SinkRecord, SinkTask,
@@ -34,6 +35,14 @@ pub struct System {
     pub capacity: Option<usize>,
     /// Makes the test sink keep records in its buffer instead of flushing them.
     pub withholds: bool,
+    /// The numbers that the source no longer has. It reports a gap in place of each.
+    pub lost: Vec<i64>,
+    /// What repairs those gaps. The task's repair is a record with the value `repair`.
+    pub repair: Repair,
+    /// Makes the source fail in the poll that reports a gap.
+    pub fails_at_gap: bool,
+    /// The number of repair requests that the source's tasks have received.
+    pub repair_requests: usize,
     pub starts: usize,
     pub committed: i64,
     pub rejected: Vec<usize>,
@@ -133,6 +142,34 @@ struct NumbersTask {
     has_polled: bool,
 }
 
+impl NumbersTask {
+    /// Reports and returns the lost numbers of the batch that ends before `end`.
+    fn report_lost_numbers(&self, end: i64) -> Result<Vec<i64>> {
+        let (mut lost, repair, fails) =
+            with(self.context.connector_name(), |it| (it.lost.clone(), it.repair, it.fails_at_gap));
+        lost.retain(|number| (self.next..end).contains(number));
+
+        let pin = self.properties.get("pin").map_or("none", String::as_str);
+        for number in &lost {
+            let cause = format!("A number is lost (pin {pin}).");
+            let gap = Gap::new(GapSubject::Table("numbers".to_owned()), "lost", cause);
+            self.context.report_gap(gap.at(number).repaired_by(repair));
+        }
+
+        if fails && !lost.is_empty() { Err(ConnectError::fatal("A gap")) } else { Ok(lost) }
+    }
+
+    fn repair(&self, request: &StoredGap, is_in_transaction: bool) -> SourceBatch {
+        with(self.context.connector_name(), |system| system.repair_requests += 1);
+        self.context.finish_repair(&request.id, request.revision, RepairOutcome::Repaired);
+
+        let topic = self.properties["topic"].as_str();
+        let record = Record::new(topic, SchemaAndValue::NULL, SchemaAndValue::string("repair"));
+        let boundary = if is_in_transaction { Boundary::Continue } else { Boundary::Commit };
+        SourceBatch { records: vec![record], boundary, ..SourceBatch::default() }
+    }
+}
+
 #[async_trait]
 impl SourceTask for NumbersTask {
     async fn poll(&mut self) -> Result<SourceBatch> {
@@ -146,6 +183,9 @@ impl SourceTask for NumbersTask {
         let (available, is_open, oversized) = with(self.context.connector_name(), |it| {
             (it.available, it.is_in_transaction, it.oversized)
         });
+        if let Some(request) = self.context.take_repair_requests().pop() {
+            return Ok(self.repair(&request, is_open));
+        }
         if self.next >= available {
             tokio::time::sleep(Duration::from_millis(20)).await;
             return Ok(SourceBatch::default());
@@ -165,8 +205,9 @@ impl SourceTask for NumbersTask {
         };
 
         let end = available.min(self.next + 10);
+        let lost = self.report_lost_numbers(end)?;
         let mut batch = SourceBatch {
-            records: (self.next..end).map(record).collect(),
+            records: (self.next..end).filter(|it| !lost.contains(it)).map(record).collect(),
             ..SourceBatch::default()
         };
         batch.boundary = if is_open { Boundary::Continue } else { Boundary::Commit };

@@ -5,6 +5,7 @@
 
 mod connectors;
 mod errors;
+mod gaps;
 mod lifecycle;
 mod recovery;
 mod safety;

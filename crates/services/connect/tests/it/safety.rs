@@ -130,10 +130,17 @@ fn managing_connectors_and_reading_their_settings_needs_alter_on_the_cluster() {
     assert_eq!(status("PUT /connectors/status/config", &writer), 201);
     eventually(|| with("status", |system| system.committed), 1);
 
-    for line in
-        ["GET /connectors?expand=status", "GET /connectors/status/status", "GET /connector-plugins"]
-    {
+    for line in [
+        "GET /connectors?expand=status",
+        "GET /connectors/status/status",
+        "GET /connectors/status/gaps",
+        "GET /connector-plugins",
+    ] {
         assert_eq!((status(line, &reader), status(line, "")), (200, 401), "{line}");
+    }
+    for action in ["repair", "acknowledge"] {
+        let line = format!("POST /connectors/status/gaps/unknown/{action}");
+        assert_eq!((status(&line, &reader), status(&line, &writer)), (403, 404), "{line}");
     }
     for line in [
         "GET /connectors?expand=status&expand=info",

@@ -7,6 +7,7 @@ use headwater_client::{PartitionIndex, TopicPartition};
 use serde_json::json;
 
 use crate::connectors::with;
+use crate::gaps::open_gaps;
 use crate::support::{
     Worker, admin, block_on, broker, committed_values, eventually, numbers, options, produce,
 };
@@ -102,6 +103,10 @@ fn a_recreated_topic_is_read_from_its_start_and_deleted_records_are_counted() {
     assert_eq!(worker.tasks("gaps", "gauges"), json!([{"missed_offsets": 2}]));
     assert!(
         worker.tasks("gaps", "warnings").to_string().contains("Offsets 3 to 4 of t-0 were deleted")
+    );
+    eventually(
+        || open_gaps(&worker, "gaps", &["subject", "kind"]),
+        json!([["t", "topic-recreated"], ["t", "records-deleted"]]),
     );
 }
 

@@ -1,5 +1,6 @@
 //! `headwater connectors`: manages the connectors of a Connect worker through its REST API.
 
+mod gaps;
 mod text;
 mod verify;
 
@@ -49,8 +50,8 @@ pub struct ConnectorsArguments {
 pub enum ConnectorsCommand {
     /// List the connectors with their state and lag.
     List,
-    /// Show a connector's tasks, progress, lag and errors. The exit code is 1 if something has
-    /// failed.
+    /// Show a connector's tasks, progress, lag, errors and gaps. The exit code is 1 if something
+    /// has failed.
     #[command(visible_aliases = ["describe", "show"])]
     Status { name: String },
     /// Create or update connectors from JSON or properties files, and wait until they run.
@@ -91,6 +92,30 @@ pub enum ConnectorsCommand {
         /// Cancel the running verification.
         #[arg(long, conflicts_with = "repair")]
         cancel: bool,
+    },
+    /// Repair a connector's gaps, and wait for the result. The exit code is 1 if one stays open.
+    Repair {
+        name: String,
+        /// The ids that `status` shows. Default: all open gaps.
+        #[arg(value_name = "GAP")]
+        gaps: Vec<String>,
+        /// Also repair a topic that has events of other tables, or more extra keys than its table
+        /// has rows.
+        #[arg(long)]
+        force: bool,
+        /// Only request the repair.
+        #[arg(long)]
+        no_wait: bool,
+    },
+    /// End a connector's gaps without a repair, because the data was corrected or may differ.
+    Acknowledge {
+        name: String,
+        /// The ids that `status` shows.
+        #[arg(value_name = "GAP", required_unless_present = "all")]
+        gaps: Vec<String>,
+        /// Acknowledge all open gaps.
+        #[arg(long, conflicts_with = "gaps")]
+        all: bool,
     },
     /// Delete a connector. Its offsets, and what it has created in other systems, stay.
     Delete { name: String },
@@ -143,6 +168,12 @@ pub fn run(arguments: &ConnectorsArguments) -> Result<ExitCode, Failure> {
         ConnectorsCommand::Verify { name, cancel: true, .. } => verify::cancel(&worker, name)?,
         ConnectorsCommand::Verify { name, repair, force, .. } => {
             is_healthy = verify::run(&worker, name, *repair, *force)?;
+        }
+        ConnectorsCommand::Repair { name, gaps, force, no_wait } => {
+            is_healthy = gaps::repair(&worker, name, gaps, *force, !no_wait)?;
+        }
+        ConnectorsCommand::Acknowledge { name, gaps, .. } => {
+            gaps::acknowledge(&worker, name, gaps)?
         }
         ConnectorsCommand::Delete { name } => worker.change("DELETE", &[name], "", "Deleted")?,
         ConnectorsCommand::Plugins => {

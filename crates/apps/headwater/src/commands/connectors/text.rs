@@ -2,9 +2,11 @@
 
 use std::path::Path;
 
+use headwater_operations::doctor::word;
 use headwater_platform::connect::{
     ConnectorStatus, Listing, PluginInfo, RunProgress, RunState, RunStatus, ValidationResult,
 };
+use headwater_platform::gaps::{ConnectorGap, GapState};
 use headwater_tools::table::{Cell, Screen, Table};
 
 pub(super) fn list(connectors: &Listing) -> String {
@@ -17,7 +19,9 @@ pub(super) fn list(connectors: &Listing) -> String {
         let running = status.tasks.iter().filter(|task| task.state == RunState::Running).count();
         let note = status
             .runs()
-            .find_map(|run| notes(run).into_iter().next())
+            .find_map(|run| run.causes().next().map(printable))
+            .or_else(|| status.gaps.first().map(|gap| printable(&format!("gap: {}", gap.cause))))
+            .or_else(|| status.runs().find_map(|run| notes(run, &[]).into_iter().next()))
             .or_else(|| java_note(&status))
             .unwrap_or_default();
         table.row([
@@ -48,10 +52,41 @@ pub(super) fn status(status: &ConnectorStatus, lag: Option<i64>) -> String {
             .gauges
             .iter()
             .map(|(name, value)| format!("{}: {value}", name.replace('_', " ")));
-        lines.extend(notes(run).into_iter().chain(gauges).map(|note| format!("    {note}\n")));
+        let notes = notes(run, &status.gaps).into_iter().chain(gauges);
+        lines.extend(notes.map(|note| format!("    {note}\n")));
     }
+    lines.extend(status.gaps.iter().map(|it| gap(&status.name, it)));
     lines.extend(java_note(status).map(|note| format!("  {note}\n")));
     lines
+}
+
+/// The lines that describe an open gap, with the commands that end it.
+pub(super) fn gap(connector: &str, gap: &ConnectorGap) -> String {
+    let ConnectorGap { id, cause, remedy, position, first_position, occurrences, .. } = gap;
+    let arguments = format!("{} {id}", word(connector));
+
+    let mut notes = Vec::new();
+    match (position.is_empty(), occurrences) {
+        (true, _) => {}
+        (false, 0 | 1) => notes.push(format!("at {position}")),
+        (false, _) => {
+            notes.push(format!("{occurrences} times, from {first_position} to {position}"))
+        }
+    }
+    notes.extend((!remedy.is_empty()).then(|| remedy.clone()));
+    notes.extend(gap.repair_error.iter().map(|error| format!("the last repair failed: {error}")));
+
+    if gap.state == GapState::Repairing {
+        notes.push("a repair is requested or running".to_owned());
+    } else {
+        if gap.is_repairable {
+            notes.push(format!("to repair it: headwater connectors repair {arguments}"));
+        }
+        notes.push(format!("to acknowledge it: headwater connectors acknowledge {arguments}"));
+    }
+
+    let head = format!("  {}\n", printable(&format!("gap {id}: {cause}")));
+    notes.iter().fold(head, |lines, note| format!("{lines}    {}\n", printable(note)))
 }
 
 fn java_note(status: &ConnectorStatus) -> Option<String> {
@@ -84,8 +119,8 @@ pub(super) fn problems(file: &Path, validation: &ValidationResult) -> String {
 }
 
 /// The status lines to print for a connector or task: its failure causes, then the errors being
-/// retried, its progress and its warnings.
-fn notes(run: &RunStatus) -> Vec<String> {
+/// retried, its progress, and the warnings that do not repeat one of `gaps`.
+fn notes(run: &RunStatus, gaps: &[ConnectorGap]) -> Vec<String> {
     let retrying = run.details.retrying.iter().map(|cause| format!("retrying: {cause}"));
     let progress =
         run.details.progress.clone().map(|RunProgress { description, done, total }| match total {
@@ -97,7 +132,13 @@ fn notes(run: &RunStatus) -> Vec<String> {
             }
             _ => format!("{description}: {done}"),
         });
-    let warnings = run.details.warnings.iter().map(|warning| format!("warning: {warning}"));
+    let is_gap = |warning: &str| gaps.iter().any(|gap| warning.starts_with(&gap.cause));
+    let warnings = run
+        .details
+        .warnings
+        .iter()
+        .filter(|warning| !is_gap(warning))
+        .map(|warning| format!("warning: {warning}"));
     run.causes()
         .map(str::to_owned)
         .chain(retrying)
@@ -126,6 +167,40 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn a_status_shows_each_gap_once_with_the_commands_that_end_it() {
+        let gap = ConnectorGap {
+            id: "1f".to_owned(),
+            cause: "Rows are missing.".to_owned(),
+            remedy: "Read them again.".to_owned(),
+            position: "LSN 9".to_owned(),
+            first_position: "LSN 2".to_owned(),
+            occurrences: 3,
+            is_repairable: true,
+            ..ConnectorGap::default()
+        };
+        let warnings = ["Rows are missing. Read them again.", "A guess."];
+        let body = json!({
+            "name": "my shop",
+            "type": "source",
+            "connector": {"state": "RUNNING"},
+            "tasks": [{"id": 0, "state": "RUNNING", "warnings": warnings}],
+            "gaps": [gap],
+        });
+        let shown = status(&serde_json::from_value(body).expect("a status"), None);
+        let expected = [
+            "my shop (source): RUNNING",
+            "  task 0: RUNNING",
+            "    warning: A guess.",
+            "  gap 1f: Rows are missing.",
+            "    3 times, from LSN 2 to LSN 9",
+            "    Read them again.",
+            "    to repair it: headwater connectors repair 'my shop' 1f",
+            "    to acknowledge it: headwater connectors acknowledge 'my shop' 1f",
+        ];
+        assert_eq!(Vec::from_iter(shown.lines()), expected);
+    }
 
     #[test]
     fn a_status_shows_lag_causes_and_progress() {

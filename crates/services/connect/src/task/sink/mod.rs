@@ -24,8 +24,9 @@ use headwater_client::consumer::{ConsumerEvent, Discontinuity, DiscontinuityKind
 use headwater_client::shared::SharedConsumer;
 use headwater_client::{Batch, TopicPartition};
 use headwater_connect_data::{ConnectError, Result, java};
+use headwater_connector_api::gaps::{Gap, GapSubject};
 use headwater_connector_api::{Durable, Flush, SinkConnector, SinkTask, TopicInfo};
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep_until, timeout};
 
 use super::{Attempt, Command, stop_in_time};
 use crate::clients::{ClientSettings, connect_error};
@@ -38,6 +39,11 @@ pub(super) use put::PutThrottle;
 /// The maximum time that a poll waits for records, after which the task handles commands such as
 /// pause, and offset commits.
 const POLL_TIMEOUT: Duration = Duration::from_millis(500);
+/// How long a starting sink waits for the stored gaps. A source's open transaction can block the
+/// offsets topic, and the worker passes the gaps on when it has read them.
+const GAPS_TIMEOUT: Duration = Duration::from_secs(2);
+const COMPARE_DESTINATION: &str = "The destination may lack records, or keep some that the topic \
+    no longer has. Compare it with the topic, or empty it and reset the connector's offsets.";
 
 pub(super) async fn run(
     attempt: &mut Attempt<'_>,
@@ -49,6 +55,8 @@ pub(super) async fn run(
 
     let start = async {
         sleep_until(throttle.next_put).await;
+        timeout(GAPS_TIMEOUT, attempt.load_gaps()).await.unwrap_or(Ok(()))?;
+
         // The sink starts before the consumer, so the task stays out of the group while the
         // destination is down.
         let sink = connector.start(&attempt.properties, task.status.context.clone()).await?;
@@ -75,14 +83,14 @@ pub(super) async fn run(
         described: HashSet::new(),
         discontinued: Vec::new(),
     };
-    let outcome = running.consume_until_stopped().await;
+    let mut outcome = running.consume_until_stopped().await;
     running.throttle.buffered_at_failure =
         running.throttle.buffered_at_failure.max(running.progress.buffered());
 
     // Commit unless the task failed permanently before writing anything: as in Kafka, a task that
     // fails on its first record commits no offsets.
     if running.has_written || outcome.as_ref().err().is_none_or(ConnectError::is_retriable) {
-        running.commit().await;
+        outcome = outcome.and(running.commit().await);
     }
 
     stop_in_time(running.sink.stop()).await;
@@ -136,6 +144,26 @@ async fn subscribe(attempt: &Attempt<'_>) -> Result<SharedConsumer> {
     subscribed.map(|()| consumer).map_err(connect_error)
 }
 
+/// The gap of a sink that passes a discontinuity of a topic.
+fn gap_at(discontinuity: &Discontinuity, continuation: &str) -> Gap {
+    let Discontinuity { partition, kind, position, .. } = discontinuity;
+    let (kind, remedy) = match kind {
+        DiscontinuityKind::RecordsDeleted => {
+            ("records-deleted", "Have the topic's producer write the missed data again.")
+        }
+        DiscontinuityKind::BeyondEnd => ("offset-beyond-end", COMPARE_DESTINATION),
+        DiscontinuityKind::TopicRecreated => ("topic-recreated", COMPARE_DESTINATION),
+        _ => ("log-truncated", COMPARE_DESTINATION),
+    };
+
+    let subject = GapSubject::Topic(partition.topic.clone());
+    let place =
+        format!("offset {} of {partition}, topic id {}", position.offset, position.topic_id);
+    Gap::new(subject, kind, format!("{discontinuity}. {continuation}"))
+        .at(place)
+        .with_remedy(remedy)
+}
+
 struct Running<'a, 'b> {
     attempt: &'a mut Attempt<'b>,
     throttle: &'a mut PutThrottle,
@@ -179,7 +207,7 @@ impl Running<'_, '_> {
             }
             if Instant::now() >= next_commit {
                 self.flush(Flush::Periodic).await?;
-                self.commit().await;
+                self.commit().await?;
                 next_commit = Instant::now() + interval;
             }
 
@@ -223,13 +251,13 @@ impl Running<'_, '_> {
             (true, false) => self.consumer.resume(&[]).await.map_err(connect_error)?,
             _ => {}
         }
-        let timeout = match command == Command::Run && !self.backlogs.is_empty() {
+        let wait = match command == Command::Run && !self.backlogs.is_empty() {
             true => {
                 self.throttle.next_put.saturating_duration_since(Instant::now()).min(POLL_TIMEOUT)
             }
             false => POLL_TIMEOUT,
         };
-        let polled = self.consumer.poll_event(timeout).await;
+        let polled = self.consumer.poll_event(wait).await;
         self.is_revoking = matches!(polled, Ok(ConsumerEvent::Revoking(_)));
         if let Some(discontinuity) = polled.as_ref().err().and_then(|error| error.discontinuity()) {
             self.resume_after(discontinuity).await?;
@@ -267,7 +295,7 @@ impl Running<'_, '_> {
         // Apply `auto.offset.reset` to a position beyond the log end, which usually comes from an
         // offset that a user has set.
         if kind == DiscontinuityKind::BeyondEnd {
-            context.warn_of_gap(format!("{discontinuity}. The task applies auto.offset.reset."));
+            context.report_gap(gap_at(discontinuity, "The task applies auto.offset.reset."));
             return self
                 .consumer
                 .run(async move |consumer| consumer.reset_position(&partition))
@@ -275,10 +303,8 @@ impl Running<'_, '_> {
                 .map_err(connect_error);
         }
 
-        context.warn_of_gap(format!(
-            "{discontinuity}. The task continues at offset {}.",
-            resume_at.offset
-        ));
+        let continuation = format!("The task continues at offset {}.", resume_at.offset);
+        context.report_gap(gap_at(discontinuity, &continuation));
         self.consumer.resume_after(discontinuity).await.map_err(connect_error)
     }
 
@@ -343,7 +369,7 @@ impl Running<'_, '_> {
     /// log discontinuity, such as a truncation.
     async fn release(&mut self, partitions: &[TopicPartition]) -> Result<()> {
         self.flush(Flush::Final).await?;
-        self.commit().await;
+        self.commit().await?;
         self.progress.forget(partitions);
         self.described.clear();
         // The sink has discarded its non-durable records, including those of partitions that stay
@@ -371,13 +397,19 @@ impl Running<'_, '_> {
         }
     }
 
-    /// Commits the offsets of durable records. A failure is only logged: the next commit retries,
-    /// or the records are delivered again.
-    async fn commit(&mut self) {
+    /// Stores the task's gaps, and then commits the offsets of durable records. A failed commit is
+    /// only logged: the next commit retries, or the records are delivered again.
+    async fn commit(&mut self) -> Result<()> {
+        let is_durable = self.progress.is_all_durable();
+        let repairs = if is_durable { self.attempt.take_finished_repairs() } else { Vec::new() };
+        self.attempt.store_gaps().await?;
+        self.attempt.store_repairs(&repairs, None).await?;
+
         let offsets = self.progress.uncommitted();
         if offsets.is_empty() {
-            return;
+            return Ok(());
         }
+
         match self.consumer.commit_offsets(offsets).await {
             Ok(()) => self.progress.note_commit(),
             Err(error) => {
@@ -388,5 +420,6 @@ impl Running<'_, '_> {
                 )
             }
         }
+        Ok(())
     }
 }

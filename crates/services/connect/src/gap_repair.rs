@@ -1,0 +1,295 @@
+//! Repairs gaps by verification. For a source, each verification also writes the differences that
+//! it finds. A gap ends only when a verification that began after its latest occurrence has
+//! compared its table or topic and found no difference.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use headwater_connect_data::{ConnectError, Properties, Result};
+use headwater_connector_api::Plugin;
+use headwater_connector_api::gaps::{GapState, GapSubject, Repair, RepairOutcome, StoredGap};
+use headwater_connector_api::tables::CapturedTable;
+use headwater_host::HttpError;
+use headwater_host::platform::verification::{Counts, Report, State};
+use tokio::task::{AbortHandle, JoinSet};
+use tokio::time::sleep;
+use tracing::Instrument as _;
+
+use crate::config::ConnectorConfig;
+use crate::java::JavaWorker;
+use crate::status::LiveStatus;
+use crate::store::configs::Configs;
+use crate::store::statuses::{RunState, Subject};
+use crate::task::verification::{self, shares_prefix};
+use crate::worker::Worker;
+
+const CHECK_INTERVAL: Duration = Duration::from_millis(250);
+/// The most verifications of one repair. Each writes a limited number of bytes.
+const MAX_ROUNDS: usize = 32;
+/// The most notes of a verification that the reason of a failed repair repeats.
+const MAX_NOTES: usize = 5;
+
+/// Runs the requested repairs of the connectors whose first task is on this worker.
+pub(crate) async fn run(worker: &Arc<Worker>, java: Option<&JavaWorker>) -> ! {
+    let mut jobs = JoinSet::new();
+    let mut running = BTreeMap::<String, AbortHandle>::new();
+    loop {
+        sleep(CHECK_INTERVAL).await;
+        while jobs.try_join_next().is_some() {}
+        running.retain(|_, job| !job.is_finished());
+
+        for (subject, task) in worker.local.all() {
+            let Subject::Task(id) = subject else { continue };
+            let is_due = id.task == 0
+                && is_ready(&task)
+                && task.context.open_gaps().iter().any(awaits_verification)
+                && !running.contains_key(&id.connector);
+            let config = |it: &Configs| Some(Arc::clone(&it.connectors.get(&id.connector)?.config));
+
+            // The repair waits while the Java worker cannot list its connectors.
+            if is_due
+                && let Some(config) = worker.configs.table.read(config)
+                && let Ok(other_writer) = same_prefix(worker, java, &id.connector, &config).await
+            {
+                let span = tracing::error_span!("repair", connector = id.connector);
+                let job = Job {
+                    worker: Arc::clone(worker),
+                    name: id.connector.clone(),
+                    task: Arc::downgrade(&task),
+                    other_writer,
+                };
+                running.insert(id.connector, jobs.spawn(job.run().instrument(span)));
+            }
+        }
+    }
+}
+
+/// Finds another connector, native or on the Java worker, that has the same `topic.prefix` as this
+/// one.
+pub(crate) async fn same_prefix(
+    worker: &Worker,
+    java: Option<&JavaWorker>,
+    name: &str,
+    config: &Properties,
+) -> std::result::Result<Option<String>, HttpError> {
+    if let Some(java) = java {
+        for other in java.names(worker).await? {
+            if java.config(&other).is_some_and(|it| shares_prefix(config, &it)) {
+                return Ok(Some(other));
+            }
+        }
+    }
+    Ok(worker.configs.table.read(|configs| {
+        configs
+            .connectors
+            .iter()
+            .find(|(other, stored)| other.as_str() != name && shares_prefix(config, &stored.config))
+            .map(|(other, _)| other.clone())
+    }))
+}
+
+fn awaits_verification(gap: &StoredGap) -> bool {
+    gap.state == GapState::Repairing && gap.gap.repair == Repair::Verification
+}
+
+fn is_ready(task: &LiveStatus) -> bool {
+    task.state() == RunState::Running && !task.is_retrying()
+}
+
+struct Job {
+    worker: Arc<Worker>,
+    name: String,
+    task: Weak<LiveStatus>,
+    /// A connector that may write to the same topics.
+    other_writer: Option<String>,
+}
+
+impl Job {
+    async fn run(self) {
+        // The requests stay stored, so the repair begins again.
+        if let Err(error) = self.repair().await {
+            tracing::warn!(%error, "the repair of a gap was interrupted");
+        }
+    }
+
+    async fn repair(&self) -> Result<()> {
+        for round in 1..=MAX_ROUNDS {
+            // A verification that is already running may have begun before the gaps did.
+            self.last_report().await;
+            let (gaps, is_forced) = self.requested();
+            let Some(connector) = self.connector().filter(|_| !gaps.is_empty()) else { break };
+
+            let secrets = connector.secrets.clone();
+            let verified = self.verify(connector, is_forced).await;
+            if verified.is_err() && !self.task.upgrade().is_some_and(|task| is_ready(&task)) {
+                break;
+            }
+
+            for gap in gaps {
+                let outcome = match &verified {
+                    Ok(verified) => verified.outcome(&gap.gap.subject, round < MAX_ROUNDS),
+                    Err(error) => Some(RepairOutcome::Failed(secrets.scrub(error.message()))),
+                };
+                if let Some(outcome) = outcome {
+                    let revision = (gap.id.as_str(), gap.revision);
+                    self.worker.gaps.finish_repair(&self.name, revision, &outcome).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The gaps to repair next, and whether that repair is forced. Forced ones are repaired apart,
+    /// so that their outcome does not depend on the guards.
+    fn requested(&self) -> (Vec<StoredGap>, bool) {
+        let stored = self.worker.gaps.of(&self.name).unwrap_or_default();
+        let (forced, guarded): (Vec<_>, Vec<_>) = stored
+            .into_iter()
+            .filter(awaits_verification)
+            .partition(|gap| self.worker.gaps.is_forced(&self.name, &gap.id));
+        if forced.is_empty() { (guarded, false) } else { (forced, true) }
+    }
+
+    /// The connector's settings, unless its tasks still run with earlier ones.
+    fn connector(&self) -> Option<ConnectorConfig> {
+        let stored = self.worker.configs.table.read(|it| it.connectors.get(&self.name).cloned())?;
+        let config = Some(&stored.config).filter(|config| **config == stored.applied_config)?;
+        ConnectorConfig::read(&self.worker.config, config).ok()
+    }
+
+    async fn verify(&self, connector: ConnectorConfig, is_forced: bool) -> Result<Verified> {
+        let is_source = matches!(connector.plugin, Plugin::Source(_));
+        if let Some(other) = self.other_writer.as_ref().filter(|_| is_source) {
+            return Err(ConnectError::config(format!(
+                "Connector {other} has the same topic.prefix, so a repair could delete or \
+                 overwrite its keys."
+            )));
+        }
+
+        let mut tables = None;
+        if let Plugin::Source(source) = connector.plugin
+            && let Some(source_tables) = source.tables()
+        {
+            let context = connector.context(&self.worker.config);
+            tables = Some(source_tables.list(connector.properties(), &context).await?);
+        }
+
+        let cancelled = || ConnectError::retriable("The verification was cancelled.");
+        let task = self.task.upgrade().ok_or_else(cancelled)?;
+        verification::start(Arc::clone(&self.worker), connector, &task, is_source, is_forced);
+        drop(task);
+
+        let report = self.last_report().await.ok_or_else(cancelled)?;
+        match &report.error {
+            Some(error) => Err(ConnectError::data(error.clone())),
+            None => Ok(Verified { report, tables }),
+        }
+    }
+
+    /// Waits until the task has no running verification, and returns the report of its last one.
+    async fn last_report(&self) -> Option<Report> {
+        loop {
+            let report = self.task.upgrade()?.verification.report()?;
+            if report.state != State::Running {
+                return Some(report);
+            }
+            sleep(CHECK_INTERVAL).await;
+        }
+    }
+}
+
+/// A completed verification.
+struct Verified {
+    report: Report,
+    /// The tables of a source.
+    tables: Option<Vec<CapturedTable>>,
+}
+
+impl Verified {
+    /// What the verification means for a gap. `None` if it has written repairs, which another
+    /// verification must confirm.
+    fn outcome(&self, subject: &GapSubject, may_repeat: bool) -> Option<RepairOutcome> {
+        let counts = self.counts_of(subject);
+        let total = |count: fn(&Counts) -> u64| counts.iter().copied().map(count).sum::<u64>();
+        let differences = total(|it| it.missing + it.extra + it.different);
+        let is_compared =
+            !counts.is_empty() && counts.iter().all(|it| it.equal > 0 || it.not_compared == 0);
+
+        let verdict = match differences {
+            0 if is_compared => return Some(RepairOutcome::Repaired),
+            0 => "The verification could not compare the data.".to_owned(),
+            _ if may_repeat && total(|it| it.repaired) > 0 => return None,
+            _ => format!("Differences remain: {differences}."),
+        };
+        let notes = self.report.notes.iter().take(MAX_NOTES);
+        Some(RepairOutcome::Failed(notes.fold(verdict, |text, note| format!("{text} {note}"))))
+    }
+
+    /// The counts of the destinations that hold a subject's data; none if it was not compared.
+    fn counts_of(&self, subject: &GapSubject) -> Vec<&Counts> {
+        let destinations = &self.report.destinations;
+        let only = |name: &str| destinations.get(name).map(|counts| vec![counts]);
+        let all = || Vec::from_iter(destinations.values());
+
+        match (subject, &self.tables) {
+            // The table's topic is missing from the report if a transform renames it.
+            (GapSubject::Table(name), Some(tables)) => tables
+                .iter()
+                .find(|table| table.name == *name && table.obstacle.is_none())
+                .map(|table| only(&table.blank.topic).unwrap_or_else(all))
+                .unwrap_or_default(),
+            (GapSubject::Topic(name), Some(_)) | (GapSubject::Table(name), None) => {
+                only(name).unwrap_or_default()
+            }
+            (_, Some(tables)) if tables.iter().any(|it| it.obstacle.is_some()) => Vec::new(),
+            _ => all(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_connect_data::{Record, SchemaAndValue};
+
+    use super::*;
+
+    #[test]
+    fn a_gap_ends_only_if_its_own_data_was_compared_and_is_equal() {
+        let table = |name: &str, obstacle| CapturedTable {
+            name: name.to_owned(),
+            obstacle,
+            blank: Record::new(name, SchemaAndValue::NULL, SchemaAndValue::NULL),
+            placeholders: None,
+            deletion: Vec::new(),
+        };
+        let mut report = Report::default();
+        for (name, counts) in [
+            ("equal", Counts { equal: 2, not_compared: 1, ..Counts::default() }),
+            ("unread", Counts { not_compared: 1, ..Counts::default() }),
+            ("written", Counts { extra: 1, repaired: 1, ..Counts::default() }),
+            ("guarded", Counts { extra: 3, ..Counts::default() }),
+        ] {
+            report.destinations.insert(name.to_owned(), counts);
+        }
+        let mut tables = Vec::from_iter(report.destinations.keys().map(|name| table(name, None)));
+        tables.push(table("keyless", Some("it has no key")));
+        let verified = Verified { report, tables: Some(tables) };
+
+        let failed = |reason: &str| Some(RepairOutcome::Failed(reason.to_owned()));
+        let uncompared = failed("The verification could not compare the data.");
+        for (name, may_repeat, expected) in [
+            ("equal", true, Some(RepairOutcome::Repaired)),
+            ("written", true, None),
+            ("written", false, failed("Differences remain: 1.")),
+            ("guarded", true, failed("Differences remain: 3.")),
+            ("unread", true, uncompared.clone()),
+            ("keyless", true, uncompared.clone()),
+            ("dropped", true, uncompared.clone()),
+        ] {
+            let subject = GapSubject::Table(name.to_owned());
+            assert_eq!(verified.outcome(&subject, may_repeat), expected, "{name}");
+        }
+        assert_eq!(verified.outcome(&GapSubject::Connector, true), uncompared);
+    }
+}

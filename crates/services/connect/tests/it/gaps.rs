@@ -1,0 +1,118 @@
+//! Tests that a gap is stored with its offset, is shown, and ends only by a repair or an
+//! acknowledgement.
+
+use headwater_connector_api::gaps::Repair;
+use serde_json::{Value, json};
+
+use crate::connectors::with;
+use crate::support::{Worker, broker, committed_values, eventually, options};
+
+/// The given fields of each open gap in a connector's status.
+pub fn open_gaps(worker: &Worker, name: &str, fields: &[&str]) -> Value {
+    let status = worker.ask(&format!("GET /connectors/{name}/status"));
+    let gaps = status["gaps"].as_array().into_iter().flatten();
+    gaps.map(|gap| Value::from_iter(fields.iter().map(|field| gap[field].clone()))).collect()
+}
+
+/// The path of a connector's first gap.
+fn gap_path(worker: &Worker, name: &str) -> String {
+    let gaps = worker.ask(&format!("GET /connectors/{name}/gaps"));
+    format!("/connectors/{name}/gaps/{}", gaps["gaps"][0]["id"].as_str().unwrap())
+}
+
+fn advance(worker: &Worker, name: &str, available: i64) {
+    with(name, |system| system.available = available);
+    eventually(|| worker.first_offset(name), json!({"next": available}));
+}
+
+#[test]
+fn a_gap_outlives_its_worker_until_it_is_acknowledged() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    with("lossy", |system| system.lost = vec![1, 2, 5]);
+    worker.put_source("lossy", json!({"pin": "8341-secret"}));
+    advance(&worker, "lossy", 4);
+
+    // The offset is stored, so the gap must be too.
+    let fields = ["subject", "cause", "first_position", "position", "occurrences"];
+    let expected = json!([["numbers", "A number is lost (pin [hidden]).", "1", "2", 2]]);
+    assert_eq!(open_gaps(&worker, "lossy", &fields), expected);
+    let offsets = worker.ask("GET /connectors/lossy/offsets");
+    assert_eq!(offsets["offsets"].as_array().unwrap().len(), 1);
+    drop(worker);
+
+    let worker = Worker::open(&options(&broker));
+    worker.await_states("lossy", &["RUNNING"]);
+    assert_eq!(open_gaps(&worker, "lossy", &fields), expected);
+    eventually(|| worker.tasks("lossy", "warnings"), json!([["A number is lost (pin [hidden])."]]));
+
+    let gap = gap_path(&worker, "lossy");
+    for (request, status) in [
+        (format!("POST {gap}/repair"), 400),
+        (format!("POST {gap}/acknowledge?revision=1"), 409),
+        ("POST /connectors/lossy/gaps/unknown/acknowledge".to_owned(), 404),
+        (format!("POST {gap}/acknowledge"), 204),
+    ] {
+        assert_eq!(worker.raw(&request, "", "").0, status, "{request}");
+    }
+    assert_eq!(open_gaps(&worker, "lossy", &fields), json!([]));
+    assert_eq!(worker.tasks("lossy", "warnings"), json!([null]));
+    assert_eq!(worker.ask("GET /connectors/lossy/gaps")["gaps"][0]["state"], "ACKNOWLEDGED");
+
+    advance(&worker, "lossy", 7);
+    assert_eq!(open_gaps(&worker, "lossy", &["position", "occurrences"]), json!([["5", 1]]));
+}
+
+#[test]
+fn a_repair_ends_its_gap_only_when_its_records_are_committed() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    with("mended", |system| (system.lost, system.repair) = (vec![0], Repair::Task));
+    worker.put_source("mended", json!({"transaction.boundary": "connector"}));
+    advance(&worker, "mended", 2);
+    assert_eq!(open_gaps(&worker, "mended", &["state"]), json!([["OPEN"]]));
+
+    // The first repair is in a transaction that the stop aborts.
+    with("mended", |system| system.is_in_transaction = true);
+    worker.ask(&format!("POST {}/repair", gap_path(&worker, "mended")));
+    eventually(|| with("mended", |system| system.repair_requests), 1);
+    worker.ask("PUT /connectors/mended/stop");
+    worker.await_states("mended", &[]);
+    assert_eq!(open_gaps(&worker, "mended", &["state"]), json!([["REPAIRING"]]));
+
+    with("mended", |system| system.is_in_transaction = false);
+    worker.ask("PUT /connectors/mended/resume");
+    eventually(|| open_gaps(&worker, "mended", &["state"]), json!([]));
+    assert_eq!(committed_values(&broker, "mended"), ["0:1", "repair"]);
+    assert_eq!(with("mended", |system| system.repair_requests), 2);
+}
+
+#[test]
+fn a_setting_requests_repairs_and_one_that_fails_leaves_its_gap_open() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    for (name, repair) in [("automatic", Repair::Task), ("unverifiable", Repair::Verification)] {
+        with(name, |system| (system.lost, system.repair) = (vec![0], repair));
+        worker.put_source(name, json!({"gaps.auto.repair": true}));
+        advance(&worker, name, 2);
+    }
+
+    let state = || worker.ask("GET /connectors/automatic/gaps")["gaps"][0]["state"].clone();
+    eventually(state, json!("REPAIRED"));
+    assert_eq!(committed_values(&broker, "automatic"), ["0:1", "repair"]);
+
+    let failure = || open_gaps(&worker, "unverifiable", &["state", "repair_error"])[0].clone();
+    eventually(|| failure()[1].is_string(), true);
+    assert_eq!(failure()[0], "OPEN");
+    assert!(failure()[1].to_string().contains("can be verified"), "{}", failure());
+}
+
+#[test]
+fn a_gap_is_stored_even_if_the_poll_that_reports_it_fails() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    with("failing-at-gap", |it| (it.lost, it.fails_at_gap, it.available) = (vec![0], true, 1));
+    worker.put_source("failing-at-gap", json!({}));
+    worker.await_states("failing-at-gap", &["FAILED"]);
+    assert_eq!(open_gaps(&worker, "failing-at-gap", &["kind"]), json!([["lost"]]));
+}
