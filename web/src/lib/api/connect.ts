@@ -1,6 +1,7 @@
 // The part of Kafka Connect's REST API that the pages use. The console's server forwards it, and passwords come as `HIDDEN`.
 import { request } from './client'
 import type {
+  ConnectorGap,
   ConnectorStatus,
   CreateConnector,
   ExpandedConnector,
@@ -26,6 +27,9 @@ function connector(name: string) {
     change: (body: Record<string, string | null>) => request('PATCH', `${path}/config`, { body }),
     set: (target: 'pause' | 'resume' | 'stop') => request('PUT', `${path}/${target}`),
     restart: (onlyFailed: boolean) => request('POST', `${path}/restart`, { query: { includeTasks: true, onlyFailed } }),
+    repairGap: ({ id }: ConnectorGap) => request('POST', `${path}/gaps/${encodeURIComponent(id)}/repair`),
+    acknowledgeGap: ({ id, revision }: ConnectorGap) =>
+      request('POST', `${path}/gaps/${encodeURIComponent(id)}/acknowledge`, { query: { revision } }),
     delete: () => request('DELETE', path),
   }
 }

@@ -28,6 +28,7 @@ const TONES: Record<JobState, string> = {
   failed: 'bad',
 }
 const STATES: Partial<Record<ProblemKind, string>> = {
+  'connector-gap': 'gap',
   'connector-skips-records': 'skipping',
   'query-skips-records': 'skipping',
   'group-stuck': 'stuck',

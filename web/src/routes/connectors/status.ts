@@ -1,6 +1,6 @@
 // A connector's state in words.
 import type { Connector } from '$lib/api/connect'
-import type { RunProgress, RunState, RunStatus } from '$lib/api/platform'
+import type { ConnectorGap, RunProgress, RunState, RunStatus } from '$lib/api/platform'
 import { count } from '$lib/text/numbers'
 
 export const REFRESH_MS = 2000
@@ -29,6 +29,10 @@ export function describeConnector({ connector, tasks }: Connector) {
 
 export function describeProgress({ description, done, total }: RunProgress): string {
   return `${description}: ${count(done)}${total ? ` of about ${count(total)}` : ''}`
+}
+
+export function describeOccurrences({ occurrences, first_position, position }: ConnectorGap): string {
+  return occurrences > 1 ? `${count(occurrences)} times, from ${first_position} to ${position}` : `At ${position}`
 }
 
 export const shortClass = (name: string) => name.slice(name.lastIndexOf('.') + 1)

@@ -3,6 +3,7 @@
   import { base } from '$app/paths'
   import { groupAddress, parameter, setParameters } from '$lib/address'
   import { connect } from '$lib/api/connect'
+  import type { ConnectorGap } from '$lib/api/platform'
   import { Action, Resource } from '$lib/api/resource.svelte'
   import { useFrame } from '$lib/frame/context'
   import Graph from '$lib/platform/Graph.svelte'
@@ -18,6 +19,7 @@
   import { showToast } from '$lib/ui/toasts.svelte'
   import ConnectorForm from '../ConnectorForm.svelte'
   import { describeConnector, REFRESH_MS, shortClass } from '../status'
+  import Gap from './Gap.svelte'
   import Task from './Task.svelte'
   import Throughput from './Throughput.svelte'
 
@@ -43,6 +45,12 @@
       showToast(`${done} ${name}`)
       await Promise.all([all.refresh(), frame.report.refresh()])
     })
+
+  async function acknowledge(gap: ConnectorGap) {
+    await api.acknowledgeGap(gap)
+    showToast(`Acknowledged a gap of ${name}`)
+    await Promise.all([all.refresh(), frame.report.refresh()])
+  }
 
   async function remove() {
     await api.delete()
@@ -103,10 +111,23 @@
           </p>
         {/if}
       </div>
+      {#if status.gaps?.length}
+        <div class="heading"><h2>Gaps</h2></div>
+        <ol>
+          {#each status.gaps as gap (gap.id)}
+            <Gap
+              {gap}
+              {forbidden}
+              onrepair={() => act(() => api.repairGap(gap), 'Repairing a gap of')}
+              onacknowledge={acknowledge}
+            />
+          {/each}
+        </ol>
+      {/if}
       <div class="heading"><h2>Tasks</h2></div>
       <ol>
         {#if status.connector.trace || !status.tasks.length}<Task title="Connector" run={status.connector} />{/if}
-        {#each status.tasks as task (task.id)}<Task title="Task {task.id}" run={task} />{/each}
+        {#each status.tasks as task (task.id)}<Task title="Task {task.id}" run={task} gaps={status.gaps} />{/each}
       </ol>
       <div class="heading"><h2>Pipeline</h2></div>
       <Graph focus={subject => subject.kind === 'connector' && subject.name === name} />

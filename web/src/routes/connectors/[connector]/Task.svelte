@@ -1,14 +1,16 @@
 <!-- @component The state of a task or of its connector, with all that it has reported. -->
 <script lang="ts">
-  import type { RunStatus } from '$lib/api/platform'
+  import type { ConnectorGap, RunStatus } from '$lib/api/platform'
   import RecordLink from '$lib/platform/RecordLink.svelte'
   import Amount from '$lib/ui/Amount.svelte'
   import Meter from '$lib/ui/Meter.svelte'
   import Text from '$lib/ui/Text.svelte'
   import { describeProgress, describeRun } from '../status'
 
-  let { title, run }: { title: string; run: RunStatus } = $props()
+  let { title, run, gaps = [] }: { title: string; run: RunStatus; gaps?: ConnectorGap[] } = $props()
   const { text, tone, cause } = $derived(describeRun(run))
+  // The warnings repeat the gaps, which the page shows separately.
+  const warnings = $derived((run.warnings ?? []).filter(warning => !gaps.some(gap => warning.startsWith(gap.cause))))
 </script>
 
 <li class="stack">
@@ -36,7 +38,7 @@
       {#if run.progress.total}<Meter value={run.progress.done} of={run.progress.total} />{/if}
     </div>
   {/if}
-  {#each run.warnings ?? [] as warning, index (index)}<p><span class="warn">Warning:</span> <Text text={warning} /></p>{/each}
+  {#each warnings as warning, index (index)}<p><span class="warn">Warning:</span> <Text text={warning} /></p>{/each}
 </li>
 
 <style>
