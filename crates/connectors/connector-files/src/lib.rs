@@ -14,6 +14,7 @@ mod checksum;
 mod directory;
 mod files;
 mod lines;
+mod rotation;
 mod sink;
 mod source;
 mod tail;

@@ -1,12 +1,15 @@
 //! Follows a file by its name, through rotations.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, BufReader, Seek, SeekFrom};
-use std::os::unix::fs::MetadataExt;
+use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::Path;
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use headwater_connect_data::{Record, SchemaAndValue};
+use headwater_connector_api::gaps::{Gap, GapSubject};
 use headwater_connector_api::{
     ConnectError, Context, Fields, FilePath, Result, SourceBatch, SourceOffsets,
 };
@@ -14,6 +17,7 @@ use headwater_connector_api::{
 use crate::checksum;
 use crate::files::{self, BATCH_BYTES, io_error};
 use crate::lines::{Lines, Units};
+use crate::rotation::RotatedFile;
 
 /// The source offset fields that identify the tailed file: its checksum and its inode. Kafka's
 /// connector ignores them.
@@ -83,6 +87,10 @@ pub(crate) struct Tail {
     cursor: Cursor,
     /// The file that was last read.
     last: Option<File>,
+    /// The last rotated file that was read to its end, and its length then.
+    finished: Option<(File, u64)>,
+    /// The identities of the rotated files at the last poll, while no line has been read.
+    known_rotated: Option<BTreeSet<(u64, Option<SystemTime>)>>,
     context: Context,
 }
 
@@ -100,7 +108,16 @@ impl Tail {
             .transpose()?
             .unwrap_or_default();
         tracing::info!(file = %name, position = cursor.position, "reading a file");
-        Ok(Self { name, topic, batch_size, cursor, last: None, context })
+        Ok(Self {
+            name,
+            topic,
+            batch_size,
+            cursor,
+            last: None,
+            finished: None,
+            known_rotated: None,
+            context,
+        })
     }
 
     /// Reads the file's new lines. The batch has no offsets if nothing is new.
@@ -118,37 +135,145 @@ impl Tail {
     /// Reads the file's new lines. The path is reopened for each batch, because the file may have
     /// been rotated.
     fn read(&mut self, path: &Path) -> io::Result<Vec<Record>> {
-        let Some((file, _)) = files::open(path)? else { return Ok(Vec::new()) };
-        if self.cursor.matches(&file)? && !self.is_rotated_before_first_line(&file)? {
-            return self.read_lines(file, false);
+        self.check_finished_file()?;
+        if let Some(unread) = self.newly_rotated(path) {
+            return self.read_lines(unread, true);
         }
 
+        let Some((file, _)) = files::open(path)? else { return Ok(Vec::new()) };
+        let is_first_read = self.last.is_none();
+        if is_first_read && self.cursor.position == 0 {
+            let has_inode = |it: &File| {
+                it.metadata().is_ok_and(|it| Some(it.ino().cast_signed()) == self.cursor.inode)
+            };
+            self.last = self.find_rotated(path).filter(has_inode);
+        }
+
+        if !self.cursor.matches(&file)? || self.is_rotated_before_first_line(&file)? {
+            return self.read_after_rotation(path, file);
+        }
+        if is_first_read && self.cursor.checksum.is_none() && self.cursor.position > 0 {
+            self.check_bare_position(path, &file);
+        }
+        self.read_lines(file, false)
+    }
+
+    /// Reads the rest of the rotated file, then the files that were rotated after it, and then
+    /// `current`.
+    fn read_after_rotation(&mut self, path: &Path, current: File) -> io::Result<Vec<Record>> {
         let rotated = match self.last.take() {
             Some(last) if self.cursor.matches(&last)? => Some(last),
             _ => self.find_rotated(path),
         };
-        let gap = match rotated {
-            // Keep reading the rotated file while the new one is empty: logrotate creates the new
-            // file before it signals the writer to switch.
-            Some(rotated) if file.metadata()?.len() == 0 => return self.read_lines(rotated, false),
-            // Read the rest of the rotated file first, because it may have received more lines
-            // before its rotation.
-            Some(rotated) => match self.read_lines(rotated, true)? {
-                records if records.is_empty() => {
-                    "If it was rotated more than once, the files in between were not read"
-                }
-                records => return Ok(records),
-            },
-            None => "The previous file was not found, so any further lines in it were not read",
+        let Some(rotated) = rotated else {
+            self.report_gap(
+                "previous-file-missing",
+                "was rotated or replaced, and is read from its start. The previous file was not \
+                 found, so any further lines in it were not read.",
+            );
+            self.cursor = Cursor::default();
+            return self.read_lines(current, false);
         };
 
-        let name = &self.name;
-        self.context.warn(format!(
-            "The file {name} was rotated or replaced, and is read from its start. {gap}."
-        ));
+        let metadata = rotated.metadata()?;
+        let mut later = RotatedFile::list(path, &self.context);
+        later.retain(|file| file.may_follow(&metadata));
+        let next = later
+            .iter()
+            .filter(|it| it.follows(&metadata))
+            .find_map(|file| Some((file.open()?, file.identity())));
 
+        // Keep reading the rotated file while the new one is empty: logrotate creates the new file
+        // before it signals the writer to switch.
+        let has_switched = current.metadata()?.len() > 0;
+        let is_complete = has_switched || next.is_some();
+        let records = self.read_lines(rotated, is_complete)?;
+        if !records.is_empty() || !is_complete {
+            return Ok(records);
+        }
+
+        // Report the files that are passed now. Those after `next` are considered again.
+        let is_before_next = |it: &&RotatedFile| next.as_ref().is_none_or(|n| n.1 != it.identity());
+        let unordered = later.iter().filter(|it| !it.follows(&metadata));
+        let unopened = later.iter().take_while(is_before_next).filter(|it| it.follows(&metadata));
+        let names = Vec::from_iter(unordered.chain(unopened).map(|it| it.name.as_str())).join(", ");
+        if !names.is_empty() {
+            let cause =
+                format!("was rotated more than once, and these files were not read: {names}.");
+            self.report_gap("files-not-read", &cause);
+        }
+
+        tracing::info!(file = %self.name, "read a rotated file to its end");
+        self.finished = self.last.take().map(|file| (file, self.cursor.position));
         self.cursor = Cursor::default();
-        self.read_lines(file, false)
+        self.read_lines(next.map_or(current, |(file, _)| file), false)
+    }
+
+    /// While no line has been read, returns a rotated file that has appeared since the last poll.
+    /// After `copytruncate` it is the only trace of its lines.
+    fn newly_rotated(&mut self, path: &Path) -> Option<File> {
+        let known = self.known_rotated.take();
+        if self.cursor.position > 0 {
+            return None;
+        }
+
+        let mut rotated = RotatedFile::list(path, &self.context);
+        rotated.retain(|file| file.is_readable);
+        self.known_rotated = Some(rotated.iter().map(RotatedFile::identity).collect());
+
+        let known = known?;
+        rotated.iter().find(|file| !known.contains(&file.identity()))?.open()
+    }
+
+    /// Reports lines that a writer has appended to a rotated file after the task has left it.
+    fn check_finished_file(&mut self) -> io::Result<()> {
+        let Some((file, length)) = self.finished.take() else { return Ok(()) };
+        let metadata = file.metadata()?;
+        if metadata.len() > length {
+            let cause = format!(
+                "was rotated, and a writer has appended to the rotated file after the new one had \
+                 data. The lines after its byte {length} were not read."
+            );
+            self.report_gap("late-lines", &cause);
+        } else if metadata.nlink() > 0 {
+            // A deleted file is closed, so that its space is freed.
+            self.finished = Some((file, length));
+        }
+        Ok(())
+    }
+
+    /// Checks a position without a checksum, as Java or a user stores it, for signs that it belongs
+    /// to another file.
+    fn check_bare_position(&self, path: &Path, file: &File) {
+        let ends_line = |file: &File| {
+            let mut byte = [0];
+            file.read_exact_at(&mut byte, self.cursor.position - 1).is_ok()
+                && matches!(byte, [b'\n' | b'\r'])
+        };
+        let rotated = RotatedFile::list(path, &self.context);
+        let mut readable = rotated.iter().filter(|it| it.is_readable).filter_map(RotatedFile::open);
+
+        if !ends_line(file) || readable.any(|file| ends_line(&file)) {
+            self.report_gap(
+                "position-unverified",
+                "may have been rotated since its offset was stored: the position is inside a line, \
+                 or also fits a rotated file. It is read from that position.",
+            );
+        }
+    }
+
+    /// Reports a gap at the current position. `predicate` continues a sentence about the file.
+    fn report_gap(&self, kind: &str, predicate: &str) {
+        let Cursor { position, checksum, inode } = self.cursor;
+        let place = match checksum.zip(inode) {
+            Some((checksum, inode)) => format!("byte {position} of inode {inode} ({checksum:08x})"),
+            None => format!("byte {position}"),
+        };
+
+        let name = self.name.to_string();
+        let cause = format!("The file {name} {predicate}");
+        let gap = Gap::new(GapSubject::Resource(name), kind, cause).at(place);
+        self.context.report_gap(gap.with_remedy("Produce any missing lines to the topic."));
     }
 
     /// Whether the tailed file was rotated before any line was read from it. With no read position

@@ -8,8 +8,8 @@ use headwater_connector_api::{ConnectError, Fields, Result};
 
 use crate::checksum;
 
-/// Above this size, a file that grows in place is verified only by the first and last bytes already
-/// read. Otherwise each append would reread the whole file.
+/// Above this size, the full comparison of a file that changes in place may be postponed. Otherwise
+/// each append would reread the whole file.
 const MAX_COMPARED_BYTES: u64 = 16 << 20;
 
 /// A file's inode and modification time, which show whether it was written or replaced.
@@ -83,21 +83,33 @@ impl Cursor {
         }
     }
 
-    /// Whether the file still starts with the bytes that were read earlier.
-    pub fn matches(&self, file: &File, metadata: &Metadata) -> io::Result<bool> {
+    /// Whether [`Self::matches`] would read much of the file again.
+    pub fn is_costly_to_compare(&self, metadata: &Metadata) -> bool {
+        let stamp = FileStamp::of(metadata);
+        self.next.position >= MAX_COMPARED_BYTES
+            && stamp.inode == self.stamp.inode
+            && stamp != self.stamp
+    }
+
+    /// Whether the file still starts with the bytes that were read earlier. With `postpones`, only
+    /// the first and the last of them are compared.
+    pub fn matches(&self, file: &File, metadata: &Metadata, postpones: bool) -> io::Result<bool> {
         let position = self.next.position;
         if position > metadata.len()
             || self.checksum.is_some() && self.checksum != Some(checksum::of_ends(file, position)?)
         {
             return Ok(false);
         }
-        let stamp = FileStamp::of(metadata);
-        let is_large_append = stamp.inode == self.stamp.inode
-            && (MAX_COMPARED_BYTES..metadata.len()).contains(&position);
-        match self.digest.filter(|_| stamp != self.stamp && !is_large_append) {
+        match self.digest.filter(|_| FileStamp::of(metadata) != self.stamp && !postpones) {
             Some(digest) => Ok(checksum::extend(checksum::EMPTY, file, 0..position)? == digest),
             None => Ok(true),
         }
+    }
+
+    /// Returns this position with the file stamp of `earlier`, so that the comparison that was
+    /// postponed stays due, also after a restart.
+    pub fn still_to_compare(self, earlier: &Self) -> Self {
+        Self { stamp: earlier.stamp, ..self }
     }
 
     /// Returns a read position at `next` in the file, with updated checksums. The current

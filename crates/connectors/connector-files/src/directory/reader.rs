@@ -27,6 +27,8 @@ pub(super) struct Reader<'a> {
     pub file: &'a File,
     pub metadata: &'a Metadata,
     pub upload: Upload,
+    /// Whether the full comparison with the bytes already read is left to a later call.
+    pub postpones_comparison: bool,
     pub settings: &'a Settings,
     pub context: &'a Context,
 }
@@ -52,9 +54,10 @@ impl Reader<'_> {
             TextFile::open(self.file, self.metadata.len(), self.upload).map_err(failed)?;
         let Some(mut format) = self.format(&mut text, shared_schema)? else { return Ok(batch) };
 
-        if !stored.matches(self.file, self.metadata).map_err(failed)? {
+        let mut postpones = self.postpones_comparison;
+        if !stored.matches(self.file, self.metadata, postpones).map_err(failed)? {
             self.context.warn(format!("{} was replaced, and is read from its start.", self.name));
-            stored = Cursor::default();
+            (stored, postpones) = (Cursor::default(), false);
         }
 
         let mut open_row = self.resume(&mut text, &stored).map_err(failed)?;
@@ -89,6 +92,9 @@ impl Reader<'_> {
         }
 
         batch.cursor = stored.moved(end, open_row, self.file, self.metadata).map_err(failed)?;
+        if postpones {
+            batch.cursor = batch.cursor.still_to_compare(&stored);
+        }
         Ok(batch)
     }
 

@@ -14,6 +14,9 @@ use super::reader::Reader;
 use super::upload::Upload;
 use crate::files::{self, io_error};
 
+/// After the full comparison of a large file, the next one waits this many times as long as it took.
+const COMPARISON_PAUSE_FACTOR: u32 = 10;
+
 pub(super) struct Scanner {
     settings: Settings,
     context: Context,
@@ -23,6 +26,8 @@ pub(super) struct Scanner {
     /// The files that have been read to their end, each with its size and `FileStamp` for detecting
     /// later changes.
     finished: HashMap<String, (u64, FileStamp)>,
+    /// When each large file that has changed may next be compared in full.
+    next_comparisons: HashMap<String, Instant>,
     /// The schema of the last CSV header. Files with the same header share it, because converters
     /// cache by schema identity.
     schema: Option<Schema>,
@@ -41,6 +46,7 @@ impl Scanner {
             pending: BTreeSet::new(),
             last_scan: None,
             finished: HashMap::new(),
+            next_comparisons: HashMap::new(),
             schema: None,
             skipped_rows: 0,
             waiting: None,
@@ -77,6 +83,7 @@ impl Scanner {
     }
 
     fn scan(&mut self, directory: &Path) -> io::Result<()> {
+        self.next_comparisons.retain(|_, due| *due > Instant::now());
         let mut earlier = std::mem::take(&mut self.finished);
         for entry in directory.read_dir()? {
             let entry = entry?;
@@ -114,11 +121,17 @@ impl Scanner {
         let stored =
             self.offsets.get(&partition).map(Cursor::from_offset).transpose()?.unwrap_or_default();
 
+        let started = Instant::now();
+        let is_costly = stored.is_costly_to_compare(&metadata);
+        let postpones_comparison =
+            is_costly && self.next_comparisons.get(name).is_some_and(|due| *due > started);
+
         let reader = Reader {
             name,
             file: &file,
             metadata: &metadata,
             upload,
+            postpones_comparison,
             settings: &self.settings,
             context: &self.context,
         };
@@ -132,6 +145,11 @@ impl Scanner {
             }
             rows => rows?,
         };
+        if is_costly && !postpones_comparison {
+            let pause = started.elapsed() * COMPARISON_PAUSE_FACTOR;
+            self.next_comparisons.insert(name.to_owned(), Instant::now() + pause);
+        }
+
         if rows.skipped > 0 {
             self.skipped_rows += rows.skipped;
             self.context.set_gauge("skipped_rows", self.skipped_rows);
@@ -140,6 +158,8 @@ impl Scanner {
             batch.records = rows.records;
             batch.offsets.set(partition.clone(), rows.cursor.to_offset());
             self.offsets.set(partition, rows.cursor.to_offset());
+        } else if postpones_comparison {
+            // The file is not finished, so each scan returns to it until it has been compared.
         } else if upload == Upload::Finished || stored.next.position == metadata.len() {
             tracing::info!(file = name, lines = stored.next.lines, "read a file to its end");
             self.finished.insert(name.to_owned(), stamp);

@@ -304,3 +304,35 @@ async fn a_renamed_file_does_not_wait_for_the_upload_timeout() {
     let (mut task, _) = start(&scratch, &[("file.upload.timeout.ms", "3600000")]).await;
     assert_eq!(drain(&mut task).await, ["Struct{a=1}"]);
 }
+
+#[tokio::test]
+async fn an_edit_inside_a_large_growing_file_is_found() {
+    use std::os::unix::fs::FileExt as _;
+
+    // An offset without a digest lets the task start at the end, without parsing 16 MiB.
+    let scratch = TestDirectory::new();
+    let rows = format!("id\n{}", format!("{}\n", "x".repeat(1023)).repeat(16 << 10));
+    scratch.append("a.csv", &rows);
+    let mut offsets = SourceOffsets::new();
+    let partition = Fields::new().with("directory", scratch.path("")).with("filename", "a.csv");
+    offsets.set(partition, Fields::new().with("position", rows.len()));
+    let context = scratch.context();
+    let properties = settings(&scratch, &[("batch.size", "1")]);
+    let mut task = DirectorySource.start(&properties, &offsets, context.clone()).await.unwrap();
+    assert!(drain(&mut task).await.is_empty());
+
+    // The comparison after this append postpones the next one.
+    scratch.append("a.csv", "1\n");
+    assert_eq!(drain(&mut task).await, ["Struct{id=1}"]);
+    let file = std::fs::OpenOptions::new().write(true).open(scratch.path("a.csv")).unwrap();
+    file.write_all_at(b"edited", 8 << 20).unwrap();
+    scratch.append("a.csv", "2\n");
+
+    let found = async {
+        while context.report().warnings.is_empty() {
+            task.poll().await.unwrap();
+        }
+    };
+    tokio::time::timeout(std::time::Duration::from_secs(300), found).await.unwrap();
+    assert_eq!(context.report().warnings, ["a.csv was replaced, and is read from its start."]);
+}

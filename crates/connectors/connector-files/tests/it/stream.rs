@@ -5,7 +5,8 @@ use std::ops::Range;
 use headwater_connect_data::{Record, SchemaAndValue};
 use headwater_connector_api::suite::{SinkFixture, SourceFixture, check_sink, check_source};
 use headwater_connector_api::{
-    Connector, Fields, Properties, SinkConnector, SourceConnector, SourceOffsets, SourceTask,
+    Connector, Context, Fields, Properties, SinkConnector, SourceConnector, SourceOffsets,
+    SourceTask,
 };
 use headwater_connector_files::{FileStreamSink, FileStreamSource};
 
@@ -227,5 +228,100 @@ async fn a_stored_checksum_tells_a_grown_file_from_a_replaced_one() {
             (&*lines, warnings.contains("previous file was not found")),
             (expected, is_replaced)
         );
+    }
+}
+
+async fn follow_log(scratch: &TestDirectory) -> (Box<dyn SourceTask>, Context) {
+    let context = scratch.context();
+    let settings = properties(&[("file", "log"), ("topic", "t")]);
+    let task = FileStreamSource.start(&settings, &SourceOffsets::new(), context.clone()).await;
+    (task.unwrap(), context)
+}
+
+/// The lines of the polls up to the first empty one.
+async fn drain(task: &mut Box<dyn SourceTask>) -> String {
+    let mut lines = String::new();
+    loop {
+        let records = task.poll().await.unwrap().records;
+        if records.is_empty() {
+            return lines;
+        }
+        lines.extend(records.iter().map(|record| record.value.value.to_string()));
+    }
+}
+
+fn gap_kinds(context: &Context) -> Vec<String> {
+    context.open_gaps().into_iter().map(|stored| stored.gap.kind).collect()
+}
+
+/// Renames `log`, and starts a new one that has a later time.
+fn rotate(scratch: &TestDirectory, name: &str, new_lines: &str) {
+    std::fs::rename(scratch.path("log"), scratch.path(name)).unwrap();
+    // File times come from a clock with ticks of up to 10 ms.
+    std::thread::sleep(std::time::Duration::from_millis(25));
+    scratch.append("log", new_lines);
+}
+
+#[tokio::test]
+async fn the_files_of_several_rotations_are_read_in_order_and_a_compressed_one_is_a_gap() {
+    let scratch = TestDirectory::new();
+    scratch.append("log", "old\n");
+    rotate(&scratch, "log.9", "a\n");
+    let (mut task, context) = follow_log(&scratch).await;
+    assert_eq!(drain(&mut task).await, "a");
+
+    scratch.append("log", "b\n");
+    for (name, lines) in [("log.3", "c\nd"), ("log.2", "e\n"), ("log.1", "f\n")] {
+        rotate(&scratch, name, lines);
+    }
+    assert_eq!(drain(&mut task).await, "bcdef");
+    assert!(context.report().warnings.is_empty());
+
+    rotate(&scratch, "log-1", "lost\n");
+    rotate(&scratch, "log-2.gz", "g\n");
+    assert_eq!(drain(&mut task).await, "g");
+    assert_eq!(gap_kinds(&context), ["files-not-read"]);
+    assert!(context.gaps()[0].gap.cause.ends_with(": log-2.gz."));
+}
+
+#[tokio::test]
+async fn a_late_line_in_a_rotated_file_is_a_gap() {
+    let scratch = TestDirectory::new();
+    scratch.append("log", "a\n");
+    let (mut task, context) = follow_log(&scratch).await;
+    assert_eq!(drain(&mut task).await, "a");
+    rotate(&scratch, "log.1", "b\n");
+    assert_eq!((drain(&mut task).await, gap_kinds(&context).len()), ("b".to_owned(), 0));
+
+    scratch.append("log.1", "late\n");
+    assert_eq!(drain(&mut task).await, "");
+    assert_eq!(gap_kinds(&context), ["late-lines"]);
+}
+
+#[tokio::test]
+async fn copytruncate_before_the_first_line_was_read_loses_no_line() {
+    let scratch = TestDirectory::new();
+    scratch.append("log.2", "old\n");
+    scratch.append("log", "");
+    let (mut task, _) = follow_log(&scratch).await;
+    assert_eq!(drain(&mut task).await, "");
+
+    scratch.append("log.1", "a\n");
+    scratch.append("log", "b\n");
+    assert_eq!(drain(&mut task).await, "ab");
+}
+
+#[tokio::test]
+async fn a_position_without_a_checksum_that_may_belong_to_a_rotated_file_is_a_gap() {
+    for (current, rotated, is_gap) in
+        [("a\nb\n", "long\n", false), ("long\n", "", true), ("c\nd\n", "a\nb\n", true)]
+    {
+        let scratch = TestDirectory::new();
+        scratch.append("log", current);
+        scratch.append("log.1", rotated);
+        let mut offsets = SourceOffsets::new();
+        offsets.set(Fields::new().with("filename", "log"), Fields::new().with("position", 2));
+        let (_, warnings) = run_once(&scratch, &mut offsets).await;
+        assert_eq!(warnings.contains("may have been rotated"), is_gap, "{current:?}");
     }
 }
