@@ -280,7 +280,7 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         folder: "crates/connectors/connector-redis",
-        ours: &["connect-data", "connector-api", "tls"],
+        ours: &["change-events", "connect-data", "connector-api", "tls"],
         others: &["redis", "tokio", "tracing"],
     },
     Row {

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use headwater_change_events::UnavailableValue;
 use headwater_connect_data::java::literal_text;
 use headwater_connect_data::json::{self, Options};
 use headwater_connect_data::{ConnectError, Record, Result, Value, choices};
@@ -26,6 +27,7 @@ pub struct Mapping {
     pub separator: String,
     /// The time to live in seconds. Keys expire only if it is positive.
     pub ttl_s: i32,
+    pub unavailable: UnavailableValue,
 }
 
 /// A field's name, and its value unless that is null.
@@ -58,7 +60,7 @@ impl Mapping {
                 commands.push(command("JSON.SET").arg("$").arg(&*json_text(value)?).take())
             }
             Kind::Hash => {
-                let fields = fields(value)?;
+                let fields = fields(value, |value| !self.unavailable.matches(value))?;
                 commands.extend(with_values(command("HSET"), &fields));
                 let nulls: Vec<&[u8]> = fields
                     .iter()
@@ -68,7 +70,7 @@ impl Mapping {
                 commands.extend((!nulls.is_empty()).then(|| command("HDEL").arg(nulls).take()));
             }
             Kind::Stream => {
-                let entry = with_values(command("XADD").arg("*").take(), &fields(value)?);
+                let entry = with_values(command("XADD").arg("*").take(), &fields(value, |_| true)?);
                 commands.push(entry.ok_or_else(|| {
                     ConnectError::data("A stream entry needs a field that is not null.")
                 })?);
@@ -77,6 +79,18 @@ impl Mapping {
 
         commands.extend(ttl_s.map(|seconds| command("EXPIRE").arg(seconds).take()));
         Ok(commands)
+    }
+
+    /// Whether the record replaces a whole value, and has a placeholder instead of one of its
+    /// fields.
+    pub fn overwrites_with_placeholder(&self, record: &Record) -> bool {
+        let is_placeholder = |value| self.unavailable.matches(value);
+        matches!(self.kind, Kind::String | Kind::Json)
+            && match &record.value.value {
+                Value::Struct(structure) => structure.values().iter().any(is_placeholder),
+                Value::Map(entries) => entries.iter().map(|(_, value)| value).any(is_placeholder),
+                _ => false,
+            }
     }
 
     fn key(&self, record: &Record) -> Result<Vec<u8>> {
@@ -128,20 +142,28 @@ fn with_values(mut command: Cmd, fields: &[Field<'_>]) -> Option<Cmd> {
     Some(command)
 }
 
-fn fields(value: &Value) -> Result<Vec<Field<'_>>> {
+fn fields(value: &Value, is_written: impl Fn(&Value) -> bool) -> Result<Vec<Field<'_>>> {
     fn nullable(value: &Value) -> Result<Option<Cow<'_, [u8]>>> {
         (!value.is_null()).then(|| bytes(value)).transpose()
     }
     match value {
         Value::Struct(structure) => structure
             .iter()
+            .filter(|(_, value)| is_written(value))
             .map(|(field, value)| {
-                Ok((field.name.as_bytes().into(), nullable(value.or_default(&field.schema))?))
+                let value = if field.schema.is_optional() {
+                    value
+                } else {
+                    value.or_default(&field.schema)
+                };
+                Ok((field.name.as_bytes().into(), nullable(value)?))
             })
             .collect(),
-        Value::Map(entries) => {
-            entries.iter().map(|(name, value)| Ok((bytes(name)?, nullable(value)?))).collect()
-        }
+        Value::Map(entries) => entries
+            .iter()
+            .filter(|(_, value)| is_written(value))
+            .map(|(name, value)| Ok((bytes(name)?, nullable(value)?)))
+            .collect(),
         other => Err(ConnectError::data(format!(
             "The value has the type {}, but a hash or stream entry needs fields. Use a converter \
              such as JsonConverter.",

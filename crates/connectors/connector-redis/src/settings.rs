@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use headwater_change_events::UnavailableValue;
 use headwater_connect_data::{ConfigProblem, Named, Properties, Secret, settings};
 use headwater_connector_api::{Context, FilePath, Problem};
 use headwater_tls::{MAX_STORE_BYTES, key_store_as_pem, trust_store_as_pem};
@@ -55,6 +56,12 @@ settings! {
             .low();
         /// The former name of redis.keyspace.
         former_keyspace: Named<String> = string("redis.key").low();
+        /// The marker that a change event carries in place of an unchanged value. A hash keeps its
+        /// field.
+        placeholder: Named<String> = string("unavailable.value.placeholder")
+            .default("__debezium_unavailable_value")
+            .non_empty()
+            .low();
         .group("Writes");
         /// Whether each batch is written in a Redis transaction (MULTI and EXEC).
         is_transactional: bool = boolean("redis.multiexec").default(false).low();
@@ -175,5 +182,8 @@ fn mapping(config: &RedisConfig) -> Result<Mapping, ConfigProblem> {
         keyspace: keyspace.value.clone(),
         separator: config.separator.clone(),
         ttl_s: config.ttl_s,
+        unavailable: UnavailableValue::parse(&config.placeholder).ok_or_else(|| {
+            config.placeholder.invalid("Pairs of hexadecimal digits must follow hex:")
+        })?,
     })
 }

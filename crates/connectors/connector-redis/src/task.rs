@@ -135,6 +135,14 @@ impl SinkTask for Task {
                 self.context
                     .warn("Tombstones are skipped, because a stream's entries have no key.");
             }
+            if self.settings.mapping.overwrites_with_placeholder(record) {
+                self.context.add_to_gauge("placeholders_written", 1);
+                self.context.warn(
+                    "A record has the placeholder of an unchanged value, and replaces the whole \
+                     value in Redis. The gauge placeholders_written counts such records. Use \
+                     redis.type=HASH, or REPLICA IDENTITY FULL in PostgreSQL.",
+                );
+            }
             match self.settings.mapping.commands(record) {
                 Ok(more) => commands.extend(more),
                 Err(error) => put.report(index, error.message())?,

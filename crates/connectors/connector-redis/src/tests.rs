@@ -66,6 +66,35 @@ fn each_type_has_its_commands() {
 }
 
 #[test]
+fn a_hash_keeps_the_field_of_an_unavailable_value() {
+    let update = record("t", 7, r#"{"a": 1, "b": "__debezium_unavailable_value"}"#);
+    assert_eq!(commands(&[("redis.type", "HASH")], &update).as_deref(), Some("HSET t:7 a 1"));
+
+    let own = [("redis.type", "HASH"), ("unavailable.value.placeholder", "?")];
+    assert_eq!(commands(&own, &record("t", 7, r#"{"b": "?"}"#)).as_deref(), Some(""));
+
+    for (kind, overwrites) in [("HASH", false), ("JSON", true), ("STRING", true)] {
+        let mapping = settings(&[("redis.type", kind)]).expect("valid settings").mapping;
+        assert_eq!(mapping.overwrites_with_placeholder(&update), overwrites, "{kind}");
+    }
+}
+
+#[test]
+fn a_null_deletes_a_field_of_a_hash_even_if_it_has_a_default() {
+    let schema = r#"{"type": "struct", "fields": [
+        {"field": "tier", "type": "int32", "optional": true, "default": 3}
+    ]}"#;
+    let mut converter = headwater_connect_data::converters::find("JsonConverter")
+        .and_then(|it| it.create(&properties(&[("replace.null.with.default", "false")])).ok())
+        .expect("a converter");
+    let text = format!(r#"{{"schema": {schema}, "payload": {{"tier": null}}}}"#);
+    let value = converter.deserialize(Some(text.as_bytes())).expect("a value");
+
+    let update = Record::new("t", SchemaAndValue::schemaless(7), value);
+    assert_eq!(commands(&[("redis.type", "HASH")], &update).as_deref(), Some("HDEL t:7 tier"));
+}
+
+#[test]
 fn keys_and_expiry_follow_the_settings_of_both_versions() {
     let mut record = record("t", "k", r#"{"a": 1}"#);
     let old = [

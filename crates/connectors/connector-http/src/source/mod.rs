@@ -148,8 +148,12 @@ impl SourceTask for Task {
         let (head, body) = request.map_err(|error| error.with_kind(ErrorKind::Fatal))?;
         let response = self.endpoint.send(&head, body.as_bytes()).await?.success()?;
 
-        let Page { records, next, warnings } = read(&self.settings, &entity.position, &response)?;
+        let Page { records, next, warnings, skipped_changes } =
+            read(&self.settings, &entity.position, &response)?;
         warnings.into_iter().for_each(|warning| self.context.warn(warning));
+        if skipped_changes > 0 {
+            self.context.add_to_gauge("skipped_changes", skipped_changes as i64);
+        }
         tracing::debug!(entity = entity.name, records = records.len(), "read a page");
 
         let has_moved = self.settings.has_offset && next.offset != entity.position.offset;

@@ -9,6 +9,10 @@ use serde_json::value::RawValue;
 use super::seen::{MAX_HASHES, SeenRecords};
 use super::settings::{Mode, Settings};
 
+const SKIPPED_CHANGES: &str = "A repeated record has changed, and is not written because its key \
+    already was. The gauge skipped_changes counts such records. To write them, set \
+    http.key.changes.enable=true.";
+
 /// The position from which polling of an API entity resumes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Position {
@@ -61,6 +65,8 @@ pub(super) struct Page {
     pub records: Vec<(Option<String>, Value)>,
     pub next: Position,
     pub warnings: Vec<String>,
+    /// The number of changed records that are skipped because their key was already written.
+    pub skipped_changes: usize,
 }
 
 impl Page {
@@ -80,8 +86,8 @@ impl Page {
             ));
         }
 
-        let key_pointer = settings.key_pointer.as_deref();
-        let (new, next) = match &settings.mode {
+        let key_pointer = settings.key_pointer.as_deref().filter(|_| !settings.writes_changes);
+        let (new, mut next) = match &settings.mode {
             Mode::Count => {
                 let count = position
                     .offset
@@ -108,8 +114,20 @@ impl Page {
             }
         };
 
+        let skipped_changes = position.seen.count_changed(&items, &new);
+        if skipped_changes > 0 {
+            warnings.push(SKIPPED_CHANGES.to_owned());
+            if next.seen == position.seen {
+                next.seen.note_texts(&items);
+            }
+        }
+
         let is_same_page = next.offset == position.offset && items.len() == position.seen.count;
-        if key_pointer.is_none() && is_same_page && !new.is_empty() && new.len() == items.len() {
+        if settings.key_pointer.is_none()
+            && is_same_page
+            && !new.is_empty()
+            && new.len() == items.len()
+        {
             warnings.push(
                 "All records of the last page changed and were written. If a field differs in each \
                  response, set http.key.json.pointer to avoid duplicates."
@@ -138,7 +156,8 @@ impl Page {
             Ok((key, json::read(item, None, json::Options::default())?))
         };
 
-        Ok(Self { records: new.into_iter().map(record).collect::<Result<_>>()?, next, warnings })
+        let records = new.into_iter().map(record).collect::<Result<_>>()?;
+        Ok(Self { records, next, warnings, skipped_changes })
     }
 }
 

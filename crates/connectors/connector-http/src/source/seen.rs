@@ -7,7 +7,7 @@ use headwater_connector_api::Fields;
 
 use super::page::scalar;
 
-/// The maximum number of record hashes in a source offset, which keeps it below 200 KB.
+/// The maximum number of record hashes in a source offset, which keeps it below 400 KB.
 pub(super) const MAX_HASHES: usize = 10_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -16,28 +16,54 @@ pub(super) struct SeenRecords {
     /// The sorted hashes of the page's produced records. If it is empty, the first `count` records
     /// count as produced.
     hashes: Vec<u64>,
+    /// The sorted hashes of the records' whole text, if `hashes` are those of their keys. They show
+    /// that a skipped record has changed.
+    text_hashes: Vec<u64>,
 }
 
 impl SeenRecords {
     pub(super) fn of(items: &[&str], key_pointer: Option<&str>) -> Self {
-        let hashed = if items.len() <= MAX_HASHES { items } else { &[] };
-        let mut hashes = Vec::from_iter(hashed.iter().map(|item| identity(item, key_pointer)));
-        hashes.sort_unstable();
-        Self { count: items.len(), hashes }
+        let text_hashes = key_pointer.map(|_| sorted_hashes(items, None)).unwrap_or_default();
+        Self { count: items.len(), hashes: sorted_hashes(items, key_pointer), text_hashes }
     }
 
     pub(super) fn from_fields(fields: &Fields) -> Option<Self> {
-        let hashes = fields.text("hashes").unwrap_or_default().split_terminator(',');
+        let hashes = |name| {
+            let hashes = fields.text(name).unwrap_or_default().split_terminator(',');
+            hashes.map(|text| u64::from_str_radix(text, 16).ok()).collect::<Option<_>>()
+        };
         Some(Self {
             count: fields.integer("skipped").unwrap_or(0).try_into().ok()?,
-            hashes: hashes.map(|text| u64::from_str_radix(text, 16).ok()).collect::<Option<_>>()?,
+            hashes: hashes("hashes")?,
+            text_hashes: hashes("text_hashes")?,
         })
     }
 
-    pub(super) fn add_to(&self, fields: Fields) -> Fields {
-        let fields = fields.with("skipped", self.count);
-        let hashes = Vec::from_iter(self.hashes.iter().map(|hash| format!("{hash:x}")));
-        if hashes.is_empty() { fields } else { fields.with("hashes", hashes.join(",")) }
+    pub(super) fn add_to(&self, mut fields: Fields) -> Fields {
+        fields = fields.with("skipped", self.count);
+        for (name, hashes) in [("hashes", &self.hashes), ("text_hashes", &self.text_hashes)] {
+            if !hashes.is_empty() {
+                let hashes = Vec::from_iter(hashes.iter().map(|hash| format!("{hash:x}")));
+                fields = fields.with(name, hashes.join(","));
+            }
+        }
+        fields
+    }
+
+    /// The number of `items` that are not among the `new` ones although their text has changed.
+    pub(super) fn count_changed(&self, items: &[&str], new: &[&str]) -> usize {
+        if self.text_hashes.is_empty() {
+            return 0;
+        }
+        let unknown = |items: &[&str]| {
+            items.iter().filter(|it| self.text_hashes.binary_search(&hash(it)).is_err()).count()
+        };
+        unknown(items).saturating_sub(unknown(new))
+    }
+
+    /// Records the present text of the produced items, so that each change is counted once.
+    pub(super) fn note_texts(&mut self, items: &[&str]) {
+        self.text_hashes = sorted_hashes(items, None);
     }
 
     /// The items of a response that have not been produced yet. Equal items count separately.
@@ -60,6 +86,14 @@ impl SeenRecords {
         };
         items.iter().copied().filter(is_new).collect()
     }
+}
+
+/// The identities of the items; none if there are too many.
+fn sorted_hashes(items: &[&str], key_pointer: Option<&str>) -> Vec<u64> {
+    let hashed = if items.len() <= MAX_HASHES { items } else { &[] };
+    let mut hashes = Vec::from_iter(hashed.iter().map(|item| identity(item, key_pointer)));
+    hashes.sort_unstable();
+    hashes
 }
 
 /// The hash that identifies an item: that of its key, or else of its text. The key is preferred,

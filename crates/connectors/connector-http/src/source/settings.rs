@@ -75,6 +75,8 @@ settings! {
             .checked_by(check_pointer);
         /// A JSON pointer to the field of each record that becomes its Kafka record key.
         key_pointer: Option<String> = string("http.key.json.pointer").checked_by(check_pointer);
+        /// Whether a repeated record is written again if a field other than its key has changed.
+        writes_changes: bool = boolean("http.key.changes.enable").default(false).low();
         endpoint: EndpointConfig = EndpointConfig::declaration();
     }
 }
@@ -107,6 +109,7 @@ pub(super) struct Settings {
     pub mode: Mode,
     pub data_pointer: String,
     pub key_pointer: Option<String>,
+    pub writes_changes: bool,
     pub interval: Duration,
 }
 
@@ -151,6 +154,7 @@ impl Settings {
             mode,
             data_pointer: config.data_pointer.clone(),
             key_pointer: config.key_pointer.clone(),
+            writes_changes: config.writes_changes,
             interval: config.interval,
         })
     }

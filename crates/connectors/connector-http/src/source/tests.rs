@@ -183,6 +183,46 @@ fn a_record_with_a_key_is_not_repeated_when_another_field_changes() {
     assert_eq!(seen.unseen(&page, Some("/id")), [page[0]]);
 }
 
+#[tokio::test]
+async fn a_change_of_a_repeated_key_is_counted_once_or_written() -> Result<()> {
+    let cases = ["CURSOR_PAGINATION", "CHAINING"].map(|it| [(it, false, 1, 2), (it, true, 3, 0)]);
+    for (mode, writes_changes, written, skipped) in cases.concat() {
+        let server = TestServer::start(0, |price, _| {
+            Reply::new(200, json!([{"id": "a", "time": 1, "price": price}]))
+        })
+        .await;
+        let settings = [
+            (URL, server.url()),
+            ("topic.name.pattern", "t"),
+            ("http.request.parameters", "from=${offset}"),
+            ("http.offset.mode", mode),
+            ("http.initial.offset", "0"),
+            ("http.offset.json.pointer", "/time"),
+            ("http.next.page.json.pointer", "/next"),
+            ("http.key.json.pointer", "/id"),
+            ("http.key.changes.enable", if writes_changes { "true" } else { "false" }),
+        ];
+        let properties = settings.map(|(name, value)| (name.into(), value.into())).into();
+        let context = Context::new("test", 0, FileAccess::Unrestricted);
+
+        let mut offsets = SourceOffsets::new();
+        let mut records = 0;
+        for price in [5, 5, 6, 6, 7] {
+            *server.state() = price;
+            let mut task = HttpSource.start(&properties, &offsets, context.clone()).await?;
+            let batch = task.poll().await?;
+            records += batch.records.len();
+            offsets.merge(batch.offsets);
+        }
+
+        let report = context.report();
+        let counted = report.gauges.get("skipped_changes").copied().unwrap_or(0);
+        assert_eq!((records, counted), (written, skipped), "{mode}");
+        assert_eq!(report.warnings.concat().contains("http.key.changes.enable"), !writes_changes);
+    }
+    Ok(())
+}
+
 #[test]
 fn an_opaque_cursor_is_not_logged() {
     let cursor = Mode::Cursor("/next".into());
