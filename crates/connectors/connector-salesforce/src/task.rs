@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use headwater_base::backoff::Delays;
 use headwater_connect_data::{ConnectError, Record, Result, SchemaAndValue};
+use headwater_connector_api::gaps::{Gap, GapSubject};
 use headwater_connector_api::{Context, Progress, SourceBatch, SourceTask, async_trait};
 use serde::Deserialize;
 use serde_json::Value as Json;
@@ -231,11 +232,16 @@ impl Task {
         };
 
         let earliest_ms = log.earliest_date_available.as_deref().map(time).transpose()?;
-        if cursor.as_ref().is_some_and(|cursor| earliest_ms > Some(cursor.time_ms)) {
-            self.context.warn(
-                "Salesforce has purged its delete log past the connector's offset, so deletes may \
-                 be missing.",
+        if let Some(cursor) = cursor.as_ref().filter(|cursor| earliest_ms > Some(cursor.time_ms)) {
+            let object = self.settings.object.to_string();
+            let cause = format!(
+                "Salesforce has purged its delete log past the connector's offset, so deletes of \
+                 {object} may be missing."
             );
+            let gap = Gap::new(GapSubject::Table(object), "missed-deletes", cause)
+                .at(time_text(cursor.time_ms))
+                .with_remedy("Delete the records that no longer exist from each destination.");
+            self.context.report_gap(gap);
         }
 
         let covered_ms = log.latest_date_covered.as_deref().map_or(Ok(end_ms), time)?;

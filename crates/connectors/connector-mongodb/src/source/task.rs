@@ -4,6 +4,7 @@
 use std::time::Instant;
 
 use headwater_connect_data::{Record, Result};
+use headwater_connector_api::gaps::{Gap, GapSubject};
 use headwater_connector_api::{Context, SourceBatch, SourceOffsets, SourceTask, async_trait};
 
 use super::cursor::POLL_TIME;
@@ -50,7 +51,15 @@ impl Task {
             {
                 stored
             }
-            _ => current_position(&connection, &source).await?,
+            (stored, ..) => {
+                let position = current_position(&connection, &source).await?;
+                if let Some(stored) = stored {
+                    let cause =
+                        "With snapshot.mode=always, the task does not continue at its offset.";
+                    context.report_gap(missed_deletes(cause, &stored));
+                }
+                position
+            }
         };
 
         if source.stream.looks_up_documents() && source.snapshot_mode != SnapshotMode::InitialOnly {
@@ -122,6 +131,20 @@ impl Task {
     }
 }
 
+/// The gap of a snapshot that takes the place of the changes after `position`.
+fn missed_deletes(cause: &str, position: &Position) -> Gap {
+    let place = match position.resume.time() {
+        Some(time) => format!("cluster time {}.{}", time.time, time.increment),
+        None => format!("{:?}", position.resume),
+    };
+    let cause = format!(
+        "{cause} A new snapshot follows, and documents that were deleted meanwhile have no events."
+    );
+    Gap::new(GapSubject::Connector, "missed-deletes", cause)
+        .at(place)
+        .with_remedy("Delete the documents that no longer exist from each destination.")
+}
+
 /// A start position at the current end of the oplog, with a pending snapshot if the snapshot mode
 /// has one.
 async fn current_position(connection: &Connection, source: &Source) -> Result<Position> {
@@ -144,10 +167,8 @@ impl SourceTask for Task {
         } else {
             match self.poll_stream(&mut batch.records).await {
                 Err(StreamError::PositionLost(_)) if mode == SnapshotMode::WhenNeeded => {
-                    self.context.warn(
-                        "The stored position has left the oplog. A new snapshot follows; deletions \
-                         in the gap are missing.",
-                    );
+                    let cause = "The stored position has left the oplog.";
+                    self.context.report_gap(missed_deletes(cause, &self.position));
                     self.position = current_position(&self.connection, &self.source).await?;
                 }
                 outcome => outcome?,

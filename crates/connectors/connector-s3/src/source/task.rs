@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, ErrorKind, Record, Result, Value};
+use headwater_connector_api::gaps::{Gap, GapSubject};
 use headwater_connector_api::{
     Context, Fields, Partition, SourceBatch, SourceOffsets, SourceTask, async_trait,
 };
@@ -130,14 +131,14 @@ impl Task {
             Some((commit, records)) if commit == start_offset => records,
             Some((commit, _)) => {
                 let missing = format!("The commit {} is missing", backlog.log.key(commit));
-                self.tolerate(ConnectError::data(missing))?;
+                self.tolerate(ConnectError::data(missing), &backlog.log.partition, commit)?;
                 0
             }
             None => 0,
         };
         match self.open(&backlog, start_offset, restored).await {
             Ok(open) => self.open = open,
-            Err(error) => self.tolerate(error)?,
+            Err(error) => self.tolerate(error, &backlog.log.partition, start_offset)?,
         }
         if !backlog.starts.is_empty() {
             self.backlogs.push_back(backlog);
@@ -191,7 +192,7 @@ impl Task {
                 }
                 Ok(None) => break,
                 Err(error) => {
-                    self.tolerate(error)?;
+                    self.tolerate(error, &open.partition, open.start_offset)?;
                     is_damaged = true;
                 }
             }
@@ -207,8 +208,9 @@ impl Task {
         Ok(batch)
     }
 
-    /// Applies `behavior.on.error` to a missing or damaged object.
-    fn tolerate(&self, error: ConnectError) -> Result<()> {
+    /// Applies `behavior.on.error` to a missing or damaged object of the commit that starts at
+    /// `offset`.
+    fn tolerate(&self, error: ConnectError, partition: &Partition, offset: i64) -> Result<()> {
         match self.config.on_error {
             _ if error.kind() != ErrorKind::Data => return Err(error),
             OnError::Fail => {
@@ -217,8 +219,16 @@ impl Task {
                 ))
                 .with_source(error));
             }
-            OnError::Log => self.context.warn(format!("Skipped records: {error}.")),
-            OnError::Ignore => {}
+            OnError::Ignore => self.context.add_to_gauge("skipped_commits", 1),
+            OnError::Log => {
+                self.context.add_to_gauge("skipped_commits", 1);
+                let subject = GapSubject::Topic(partition.topic.to_string());
+                let gap =
+                    Gap::new(subject, "records-skipped", format!("Skipped records: {error}."))
+                        .at(format_args!("offset {offset} of partition {}", partition.index))
+                        .with_remedy("Restore the object, and set the connector's offsets back.");
+                self.context.report_gap(gap);
+            }
         }
         Ok(())
     }
