@@ -12,6 +12,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use headwater_connect_data::{ConnectError, Result, SchemaType};
+use headwater_connector_api::gaps::{Gap, GapSubject};
 use headwater_connector_api::{Context, Partition, SinkRecord, TopicInfo};
 use headwater_http_client::{Method, Response, StatusCode};
 use serde_json::{Value, json};
@@ -22,6 +23,7 @@ use crate::document::mapping;
 use crate::settings::Settings;
 
 const META: &str = "headwater";
+const MORE_PARTITIONS: &str = "has more partitions";
 /// The maximum number of cached target indexes. The limit is needed because a transform can route
 /// to a new index every day.
 const MAX_CACHED_TARGETS: usize = 10_000;
@@ -280,7 +282,7 @@ async fn epoch(
     let change = match known["partitions"].as_i64() {
         None => None,
         Some(_) if known["id"] != topic.id => Some("was recreated"),
-        Some(partitions) if partitions < topic.partitions.into() => Some("has more partitions"),
+        Some(partitions) if partitions < topic.partitions.into() => Some(MORE_PARTITIONS),
         Some(_) => return Ok(stored),
     };
     let epoch = match change {
@@ -288,8 +290,19 @@ async fn epoch(
         None => Epoch { is_inherited: mapping.get("properties").is_some(), ..stored },
     };
 
-    let response = store(cluster, index, mapping, epoch, Some(topic)).await?;
     let name = &topic.name;
+    if change == Some(MORE_PARTITIONS) {
+        let cause = format!(
+            "The topic {name} got more partitions. If the sink had a lag then, a key's older \
+             records can overwrite its newer ones in the index {index}."
+        );
+        let gap = Gap::new(GapSubject::Topic(name.clone()), "keys-moved", cause)
+            .at(format_args!("{} partitions", topic.partitions))
+            .with_remedy("If it had, produce the latest record of each key again.");
+        context.report_gap(gap);
+    }
+
+    let response = store(cluster, index, mapping, epoch, Some(topic)).await?;
     if change.is_none() && response.status == StatusCode::FORBIDDEN {
         context.warn(format!(
             "The user may not change the mapping of {index}, so a recreated topic is not noticed."
@@ -300,7 +313,7 @@ async fn epoch(
         error.context(format_args!("Cannot record the topic {name} in the index {index}"))
     })?;
 
-    if let Some(change) = change {
+    if let Some(change) = change.filter(|change| *change != MORE_PARTITIONS) {
         context.warn(format!(
             "The topic {name} {change}. Its records now supersede all earlier documents in {index}."
         ));

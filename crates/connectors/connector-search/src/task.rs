@@ -14,6 +14,7 @@ use crate::action::{Action, Operation, Version, is_skipped};
 use crate::cluster::{Cluster, json};
 use crate::config::{OnError, OnNull};
 use crate::indexes::Indexes;
+use crate::origins::Origins;
 use crate::outcome::{Outcome, is_refused, outcome};
 use crate::settings::Settings;
 
@@ -39,6 +40,7 @@ pub(crate) struct Task {
     cluster: Cluster,
     context: Context,
     indexes: Indexes,
+    origins: Origins,
     remaining_retries: Retries,
     /// The last known end offsets of the partitions that have had version conflicts.
     end_offsets: HashMap<Partition, i64>,
@@ -76,6 +78,7 @@ impl Task {
             cluster,
             context,
             indexes: Indexes::default(),
+            origins: Origins::default(),
             end_offsets: HashMap::new(),
         }
     }
@@ -97,6 +100,7 @@ impl Task {
             {
                 return Ok((actions, position));
             }
+            self.origins.check(&action, &self.context);
             actions.push(action);
         }
         Ok((actions, records.len()))

@@ -453,3 +453,23 @@ async fn a_warning_names_the_topic_partition_and_offset_of_a_skipped_record() {
         "{warnings:?}"
     );
 }
+
+#[tokio::test]
+async fn an_id_in_two_partitions_is_a_gap_unless_the_topic_has_grown() -> Result<()> {
+    for (partitions, expected) in [(3, "shared-ids"), (4, "keys-moved")] {
+        let fixture = Fixture::new().await;
+        let mut task = fixture.task(&[]).await;
+        let topic = |partitions| TopicInfo { name: "Items".into(), id: "x".into(), partitions };
+        task.set_topic(topic(3));
+        put(&mut task, 50, [fixture.record(1), fixture.record(1)]).await?;
+        assert!(fixture.context.gaps().is_empty());
+
+        task.set_topic(topic(partitions));
+        let partition = Partition { topic: "Items".into(), index: 0 };
+        let moved = SinkRecord { record: record("1", r#"{"n":2}"#), partition, offset: 7 };
+        task.put(&[moved], &mut BadRecords::new(true).with_host(Arc::new(HundredRecords))).await?;
+        let kinds = Vec::from_iter(fixture.context.gaps().into_iter().map(|it| it.gap.kind));
+        assert_eq!(kinds, [expected]);
+    }
+    Ok(())
+}
