@@ -27,6 +27,10 @@ use crate::worker::Worker;
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// The most verifications of one repair. Each writes a limited number of bytes.
 const MAX_ROUNDS: usize = 32;
+/// How often a verification may end with an error, as it does if the task reconnects meanwhile,
+/// before the repair has failed.
+const MAX_ERRORS: usize = 3;
+const ERROR_PAUSE: Duration = Duration::from_secs(1);
 /// The most notes of a verification that the reason of a failed repair repeats.
 const MAX_NOTES: usize = 5;
 
@@ -114,6 +118,7 @@ impl Job {
     }
 
     async fn repair(&self) -> Result<()> {
+        let mut errors = 0;
         for round in 1..=MAX_ROUNDS {
             // A verification that is already running may have begun before the gaps did.
             self.last_report().await;
@@ -122,8 +127,15 @@ impl Job {
 
             let secrets = connector.secrets.clone();
             let verified = self.verify(connector, is_forced).await;
-            if verified.is_err() && !self.task.upgrade().is_some_and(|task| is_ready(&task)) {
-                break;
+            if verified.is_err() {
+                if !self.task.upgrade().is_some_and(|task| is_ready(&task)) {
+                    break;
+                }
+                errors += 1;
+                if errors < MAX_ERRORS {
+                    sleep(ERROR_PAUSE).await;
+                    continue;
+                }
             }
 
             for gap in gaps {
