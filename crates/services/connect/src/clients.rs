@@ -56,6 +56,13 @@ impl ClientSettings {
         Ok(settings)
     }
 
+    /// Keeps the settings that connect and authenticate, which suit any kind of client.
+    pub(crate) fn connection_only(mut self) -> Self {
+        const PREFIXES: [&str; 4] = ["bootstrap.", "security.", "sasl.", "ssl."];
+        self.overrides.retain(|key, _| PREFIXES.iter().any(|prefix| key.starts_with(prefix)));
+        self
+    }
+
     pub(crate) fn set_default(&mut self, key: &str, value: impl ToString) {
         self.overrides.entry(key.to_owned()).or_insert_with(|| value.to_string());
     }

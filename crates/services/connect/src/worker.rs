@@ -51,7 +51,7 @@ pub(crate) struct Worker {
     pub task_thread: ClientThread,
     pub configs: ConfigStore,
     pub statuses: Table<Statuses>,
-    offsets: Arc<OffsetStore>,
+    pub offsets: Arc<OffsetStore>,
     pub gaps: GapStore,
     pub local: LocalStatuses,
     pub assignment: watch::Sender<Assignment>,
@@ -226,13 +226,9 @@ impl Worker {
         let topic = connector.source.offsets_topic.as_deref().unwrap_or(of_worker.topic());
         let mut own = None;
         if self.config.mode != Mode::Standalone && (is_remote || topic != of_worker.topic()) {
-            let ClientSettings { base, mut overrides } =
-                ClientSettings::new(&self.base, &self.config, connector, "producer")?;
-            overrides.retain(|key, _| {
-                ["bootstrap.", "security.", "sasl.", "ssl."]
-                    .iter()
-                    .any(|prefix| key.starts_with(prefix))
-            });
+            let ClientSettings { base, overrides } =
+                ClientSettings::new(&self.base, &self.config, connector, "producer")?
+                    .connection_only();
             let log = store::topic(&base, &self.config, "offset", topic).set_all(&overrides);
             own = Some(OffsetStore::in_topic(topic, log));
         }

@@ -127,6 +127,11 @@ async fn modify(
             .map(|()| true),
     };
 
+    // After a reset the connector starts over, so it may find its topics recreated.
+    if changes.is_none() && outcome.is_ok() {
+        worker.offsets.forget_known_topics(name).await.map_err(server_error)?;
+    }
+
     let verb = if changes.is_some() { "altered" } else { "reset" };
     let message = match outcome.map_err(|error| scrubbed_error(&connector, &error))? {
         true => format!("The offsets for this connector have been {verb} successfully"),

@@ -8,6 +8,7 @@ mod offset_file;
 pub(crate) mod offsets;
 pub(crate) mod startup;
 pub(crate) mod statuses;
+pub(crate) mod topic_ids;
 
 use std::fmt;
 

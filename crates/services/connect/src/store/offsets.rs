@@ -12,6 +12,7 @@ use serde_json::Value;
 use tokio::sync::{Mutex, OnceCell};
 
 use super::gap_records::{GapRecords, NO_CONNECTOR};
+use super::topic_ids::{self, KnownTopic, TopicIds};
 use super::{State, Table, offset_file};
 use crate::clients::connect_error;
 
@@ -28,6 +29,7 @@ pub(crate) struct Offsets {
     /// Source offsets, by connector and canonical source partition.
     sources: BTreeMap<String, BTreeMap<String, StoredOffset>>,
     pub(super) gaps: GapRecords,
+    topic_ids: TopicIds,
 }
 
 impl State for Offsets {
@@ -35,7 +37,10 @@ impl State for Offsets {
         let (connector, partition): (String, Value) = serde_json::from_str(key).ok()?;
         let partition = Fields::from_json(&partition)?;
         if connector == NO_CONNECTOR {
-            return self.gaps.apply(&partition, value);
+            return match partition.text("type") {
+                Some(topic_ids::RECORD_TYPE) => self.topic_ids.apply(&partition, value),
+                _ => self.gaps.apply(&partition, value),
+            };
         }
 
         let stored = self.sources.entry(connector).or_default();
@@ -129,6 +134,30 @@ impl OffsetStore {
         // The entries reuse the stored keys, so the table must be open first.
         self.table().await?;
         self.write_entries(self.entries(connector, offsets)).await
+    }
+
+    /// The topics that a connector has used since its offsets were last reset.
+    pub(crate) async fn known_topics(
+        &self,
+        connector: &str,
+    ) -> Result<BTreeMap<String, KnownTopic>> {
+        Ok(self.table().await?.read(|state| state.topic_ids.of(connector)))
+    }
+
+    pub(crate) async fn add_known_topics(
+        &self,
+        connector: &str,
+        topics: &BTreeMap<String, KnownTopic>,
+    ) -> Result<()> {
+        let entries = topics.iter().map(|(name, it)| topic_ids::entry(connector, name, Some(it)));
+        self.write_entries(entries.collect()).await
+    }
+
+    pub(crate) async fn forget_known_topics(&self, connector: &str) -> Result<()> {
+        self.table().await?.refresh().await.map_err(connect_error)?;
+        let known = self.known_topics(connector).await?;
+        let entries = known.keys().map(|name| topic_ids::entry(connector, name, None));
+        self.write_entries(entries.collect()).await
     }
 
     /// Writes records, and waits until they are durable and applied.

@@ -6,11 +6,13 @@
 //! | `source.rs` | polls a source and stores its offsets; `writer.rs` produces on a client thread, in transactions or not |
 //! | `sink/` | consumes for a sink, commits what is durable, and writes dead letters |
 //! | `gaps.rs` | stores the task's gaps and the outcomes of their repairs |
+//! | `recreated_topics.rs` | reports a gap if a topic of the task gets a new id |
 //! | `signals.rs` | reads a source's signal topic |
 //! | `verification/` | compares a connector's tables with its topics, and repairs a source's topics |
 //! | `topic_creation.rs` | `topic.creation.*` |
 
 mod gaps;
+mod recreated_topics;
 mod signals;
 mod sink;
 mod source;

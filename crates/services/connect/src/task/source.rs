@@ -11,6 +11,7 @@ use headwater_connector_api::{
 };
 use tokio::time::{Instant, sleep, timeout};
 
+use super::recreated_topics::TopicWatch;
 use super::signals::Signals;
 use super::topic_creation::TopicCreation;
 use super::writer::{Batch, Event, Writer};
@@ -61,12 +62,14 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
     writer.set_observer(source.write_observer());
     attempt.note_start();
 
+    let topic_watch = TopicWatch::start(attempt)?;
     let source = GuardedTask { task: source, has_failed: false };
     let mut running = Running {
         attempt,
         source,
         pipeline,
         topics,
+        topic_watch,
         writer,
         offsets,
         has_records: false,
@@ -125,6 +128,7 @@ struct Running<'a, 'b> {
     source: GuardedTask,
     pipeline: Pipeline,
     topics: TopicCreation,
+    topic_watch: TopicWatch,
     writer: Writer,
     offsets: Arc<ConnectorOffsets>,
     /// Whether the source task has polled any record since it was last started or retried.
@@ -272,6 +276,7 @@ impl Running<'_, '_> {
     async fn write(&mut self, batch: Batch) -> Result<Vec<RecordFailure>> {
         for run in batch.encoded.records.chunk_by(|left, right| left.topic == right.topic) {
             self.attempt.task.status.note_topic(&run[0].topic);
+            self.topic_watch.note(&run[0].topic);
             if self.topics.is_due(&run[0].topic) {
                 self.source.wait(self.topics.create(&run[0].topic)).await??;
             }

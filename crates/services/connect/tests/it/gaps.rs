@@ -1,11 +1,12 @@
 //! Tests that a gap is stored with its offset, is shown, and ends only by a repair or an
 //! acknowledgement.
 
+use headwater_client::admin::NewTopic;
 use headwater_connector_api::gaps::Repair;
 use serde_json::{Value, json};
 
 use crate::connectors::with;
-use crate::support::{Worker, broker, committed_values, eventually, options};
+use crate::support::{Worker, admin, block_on, broker, committed_values, eventually, options};
 
 /// The given fields of each open gap in a connector's status.
 pub fn open_gaps(worker: &Worker, name: &str, fields: &[&str]) -> Value {
@@ -115,4 +116,45 @@ fn a_gap_is_stored_even_if_the_poll_that_reports_it_fails() {
     worker.put_source("failing-at-gap", json!({}));
     worker.await_states("failing-at-gap", &["FAILED"]);
     assert_eq!(open_gaps(&worker, "failing-at-gap", &["kind"]), json!([["lost"]]));
+}
+
+#[test]
+fn a_topic_that_is_recreated_during_a_stop_is_a_gap_unless_the_offsets_are_reset() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    let admin = admin(&broker);
+    let names = ["writer", "reader", "reset-reader"];
+    worker.put_source("writer", json!({}));
+    advance(&worker, "writer", 2);
+    names[1..].iter().for_each(|name| worker.put_sink(name, "writer", json!({})));
+
+    let stored_ids = || {
+        let values = committed_values(&broker, "_headwater-connect-offsets");
+        values.iter().filter(|value| value.contains("offsets_topic_id")).count()
+    };
+    eventually(stored_ids, 3);
+    for name in names {
+        worker.ask(&format!("PUT /connectors/{name}/stop"));
+        worker.await_states(name, &[]);
+    }
+    eventually(|| worker.raw("DELETE /connectors/reset-reader/offsets", "", "").0, 200);
+
+    // The brokers delete the sinks' offsets with the topic.
+    block_on(admin.delete_topic("writer")).unwrap();
+    block_on(admin.create_topic(NewTopic::new("writer"))).unwrap();
+    eventually(|| worker.first_offset("reader"), Value::Null);
+    for name in names {
+        worker.ask(&format!("PUT /connectors/{name}/resume"));
+    }
+    advance(&worker, "writer", 3);
+
+    eventually(stored_ids, 6);
+    let recreated = json!([["writer", "topic-recreated", 1]]);
+    for (name, expected) in names.into_iter().zip([recreated.clone(), recreated, json!([])]) {
+        assert_eq!(
+            open_gaps(&worker, name, &["subject", "kind", "occurrences"]),
+            expected,
+            "{name}"
+        );
+    }
 }

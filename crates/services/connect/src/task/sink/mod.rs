@@ -28,6 +28,7 @@ use headwater_connector_api::gaps::{Gap, GapSubject};
 use headwater_connector_api::{Durable, Flush, SinkConnector, SinkTask, TopicInfo};
 use tokio::time::{Instant, sleep_until, timeout};
 
+use super::recreated_topics::{self, COMPARE_DESTINATION, TopicWatch};
 use super::{Attempt, Command, stop_in_time};
 use crate::clients::{ClientSettings, connect_error};
 use crate::pipeline::Pipeline;
@@ -42,8 +43,6 @@ const POLL_TIMEOUT: Duration = Duration::from_millis(500);
 /// How long a starting sink waits for the stored gaps. A source's open transaction can block the
 /// offsets topic, and the worker passes the gaps on when it has read them.
 const GAPS_TIMEOUT: Duration = Duration::from_secs(2);
-const COMPARE_DESTINATION: &str = "The destination may lack records, or keep some that the topic \
-    no longer has. Compare it with the topic, or empty it and reset the connector's offsets.";
 
 pub(super) async fn run(
     attempt: &mut Attempt<'_>,
@@ -68,6 +67,7 @@ pub(super) async fn run(
     attempt.note_start();
 
     let mut running = Running {
+        topic_watch: TopicWatch::start(attempt)?,
         attempt,
         throttle,
         sink,
@@ -144,7 +144,7 @@ async fn subscribe(attempt: &Attempt<'_>) -> Result<SharedConsumer> {
     subscribed.map(|()| consumer).map_err(connect_error)
 }
 
-/// The gap of a sink that passes a discontinuity of a topic.
+/// The gap of a sink that passes a discontinuity within one topic id.
 fn gap_at(discontinuity: &Discontinuity, continuation: &str) -> Gap {
     let Discontinuity { partition, kind, position, .. } = discontinuity;
     let (kind, remedy) = match kind {
@@ -152,7 +152,6 @@ fn gap_at(discontinuity: &Discontinuity, continuation: &str) -> Gap {
             ("records-deleted", "Have the topic's producer write the missed data again.")
         }
         DiscontinuityKind::BeyondEnd => ("offset-beyond-end", COMPARE_DESTINATION),
-        DiscontinuityKind::TopicRecreated => ("topic-recreated", COMPARE_DESTINATION),
         _ => ("log-truncated", COMPARE_DESTINATION),
     };
 
@@ -170,6 +169,7 @@ struct Running<'a, 'b> {
     sink: Box<dyn SinkTask>,
     pipeline: Pipeline,
     outputs: Outputs,
+    topic_watch: TopicWatch,
     consumer: SharedConsumer,
     is_consumer_paused: bool,
     /// Whether the consumer has had an assignment.
@@ -303,8 +303,13 @@ impl Running<'_, '_> {
                 .map_err(connect_error);
         }
 
-        let continuation = format!("The task continues at offset {}.", resume_at.offset);
-        context.report_gap(gap_at(discontinuity, &continuation));
+        if kind == DiscontinuityKind::TopicRecreated {
+            let plugin = self.attempt.connector.plugin;
+            recreated_topics::report(context, plugin, &partition.topic, resume_at.topic_id);
+        } else {
+            let continuation = format!("The task continues at offset {}.", resume_at.offset);
+            context.report_gap(gap_at(discontinuity, &continuation));
+        }
         self.consumer.resume_after(discontinuity).await.map_err(connect_error)
     }
 
@@ -314,7 +319,10 @@ impl Running<'_, '_> {
                 .identify(&batch, &self.consumer.positions().await.map_err(connect_error)?);
         }
         for first in Vec::from_iter(backlog::first_records(&batch)) {
-            self.attempt.task.status.note_topic(&Arc::from(first.topic));
+            let name = Arc::from(first.topic);
+            self.attempt.task.status.note_topic(&name);
+            self.topic_watch.note(&name);
+
             // Look up each topic's id and partition count only once. `described` is cleared, which
             // repeats the lookup, after a rebalance (which added partitions cause) and after a
             // topic is recreated.

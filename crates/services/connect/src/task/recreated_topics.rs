@@ -1,0 +1,222 @@
+//! Reports a gap if a topic that a connector writes or reads is deleted and created again.
+//!
+//! A source's offsets do not depend on its topics, and the brokers delete a sink's offsets with the
+//! topic. So the worker stores the id of each topic, and compares it with the present one.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use headwater_base::Uuid;
+use headwater_client::admin::TopicOrigins;
+use headwater_client::shared::SharedAdmin;
+use headwater_connect_data::Result;
+use headwater_connector_api::gaps::{Gap, GapSubject, Repair};
+use headwater_connector_api::{Context, Plugin};
+use tokio::sync::mpsc;
+use tokio::task::AbortHandle;
+use tokio::time::{sleep, timeout};
+use tracing::Instrument as _;
+
+use super::Attempt;
+use crate::clients::{ClientSettings, connect_error};
+use crate::settings::Mode;
+use crate::store::topic_ids::KnownTopic;
+use crate::worker::Worker;
+
+const CHECK_INTERVAL: Duration = Duration::from_secs(10);
+/// The least time between two checks, and the interval while an id is still to be stored.
+const SHORT_INTERVAL: Duration = Duration::from_millis(500);
+
+pub(super) const COMPARE_DESTINATION: &str = "The destination may lack records, or keep some that \
+    the topic no longer has. Compare it with the topic, or empty it and reset the connector's \
+    offsets.";
+
+/// Checks a task's topics in the background until it is dropped.
+pub(super) struct TopicWatch {
+    used: HashSet<Arc<str>>,
+    /// The channel needs no bound, because it gets each topic once.
+    new_topics: mpsc::UnboundedSender<Arc<str>>,
+    checker: Option<AbortHandle>,
+}
+
+impl TopicWatch {
+    pub(super) fn start(attempt: &Attempt<'_>) -> Result<Self> {
+        let worker = &attempt.task.worker;
+        let (new_topics, receiver) = mpsc::unbounded_channel();
+        let mut watch = Self { used: HashSet::new(), new_topics, checker: None };
+
+        // A command's worker has no way to acknowledge a gap, and a mirror checks its own topics.
+        if worker.config.mode == Mode::Embedded {
+            return Ok(watch);
+        }
+
+        let plugin = attempt.connector.plugin;
+        let role = if matches!(plugin, Plugin::Source(_)) { "producer" } else { "consumer" };
+        let ClientSettings { base, overrides } =
+            ClientSettings::new(&worker.base, &worker.config, attempt.connector, role)?
+                .connection_only();
+        let admin = base
+            .admin()
+            .thread(&worker.task_thread)
+            .client_id(&format!("connector-topics-{}", attempt.task.id))
+            .set_all(&overrides);
+
+        let checker = Checker {
+            worker: Arc::clone(worker),
+            admin: admin.build().map_err(connect_error)?,
+            context: attempt.task.status.context.clone(),
+            plugin,
+            used: BTreeSet::new(),
+        };
+        watch.checker = Some(tokio::spawn(checker.run(receiver).in_current_span()).abort_handle());
+        Ok(watch)
+    }
+
+    pub(super) fn note(&mut self, topic: &Arc<str>) {
+        if self.checker.is_some() && self.used.insert(Arc::clone(topic)) {
+            // The checker ends only when this watch is dropped.
+            let _ = self.new_topics.send(Arc::clone(topic));
+        }
+    }
+}
+
+impl Drop for TopicWatch {
+    fn drop(&mut self) {
+        self.checker.iter().for_each(AbortHandle::abort);
+    }
+}
+
+/// Reports that `topic` now has the id `new_id`, unless its gap already says so. A sink learns of
+/// one recreation from each partition and from the [`TopicWatch`].
+pub(super) fn report(context: &Context, plugin: Plugin, topic: &str, new_id: Uuid) {
+    let (consequence, remedy, repair) = match plugin {
+        Plugin::Source(source) => (
+            "It lacks the records that the connector wrote before.",
+            "To write all data again, stop the connector and reset its offsets.",
+            source.tables().map_or(Repair::Manual, |_| Repair::Verification),
+        ),
+        Plugin::Sink(_) => (
+            "Any records of the old topic that the connector had not read are lost.",
+            COMPARE_DESTINATION,
+            Repair::Manual,
+        ),
+    };
+
+    let cause = format!("The topic {topic} was recreated. {consequence}");
+    let gap = Gap::new(GapSubject::Topic(topic.to_owned()), "topic-recreated", cause)
+        .at(format_args!("topic id {new_id}"))
+        .with_remedy(remedy)
+        .repaired_by(repair);
+
+    let id = gap.id();
+    if !context.gaps().iter().any(|it| it.id == id && it.gap.position == gap.position) {
+        context.report_gap(gap);
+    }
+}
+
+struct Checker {
+    worker: Arc<Worker>,
+    admin: SharedAdmin,
+    context: Context,
+    plugin: Plugin,
+    /// The topics that the task has used since it started.
+    used: BTreeSet<String>,
+}
+
+impl Checker {
+    async fn run(mut self, mut new_topics: mpsc::UnboundedReceiver<Arc<str>>) {
+        loop {
+            // The task itself reports an outage of the brokers.
+            let is_settled = self.check().await.unwrap_or_else(|error| {
+                tracing::debug!(%error, "cannot check the ids of the task's topics");
+                true
+            });
+
+            sleep(SHORT_INTERVAL).await;
+            if is_settled && let Ok(Some(topic)) = timeout(CHECK_INTERVAL, new_topics.recv()).await
+            {
+                self.used.insert(topic.to_string());
+            }
+            while let Ok(topic) = new_topics.try_recv() {
+                self.used.insert(topic.to_string());
+            }
+        }
+    }
+
+    /// Compares and stores the ids. Returns false if one is still to be stored.
+    async fn check(&self) -> Result<bool> {
+        let connector = self.context.connector_name();
+        let known = self.worker.offsets.known_topics(connector).await?;
+
+        // The first task also checks the topics to which nothing is written at present.
+        let has_idle_topics =
+            matches!(self.plugin, Plugin::Source(_)) && self.context.task_id() == 0;
+        let mut names = self.used.clone();
+        names.extend(known.keys().filter(|_| has_idle_topics).cloned());
+        if names.is_empty() {
+            return Ok(true);
+        }
+
+        let present = self.present_ids(Vec::from_iter(names)).await?;
+        let mut changed = BTreeMap::new();
+        let offsets_topic_id = self.offsets_topic_id().await?;
+        for (name, id) in &present {
+            let earlier = known.get(name);
+            let topic =
+                KnownTopic { topic_id: id.to_string(), offsets_topic_id: offsets_topic_id.clone() };
+            if earlier == Some(&topic) {
+                continue;
+            }
+
+            if let Some(earlier) = earlier.filter(|it| it.offsets_topic_id == offsets_topic_id)
+                && !self.reads_copy_of(name, earlier).await?
+            {
+                report(&self.context, self.plugin, name, *id);
+            }
+            changed.insert(name.clone(), topic);
+        }
+
+        // The old id is the only evidence of a gap until the task has stored it.
+        if !self.context.gap_ledger().unstored().is_empty() {
+            return Ok(changed.is_empty());
+        }
+        self.worker.offsets.add_known_topics(connector, &changed).await?;
+        Ok(self.used.iter().all(|name| known.contains_key(name) || present.contains_key(name)))
+    }
+
+    /// The ids of those of the topics that exist. Brokers before Kafka 2.8 have only the zero id.
+    async fn present_ids(&self, names: Vec<String>) -> Result<BTreeMap<String, Uuid>> {
+        let described =
+            self.admin.run(async move |admin| admin.describe_topics(&names).await).await;
+        let described = described.map_err(connect_error)?.map_err(connect_error)?;
+        Ok(described.into_iter().filter_map(|(name, it)| Some((name, it.ok()?.id))).collect())
+    }
+
+    async fn offsets_topic_id(&self) -> Result<String> {
+        Ok(match self.worker.offsets.topic() {
+            "" => String::new(),
+            name => {
+                self.worker.admin.describe_topic(name).await.map_err(connect_error)?.id.to_string()
+            }
+        })
+    }
+
+    /// Whether a sink reads an exact copy of the earlier topic, in which its offsets stay valid.
+    async fn reads_copy_of(&self, topic: &str, earlier: &KnownTopic) -> Result<bool> {
+        let Some(id) =
+            earlier.topic_id.parse().ok().filter(|_| matches!(self.plugin, Plugin::Sink(_)))
+        else {
+            return Ok(false);
+        };
+
+        // Without DESCRIBE_CONFIGS a copy counts as a recreated topic, as it does for a consumer.
+        let settings = match self.admin.topic_config(topic).await {
+            Err(error) if error.retriable() => return Err(connect_error(error)),
+            settings => settings.unwrap_or_default(),
+        };
+        let setting = settings.into_iter().find(|entry| entry.name == TopicOrigins::SETTING);
+        let origins = TopicOrigins::parse(&setting.and_then(|it| it.value).unwrap_or_default());
+        Ok(origins.nearest() == Some(id) || origins.end_offset(id, 0).is_some())
+    }
+}
