@@ -104,6 +104,8 @@ enum Instance {
 pub(crate) struct TaskConverter {
     pub(crate) part: Part,
     pub(crate) class: &'static str,
+    /// The settings that the connector or the worker gives it.
+    pub(crate) settings: Properties,
     instance: Instance,
 }
 
@@ -201,7 +203,8 @@ pub(crate) fn create(
     if let (Class::Registry(_), Some(registry)) = (class, &worker.registry) {
         registry.complete(&mut settings);
     }
-    Ok(TaskConverter { part, class: class.name(), instance: class.create(&settings, part)? })
+    let instance = class.create(&settings, part)?;
+    Ok(TaskConverter { part, class: class.name(), settings, instance })
 }
 
 fn not_found(name: &str, part: Part) -> String {

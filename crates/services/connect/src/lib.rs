@@ -12,7 +12,7 @@
 //! | `leader.rs` | task configurations, and fencing earlier tasks |
 //! | `task/` | a running source or sink: offsets, transactions, errors |
 //! | `gap_repair.rs` | repairs the gaps that need a verification |
-//! | `pipeline.rs`, `converters.rs` | a task's transforms and converters |
+//! | `pipeline.rs`, `converters.rs` | a task's transforms and converters; `substitutions.rs` counts the values that their defaults change |
 //! | `java/` | Kafka's own worker as a child process, for Java plugins |
 //! | `status/`, `status_publisher.rs` | the statuses of local connectors and tasks, and their records in the status topic |
 //!
@@ -54,6 +54,7 @@ mod settings;
 mod status;
 mod status_publisher;
 mod store;
+mod substitutions;
 mod task;
 mod worker;
 mod worker_file;

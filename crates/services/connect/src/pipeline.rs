@@ -11,11 +11,13 @@ use headwater_connect_data::transforms::TransformChain;
 use headwater_connect_data::{
     ConnectError, ErrorKind, Header, Record, Result, SchemaAndValue, Written,
 };
+use headwater_connector_api::Context;
 use tokio::task::coop::consume_budget;
 
 use crate::config::ConnectorConfig;
-use crate::converters::{self, Part, TaskConverter};
+use crate::converters::{self, Class, Part, TaskConverter};
 use crate::settings::WorkerConfig;
+use crate::substitutions::Substitutions;
 
 /// A record's processing error, with the failed stage and class for the dead-letter headers.
 pub(crate) struct StageError {
@@ -58,6 +60,8 @@ pub(crate) struct Pipeline {
     key: TaskConverter,
     value: TaskConverter,
     header: TaskConverter,
+    /// `None` outside a task.
+    substitutions: Option<Substitutions>,
 }
 
 type StageResult<T> = std::result::Result<T, StageError>;
@@ -70,7 +74,22 @@ impl Pipeline {
             key: converter(Part::Key)?,
             value: converter(Part::Value)?,
             header: converter(Part::Header)?,
+            substitutions: None,
         })
+    }
+
+    /// A pipeline that reports to a task's `context` which values it changes.
+    pub(crate) fn of_task(
+        worker: &WorkerConfig,
+        connector: &ConnectorConfig,
+        context: &Context,
+    ) -> Result<Self> {
+        let pipeline = Self::new(worker, connector)?;
+        let TaskConverter { class, settings, .. } = &pipeline.value;
+        let definition = Class::find(class, Part::Value).expect("it was created").definition();
+        let substitutions =
+            Substitutions::new(connector.properties(), &definition, settings, context.clone())?;
+        Ok(Self { substitutions: Some(substitutions), ..pipeline })
     }
 
     /// Transforms and serializes a source record, and appends it to `out` unless a transform drops
@@ -91,6 +110,10 @@ impl Pipeline {
                 *topic == record.topic && *partition == record.partition
             })
             .map(|(offset, ..)| offset);
+
+        if let Some(substitutions) = &mut self.substitutions {
+            substitutions.check_serialized(&record);
+        }
 
         let topic = record.topic;
         let bytes = &mut out.bytes;
@@ -161,11 +184,19 @@ impl Pipeline {
     }
 
     fn transform(&mut self, record: Record) -> StageResult<Option<Record>> {
-        self.transforms.apply(record).map_err(|(class, error)| StageError {
+        let exact = self.substitutions.as_mut().and_then(|it| it.exactly_transformed(&record));
+        let transformed = self.transforms.apply(record).map_err(|(class, error)| StageError {
             stage: "TRANSFORMATION",
             class,
             error,
-        })
+        })?;
+
+        if let (Some(substitutions), Some(record), Some(exact)) =
+            (&mut self.substitutions, &transformed, &exact)
+        {
+            substitutions.check_transformed(record, exact);
+        }
+        Ok(transformed)
     }
 }
 

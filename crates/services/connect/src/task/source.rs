@@ -30,7 +30,7 @@ const MIN_IDLE: Duration = Duration::from_millis(5);
 pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnector) -> Result<()> {
     let task = attempt.task;
     let worker = &attempt.task.worker;
-    let pipeline = Pipeline::new(&worker.config, attempt.connector)?;
+    let pipeline = Pipeline::of_task(&worker.config, attempt.connector, &task.status.context)?;
     let topics = TopicCreation::new(worker, attempt.connector)?;
 
     let start = async {

@@ -131,3 +131,25 @@ fn a_sink_subscribes_by_a_pattern_in_the_syntax_of_java() {
     worker.put_sink("quoted", "", json!({"topics.regex": r"\Qshop.\E[a-z]+"}));
     eventually(|| stored("quoted"), vec!["wanted".to_owned()]);
 }
+
+#[test]
+fn a_null_that_a_transform_replaces_is_counted() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    let field = json!({"field": "tier", "type": "int32", "optional": true, "default": 3});
+    let schema = json!({"type": "struct", "fields": [field]});
+    let rows = [json!(null), json!(3)]
+        .map(|tier| json!({"schema": schema, "payload": {"tier": tier}}).to_string());
+    produce(&broker, "t", &[&rows[0], &rows[1]]);
+
+    let settings = json!({
+        "value.converter": "JsonConverter",
+        "value.converter.replace.null.with.default": false,
+        "transforms": "tier",
+        "transforms.tier.type": "org.apache.kafka.connect.transforms.ExtractField$Value",
+        "transforms.tier.field": "tier",
+    });
+    worker.put_sink("defaults", "t", settings);
+    eventually(|| stored("defaults").concat(), "33".to_owned());
+    assert_eq!(worker.tasks("defaults", "gauges"), json!([{"nulls_replaced_by_transforms": 1}]));
+}

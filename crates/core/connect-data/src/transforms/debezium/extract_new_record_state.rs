@@ -236,7 +236,7 @@ impl Plan {
 }
 
 impl DroppedFields {
-    fn apply(&self, record: &mut Record) -> Result<()> {
+    fn apply(&self, record: &mut Record, defaults: Defaults) -> Result<()> {
         let header = record.headers.iter().find(|header| *header.key == self.header);
         let Some(Value::Array(names)) = header.map(|header| &header.value.value) else {
             return Ok(());
@@ -260,10 +260,7 @@ impl DroppedFields {
                 let projection =
                     Projection::new(&schema, |name| (!is_dropped(name)).then(|| name.clone()))?;
                 *data = projection
-                    .apply(
-                        require_struct(std::mem::take(&mut data.value), PURPOSE)?,
-                        Defaults(true),
-                    )
+                    .apply(require_struct(std::mem::take(&mut data.value), PURPOSE)?, defaults)
                     .into();
             }
         }
@@ -359,7 +356,9 @@ impl Transform for ExtractNewRecordState {
             }
         };
 
-        self.dropped_fields.iter().try_for_each(|dropped| dropped.apply(&mut record))?;
+        self.dropped_fields
+            .iter()
+            .try_for_each(|dropped| dropped.apply(&mut record, self.defaults))?;
         Ok(Some(record))
     }
 }

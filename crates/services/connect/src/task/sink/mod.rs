@@ -50,7 +50,7 @@ pub(super) async fn run(
     throttle: &mut PutThrottle,
 ) -> Result<()> {
     let task = attempt.task;
-    let pipeline = Pipeline::new(&task.worker.config, attempt.connector)?;
+    let pipeline = Pipeline::of_task(&task.worker.config, attempt.connector, &task.status.context)?;
 
     let start = async {
         sleep_until(throttle.next_put).await;
