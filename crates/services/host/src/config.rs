@@ -44,7 +44,7 @@ pub const HOST_SETTINGS: &[Definition] = &[
     boolean("audit.enable", is("false")).doc("Whether the services write to the audit log. Beside a node, by default as headwater.audit.enable."),
     int("audit.max.events.per.second", is("50")).at_least(1.0).doc("As headwater.audit.max.events.per.second, for the services."),
     int("authentication.cache.ms", is("60000")).at_least(0.0).doc("How long credentials that the broker accepted are not checked again."),
-    int("resume.interval.ms", is("0")).at_least(0.0).doc("How often an unused service looks for work that another instance has stored. With 0, only at the start."),
+    int("resume.interval.ms", is("2000")).at_least(0.0).doc("How often an unused service looks for work that another instance has stored. With 0, only at the start."),
     int("max.connections", is("1024")).at_least(1.0).doc("The most open connections."),
     int("max.request.bytes", is("8388608")).at_least(1.0).doc("The largest request body."),
     int("request.timeout.ms", is("30000")).at_least(1.0).doc("The time from a request's headers to its response's headers."),

@@ -49,7 +49,6 @@ pub const USUAL_PORTS: &str = "headwater.services.usual.ports";
 pub const ALLOW_PUBLIC: &str = "headwater.services.allow.public";
 pub const DIRECTORY: &str = "headwater.services.dir";
 pub const COMMAND_CONFIG: &str = "headwater.services.command.config";
-pub const RESUME_INTERVAL: &str = "headwater.services.resume.interval.ms";
 
 /// The setting for the parent directory of `connect-files`, the default directory for connectors'
 /// files.

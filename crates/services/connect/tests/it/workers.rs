@@ -96,3 +96,17 @@ fn a_worker_refuses_to_join_java_workers_and_writes_nothing() {
     assert!(body["message"].as_str().unwrap().contains("such as Java Connect workers"), "{body}");
     assert!(committed_values(&broker, "_headwater-connect-configs").is_empty());
 }
+
+#[test]
+fn an_instance_that_never_had_a_request_takes_over_the_first_connector() {
+    let broker = broker();
+    let _standby = Worker::open(&options(&broker));
+    let first = Worker::open(&options(&broker));
+    with("inherited", |system| system.available = 1);
+    first.put_source("inherited", json!({}));
+    eventually(|| with("inherited", |system| system.committed), 1);
+
+    drop(first);
+    with("inherited", |system| system.available = 2);
+    eventually(|| with("inherited", |system| system.committed), 2);
+}

@@ -102,6 +102,7 @@ fn stored_work_resumes_only_if_its_topic_exists() {
     let parent = headwater_testkit::TempDir::new("host");
     let directory = parent.join("data.services");
     let options = options(broker.bootstrap_servers())
+        .set("headwater.services.resume.interval.ms", "0")
         .set("headwater.services.dir", directory.to_str().unwrap());
     let host = Host::open(&[&STORED], &options).unwrap();
 

@@ -12,7 +12,7 @@ use super::secure::Secured;
 use crate::failure::Failure;
 use crate::services::{
     ADVERTISED_LISTENER, ALLOW_PUBLIC, DIRECTORY, Demand, FILES_PARENT, LISTENER, OFF, Plan,
-    RESUME_INTERVAL, USUAL_PORTS, directory_beside,
+    USUAL_PORTS, directory_beside,
 };
 use crate::{address, settings};
 
@@ -21,9 +21,6 @@ pub const ON: &str = "on";
 /// The `--services` value with which a node selects its services as a plain `headwater start` does.
 /// `start --cluster` passes it to its first node.
 const AUTO: &str = "auto";
-/// In a multi-node cluster, how often a node's idle services check whether another node has created
-/// the first connector or SQL query.
-const RESUME_INTERVAL_MS: &str = "2000";
 
 /// Determines which HTTP services a node will run, and their settings; `None` if there are none.
 /// Writes no files and binds no sockets.
@@ -59,9 +56,6 @@ pub fn plan(
         if is_set {
             plan.set(key, "true");
         }
-    }
-    if member.controller_port.is_some() {
-        plan.set_default(RESUME_INTERVAL, RESUME_INTERVAL_MS);
     }
     if let Some(shared) = member.shared_services.as_ref().filter(|_| plan.get(DIRECTORY).is_none())
     {
