@@ -55,6 +55,14 @@ impl Consumer {
         self.core.state.borrow_mut().reports_discontinuities = true;
     }
 
+    /// How often this consumer has kept a partition's offset although its topic was recreated,
+    /// which can skip records of the new topic. Each time is also logged as a warning. It does not
+    /// happen after [`Consumer::report_discontinuities`].
+    #[must_use]
+    pub fn passed_recreations(&self) -> u64 {
+        self.core.state.borrow().passed_recreations
+    }
+
     /// Resumes a partition whose position became invalid by seeking to
     /// [`Discontinuity::resume_at`]. Does nothing if there was another seek or the partition was
     /// revoked since the discontinuity was reported.
@@ -139,6 +147,23 @@ impl Assigned {
             self.topic_id = current;
         }
         true
+    }
+
+    /// Notes the topic id of a fetch at `offset`. Returns true, and warns, if that offset comes
+    /// from an earlier topic with the same name.
+    pub(super) fn passes_recreation(&mut self, current: Uuid, offset: i64) -> bool {
+        let earlier = std::mem::replace(&mut self.fetched_topic_id, current);
+        let is_recreated = offset > 0 && is_other_topic(earlier, current);
+        if is_recreated {
+            tracing::warn!(
+                topic = %self.topic,
+                partition = self.partition,
+                offset,
+                "the topic was recreated and the consumer keeps its offset, which can skip \
+                 records; call report_discontinuities to prevent that"
+            );
+        }
+        is_recreated
     }
 }
 

@@ -81,6 +81,7 @@ fn schedule_fetches(core: &Rc<Core>, busy: &Shared) {
     let now = core.cluster.now();
     let mut by_node: BTreeMap<i32, BTreeMap<(String, i32), Wanted>> = BTreeMap::new();
     let (mut homeless, mut supplied) = (BTreeSet::new(), BTreeSet::new());
+    let mut recreations = 0;
     let checks_topic_ids = core.state.borrow().reports_discontinuities;
     for (key, it) in &mut core.state.borrow_mut().partitions {
         let offset = it.fetch_offset(now);
@@ -107,10 +108,12 @@ fn schedule_fetches(core: &Rc<Core>, busy: &Shared) {
         } else if (!checks_topic_ids || it.accept_topic_id(topic.id))
             && let Some(offset) = it.fetch_offset_in_epoch(found.leader_epoch, now)
         {
+            recreations += u64::from(!checks_topic_ids && it.passes_recreation(topic.id, offset));
             let wanted = Wanted { topic_id: topic.id, offset, leader_epoch: found.leader_epoch };
             by_node.entry(node).or_default().insert((key.topic.clone(), key.partition.0), wanted);
         }
     }
+    core.state.borrow_mut().passed_recreations += recreations;
 
     let old = core.cluster.inner.metadata.borrow().updated_at_ms.is_some_and(|at| {
         now.as_millis() >= at.saturating_add(core.config.client.metadata_max_age_ms)

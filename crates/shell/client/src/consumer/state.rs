@@ -61,6 +61,8 @@ pub(super) struct Assigned {
     pub(super) position: Option<Position>,
     /// The id of the topic that the fetch position refers to; zero if unknown.
     pub(super) topic_id: Uuid,
+    /// The topic id of the last fetch since the last seek, if discontinuities are not reported.
+    pub(super) fetched_topic_id: Uuid,
     pub(super) continuity: Continuity,
     /// The leader epoch of the last fetch request.
     pub(super) fetch_epoch: i32,
@@ -92,6 +94,7 @@ impl Assigned {
             partition: key.partition.0,
             position: None,
             topic_id: Uuid::ZERO,
+            fetched_topic_id: Uuid::ZERO,
             continuity: Continuity::Intact,
             fetch_epoch: -1,
             reset: None,
@@ -116,6 +119,7 @@ impl Assigned {
         if reset.is_some() {
             self.topic_id = Uuid::ZERO;
         }
+        self.fetched_topic_id = Uuid::ZERO;
         self.continuity = Continuity::Intact;
         self.fetched.clear();
         self.in_flight = false;
@@ -199,6 +203,8 @@ pub(super) struct State {
     /// rates.
     pub(super) is_polled_by_partition: bool,
     pub(super) reports_discontinuities: bool,
+    /// How often a partition has kept its offset in a recreated topic.
+    pub(super) passed_recreations: u64,
     /// Whether any partition may have a log discontinuity. If false, polls skip the search for one.
     pub(super) may_have_discontinuity: bool,
 }

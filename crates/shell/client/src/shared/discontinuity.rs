@@ -22,6 +22,18 @@ impl SharedConsumer {
             .await
     }
 
+    /// Counts the recreated topics that were not reported, as
+    /// [`crate::Consumer::passed_recreations`] does.
+    ///
+    /// # Errors
+    /// [`crate::ErrorKind::Closed`] if the client's thread has ended.
+    #[boxed(Send)]
+    pub async fn passed_recreations(&self) -> Result<u64> {
+        self.consumer
+            .ask("passed_recreations", async move |consumer| consumer.passed_recreations())
+            .await
+    }
+
     /// Resumes reading after a log discontinuity, as [`crate::Consumer::resume_after`] does.
     ///
     /// # Errors

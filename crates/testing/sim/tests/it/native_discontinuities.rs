@@ -61,6 +61,10 @@ impl World {
     }
 
     fn consumer(&self, more: &[(&str, &str)]) -> Rc<Consumer> {
+        self.consumer_that_reports(true, more)
+    }
+
+    fn consumer_that_reports(&self, reports: bool, more: &[(&str, &str)]) -> Rc<Consumer> {
         let runtime = self.0.clients.clone();
         let mut config = self.0.client();
         config.extend(properties([
@@ -72,7 +76,9 @@ impl World {
         config.extend(properties(more.iter().copied()));
         self.0.sim.run_until(async move {
             let consumer = Consumer::from_properties(&runtime, &config).unwrap();
-            consumer.report_discontinuities();
+            if reports {
+                consumer.report_discontinuities();
+            }
             consumer.assign(vec![partition()]);
             Rc::new(consumer)
         })
@@ -129,6 +135,20 @@ fn a_recreated_topic_is_reported_to_a_running_consumer_and_after_a_late_commit()
             world.expect_offsets(&consumer, 0..new_records as i64);
         }
     }
+}
+
+#[test]
+fn by_default_a_consumer_keeps_its_offset_in_a_recreated_topic_and_counts_that() {
+    let world = World::with_records(10);
+    let consumer = world.consumer_that_reports(false, &[]);
+    world.expect_offsets(&consumer, 0..10);
+    assert_eq!(consumer.passed_recreations(), 0);
+
+    world.administer(async |admin| drop(admin.delete_topics(&[TOPIC.to_owned()]).await.unwrap()));
+    world.create_topic();
+    world.produce(12);
+    world.expect_offsets(&consumer, 10..12);
+    assert_eq!(consumer.passed_recreations(), 1);
 }
 
 #[test]
