@@ -11,6 +11,8 @@ use headwater_connector_api::{Fields, SourceOffsets};
 use serde_json::Value;
 use tokio::sync::{Mutex, OnceCell};
 
+use super::gap_records::{GapRecords, NO_CONNECTOR};
+use super::topic_ids::{self, KnownTopic, TopicIds};
 use super::{State, Table, offset_file};
 use crate::clients::connect_error;
 
@@ -22,15 +24,26 @@ struct StoredOffset {
     offset: Fields,
 }
 
-/// Source offsets, by connector and canonical source partition.
 #[derive(Default)]
-pub(crate) struct Offsets(BTreeMap<String, BTreeMap<String, StoredOffset>>);
+pub(crate) struct Offsets {
+    /// Source offsets, by connector and canonical source partition.
+    sources: BTreeMap<String, BTreeMap<String, StoredOffset>>,
+    pub(super) gaps: GapRecords,
+    topic_ids: TopicIds,
+}
 
 impl State for Offsets {
     fn apply(&mut self, key: &str, value: Option<&[u8]>) -> Option<()> {
         let (connector, partition): (String, Value) = serde_json::from_str(key).ok()?;
         let partition = Fields::from_json(&partition)?;
-        let stored = self.0.entry(connector).or_default();
+        if connector == NO_CONNECTOR {
+            return match partition.text("type") {
+                Some(topic_ids::RECORD_TYPE) => self.topic_ids.apply(&partition, value),
+                _ => self.gaps.apply(&partition, value),
+            };
+        }
+
+        let stored = self.sources.entry(connector).or_default();
         match value {
             Some(bytes) => {
                 let offset = Fields::from_json(&serde_json::from_slice(bytes).ok()?)?;
@@ -83,13 +96,17 @@ impl OffsetStore {
         self.table.get_or_try_init(open).await.map_err(connect_error)
     }
 
+    pub(super) fn table_if_open(&self) -> Option<&Table<Offsets>> {
+        self.table.get()
+    }
+
     /// All committed offsets of a connector.
     async fn read(&self, connector: &str) -> Result<SourceOffsets> {
         let table = self.table().await?;
         table.refresh().await.map_err(connect_error)?;
         let mut offsets = SourceOffsets::new();
         table.read(|state| {
-            for stored in state.0.get(connector).into_iter().flat_map(BTreeMap::values) {
+            for stored in state.sources.get(connector).into_iter().flat_map(BTreeMap::values) {
                 offsets.set(stored.partition.clone(), stored.offset.clone());
             }
         });
@@ -101,7 +118,7 @@ impl OffsetStore {
     pub(crate) fn entries(&self, connector: &str, offsets: &SourceOffsets) -> Vec<LogEntry> {
         let entry = |(partition, offset): (&Fields, Option<&Fields>)| {
             let find = |state: &Offsets| {
-                Some(state.0.get(connector)?.get(&partition.canonical())?.key.clone())
+                Some(state.sources.get(connector)?.get(&partition.canonical())?.key.clone())
             };
             let known = self.table.get().and_then(|table| table.read(find));
             let key = known.unwrap_or_else(|| format!("[{},{partition}]", Value::from(connector)));
@@ -114,8 +131,38 @@ impl OffsetStore {
     }
 
     async fn write(&self, connector: &str, offsets: &SourceOffsets) -> Result<()> {
+        // The entries reuse the stored keys, so the table must be open first.
+        self.table().await?;
+        self.write_entries(self.entries(connector, offsets)).await
+    }
+
+    /// The topics that a connector has used since its offsets were last reset.
+    pub(crate) async fn known_topics(
+        &self,
+        connector: &str,
+    ) -> Result<BTreeMap<String, KnownTopic>> {
+        Ok(self.table().await?.read(|state| state.topic_ids.of(connector)))
+    }
+
+    pub(crate) async fn add_known_topics(
+        &self,
+        connector: &str,
+        topics: &BTreeMap<String, KnownTopic>,
+    ) -> Result<()> {
+        let entries = topics.iter().map(|(name, it)| topic_ids::entry(connector, name, Some(it)));
+        self.write_entries(entries.collect()).await
+    }
+
+    pub(crate) async fn forget_known_topics(&self, connector: &str) -> Result<()> {
+        self.table().await?.refresh().await.map_err(connect_error)?;
+        let known = self.known_topics(connector).await?;
+        let entries = known.keys().map(|name| topic_ids::entry(connector, name, None));
+        self.write_entries(entries.collect()).await
+    }
+
+    /// Writes records, and waits until they are durable and applied.
+    pub(super) async fn write_entries(&self, entries: Vec<LogEntry>) -> Result<()> {
         let table = self.table().await?;
-        let entries = self.entries(connector, offsets);
         if let Some(file) = self.file.as_ref().filter(|_| !entries.is_empty()) {
             let (mut file, changes) = (Arc::clone(file).lock_owned().await, entries.clone());
             let save = tokio::task::spawn_blocking(move || {

@@ -11,6 +11,7 @@ use headwater_connector_api::{
 };
 use tokio::time::{Instant, sleep, timeout};
 
+use super::recreated_topics::TopicWatch;
 use super::signals::Signals;
 use super::topic_creation::TopicCreation;
 use super::writer::{Batch, Event, Writer};
@@ -29,7 +30,7 @@ const MIN_IDLE: Duration = Duration::from_millis(5);
 pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnector) -> Result<()> {
     let task = attempt.task;
     let worker = &attempt.task.worker;
-    let pipeline = Pipeline::new(&worker.config, attempt.connector)?;
+    let pipeline = Pipeline::of_task(&worker.config, attempt.connector, &task.status.context)?;
     let topics = TopicCreation::new(worker, attempt.connector)?;
 
     let start = async {
@@ -50,6 +51,7 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
 
         // Offsets are read after fencing, so that no earlier task can still commit any.
         let stored = offsets.read().await?;
+        attempt.load_gaps().await?;
         let source =
             connector.start(&attempt.properties, &stored, task.status.context.clone()).await?;
         Ok::<_, ConnectError>((offsets, writer, source))
@@ -60,12 +62,14 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
     writer.set_observer(source.write_observer());
     attempt.note_start();
 
+    let topic_watch = TopicWatch::start(attempt)?;
     let source = GuardedTask { task: source, has_failed: false };
     let mut running = Running {
         attempt,
         source,
         pipeline,
         topics,
+        topic_watch,
         writer,
         offsets,
         has_records: false,
@@ -124,6 +128,7 @@ struct Running<'a, 'b> {
     source: GuardedTask,
     pipeline: Pipeline,
     topics: TopicCreation,
+    topic_watch: TopicWatch,
     writer: Writer,
     offsets: Arc<ConnectorOffsets>,
     /// Whether the source task has polled any record since it was last started or retried.
@@ -145,6 +150,7 @@ impl Running<'_, '_> {
             match self.attempt.apply_command() {
                 Command::Stop => return Ok(()),
                 Command::Pause => {
+                    self.source.wait(self.attempt.store_gaps()).await??;
                     self.send(Batch { is_flush: true, ..Batch::default() }).await?;
                     let _ = timeout(KEEP_ALIVE_INTERVAL, command.changed()).await;
                     self.source.keep_alive().await?;
@@ -231,6 +237,10 @@ impl Running<'_, '_> {
 
     async fn process(&mut self, batch: SourceBatch) -> Result<()> {
         let SourceBatch { records, offsets, boundary, confirm } = batch;
+        // Take the repairs first, so that the gaps of all of them are stored.
+        let repairs = self.attempt.take_finished_repairs();
+        self.source.wait(self.attempt.store_gaps()).await??;
+
         let mut encoded = EncodedRecords::default();
         let mut failures = Vec::new();
         encoded.records.reserve(records.len());
@@ -250,11 +260,15 @@ impl Running<'_, '_> {
         }
         if failures.is_empty() {
             let is_boundary = (!is_idle).then_some(boundary == Boundary::Commit);
+            let repairs = repairs.clone();
             failures = self
-                .write(Batch { encoded, offsets, is_boundary, confirm, is_flush: false })
+                .write(Batch { encoded, offsets, repairs, is_boundary, confirm, is_flush: false })
                 .await?;
         }
-        if failures.is_empty() { Ok(()) } else { self.source.rejected(&failures).await }
+
+        let Some(failure) = failures.first() else { return Ok(()) };
+        self.source.wait(self.attempt.store_repairs(&repairs, Some(&failure.message))).await??;
+        self.source.rejected(&failures).await
     }
 
     /// Passes a batch to the producer. If `confirm` is set, waits for the outcome and returns the
@@ -262,6 +276,7 @@ impl Running<'_, '_> {
     async fn write(&mut self, batch: Batch) -> Result<Vec<RecordFailure>> {
         for run in batch.encoded.records.chunk_by(|left, right| left.topic == right.topic) {
             self.attempt.task.status.note_topic(&run[0].topic);
+            self.topic_watch.note(&run[0].topic);
             if self.topics.is_due(&run[0].topic) {
                 self.source.wait(self.topics.create(&run[0].topic)).await??;
             }
@@ -299,11 +314,12 @@ impl Running<'_, '_> {
 
     async fn handle(&mut self, event: Event) -> Result<()> {
         match event {
-            Event::Committed { offsets, is_confirmation } => {
+            Event::Committed { offsets, repairs, is_confirmation } => {
                 match self.attempt.task.worker.config.is_exactly_once() {
                     true => self.source.wait(self.offsets.mirror(&offsets)).await??,
                     false => self.source.wait(self.offsets.write(&offsets)).await??,
                 }
+                self.source.wait(self.attempt.store_repairs(&repairs, None)).await??;
                 if self.has_records {
                     self.attempt.note_progress();
                 }

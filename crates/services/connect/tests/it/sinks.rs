@@ -7,6 +7,7 @@ use headwater_client::{PartitionIndex, TopicPartition};
 use serde_json::json;
 
 use crate::connectors::with;
+use crate::gaps::open_gaps;
 use crate::support::{
     Worker, admin, block_on, broker, committed_values, eventually, numbers, options, produce,
 };
@@ -103,6 +104,10 @@ fn a_recreated_topic_is_read_from_its_start_and_deleted_records_are_counted() {
     assert!(
         worker.tasks("gaps", "warnings").to_string().contains("Offsets 3 to 4 of t-0 were deleted")
     );
+    eventually(
+        || open_gaps(&worker, "gaps", &["subject", "kind"]),
+        json!([["t", "topic-recreated"], ["t", "records-deleted"]]),
+    );
 }
 
 #[test]
@@ -125,4 +130,26 @@ fn a_sink_subscribes_by_a_pattern_in_the_syntax_of_java() {
     produce(&broker, "shop.orders", &["wanted"]);
     worker.put_sink("quoted", "", json!({"topics.regex": r"\Qshop.\E[a-z]+"}));
     eventually(|| stored("quoted"), vec!["wanted".to_owned()]);
+}
+
+#[test]
+fn a_null_that_a_transform_replaces_is_counted() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    let field = json!({"field": "tier", "type": "int32", "optional": true, "default": 3});
+    let schema = json!({"type": "struct", "fields": [field]});
+    let rows = [json!(null), json!(3)]
+        .map(|tier| json!({"schema": schema, "payload": {"tier": tier}}).to_string());
+    produce(&broker, "t", &[&rows[0], &rows[1]]);
+
+    let settings = json!({
+        "value.converter": "JsonConverter",
+        "value.converter.replace.null.with.default": false,
+        "transforms": "tier",
+        "transforms.tier.type": "org.apache.kafka.connect.transforms.ExtractField$Value",
+        "transforms.tier.field": "tier",
+    });
+    worker.put_sink("defaults", "t", settings);
+    eventually(|| stored("defaults").concat(), "33".to_owned());
+    assert_eq!(worker.tasks("defaults", "gauges"), json!([{"nulls_replaced_by_transforms": 1}]));
 }
