@@ -32,7 +32,7 @@ class FilteringMariaDB(MariaDB):
 
 def connector_tests(server: str) -> int:
     with (FilteringMySQL if server == "mysql" else FilteringMariaDB)() as database:
-        return subprocess.call(["xtask/cargo-checked", "test", "--quiet", "--lib", "--", "--ignored", "--test-threads=1", "tests::binlog_server"],
+        return subprocess.call(["xtask/cargo-checked", "test", "--quiet", "--lib", "--", "--ignored", "--test-threads=1", "tests::binlog_server", "tests::migrations"],
                                cwd=CONFORMANCE.parent, env=os.environ | {"MYSQL_PORT": str(database.port)})
 
 

@@ -4,7 +4,9 @@
 //! [`definitions`] and [`CommonSettings`] have the settings that Debezium's connectors have in
 //! common. [`Envelopes`] makes change events, tombstones, transaction boundaries and heartbeats.
 //! [`values`] and [`time`] have the representations of column values, and a [`Mapper`] truncates or
-//! masks one column. [`SnapshotQueue`] turns signals into requests for incremental snapshots.
+//! masks one column. [`ColumnRules`] chooses a table's columns and mappers. [`SnapshotQueue`] turns
+//! signals and requested repairs into incremental snapshots. [`gaps`] has the reports of changes
+//! that have no events, and [`fingerprints`] detect them across restarts.
 //!
 //! Invariants
 //! - Schemas and values equal those of Debezium [`DEBEZIUM_VERSION`]. Each connector's conformance
@@ -14,8 +16,11 @@
 //! that they add to an event's `source` block.
 
 mod batch;
+mod column_rules;
 pub mod definitions;
 mod envelope;
+pub mod fingerprints;
+pub mod gaps;
 pub mod kafka_signals;
 mod mappers;
 mod patterns;
@@ -28,6 +33,7 @@ pub mod verification;
 mod warnings;
 
 pub use batch::{Batch, POLL_WAIT, Timer};
+pub use column_rules::ColumnRules;
 pub use envelope::{
     Change, DEBEZIUM_VERSION, Envelopes, KeyedRow, Operation, SnapshotMarker, Topic,
     envelope_schema, partition, source_schema, times, transaction_block, transaction_block_schema,
@@ -38,4 +44,4 @@ pub use patterns::{Filter, Patterns, topic_name};
 pub use settings::{CommonSettings, ConversionFailures};
 pub use signals::{SnapshotQueue, SnapshotRequest};
 pub use unavailable::UnavailableValue;
-pub use warnings::{list, null_default_warning};
+pub use warnings::{list, null_default_warning, unmatched_entries_warning};

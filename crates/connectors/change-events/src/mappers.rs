@@ -137,7 +137,21 @@ impl Mappers {
         })
     }
 
-    pub fn of(&self, table: &impl Display, column: &ColumnDescription<'_>) -> Option<Mapper> {
+    /// Whether any rule masks or truncates values.
+    pub(crate) fn restricts_values(&self) -> bool {
+        self.0.iter().any(|rule| !matches!(rule.mapper, Mapper::SourceType))
+    }
+
+    /// Whether a mask names this qualified column.
+    pub(crate) fn masks(&self, column: &str) -> bool {
+        self.0.iter().any(|rule| rule.mapper.hides_value() && rule.names.matches(column))
+    }
+
+    pub(crate) fn of(
+        &self,
+        table: &impl Display,
+        column: &ColumnDescription<'_>,
+    ) -> Option<Mapper> {
         let matches = |rule: &&Rule| {
             let last = if rule.kind == RuleKind::SourceTypeByType {
                 column.type_name

@@ -6,7 +6,13 @@ use regex::Regex;
 
 /// A list of case-insensitive regular expressions, each of which is matched against a whole name.
 #[derive(Clone, Debug, Default)]
-pub struct Patterns(Vec<Regex>);
+pub struct Patterns(Vec<Pattern>);
+
+#[derive(Clone, Debug)]
+struct Pattern {
+    text: String,
+    regex: Regex,
+}
 
 parsed_by!(Patterns, Patterns::parse);
 
@@ -19,10 +25,10 @@ impl Patterns {
 
     pub fn new(items: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Self> {
         let items = items.into_iter().filter(|item| !item.as_ref().trim().is_empty());
-        items
-            .map(|item| full_match_regex(&format!("(?i){}", item.as_ref().trim())))
-            .collect::<Result<_, _>>()
-            .map(Self)
+        let pattern = |text: &str| {
+            Ok(Pattern { text: text.to_owned(), regex: full_match_regex(&format!("(?i){text}"))? })
+        };
+        items.map(|item| pattern(item.as_ref().trim())).collect::<Result<_>>().map(Self)
     }
 
     pub fn is_empty(&self) -> bool {
@@ -31,7 +37,13 @@ impl Patterns {
 
     /// The index of the first pattern that matches.
     pub fn position(&self, name: &str) -> Option<usize> {
-        self.0.iter().position(|pattern| pattern.is_match(name))
+        self.0.iter().position(|pattern| pattern.regex.is_match(name))
+    }
+
+    /// The patterns that match none of the names.
+    pub(crate) fn unmatched(&self, names: &[String]) -> Vec<String> {
+        let is_unmatched = |it: &&Pattern| !names.iter().any(|name| it.regex.is_match(name));
+        self.0.iter().filter(is_unmatched).map(|pattern| pattern.text.clone()).collect()
     }
 
     pub fn matches(&self, name: &str) -> bool {

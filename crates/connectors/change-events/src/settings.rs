@@ -54,6 +54,25 @@ impl CommonSettings {
             .any(|name| name.replace(['"', '`'], "").eq_ignore_ascii_case(&table.to_string()))
     }
 
+    /// Whether the snapshot settings allow reading all rows of a table.
+    pub fn may_read_whole(&self, table: &str) -> bool {
+        (self.snapshot_tables.is_empty() || self.snapshot_tables.matches(table))
+            && !self.snapshot_queries.contains_key(table)
+    }
+
+    /// Whether any setting leaves out, masks or truncates a column.
+    pub fn restricts_columns(&self) -> bool {
+        !self.columns.include.is_empty()
+            || !self.columns.exclude.is_empty()
+            || self.mappers.restricts_values()
+    }
+
+    /// Whether `column.exclude.list` or a mask names the column under this table's own name.
+    pub fn hides(&self, table: &impl Display, column: &str) -> bool {
+        let name = format!("{table}.{column}");
+        self.columns.exclude.matches(&name) || self.mappers.masks(&name)
+    }
+
     /// The columns that `message.key.columns` makes the key of a table, if any.
     pub fn custom_key(&self, table: &impl Display, columns: &[&str]) -> Option<Vec<String>> {
         let matching = self.events.key_columns.0.iter().flat_map(|pattern| {

@@ -1,16 +1,19 @@
-//! Debezium's signals, and the queue of incremental snapshots that they control. The queue is
-//! stored in the connector's source offset.
+//! The queue of incremental snapshots, which Debezium's signals and the repairs of gaps control. It
+//! is stored in the connector's source offset.
 
 use std::collections::VecDeque;
 use std::mem;
 
 use headwater_connect_data::{ConnectError, ErrorKind, Result};
-use headwater_connector_api::{Context, Fields};
+use headwater_connector_api::gaps::{RepairOutcome, StoredGap};
+use headwater_connector_api::{Context, Fields, now_us};
 use serde::{Deserialize, Serialize};
 use tracing::info;
 
 use crate::definitions::KafkaSignalConfig;
+use crate::gaps;
 use crate::patterns::Patterns;
+use crate::settings::CommonSettings;
 
 /// The source offset field that lists the tables queued for an incremental snapshot, under the same
 /// name as in Debezium. Debezium stores the last row key as a serialized Java object, so after a
@@ -19,7 +22,7 @@ const QUEUE: &str = "incremental_snapshot_collections";
 const LAST_KEY: &str = "headwater_incremental_snapshot_key";
 const SIGNAL_POSITION: &str = "headwater_signal_position";
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SnapshotRequest {
     #[serde(rename = "incremental_snapshot_collections_id")]
     pub table: String,
@@ -27,6 +30,37 @@ pub struct SnapshotRequest {
     pub condition: Option<String>,
     #[serde(rename = "incremental_snapshot_collections_surrogate_key")]
     pub surrogate_key: Option<String>,
+    /// The gap that the snapshot repairs, as `ID:REVISION`. Debezium accepts only strings here.
+    #[serde(rename = "headwater_gap", default, skip_serializing_if = "Option::is_none")]
+    pub gap: Option<String>,
+}
+
+impl SnapshotRequest {
+    pub fn of_table(table: String) -> Self {
+        Self { table, ..Self::default() }
+    }
+
+    /// A snapshot that ends the present revision of a table's gap.
+    pub fn repairing(gap: &StoredGap) -> Self {
+        let table = gap.gap.subject.name().to_owned();
+        Self { gap: Some(format!("{}:{}", gap.id, gap.revision)), ..Self::of_table(table) }
+    }
+
+    fn gap(&self) -> Option<(&str, i64)> {
+        let (id, revision) = self.gap.as_ref()?.split_once(':')?;
+        Some((id, revision.parse().ok()?))
+    }
+
+    fn finish(&self, outcome: RepairOutcome, context: &Context) {
+        let Some((id, revision)) = self.gap() else { return };
+        let may_need_deletes =
+            context.gaps().iter().any(|it| it.id == id && it.gap.kind == gaps::UNREAD_ROWS);
+        let outcome = match outcome {
+            RepairOutcome::Repaired if may_need_deletes => RepairOutcome::NeedsVerification,
+            other => other,
+        };
+        context.finish_repair(id, revision, outcome);
+    }
 }
 
 /// The value of a record in the signal topic.
@@ -104,7 +138,28 @@ impl SnapshotQueue {
         self.last_key.as_deref()
     }
 
+    /// Queues a snapshot for each gap whose repair was requested. Call it in each poll.
+    pub fn accept_repairs(&mut self, settings: &CommonSettings, context: &Context) {
+        for request in context.take_repair_requests().iter().map(SnapshotRequest::repairing) {
+            match settings.may_read_whole(&request.table) {
+                true => self.push(request),
+                false => request.finish(RepairOutcome::NeedsVerification, context),
+            }
+        }
+    }
+
     pub fn push(&mut self, request: SnapshotRequest) {
+        if let Some((id, _)) = request.gap() {
+            if self.requests.contains(&request) {
+                return;
+            }
+
+            // The repair of an earlier revision is of no use, unless it has begun.
+            let active = self.requests.pop_front();
+            self.requests.retain(|queued| queued.gap().is_none_or(|(other, _)| other != id));
+            active.into_iter().for_each(|active| self.requests.push_front(active));
+        }
+
         info!(table = request.table, "queued an incremental snapshot");
         self.requests.push_back(request);
         self.is_modified = true;
@@ -113,25 +168,36 @@ impl SnapshotQueue {
     /// Records that an incremental snapshot chunk ending at `last_key` was sent. `None` means that
     /// the table is complete, and removes it from the queue.
     pub fn advance(&mut self, last_key: Option<Vec<String>>, context: &Context) {
-        if last_key.is_none()
-            && let Some(request) = self.requests.pop_front()
-        {
-            info!(table = request.table, "the incremental snapshot has ended");
-            context.set_progress(None);
+        if last_key.is_none() {
+            self.end_active(RepairOutcome::Repaired, context);
         }
         self.last_key = last_key;
         self.is_modified = true;
     }
 
-    /// Abandons the incremental snapshot of the first queued table, with a warning.
+    /// Abandons the incremental snapshot of the first queued table. A repair continues with a
+    /// verification, and any other snapshot leaves a gap.
     pub fn abandon(&mut self, error: &ConnectError, context: &Context) {
-        if let Some(request) = self.requests.front() {
-            context.warn_of_gap(format!(
-                "The incremental snapshot of {} was abandoned: {error}",
-                request.table
-            ));
+        if let Some(SnapshotRequest { table, gap, .. }) = self.requests.front() {
+            let cause = format!("The incremental snapshot of {table} was abandoned: {error}");
+            match gap {
+                Some(_) => context.warn(cause),
+                None => context.report_gap(
+                    gaps::abandoned(table, cause).at(format_args!("time {} µs", now_us())),
+                ),
+            }
         }
-        self.advance(None, context);
+        self.end_active(RepairOutcome::NeedsVerification, context);
+    }
+
+    fn end_active(&mut self, outcome: RepairOutcome, context: &Context) {
+        if let Some(request) = self.requests.pop_front() {
+            info!(table = request.table, "the incremental snapshot has ended");
+            context.set_progress(None);
+            request.finish(outcome, context);
+        }
+        self.last_key = None;
+        self.is_modified = true;
     }
 
     /// Applies a Debezium signal that starts, stops, pauses or resumes an incremental snapshot; the
@@ -218,6 +284,7 @@ impl SnapshotQueue {
                 table,
                 condition,
                 surrogate_key: signal.surrogate_key.clone(),
+                gap: None,
             });
         }
         Ok(())
@@ -227,8 +294,13 @@ impl SnapshotQueue {
         let wanted = patterns(&signal.data_collections)?;
         let is_stopped =
             |request: &SnapshotRequest| wanted.is_empty() || wanted.matches(&request.table);
+        let stopped = || RepairOutcome::Failed("A signal has stopped the snapshot.".to_owned());
         if self.requests.front().is_some_and(is_stopped) {
-            self.advance(None, context);
+            self.end_active(stopped(), context);
+        }
+
+        for request in self.requests.iter().filter(|request| is_stopped(request)) {
+            request.finish(stopped(), context);
         }
         self.requests.retain(|request| !is_stopped(request));
         self.is_modified = true;

@@ -2,6 +2,8 @@
 
 use headwater_connect_data::Properties;
 
+use crate::patterns::Patterns;
+
 const MAX_LISTED: usize = 5;
 
 /// Lists the first few names for a warning, and counts the rest.
@@ -10,6 +12,17 @@ pub fn list(names: &[String]) -> String {
         Some((first, rest @ [_, ..])) => format!("{} and {} more", first.join(", "), rest.len()),
         _ => names.join(", "),
     }
+}
+
+/// Builds the warning about the entries of `table.include.list` that match no captured table.
+pub fn unmatched_entries_warning(include: &Patterns, captured: &[String]) -> Option<String> {
+    let entries = include.unmatched(captured);
+    (!entries.is_empty()).then(|| {
+        format!(
+            "No captured table matches these entries of table.include.list: {}.",
+            list(&entries)
+        )
+    })
 }
 
 /// Builds the warning that the value converter may replace NULL with a column's default value. The

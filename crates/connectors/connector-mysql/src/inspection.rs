@@ -1,15 +1,18 @@
 //! Checks a MySQL server for problems: errors that prevent change capture, and warnings about
 //! unexpected behaviour.
 
-use headwater_change_events::{list, null_default_warning};
+use std::collections::BTreeSet;
+
+use headwater_change_events::{list, null_default_warning, unmatched_entries_warning};
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::{Context, Problem};
 
+use crate::log_filter::LogFilter;
 use crate::server::{Connection, Server};
 use crate::settings::Settings;
 
-const AFTER_A_GAP: &str = "A connector that has already run then needs a new snapshot for the \
-    changes that it has missed.";
+const AFTER_A_GAP: &str = "A connector that has already run then needs a repair for the changes \
+    that it has missed.";
 
 pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
     let mut connection = Connection::open(settings).await?;
@@ -54,7 +57,7 @@ pub async fn log_problems(
         return Ok(problems);
     }
 
-    let [_, _, only, ignored, _] = match connection.log_status(server).await {
+    let filter = match LogFilter::read(connection, server).await {
         Err(error) if !error.is_retriable() => {
             return Ok(vec![Problem::error("database.user", error.message())]);
         }
@@ -76,18 +79,10 @@ pub async fn log_problems(
         problems.push(Problem::error("database.hostname", message));
     }
 
-    if !only.is_empty() || !ignored.is_empty() {
-        let has = |list: &str, database: &str| {
-            list.split(',').any(|name| *server.table_id(name, "").database == *database)
-        };
-        // Ignore `binlog-ignore-db` if `binlog-do-db` is set, as the server does.
-        let is_logged = |database: &str| {
-            if only.is_empty() { !has(&ignored, database) } else { has(&only, database) }
-        };
-
+    if !filter.is_empty() {
         let tables = connection.tables(server).await?.into_iter().map(|(id, _)| id);
         let names: Vec<_> = tables
-            .filter(|id| settings.captures(id) && !is_logged(&id.database))
+            .filter(|id| settings.captures(id) && filter.hides(&id.database, server))
             .map(|id| id.to_string())
             .collect();
         problems.extend((!names.is_empty()).then(|| filtered_tables(&names, settings)));
@@ -99,15 +94,14 @@ pub async fn log_problems(
 /// Reports tables that the server's binlog filter excludes. Without an include list, that filter
 /// selects the captured tables.
 fn filtered_tables(names: &[String], settings: &Settings) -> Problem {
-    let lists = [&settings.config.included_databases, &settings.config.table_lists.included_tables];
     let message = format!(
         "binlog-do-db or binlog-ignore-db keeps the changes of {} out of the binary log. Exclude \
          them, or restart the server without that filter. {AFTER_A_GAP}",
         list(names)
     );
-    match lists.iter().find(|patterns| !patterns.is_empty()) {
-        Some(setting) => Problem::error(&setting.name, message),
-        None => Problem::warning(&lists[0].name, message),
+    match settings.include_list() {
+        Some(setting) => Problem::error(setting, message),
+        None => Problem::warning("database.include.list", message),
     }
 }
 
@@ -215,14 +209,23 @@ async fn table_warnings(
     const UNSIGNED: &str = "SELECT table_schema, table_name FROM information_schema.columns WHERE \
                             column_type LIKE 'bigint%unsigned%'";
 
-    let mut warnings = Vec::new();
-    let first_captured = |rows: Vec<[String; 2]>| {
-        rows.iter()
-            .map(|[database, name]| server.table_id(database, name))
-            .find(|id| settings.captures(id))
+    let captured = |rows: Vec<[String; 2]>| {
+        let tables = rows.iter().map(|[database, name]| server.table_id(database, name));
+        BTreeSet::from_iter(tables.filter(|id| settings.captures(id)))
     };
 
-    if let Some(id) = first_captured(connection.rows(CASCADES).await?) {
+    let mut warnings = Vec::new();
+    let include = &settings.common.tables.include;
+    if !include.is_empty() {
+        let tables = connection.tables(server).await?.into_iter().map(|(id, _)| id);
+        let names =
+            Vec::from_iter(tables.filter(|id| settings.captures(id)).map(|id| id.to_string()));
+        let message = unmatched_entries_warning(include, &names);
+        warnings.extend(message.map(|message| Problem::warning("table.include.list", message)));
+    }
+
+    // Each table has its own warning, so that a new cascade changes the task's status.
+    for id in captured(connection.rows(CASCADES).await?) {
         let message = format!(
             "A foreign key of {id} cascades. The binary log may lack the rows that a cascade \
              changes, and they then have no events."
@@ -231,7 +234,7 @@ async fn table_warnings(
     }
 
     if !settings.modes.has_precise_unsigned
-        && let Some(id) = first_captured(connection.rows(UNSIGNED).await?)
+        && let Some(id) = captured(connection.rows(UNSIGNED).await?).first()
     {
         let message = format!(
             "{id} has a BIGINT UNSIGNED, whose values from 2^63 on become negative. \

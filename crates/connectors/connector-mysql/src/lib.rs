@@ -12,6 +12,7 @@
 //!   log shows no later change of the table, and each definition is compared with the column types
 //!   in the log.
 //! - A position is stored only after the definitions that belong to it.
+//! - A statement that changes captured rows without row events is reported as a gap.
 //! - Snapshots and the stream convert a value with the same code.
 //! - Memory does not grow with the size of a table or a transaction, unless the server compresses
 //!   transactions.
@@ -28,6 +29,7 @@ mod events;
 mod gtid;
 mod history;
 mod inspection;
+mod log_filter;
 mod offset;
 mod reader;
 mod schema;
@@ -36,6 +38,7 @@ mod selection;
 mod server;
 mod session;
 mod settings;
+mod shadow;
 mod snapshot;
 mod startup;
 mod stream;

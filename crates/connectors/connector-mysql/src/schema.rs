@@ -1,5 +1,6 @@
 //! The data types that describe MySQL tables and columns. This module performs no I/O.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
@@ -57,6 +58,9 @@ pub struct Definition {
     /// The unique indexes that can serve as the table's key. Empty if the table has a primary key.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub unique_indexes: Vec<UniqueIndex>,
+    /// The names that earlier records have for columns that were dropped or renamed.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub former_columns: BTreeSet<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub comment: Option<String>,
 }

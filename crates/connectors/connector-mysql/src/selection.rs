@@ -1,10 +1,11 @@
 //! The database and table include and exclude lists. They are copied into the source offset, so
 //! that a restarted task can report newly included tables.
 
-use headwater_change_events::list;
+use headwater_change_events::gaps;
 use headwater_connect_data::{Properties, Result};
 use headwater_connector_api::Fields;
 
+use crate::offset::Offset;
 use crate::server::Connection;
 use crate::session::Session;
 use crate::settings::Settings;
@@ -28,8 +29,8 @@ pub fn to_text(settings: &Settings) -> String {
     serde_json::json!(lists).to_string()
 }
 
-/// Warns of newly selected tables when a task resumes streaming from `offset`.
-pub async fn warn_of_added_tables(offset: &Fields, session: &Session) -> Result<()> {
+/// Reports the newly selected tables when a task resumes streaming from `offset`.
+pub async fn report_added_tables(offset: &Fields, session: &Session) -> Result<()> {
     let Session { settings, server, context, .. } = session;
     let stored = offset.text(FIELD).filter(|stored| *stored != to_text(settings));
     let Some(lists) = stored.and_then(|text| serde_json::from_str::<Properties>(text).ok()) else {
@@ -41,13 +42,11 @@ pub async fn warn_of_added_tables(offset: &Fields, session: &Session) -> Result<
     let previous = Settings::parse(settings.class, &properties, context)?;
     let tables = Connection::open(settings).await?.tables(server).await?;
     let added = tables.iter().filter(|(id, _)| settings.captures(id) && !previous.captures(id));
-    let names: Vec<_> = added.map(|(id, _)| id.to_string()).collect();
-    if !names.is_empty() {
-        context.warn_of_gap(format!(
-            "Earlier rows and changes of added tables have no events until an execute-snapshot \
-             signal names them: {}.",
-            list(&names)
-        ));
+
+    let position = Offset::parse(offset)?.position;
+    for (id, _) in added {
+        let gap = gaps::unread(id);
+        context.report_gap(gap.at(format_args!("{}:{}", position.file, position.offset)));
     }
     Ok(())
 }

@@ -24,7 +24,7 @@ const VARIABLES: &str = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version'
                          'binlog_transaction_compression', 'lower_case_table_names', \
                          'character_set_server', 'collation_server', 'server_uuid', \
                          'log_slave_updates', 'log_replica_updates', 'wsrep_on', \
-                         'binlog_row_metadata')";
+                         'binlog_row_metadata', 'explicit_defaults_for_timestamp')";
 
 pub fn driver_error(error: mysql_async::Error) -> ConnectError {
     headwater_database::Error::from(error).into()

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use headwater_change_events::gaps;
 use headwater_connect_data::{ConnectError, Result};
 use mysql_async::prelude::Queryable as _;
 
@@ -80,20 +81,29 @@ async fn resumable(
         return if mode == SnapshotMode::Recovery { Err(error) } else { Ok(None) };
     };
 
-    let is_in_snapshot = offset.snapshot.is_some();
-    if (mode == SnapshotMode::Always && !is_in_snapshot)
-        || (is_in_snapshot && offset.schema_version.is_none())
-    {
-        return Ok(None);
-    }
+    let takes_snapshot = offset.snapshot.is_some() || mode == SnapshotMode::Always;
+    let obstacle = match offset.schema_version {
+        None if takes_snapshot && !session.settings.streams() => return Ok(None),
+        None if takes_snapshot => Some("The offset has no table definitions.".to_owned()),
+        _ => missing(connection, session, &offset).await?,
+    };
 
-    match missing(connection, session, &offset).await? {
+    match obstacle {
+        // The stream continues from the stored position also after a repeated snapshot, which
+        // cannot show the rows that were deleted since.
+        None if takes_snapshot => Ok(Some(Offset {
+            snapshot: Some(offset.snapshot.clone().unwrap_or_default()),
+            ..offset
+        })),
         None => Ok(Some(offset)),
-        Some(reason) if is_in_snapshot || mode == SnapshotMode::WhenNeeded => {
-            session.context.warn_of_gap(format!(
+        Some(reason) if takes_snapshot || mode == SnapshotMode::WhenNeeded => {
+            let cause = format!(
                 "The stream cannot continue, so a new snapshot is taken. Deletes in the gap have \
                  no events. {reason}"
-            ));
+            );
+            let Position { file, offset, .. } = &offset.position;
+            let gap = gaps::of_all_tables("lost-log", cause).at(format_args!("{file}:{offset}"));
+            session.context.report_gap(gap);
             Ok(None)
         }
         Some(reason) => Err(ConnectError::fatal(format!(

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use headwater_change_events::fingerprints::{key_fingerprint, representation};
 use headwater_change_events::{
-    Change, ColumnDescription, ConversionFailures, KeyedRow, Mapper, envelope_schema,
+    Change, ColumnDescription, ColumnRules, ConversionFailures, KeyedRow, Mapper, envelope_schema,
 };
 use headwater_connect_data::{
     Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
@@ -12,6 +13,7 @@ use headwater_connect_data::{
 use crate::events::{Events, Source};
 use crate::schema::{Column, Definition, TableId};
 use crate::session::Session;
+use crate::shadow;
 use crate::types::{Cell, Kind};
 
 /// A captured table with its Connect schemas. It is built once per table definition, because
@@ -52,12 +54,24 @@ impl Table {
         let names: Vec<_> = definition.columns.iter().map(|column| column.name.as_str()).collect();
         let key = common.custom_key(&id, &names).unwrap_or_else(|| definition.key.clone());
         let key: Vec<_> = key.iter().filter_map(|name| definition.position(name)).collect();
-        let included: Vec<_> = (0..names.len())
-            .filter(|index| common.columns.accepts(&format!("{id}.{}", names[*index])))
-            .collect();
+        let rules = ColumnRules::new(common, &id, &shadow::originals(&id), &names);
+        let mut included = Vec::from_iter((0..names.len()).filter(|it| rules.includes(names[*it])));
+        if common.restricts_columns() && shadow::has_shortened_name(&id) {
+            included.retain(|index| key.contains(index));
+            session.context.warn(format!(
+                "Events of {id} have only its key. It appears to be a shadow table, and its name \
+                 does not show whose masks and column lists apply."
+            ));
+        }
 
         let topic = common.topic(&[&common.prefix, &id.database, &id.name]);
-        let builder = Builder { id: &id, topic: &topic, columns: &definition.columns, session };
+        let builder = Builder {
+            id: &id,
+            topic: &topic,
+            columns: &definition.columns,
+            rules: &rules,
+            session,
+        };
         let (key, value) = (builder.project(&key, false)?, builder.project(&included, true)?);
         let identity: Vec<_> =
             definition.key.iter().filter_map(|name| definition.position(name)).collect();
@@ -88,6 +102,18 @@ impl Table {
             .chain([&self.value])
             .flat_map(|it| &it.fields)
             .any(|field| field.column == column)
+    }
+
+    /// How events represent a column's values; `None` if they leave it out.
+    pub fn representation(&self, column: usize) -> Option<String> {
+        [&self.value].into_iter().chain(&self.key).find_map(|Projection { schema, fields }| {
+            let place = fields.iter().position(|field| field.column == column)?;
+            Some(representation(&schema.fields()[place].schema))
+        })
+    }
+
+    pub fn key_fingerprint(&self) -> String {
+        key_fingerprint(self.key.as_ref().map(|key| &key.schema))
     }
 
     /// A text that identifies a row. It is the same whether the row comes from a query or from the
@@ -155,6 +181,7 @@ struct Builder<'a> {
     id: &'a TableId,
     topic: &'a str,
     columns: &'a [Column],
+    rules: &'a ColumnRules<'a>,
     session: &'a Session,
 }
 
@@ -197,7 +224,7 @@ impl Builder<'_> {
         let Column { name, type_name, length, scale, .. } = column;
         let description =
             ColumnDescription { name, type_name, length: *length, scale: *scale, comment };
-        let mut mapper = common.mappers.of(self.id, &description).filter(|_| is_value);
+        let mut mapper = self.rules.mapper(&description).filter(|_| is_value);
 
         let schema = mapper
             .iter()

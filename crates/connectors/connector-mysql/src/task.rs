@@ -14,6 +14,7 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use crate::events::Events;
 use crate::history::Schemas;
+use crate::log_filter::LogFilter;
 use crate::offset::Offset;
 use crate::schema_changes::SchemaChanges;
 use crate::server::{Connection, Server};
@@ -43,6 +44,7 @@ pub struct Task {
     /// The serialized table include and exclude lists, which each source offset stores in
     /// [`selection::FIELD`].
     selection: String,
+    log_filter: LogFilter,
 }
 
 impl Task {
@@ -61,10 +63,14 @@ impl Task {
 
         let mut connection = Connection::open(&settings).await?;
         let server = Server::inspect(&mut connection).await?;
-        inspection::report(
-            inspection::problems(&mut connection, &settings, &server).await?,
-            &context,
-        )?;
+        let problems = inspection::problems(&mut connection, &settings, &server).await?;
+        // The problems explain why a filter cannot be read, so they are reported first.
+        let log_filter = LogFilter::read(&mut connection, &server).await;
+        if let (Ok(filter), Some(fields)) = (&log_filter, fields) {
+            filter.report_gaps(fields, &mut connection, (&settings, &server), &context).await?;
+        }
+        inspection::report(problems, &context)?;
+        let log_filter = log_filter?;
 
         let events = Events::new(&settings, &context);
         let session = Arc::new(Session {
@@ -80,19 +86,28 @@ impl Task {
             (offset, None) => Phase::BeforeStream(offset),
         };
         if let (Phase::BeforeStream(_), Some(fields)) = (&phase, fields) {
-            selection::warn_of_added_tables(fields, &session).await?;
+            selection::report_added_tables(fields, &session).await?;
         }
 
         let selection = selection::to_text(&session.settings);
-        Ok(Self {
+        let mut task = Self {
             session,
             schemas,
             phase,
             selection,
+            log_filter,
             ready: VecDeque::new(),
             reported: None,
             next_poll: None,
-        })
+        };
+
+        // Store the position before the snapshot's first record. Otherwise a task that is killed
+        // would begin again at a later one, and miss the deletes of rows that it had sent.
+        if let Phase::Snapshot(_, offset) = &task.phase {
+            task.enqueue(Vec::new(), offset.clone(), Boundary::Commit);
+            task.ready.iter_mut().for_each(|batch| batch.confirm = true);
+        }
+        Ok(task)
     }
 
     async fn advance(&mut self) -> Result<()> {
@@ -142,10 +157,8 @@ impl Task {
         let prefix = &self.session.settings.common.prefix;
         let position = |offset: &Offset| {
             let mut offsets = SourceOffsets::new();
-            offsets.set(
-                partition(prefix),
-                offset.to_fields().with(selection::FIELD, self.selection.as_str()),
-            );
+            let fields = offset.to_fields().with(selection::FIELD, self.selection.as_str());
+            offsets.set(partition(prefix), self.log_filter.add_to_offset(fields));
             offsets
         };
 

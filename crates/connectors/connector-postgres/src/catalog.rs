@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Result};
 
+use crate::origins::Relatives;
 use crate::types::PgType;
 use crate::wire::pgoutput::Relation;
 use crate::wire::{Connection, Lsn, Row, identifier, literal};
@@ -79,6 +80,8 @@ pub struct TableDefinition {
     /// index, or else of the first unique index that is not partial.
     pub key: Vec<String>,
     pub has_primary_key: bool,
+    /// Empty until the caller has [read](Relatives::read) them.
+    pub relatives: Relatives,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -225,6 +228,7 @@ impl Catalog {
             columns,
             key,
             has_primary_key: rows.iter().any(|row| row.flag(1)),
+            relatives: Relatives::default(),
         })
     }
 
@@ -304,17 +308,15 @@ impl Catalog {
                 }
                 "e" => {
                     let sql = format!(
-                        "SELECT enumlabel FROM pg_enum WHERE enumtypid = {oid} ORDER BY \
+                        "SELECT enumlabel, oid FROM pg_enum WHERE enumtypid = {oid} ORDER BY \
                          enumsortorder"
                     );
-                    let labels = self
-                        .connection
-                        .query(&sql)
-                        .await?
-                        .iter()
-                        .map(|row| row.text(0).to_owned())
-                        .collect();
-                    return Ok(PgType { enum_labels: Some(labels), ..resolved });
+                    let rows = self.connection.query(&sql).await?;
+                    return Ok(PgType {
+                        enum_labels: Some(rows.iter().map(|row| row.text(0).to_owned()).collect()),
+                        enum_oids: rows.iter().map(|row| row.parse(1)).collect::<Result<_>>()?,
+                        ..resolved
+                    });
                 }
                 "b" | "r" => return Ok(PgType { name: row.text(0).to_owned(), ..resolved }),
                 _ => return Ok(resolved),
@@ -352,6 +354,14 @@ impl Catalog {
 
     pub async fn end_of_log(&mut self) -> Result<Lsn> {
         self.connection.query_one(&format!("SELECT {END_OF_LOG}")).await?.parse(0)
+    }
+
+    /// The position before which every visible commit is. Unlike [`Self::end_of_log`], it includes
+    /// asynchronous commits that are not flushed yet.
+    pub async fn end_of_inserts(&mut self) -> Result<Lsn> {
+        let sql = "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE \
+                   pg_current_wal_insert_lsn() END";
+        self.connection.query_one(sql).await?.parse(0)
     }
 
     /// Waits up to about a second for these transactions to become visible to queries, and returns

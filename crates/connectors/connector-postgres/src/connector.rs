@@ -7,10 +7,10 @@ use headwater_connector_api::{
     Connector, Context, Problem, SourceConnector, SourceOffsets, SourceTask, async_trait,
 };
 
-use crate::inspection;
 use crate::offset::Offset;
 use crate::settings::{Settings, config_def};
 use crate::task::Task;
+use crate::{inspection, migrations};
 
 /// Captures the changes of one PostgreSQL database, with one task.
 pub struct PostgresConnector;
@@ -69,6 +69,10 @@ impl SourceConnector for PostgresConnector {
 
     fn defines_transactions(&self, _properties: &Properties) -> bool {
         true
+    }
+
+    fn hidden_offset_fields(&self) -> &'static [&'static str] {
+        &[migrations::STATE]
     }
 
     async fn alter_offsets(

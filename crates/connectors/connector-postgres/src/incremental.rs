@@ -31,6 +31,8 @@ struct TableScan {
     row_filter: String,
     estimated_rows: u64,
     rows: u64,
+    /// The end of the WAL when the table's definition was read.
+    defined_at: Lsn,
 }
 
 impl TableScan {
@@ -166,6 +168,7 @@ impl Incremental {
     pub fn supersede(
         &mut self,
         table: &Table,
+        lsn: Lsn,
         old: Option<&[Cell<'_>]>,
         new: Option<&[Cell<'_>]>,
     ) -> Option<ColumnValues> {
@@ -181,6 +184,12 @@ impl Incremental {
         };
         let (under_old_key, under_new_key) = (take(old), take(new));
         let row = under_old_key.or(under_new_key)?;
+        // A change from before a migration lacks the values that the snapshot is to deliver.
+        if lsn < current.defined_at {
+            self.chunk = None;
+            return None;
+        }
+
         let value = |(index, _)| {
             Some((
                 index,
@@ -273,5 +282,8 @@ async fn open(request: &SnapshotRequest, session: &mut Session) -> Result<TableS
             "It needs a primary key, or a surrogate-key that is unique and NOT NULL.",
         ));
     }
-    Ok(TableScan { table, order, row_filter, estimated_rows: entry.estimated_rows, rows: 0 })
+
+    let defined_at = session.catalog.end_of_inserts().await?;
+    let estimated_rows = entry.estimated_rows;
+    Ok(TableScan { table, order, row_filter, estimated_rows, rows: 0, defined_at })
 }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use headwater_change_events::{list, null_default_warning};
+use headwater_change_events::{list, null_default_warning, unmatched_entries_warning};
 use headwater_connect_data::Result;
 use headwater_connector_api::Problem;
 
@@ -62,7 +62,10 @@ pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
         }
 
         match setup.plan(SetupPhase::Start) {
-            Ok(plan) => problems.extend(coverage::problems(&setup, &plan.publication)),
+            Ok(plan) => {
+                problems.extend(coverage::problems(&setup, &plan.publication));
+                problems.extend(coverage::creation_warning(&setup, &plan.publication));
+            }
             Err(error) => {
                 problems.push(Problem::error("publication.autocreate.mode", error.message()))
             }
@@ -97,6 +100,10 @@ pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Pr
             "table.include.list",
             "No existing table matches the include and exclude lists.",
         ));
+    } else {
+        let names = Vec::from_iter(captured.values().map(ToString::to_string));
+        let message = unmatched_entries_warning(&settings.common.tables.include, &names);
+        problems.extend(message.map(|message| Problem::warning("table.include.list", message)));
     }
 
     let mut warn = |setting: &str, mut names: Vec<String>, message: &str| {

@@ -5,7 +5,7 @@
 //! values, and `events` builds Debezium change events with the `change-events` crate. `startup`
 //! decides from the stored `offset` and the replication slot whether the `task` runs a `snapshot`,
 //! a `stream`, or both in turn. `setup` creates or repairs the `publication`, and `coverage` checks
-//! that it publishes each captured table.
+//! that it publishes each captured table. `migrations` finds DDL that changes rows without events.
 //!
 //! Invariants
 //! - The slot is confirmed only up to an offset that is stored in Kafka. So a slot that is ahead of
@@ -26,7 +26,9 @@ mod end_position;
 mod events;
 mod incremental;
 mod inspection;
+mod migrations;
 mod offset;
+mod origins;
 mod publication;
 mod session;
 mod settings;

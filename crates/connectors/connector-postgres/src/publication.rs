@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use headwater_connect_data::Result;
 
 use crate::catalog::{Catalog, TableDefinition, TableEntry, TableId};
+use crate::origins::Relatives;
 use crate::settings::{PublicationMode, Settings};
 use crate::wire::literal;
 
@@ -193,6 +194,8 @@ pub async fn published_part(
     id: &TableId,
 ) -> Result<(TableDefinition, String)> {
     let mut definition = catalog.define(id.clone()).await?;
+    definition.relatives = Relatives::read(catalog, settings, id).await?;
+
     let mut rows = Vec::new();
     if settings.streams() && catalog.connection.major_version() >= 15 {
         // Query the publication's row filter and omitted columns for this table. Ignore them if the

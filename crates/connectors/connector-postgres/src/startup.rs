@@ -1,6 +1,7 @@
 //! Decides from the stored source offset and the replication slot whether a task starts with a
 //! snapshot or resumes streaming. The task fails if starting would skip changes.
 
+use headwater_change_events::gaps;
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::Context;
 
@@ -75,10 +76,11 @@ pub fn decide(
     let accepts_loss =
         if usable.is_some() { settings.trusts_slot() } else { settings.config.drops_slot_on_stop };
     if accepts_loss || matches!(mode, SnapshotMode::Always | SnapshotMode::WhenNeeded) {
-        context.warn_of_gap(format!(
+        let cause = format!(
             "{gap}. The task does not continue from its offset {end}, so its topics may keep rows \
              that no longer exist or lack changes."
-        ));
+        );
+        context.report_gap(gaps::of_all_tables("lost-log", cause).at(format_args!("LSN {end}")));
     }
 
     match mode {

@@ -2,13 +2,17 @@
 
 use std::sync::Arc;
 
-use headwater_change_events::{ColumnDescription, ConversionFailures, Mapper, envelope_schema};
+use headwater_change_events::fingerprints::representation;
+use headwater_change_events::{
+    ColumnDescription, ColumnRules, ConversionFailures, Mapper, envelope_schema,
+};
 use headwater_connect_data::{
     Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
 };
 use headwater_connector_api::Context;
 
 use crate::catalog::{ColumnDefinition, TableDefinition, TableId};
+use crate::origins::{holds_whole_rows, warn_of_relatives};
 use crate::settings::Settings;
 use crate::source::SOURCE;
 use crate::types::{Kind, default_value, length_and_scale};
@@ -66,11 +70,15 @@ impl Table {
         settings: &Settings,
         context: &Context,
     ) -> Result<Self> {
-        let TableDefinition { id, mut columns, key, .. } = definition;
-        let is_included = |column: &ColumnDefinition| {
-            settings.common.columns.accepts(&format!("{id}.{}", column.name))
-        };
+        warn_of_relatives(&definition, settings, context);
+        let TableDefinition { id, mut columns, key, relatives, .. } = definition;
         let names: Vec<_> = columns.iter().map(|column| column.name.as_str()).collect();
+        let rules = ColumnRules::new(&settings.common, &id, &relatives.origins, &names);
+        let is_included = |column: &ColumnDefinition| {
+            rules.includes(&column.name)
+                && (relatives.origins.is_empty() || !holds_whole_rows(&id, &column.name))
+        };
+
         let record_key = settings.common.custom_key(&id, &names).unwrap_or_else(|| key.clone());
         if which == Columns::Needed {
             columns.retain(|column| {
@@ -88,7 +96,8 @@ impl Table {
         };
 
         let topic = settings.common.topic(&[&settings.common.prefix, &id.schema, &id.name]);
-        let builder = Builder { id: &id, topic: &topic, columns: &columns, settings, context };
+        let builder =
+            Builder { id: &id, topic: &topic, columns: &columns, rules: &rules, settings, context };
         let included: Vec<_> =
             (0..columns.len()).filter(|index| is_included(&columns[*index])).collect();
         let key_fields = builder.project(&indexes(&record_key), false)?;
@@ -117,6 +126,18 @@ impl Table {
             .map(|index| identifier(&self.columns[index].name))
             .collect::<Vec<_>>()
             .join(", ")
+    }
+
+    /// How events represent a column's values; `None` if they leave it out.
+    pub fn representation(&self, column: usize) -> Option<String> {
+        [&self.value].into_iter().chain(&self.key).find_map(|Projection { schema, fields }| {
+            let place = fields.iter().position(|field| field.column == column)?;
+            Some(representation(&schema.fields()[place].schema))
+        })
+    }
+
+    pub fn key_schema(&self) -> Option<&Schema> {
+        self.key.as_ref().map(|key| &key.schema)
     }
 
     pub fn key_columns(&self) -> impl Iterator<Item = usize> {
@@ -181,6 +202,7 @@ struct Builder<'a> {
     id: &'a TableId,
     topic: &'a str,
     columns: &'a [ColumnDefinition],
+    rules: &'a ColumnRules<'a>,
     settings: &'a Settings,
     context: &'a Context,
 }
@@ -230,8 +252,7 @@ impl Builder<'_> {
             scale: Some(scale),
             comment: column.comment.as_deref(),
         };
-        let mut mapper =
-            self.settings.common.mappers.of(self.id, &description).filter(|_| is_value);
+        let mut mapper = self.rules.mapper(&description).filter(|_| is_value);
 
         let mut schema = mapper
             .iter()

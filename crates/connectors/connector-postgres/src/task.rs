@@ -20,6 +20,7 @@ use crate::end_position::end_position;
 use crate::events::Events;
 use crate::incremental::Incremental;
 use crate::inspection;
+use crate::migrations::Migrations;
 use crate::offset::{Offset, Position};
 use crate::session::Session;
 use crate::settings::Settings;
@@ -102,7 +103,8 @@ impl Task {
         let continued = stored.filter(|_| {
             matches!(start, Start::Stream(_) | Start::Snapshot { cursor: Some(_), .. })
         });
-        let mut coverage = Monitor::new(&settings, continued);
+        let migrations = Migrations::load(offsets, &settings.common.prefix)?;
+        let mut coverage = Monitor::new(&settings, continued, migrations);
         let mut session =
             Session { events: Events::new(&settings, &context), settings, context, catalog };
         match start {
@@ -115,12 +117,10 @@ impl Task {
             _ => coverage.prepare(&mut session).await?,
         }
 
-        let Session { settings, context, catalog, .. } = &mut session;
-        let setup = Setup::read(catalog, settings).await?;
-        for warning in inspection::warnings(catalog, &setup).await? {
-            context.warn(warning.message);
-        }
+        coverage.migrations.take_altered();
+        inspect(&mut session).await?;
 
+        let Session { settings, catalog, .. } = &mut session;
         if slot.is_some() && matches!(start, Start::NewSlot { .. }) {
             catalog.drop_slot(&settings.config.slot).await?;
         }
@@ -143,11 +143,11 @@ impl Task {
         })
     }
 
-    /// Builds the source offsets, adding the server's WAL timeline and the identities of the
-    /// captured tables.
+    /// Builds the source offsets, adding the server's WAL timeline, the identities of the captured
+    /// tables, and those of their states that have changed.
     async fn offsets(&mut self, offset: Option<Fields>) -> Result<SourceOffsets> {
-        let mut offsets = SourceOffsets::new();
-        let Some(mut offset) = offset else { return Ok(offsets) };
+        let Some(mut offset) = offset else { return Ok(SourceOffsets::new()) };
+        let mut offsets = self.coverage.migrations.take_unstored();
         if let Some(connection) = &mut self.standby {
             self.timeline.refresh(connection).await?;
         }
@@ -187,6 +187,18 @@ impl Task {
                     }
                     None => stream.poll(&mut self.session, &mut batch).await?,
                 };
+
+                let migrations = &mut self.coverage.migrations;
+                migrations
+                    .check_streamed(stream.take_streamed_columns(), &mut self.session)
+                    .await?;
+                let altered = migrations.take_altered();
+                if !altered.is_empty() {
+                    stream.tables_altered(&altered, &mut self.session).await?;
+                    inspect(&mut self.session).await?;
+                }
+
+                let offset = offset.or_else(|| migrations.has_unstored().then(|| stream.offset()));
                 (offset, stream.is_in_transaction())
             }
             Phase::Finished => {
@@ -262,6 +274,16 @@ impl Task {
         }
         catalog.connection.close().await;
     }
+}
+
+/// Warns of the tables and settings that give unexpected events. It is repeated after DDL.
+async fn inspect(session: &mut Session) -> Result<()> {
+    let Session { settings, context, catalog, .. } = session;
+    let setup = Setup::read(catalog, settings).await?;
+    for warning in inspection::warnings(catalog, &setup).await? {
+        context.warn(warning.message);
+    }
+    Ok(())
 }
 
 async fn first_phase(

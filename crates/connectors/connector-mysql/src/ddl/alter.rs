@@ -44,6 +44,11 @@ impl Definition {
         }
         table.add_keys(alterations);
 
+        table.former_columns.extend(self.columns.iter().map(|column| column.name.clone()));
+        for column in &table.columns {
+            table.former_columns.remove(&column.name);
+        }
+
         let has_charsets = table.columns.iter().all(|column| column.charset.as_deref() != Some(""));
         has_charsets.then_some(table)
     }

@@ -116,7 +116,12 @@ impl Parser<'_> {
         } else if self.eat("SERIAL DEFAULT VALUE") {
             make_serial(column, alterations);
         } else if self.eat("DEFAULT") {
+            if !self.is_at_any("NULL") {
+                alterations.push(Alteration::HasDefault(column.name.clone()));
+            }
             column.default = self.default_value();
+        } else if self.eat("AS") {
+            alterations.push(Alteration::Computed(column.name.clone()));
         } else if self.eat("AUTO_INCREMENT") || self.eat("ON UPDATE") {
             column.is_generated = true;
         } else if self.eat("UNIQUE") {

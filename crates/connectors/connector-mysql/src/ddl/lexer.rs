@@ -1,12 +1,17 @@
 //! Splits a MySQL DDL statement into tokens, according to the session's `sql_mode`.
 
-/// The flags of `sql_mode` that change how a statement is read.
+/// The flags of `sql_mode` that change how a statement is read or what it does.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct SqlMode(pub u64);
 
 impl SqlMode {
     fn has_ansi_quotes(self) -> bool {
         self.0 & 1 << 2 != 0
+    }
+
+    /// Whether STRICT_TRANS_TABLES or STRICT_ALL_TABLES is set.
+    pub fn is_strict(self) -> bool {
+        self.0 & (1 << 21 | 1 << 22) != 0
     }
 
     fn has_backslash_escapes(self) -> bool {

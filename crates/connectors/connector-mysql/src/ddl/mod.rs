@@ -7,10 +7,12 @@
 
 mod alter;
 mod columns;
+mod effects;
 mod lexer;
 mod parser;
 mod tables;
 
+pub use effects::Migration;
 use lexer::Lexer;
 pub use lexer::SqlMode;
 use parser::Parser;
@@ -101,9 +103,15 @@ pub enum Alteration {
         old: String,
         new: String,
     },
-    /// The clause removes or replaces rows of a partition or a tablespace, without row events in
-    /// the binlog.
-    UnloggedRows,
+    /// The definition of this added or changed column has a DEFAULT other than NULL.
+    HasDefault(String),
+    /// The definition of this added or changed column computes its values from other columns.
+    Computed(String),
+    /// The statement removes or replaces rows without row events in the binlog, such as those of a
+    /// partition. `other` is a table with which it exchanges them.
+    UnloggedRows {
+        other: Option<TableId>,
+    },
     /// Changes the table's character set. A name of `None` means the database's default.
     Charset {
         name: Option<String>,

@@ -54,6 +54,11 @@ impl<'a> Parser<'a> {
         follows
     }
 
+    /// Consumes `keyword` if `next` follows it.
+    pub fn eat_before(&mut self, keyword: &str, next: &str) -> bool {
+        self.tokens.get(self.index + 1).is_some_and(|token| token.is(next)) && self.eat(keyword)
+    }
+
     pub fn eat_any(&mut self, keywords: &str) -> bool {
         let follows = self.is_at_any(keywords);
         self.index += usize::from(follows);
@@ -189,13 +194,22 @@ impl<'a> Parser<'a> {
                 if has_name { self.database_name()? } else { self.session.database.to_owned() };
             return Some(Statement::AlterDatabase { name, charset: self.database_charset() });
         }
-        while self.eat_any("ONLINE IGNORE") {}
+
+        // With IGNORE, MariaDB deletes the rows that violate a new unique key.
+        let mut ignores_errors = false;
+        while self.is_at_any("ONLINE IGNORE") {
+            ignores_errors |= self.take()?.is("IGNORE");
+        }
         self.eat("TABLE").then_some(())?;
         self.eat("IF EXISTS");
         let id = self.table_name()?;
         self.skip_lock_wait();
         Some(match self.alterations() {
-            Some(alterations) => Statement::AlterTable(id, alterations),
+            Some(mut alterations) => {
+                alterations
+                    .extend(ignores_errors.then_some(Alteration::UnloggedRows { other: None }));
+                Statement::AlterTable(id, alterations)
+            }
             None => Statement::Unparsed(id),
         })
     }

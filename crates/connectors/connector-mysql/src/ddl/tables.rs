@@ -95,6 +95,11 @@ impl Parser<'_> {
         } else if self.eat("COMMENT") {
             self.eat_symbol('=');
             alterations.push(Alteration::Comment(self.name()?));
+        } else if self.eat("ENGINE") {
+            self.eat_symbol('=');
+            if self.name()?.eq_ignore_ascii_case("BLACKHOLE") {
+                alterations.push(Alteration::UnloggedRows { other: None });
+            }
         } else if self.position() == start {
             self.skip();
         }
@@ -118,9 +123,16 @@ impl Parser<'_> {
             || self.eat("DROP SYSTEM VERSIONING")
         {
             Some(())
-        } else if self.eat("DROP PARTITION") || self.eat_any("TRUNCATE EXCHANGE DISCARD IMPORT") {
-            alterations.push(Alteration::UnloggedRows);
-            while self.take().is_some() {}
+        } else if self.eat("DROP PARTITION")
+            || self.eat("CONVERT PARTITION")
+            || self.eat_any("TRUNCATE EXCHANGE DISCARD IMPORT")
+            || self.eat_before("CONVERT", "TABLE")
+        {
+            let mut other = None;
+            while let Some(token) = self.take() {
+                other = if token.is("TABLE") { self.table_name() } else { other };
+            }
+            alterations.push(Alteration::UnloggedRows { other });
             Some(())
         } else if self.eat("ORDER BY") || self.eat_partition_command() {
             // Skip the rest of the statement, which is only a list of column or partition names.

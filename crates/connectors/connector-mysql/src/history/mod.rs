@@ -114,6 +114,10 @@ impl Schemas {
         self.definitions.get(id)
     }
 
+    pub fn tables(&self) -> impl Iterator<Item = &TableId> {
+        self.definitions.keys().filter(|id| !id.is_database())
+    }
+
     pub fn set(&mut self, id: &TableId, definition: Option<Arc<Definition>>) {
         if self.get(id) != definition.as_ref() {
             let previous = match definition {

@@ -245,3 +245,12 @@ fn stored_unique_indexes_are_read_and_provide_the_next_key() {
     run(&mut loaded, "ALTER TABLE u DROP INDEX one", 0);
     assert_eq!(loaded.get(&id).expect("a definition").key, ["b", "a"]);
 }
+
+#[test]
+fn the_names_of_dropped_columns_are_stored() {
+    let mut schemas = started();
+    run(&mut schemas, "ALTER TABLE t DROP b", 0);
+    let stored = include_str!("../../testdata/stored-former-columns.json");
+    let stored: Arc<Definition> = serde_json::from_str(stored).expect("a definition");
+    assert_eq!(schemas.get(&TableId::new("d", "t", false)), Some(&stored));
+}

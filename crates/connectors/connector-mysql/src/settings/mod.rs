@@ -64,6 +64,12 @@ impl Settings {
         is_selected || self.common.is_signal_table(id)
     }
 
+    /// The name of the include list that selects the captured tables, if one does.
+    pub fn include_list(&self) -> Option<&str> {
+        let lists = [&self.config.included_databases, &self.config.table_lists.included_tables];
+        lists.into_iter().find(|patterns| !patterns.is_empty()).map(|list| &*list.name)
+    }
+
     /// Whether a snapshot reads the table's definition and its DDL produces schema change events.
     /// This can include uncaptured tables, which may be renamed to a captured name.
     pub fn tracks(&self, id: &TableId) -> bool {

@@ -1,17 +1,18 @@
 //! Turns the events of the log into records.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use headwater_change_events::{Batch, Change, Operation, list, transaction_block};
+use headwater_change_events::{Batch, Change, Operation, gaps, transaction_block};
 use headwater_connect_data::{ConnectError, Result, SchemaAndValue, Value};
 use mysql_async::binlog::events::Event;
 
 use super::incremental::Incremental;
+use super::migrations::{Before, Reporter};
 use super::tables::Tables;
 use super::transactions::Transactions;
+use super::unlogged::{CatalogCheck, corrected};
 use crate::binlog::{Message, Query, Rows, TableMap, extent, malformed, time_us};
-use crate::ddl::{Alteration, Statement};
+use crate::ddl::Statement;
 use crate::events::Source;
 use crate::history::Schemas;
 use crate::offset::Offset;
@@ -24,6 +25,9 @@ pub struct Changes {
     pub transactions: Transactions,
     pub source: Source,
     pub incremental: Incremental,
+    pub catalog: CatalogCheck,
+    /// Whether DDL has changed a captured table since the tables were last inspected.
+    pub has_altered_tables: bool,
     /// Rows that the current event has inserted into the signal table.
     signals: Vec<Value>,
     /// Whether the open transaction has changed a captured table.
@@ -47,6 +51,8 @@ impl Changes {
             source: Source { file: offset.position.file.as_str().into(), ..Source::default() },
             end: offset.position.offset,
             incremental: Incremental::new(offset.incremental.clone()),
+            catalog: CatalogCheck::default(),
+            has_altered_tables: false,
             signals: Vec::new(),
             has_events: false,
             transactions: Transactions::new(offset),
@@ -63,6 +69,25 @@ impl Changes {
         self.incremental
             .read_chunk(self.transactions.position(), &mut self.tables, schemas, &self.session)
             .await
+    }
+
+    /// Corrects the definitions that unlogged DDL has changed before `offset` of the current file.
+    /// Call it between transactions.
+    pub fn compare_with_catalog(&mut self, offset: u64, schemas: &mut Schemas) -> Result<()> {
+        let reporter = Reporter { session: &self.session, file: &self.source.file, offset };
+        for (id, catalog) in self.catalog.take_reached(&self.source.file, offset) {
+            let Some(tracked) = schemas.get(&id) else { continue };
+            let Some(definition) = corrected(tracked, &catalog).map(Arc::new) else { continue };
+            reporter.unlogged_ddl(&id, tracked, &definition)?;
+            schemas.set(&id, Some(definition));
+            self.tables.forget(&id);
+            self.incremental.table_changed(&id);
+        }
+        Ok(())
+    }
+
+    fn reporter(&self) -> Reporter<'_> {
+        Reporter { session: &self.session, file: &self.source.file, offset: self.source.offset }
     }
 
     pub async fn apply(
@@ -97,7 +122,7 @@ impl Changes {
                     self.begin(batch);
                 }
             }
-            Message::Query(query) => self.query(&query, schemas, batch)?,
+            Message::Query(query) => self.query(&query, schemas, batch).await?,
             Message::Commit { is_only_prepared } => {
                 if is_only_prepared && self.has_events {
                     self.session.context.warn(
@@ -164,7 +189,12 @@ impl Changes {
         self.tables.limit();
     }
 
-    fn query(&mut self, query: &Query, schemas: &mut Schemas, batch: &mut Batch) -> Result<()> {
+    async fn query(
+        &mut self,
+        query: &Query,
+        schemas: &mut Schemas,
+        batch: &mut Batch,
+    ) -> Result<()> {
         let sql = &query.sql[..];
         if sql == b"BEGIN" || sql.starts_with(b"XA START") {
             self.source.thread = Some(query.thread.into());
@@ -181,7 +211,7 @@ impl Changes {
                 );
             }
         } else if sql != b"COMMIT" && self.transactions.sent_rows() != i64::MAX {
-            self.statement(query, schemas, batch)?;
+            self.statement(query, schemas, batch).await?;
         }
         if sql == b"COMMIT" || sql == b"ROLLBACK" || !self.transactions.is_open() {
             self.end(batch);
@@ -189,7 +219,12 @@ impl Changes {
         Ok(())
     }
 
-    fn statement(&mut self, query: &Query, schemas: &mut Schemas, batch: &mut Batch) -> Result<()> {
+    async fn statement(
+        &mut self,
+        query: &Query,
+        schemas: &mut Schemas,
+        batch: &mut Batch,
+    ) -> Result<()> {
         let session = self.session.clone();
         let (sql, statement) = query.statement(&session.server);
 
@@ -198,31 +233,23 @@ impl Changes {
                 self.incremental.table_changed(id);
                 return self.truncate(id, schemas, batch);
             }
-            Statement::AlterTable(id, alterations)
-                if session.settings.captures(id)
-                    && matches!(alterations[..], [.., Alteration::UnloggedRows]) =>
-            {
-                session.context.warn_of_gap(format!(
-                    "A tablespace or partition of {id} was truncated, dropped or exchanged. Its \
-                     rows have no events."
-                ));
-            }
             Statement::ChangeRows
                 if session.settings.captures(&TableId::of_database(&query.database))
                     || names_captured_table(&sql, schemas, &session) =>
             {
-                session.context.warn_of_gap(
-                    "A session whose binlog_format is not ROW has changed rows. Those changes have \
-                     no events.",
-                );
+                let cause = "A session whose binlog_format is not ROW has changed rows. Those \
+                             changes have no events.";
+                self.reporter().report(gaps::of_all_tables("logged-statement", cause.to_owned()));
             }
             _ => {}
         }
 
-        warn_of_replaced_tables(&schemas.replaced_by(&statement), &session);
+        let before = Before::new(&statement, schemas);
         for id in statement.targets() {
             self.tables.forget(&id);
             self.incremental.table_changed(&id);
+            self.catalog.forget(&id);
+            self.has_altered_tables |= session.settings.captures(&id);
         }
 
         for (index, change) in schemas.apply(&statement).iter().enumerate() {
@@ -237,16 +264,16 @@ impl Changes {
                 ));
             }
         }
-        Ok(())
+
+        let reporter =
+            Reporter { session: &session, file: &self.source.file, offset: self.source.offset };
+        reporter.statement(&statement, query.sql_mode, &before, schemas).await
     }
 
     fn truncate(&mut self, id: &TableId, schemas: &Schemas, batch: &mut Batch) -> Result<()> {
         let common = &self.session.settings.common;
         if common.skips('t') && !common.skipped_operations.is_set {
-            self.session.context.warn_of_gap(format!(
-                "The table {id} was truncated, and no event says so. Set skipped.operations=none \
-                 to get one."
-            ));
+            self.reporter().report(gaps::truncated(id));
         }
         // Use an empty table definition if none is known: a truncate event has no row data, so it
         // needs no columns.
@@ -341,17 +368,4 @@ fn names_captured_table(sql: &str, schemas: &Schemas, session: &Session) -> bool
         .filter_map(|word| word.split_once('.'))
         .map(|(database, name)| session.server.table_id(database, name))
         .any(|id| schemas.get(&id).is_some() && session.settings.captures(&id))
-}
-
-fn warn_of_replaced_tables(tables: &[TableId], session: &Session) {
-    let captured = tables.iter().filter(|id| session.settings.captures(id));
-    let names: BTreeSet<_> = captured.map(ToString::to_string).collect();
-    if !names.is_empty() {
-        session.context.warn_of_gap(format!(
-            "Rows that were removed or added by dropping, renaming or replacing these tables have \
-             no events: {}. To find them, run: headwater connectors verify {}",
-            list(&Vec::from_iter(names)),
-            session.context.connector_name()
-        ));
-    }
 }

@@ -3,8 +3,10 @@
 mod changes;
 mod incremental;
 mod key_range;
+mod migrations;
 mod tables;
 mod transactions;
+mod unlogged;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,7 +28,7 @@ use changes::Changes;
 /// While only uncaptured tables change, the binlog position is stored at this interval, so that the
 /// server can purge old binlog files.
 const IDLE_OFFSETS: Duration = Duration::from_secs(5);
-/// How often the server's settings are checked again.
+/// How often the server's settings and its catalog are checked again.
 const INSPECTIONS: Duration = Duration::from_secs(30);
 /// The minimum timeout for a silent binlog connection, which spans several server heartbeats.
 const MIN_SILENCE: Duration = Duration::from_secs(5);
@@ -55,11 +57,8 @@ impl Stream {
             Some(settings.config.heartbeat.interval).filter(|period| !period.is_zero());
         let position = &offset.position;
         tracing::info!(file = position.file, position = position.offset, "streaming changes");
-        let mut inspections = Timer::new(INSPECTIONS);
-        // Skip the timer's first tick, because the server was inspected when the task started.
-        inspections.fires();
         Ok(Self {
-            inspections,
+            inspections: Timer::new(INSPECTIONS),
             read_offset: None,
             binlog: Binlog::open(
                 settings,
@@ -90,14 +89,18 @@ impl Stream {
     /// Fills the batch from the binlog. Returns whether the offset should be stored even if the
     /// batch has no records.
     pub async fn poll(&mut self, schemas: &mut Schemas, batch: &mut Batch) -> Result<bool> {
-        if self.inspections.fires() {
-            self.inspect().await?;
+        let has_ddl = std::mem::take(&mut self.changes.has_altered_tables);
+        if self.inspections.fires() || has_ddl {
+            self.inspect(has_ddl, schemas).await?;
         }
+        let Session { settings, context, .. } = &*self.session;
+        self.changes.incremental.queue.accept_repairs(&settings.common, context);
 
         let mut lag_ms = None;
         let mut may_read_chunk = true;
         while !batch.is_full() && !batch.is_late() {
             if let Some(offset) = self.read_offset.filter(|_| !self.is_in_transaction()) {
+                self.changes.compare_with_catalog(offset, schemas)?;
                 if std::mem::take(&mut may_read_chunk) {
                     self.changes.read_chunk(schemas).await?;
                 }
@@ -188,14 +191,24 @@ impl Stream {
         self.changes.incremental.kafka_signal(signal, &self.session).await
     }
 
-    async fn inspect(&mut self) -> Result<()> {
+    /// Repeats the checks of the server, and after DDL also those of the captured tables.
+    async fn inspect(&mut self, has_ddl: bool, schemas: &Schemas) -> Result<()> {
         let Session { settings, context, .. } = &*self.session;
         let mut connection = Connection::open(settings).await?;
         let server = Server::inspect(&mut connection).await?;
-        inspection::report(
-            inspection::log_problems(&mut connection, settings, &server).await?,
-            context,
-        )
+        if has_ddl {
+            let problems = inspection::problems(&mut connection, settings, &server).await?;
+            return inspection::report(problems, context);
+        }
+
+        let problems = inspection::log_problems(&mut connection, settings, &server).await?;
+        inspection::report(problems, context)?;
+
+        // Behind a load balancer this can be another server, whose positions are not the stream's.
+        if server.identity() == self.session.server.identity() {
+            self.changes.catalog.read(&mut connection, schemas, &self.session).await?;
+        }
+        Ok(())
     }
 
     async fn heartbeat(&mut self, batch: &mut Batch) -> Result<()> {

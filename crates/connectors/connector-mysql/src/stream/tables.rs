@@ -4,8 +4,11 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use headwater_change_events::definitions::FailureMode;
+use headwater_change_events::gaps;
 use headwater_connect_data::{ConnectError, Result};
 
+use super::migrations::Reporter;
+use super::unlogged::contradicts;
 use crate::binlog::{self, Layout, TableMap};
 use crate::history::Schemas;
 use crate::offset::Position;
@@ -101,6 +104,7 @@ impl Tables {
             };
             let layout = map.layout().ok_or_else(unsupported)?;
 
+            let tracked = schemas.get(&id).cloned();
             if let Some(definition) = definition(&id, &layout, position, schemas, session).await? {
                 let mut logged = Definition::clone(&definition);
                 layout.metadata.correct(
@@ -116,6 +120,17 @@ impl Tables {
                 }
 
                 let definition = Arc::new(logged);
+                let is_outdated = |tracked: &Arc<Definition>| {
+                    let mut columns = tracked.columns.iter().zip(&definition.columns);
+                    !layout.fits(tracked, session.server.is_mariadb)
+                        || columns.any(|(known, logged)| contradicts(known, logged))
+                };
+                if let Some(tracked) = tracked.filter(is_outdated) {
+                    let reporter =
+                        Reporter { session, file: &position.file, offset: position.offset };
+                    reporter.unlogged_ddl(&id, &tracked, &definition)?;
+                }
+
                 schemas.set(&id, Some(definition.clone()));
                 let is_signal_table = session.settings.common.is_signal_table(&id);
                 captured = Some(Arc::new(MappedTable {
@@ -167,7 +182,10 @@ async fn definition(
                  inconsistent.schema.handling.mode."
             )));
         }
-        FailureMode::Warn => context.warn(format!("{cause} Its rows are left out.")),
+        FailureMode::Warn => {
+            let gap = gaps::missed_changes(id, format!("{cause} Its rows are left out."));
+            context.report_gap(gap.at(format_args!("{}:{}", position.file, position.offset)));
+        }
         FailureMode::Skip => {}
     }
     Ok(None)

@@ -299,7 +299,11 @@ async fn a_table_that_is_swapped_during_the_snapshot_is_read_again() {
     database.run("INSERT INTO ghost SELECT * FROM t; RENAME TABLE t TO old, ghost TO t").await;
     let error = loop {
         match task.poll().await {
-            Ok(batch) => assert!(batch.offsets.is_empty(), "the snapshot does not complete"),
+            Ok(batch) => {
+                let position = batch.offsets.get(&partition("swapped"));
+                let is_complete = position.is_some_and(|it| it.get("snapshot").is_none());
+                assert!(!is_complete, "the snapshot does not complete");
+            }
             Err(error) => break error,
         }
     };
@@ -400,7 +404,7 @@ async fn a_table_that_is_swapped_during_the_stream_is_named_in_a_warning() {
     database.append(1..2).await;
     assert_eq!(database.read(&[("table.include.list", "renamed.t")], 1).await, rows(&["id=1"]));
     let warnings = database.context.report().warnings.concat();
-    assert!(warnings.contains("these tables have no events: renamed.t. "), "{warnings}");
+    assert!(warnings.contains("Another table has taken the name renamed.t. "), "{warnings}");
 }
 
 #[tokio::test]
@@ -534,7 +538,7 @@ async fn a_table_that_is_added_to_the_lists_is_named_in_a_warning() {
     assert_eq!(stored, Some(r#"{"database.include.list":"added","table.include.list":"added.t"}"#));
     database.start(&[]).await.expect("a task");
     let warnings = database.context.report().warnings;
-    assert!(warnings[0].ends_with("signal names them: added.u."), "{warnings:?}");
+    assert!(warnings[0].contains("added.u had before it was captured"), "{warnings:?}");
 }
 
 #[tokio::test]

@@ -2,4 +2,5 @@
 
 mod binlog_server;
 mod database;
+mod migrations;
 mod settings;

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use md5::{Digest as _, Md5};
 
 use super::{Fault, assess};
-use crate::catalog::TableEntry;
+use crate::catalog::{TableEntry, TableId};
 use crate::setup::{Setup, SetupPhase};
 
 /// The maximum number of tables in the stored table history. Every source offset contains the
@@ -86,6 +86,17 @@ impl History {
             None => phase == SetupPhase::Interval,
         };
         setup.captured().filter(is_new).map(|table| table.id.oid).collect()
+    }
+
+    /// The tables whose changes should arrive and currently do not, each with whether they ever
+    /// did. Call it after [`Self::observe`].
+    pub fn undelivered<'a>(&self, setup: &'a Setup<'_>) -> Vec<(&'a TableId, bool)> {
+        let entry = |table: &'a TableEntry| match *self.identities.get(&name_hash(table))? {
+            INTERRUPTED => Some((&table.id, true)),
+            NEVER_DELIVERED => Some((&table.id, false)),
+            _ => None,
+        };
+        setup.captured().filter_map(entry).collect()
     }
 
     /// Records which tables the publication now covers. Returns the tables that are replicated

@@ -131,6 +131,24 @@ fn assess<'a>(
     tables.map(|table| (table, status(table))).collect()
 }
 
+/// The OIDs of the captured tables whose changes reach their own topic.
+fn delivered(setup: &Setup<'_>) -> BTreeSet<u32> {
+    let tables = setup.publication.iter().flat_map(|publication| assess(setup, publication));
+    tables.filter(|(_, status)| status.is_ok()).map(|(table, _)| table.id.oid).collect()
+}
+
+/// Warns of a publication for all tables that the connector is about to create.
+pub fn creation_warning(setup: &Setup<'_>, planned: &Publication) -> Option<Problem> {
+    let message = format!(
+        "The new publication {} is for all tables, so PostgreSQL will refuse UPDATE and DELETE on \
+         any table that is later created without a primary key. \
+         publication.autocreate.mode=filtered avoids that.",
+        setup.settings.publication
+    );
+    (setup.publication.is_none() && planned.has_all_tables)
+        .then(|| Problem::warning("publication.autocreate.mode", message))
+}
+
 /// Returns errors and warnings for the captured tables whose changes `publication` does not
 /// deliver. The caller passes either the existing publication or the one that the task will set up
 /// when it starts.

@@ -1,15 +1,18 @@
 //! Monitors and repairs the PostgreSQL publication while a task runs. Changes that were missed
-//! while a table was not published are backfilled or reported.
+//! while a table was not published are backfilled or reported as gaps.
 
-use headwater_change_events::{SnapshotRequest, Timer, list};
+use headwater_change_events::{SnapshotRequest, Timer, gaps, list};
 use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::gaps::RepairOutcome;
 use headwater_connector_api::{Context, Fields};
 
 use super::history::{Gap, History, MAX_STORED_TABLES};
 use super::partitions::{MAX_STORED_PARTITIONS, PartitionChanges, Partitions};
-use super::problems;
+use super::{creation_warning, delivered, problems};
 use crate::catalog::TableId;
 use crate::incremental;
+use crate::migrations::Migrations;
+use crate::origins::is_shadow_table;
 use crate::session::Session;
 use crate::settings::{Settings, SnapshotMode};
 use crate::setup::{Setup, SetupPhase};
@@ -27,6 +30,7 @@ pub struct Outcome {
 }
 
 pub struct Monitor {
+    pub migrations: Migrations,
     history: History,
     partitions: Partitions,
     /// The serialized history of the captured tables and the serialized list of their PostgreSQL
@@ -39,9 +43,10 @@ pub struct Monitor {
 impl Monitor {
     /// Creates the publication monitor. `continued` is the source offset from which the task
     /// resumes, if any.
-    pub fn new(settings: &Settings, continued: Option<&Fields>) -> Self {
+    pub fn new(settings: &Settings, continued: Option<&Fields>, migrations: Migrations) -> Self {
         let text = |name| continued.and_then(|offset| offset.text(name));
         Self {
+            migrations,
             history: text(HISTORY).and_then(History::parse).unwrap_or_default(),
             partitions: text(PARTITIONS).and_then(Partitions::parse).unwrap_or_default(),
             texts: [HISTORY, PARTITIONS].map(|name| (name, text(name).map(str::to_owned))),
@@ -58,15 +63,20 @@ impl Monitor {
     /// Sets up the PostgreSQL publication for a task that has no stream position to resume. Changes
     /// that the publication missed since an interrupted snapshot are handled when streaming starts.
     pub async fn prepare(&mut self, session: &mut Session) -> Result<()> {
-        let Session { settings, catalog, context, .. } = session;
-        let mut setup = Setup::read(catalog, settings).await?;
+        let settings = session.settings.clone();
+        let Session { catalog, context, .. } = session;
+        let mut setup = Setup::read(catalog, &settings).await?;
+        let warning = creation_warning(&setup, &setup.plan(SetupPhase::Start)?.publication);
         setup.apply(catalog, SetupPhase::Start).await?;
+        warning.into_iter().for_each(|warning| context.warn(warning.message));
+
         if self.history.is_empty() {
             self.history.observe(&setup);
             self.partitions.observe(&setup, catalog).await?;
             self.store(context);
         }
-        Self::report(&setup, context)
+        Self::report(&setup, context)?;
+        self.migrations.check_all(&setup, &delivered(&setup), session).await
     }
 
     /// Checks the PostgreSQL publication if the check interval has passed and no streamed
@@ -103,14 +113,18 @@ impl Monitor {
         gaps.extend(observe(&mut setup));
         let result = applied.and_then(|()| Self::report(&setup, &session.context));
 
+        self.migrations.check_all(&setup, &delivered(&setup), session).await?;
+        self.report_undelivered(&setup, &session.context);
+
         let partitions_before = self.partitions.clone();
         let changes = self.partitions.observe(&setup, &mut session.catalog).await?;
         if self.history == before && self.partitions == partitions_before && gaps.is_empty() {
             return result;
         }
 
-        let mut outcome = plan_gap_snapshots(gaps, session).await?;
-        plan_partition_snapshots(changes, &mut outcome.snapshots, session).await?;
+        let position = format!("before LSN {}", session.catalog.end_of_inserts().await?);
+        let mut outcome = plan_gap_snapshots(gaps, &position, session).await?;
+        plan_partition_snapshots(changes, &position, &mut outcome.snapshots, session).await?;
         self.store(&session.context);
 
         // If row changes were missed and the publication check also failed, report the missed
@@ -118,6 +132,24 @@ impl Monitor {
         // a restart.
         self.pending = Some(Outcome { failure: outcome.failure.or(result.err()), ..outcome });
         Ok(())
+    }
+
+    fn report_undelivered(&self, setup: &Setup<'_>, context: &Context) {
+        for (id, was_delivered) in self.history.undelivered(setup) {
+            let cause = format!("The changes of {id} are not published, so they have no events.");
+            match was_delivered {
+                _ if is_shadow_table(id) => {}
+                true => context.report_gap(gaps::undelivered(id, cause)),
+                false => context.report_gap(gaps::never_delivered(id)),
+            }
+        }
+
+        // A table that was dropped or excluded before it had any event leaves no difference.
+        for late in context.open_gaps().iter().filter(|it| it.gap.kind == gaps::LATE_TABLE) {
+            if setup.captured().all(|table| table.id.to_string() != late.gap.subject.name()) {
+                context.finish_repair(&late.id, late.revision, RepairOutcome::Repaired);
+            }
+        }
     }
 
     fn report(setup: &Setup<'_>, context: &Context) -> Result<()> {
@@ -151,23 +183,21 @@ impl Monitor {
 
 /// Whether the settings and the table's key allow an incremental snapshot.
 async fn may_read(id: &TableId, session: &mut Session) -> Result<bool> {
-    let settings = &session.settings;
-    let is_allowed =
-        settings.snapshots(id) && !settings.common.snapshot_queries.contains_key(&id.to_string());
+    let is_allowed = session.settings.common.may_read_whole(&id.to_string());
     Ok(is_allowed && incremental::can_read(id, session).await?)
 }
 
 async fn plan_partition_snapshots(
     changes: PartitionChanges,
+    position: &str,
     snapshots: &mut Vec<SnapshotRequest>,
     session: &mut Session,
 ) -> Result<()> {
     for id in changes.detached {
-        session.context.warn_of_gap(format!(
-            "A partition of {id} was detached or dropped, and its rows have no delete events. To \
-             write them, run: headwater connectors verify {} --repair",
-            session.context.connector_name()
-        ));
+        let cause = format!(
+            "A partition of {id} was detached or dropped, and its rows have no delete events."
+        );
+        session.context.report_gap(gaps::missed_changes(&id, cause).at(position));
     }
 
     for (id, partition) in changes.attached {
@@ -179,10 +209,11 @@ async fn plan_partition_snapshots(
         if session.settings.config.snapshot_mode == SnapshotMode::NoData
             || !may_read(&id, session).await?
         {
-            session.context.warn_of_gap(format!(
+            let cause = format!(
                 "A partition was attached to {id}, and its existing rows have no events. The table \
                  has no key, or the snapshot settings do not allow reading it."
-            ));
+            );
+            session.context.report_gap(gaps::missed_changes(&id, cause).at(position));
             continue;
         }
 
@@ -193,64 +224,61 @@ async fn plan_partition_snapshots(
             .connection
             .query_one(&format!("SELECT pg_get_partition_constraintdef({partition})"))
             .await?;
-        snapshots.push(SnapshotRequest {
-            table,
-            condition: bounds.optional(0).map(str::to_owned),
-            surrogate_key: None,
-        });
+        let condition = bounds.optional(0).map(str::to_owned);
+        snapshots.push(SnapshotRequest { condition, ..SnapshotRequest::of_table(table) });
     }
 
     Ok(())
 }
 
-async fn plan_gap_snapshots(gaps: Vec<(TableId, Gap)>, session: &mut Session) -> Result<Outcome> {
-    let mut outcome = Outcome::default();
-    let mut unread = Vec::new();
-    let mut lost = Vec::new();
-
-    for (id, gap) in gaps {
-        let request =
-            SnapshotRequest { table: id.to_string(), condition: None, surrogate_key: None };
-        let is_wanted =
-            gap == Gap::Created || session.settings.config.snapshot_mode != SnapshotMode::NoData;
-        match gap {
-            _ if session.settings.common.is_signal_table(&id) => {}
-            Gap::Added => unread.push(request.table),
-            _ if is_wanted && may_read(&id, session).await? => outcome.snapshots.push(request),
-            Gap::Created | Gap::Replaced => unread.push(request.table),
-            Gap::Interrupted => lost.push(request.table),
-        }
-    }
-
-    let missing = |names: &[String]| {
+async fn plan_gap_snapshots(
+    tables: Vec<(TableId, Gap)>,
+    position: &str,
+    session: &mut Session,
+) -> Result<Outcome> {
+    let missing = |names: &str| {
         format!(
-            "Changes of {} may be missing, because the table was replaced, was not published for a \
-             time, or has another row filter or column list.",
-            list(names)
+            "Changes of {names} may be missing, because the table was replaced, was not published \
+             for a time, or has another row filter or column list."
         )
     };
 
-    if !outcome.snapshots.is_empty() {
-        let names: Vec<_> = outcome.snapshots.iter().map(|request| request.table.clone()).collect();
-        session.context.warn_of_gap(
-            missing(&names)
-                + " An incremental snapshot reads it again. Rows that were removed have no delete \
-                   events.",
-        );
-    }
+    let mut outcome = Outcome::default();
+    let mut lost = Vec::new();
+    for (id, kind) in tables {
+        if session.settings.common.is_signal_table(&id) || is_shadow_table(&id) {
+            continue;
+        }
 
-    if !unread.is_empty() {
-        session.context.warn_of_gap(format!(
-            "Earlier rows of added or replaced tables have no events until an execute-snapshot \
-             signal names them: {}.",
-            list(&unread)
-        ));
+        let name = id.to_string();
+        let gap = match kind {
+            Gap::Added => gaps::unread(&id),
+            Gap::Created => gaps::late(&id),
+            Gap::Replaced | Gap::Interrupted => gaps::missed_changes(&id, missing(&name)),
+        };
+        let gap_id = gap.id();
+        session.context.report_gap(gap.at(position));
+
+        let is_wanted = kind == Gap::Created
+            || (kind != Gap::Added
+                && session.settings.config.snapshot_mode != SnapshotMode::NoData);
+        if !is_wanted || !may_read(&id, session).await? {
+            lost.extend((kind == Gap::Interrupted).then_some(name));
+            continue;
+        }
+
+        // A snapshot writes no deletes, so it ends only the gap of a table without earlier events.
+        let mut reported = session.context.open_gaps().into_iter();
+        outcome.snapshots.push(match reported.find(|it| it.id == gap_id && kind == Gap::Created) {
+            Some(gap) => SnapshotRequest::repairing(&gap),
+            None => SnapshotRequest::of_table(name),
+        });
     }
 
     if !lost.is_empty() {
         let advice = " It has no key, or the snapshot settings do not allow reading it. Reset the \
                       offsets for a new snapshot, or restart the task to accept the gap.";
-        outcome.failure = Some(ConnectError::fatal(missing(&lost) + advice));
+        outcome.failure = Some(ConnectError::fatal(missing(&list(&lost)) + advice));
     }
 
     Ok(outcome)

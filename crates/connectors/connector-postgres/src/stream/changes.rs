@@ -1,10 +1,11 @@
 //! Converts `pgoutput` messages to source records, and tracks the replication position that they
 //! have reached.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::sync::Arc;
 
-use headwater_change_events::{Batch, Change, Operation};
+use headwater_change_events::fingerprints::key_fingerprint;
+use headwater_change_events::{Batch, Change, Operation, gaps};
 use headwater_connect_data::{ConnectError, Result, SchemaAndValue, Value};
 use headwater_connector_api::now_us;
 
@@ -13,7 +14,9 @@ use crate::catalog::{TableDefinition, TableId};
 use crate::events::transaction_block;
 use crate::incremental::Incremental;
 use crate::inspection::TOAST_WARNING;
+use crate::migrations::StreamedColumns;
 use crate::offset::{Position, Step, Transaction};
+use crate::origins::Relatives;
 use crate::session::Session;
 use crate::settings::Settings;
 use crate::source::Source;
@@ -60,6 +63,10 @@ impl CapturedRelation {
 pub struct Changes {
     pub position: Position,
     pub incremental: Incremental,
+    /// The definitions with which rows were sent for the first time since the last poll.
+    pub streamed: Vec<StreamedColumns>,
+    /// The column types in each table's last Relation message, until a row follows it.
+    described: HashMap<u32, BTreeMap<String, u32>>,
     /// The tables by OID; `None` for a table that is published but not captured.
     relations: HashMap<u32, Option<Arc<CapturedRelation>>>,
     /// The position of the current transaction's last replication message, whether its event was
@@ -80,6 +87,8 @@ impl Changes {
             },
             position,
             incremental,
+            streamed: Vec::new(),
+            described: HashMap::new(),
             relations: HashMap::new(),
             step: Step::default(),
             recent_xids: VecDeque::new(),
@@ -217,7 +226,9 @@ impl Changes {
             // Wait until the current transaction is visible before reading the catalog, because it
             // may have created the table.
             session.catalog.await_visible(self.recent_xids.back().copied().as_slice()).await?;
+            let relatives = Relatives::read(&mut session.catalog, &session.settings, &id).await?;
             let definition = session.catalog.define_relation(id, relation).await?;
+            let definition = TableDefinition { relatives, ..definition };
             let table =
                 Table::new(definition.clone(), Columns::All, &session.settings, &session.context)?;
 
@@ -232,6 +243,8 @@ impl Changes {
                 ));
             }
 
+            let types = relation.columns.iter().map(|it| (it.name.to_owned(), it.type_oid));
+            self.described.insert(relation.oid, types.collect());
             captured = Some(Arc::new(CapturedRelation {
                 is_signal_table: session.settings.common.is_signal_table(&table.id),
                 has_full_identity: relation.identity == b'f',
@@ -242,6 +255,41 @@ impl Changes {
 
         self.incremental.table_changed(relation.oid);
         self.relations.insert(relation.oid, captured);
+        Ok(())
+    }
+
+    /// Gives the enum key columns of altered tables their present labels. No Relation message follows
+    /// ALTER TYPE, so a key with an enum would otherwise move at a later restart, after its gap.
+    pub async fn refresh_enums(
+        &mut self,
+        oids: &BTreeSet<u32>,
+        session: &mut Session,
+    ) -> Result<()> {
+        for oid in oids {
+            self.incremental.table_changed(*oid);
+            let Some(Some(captured)) = self.relations.get_mut(oid) else { continue };
+            let is_enum =
+                |index: &usize| captured.table.columns[*index].pg_type.enum_labels.is_some();
+            let enums = Vec::from_iter(captured.table.key_columns().filter(is_enum));
+            if enums.is_empty() {
+                continue;
+            }
+
+            let present = session.catalog.define(captured.table.id.clone()).await?.columns;
+            let mut definition = captured.definition.clone();
+            for index in enums {
+                let column = &mut definition.columns[index];
+                if let Some(it) = present
+                    .iter()
+                    .find(|it| it.name == column.name && it.pg_type.enum_labels.is_some())
+                {
+                    column.pg_type.clone_from(&it.pg_type);
+                }
+            }
+            let table =
+                Table::new(definition.clone(), Columns::All, &session.settings, &session.context)?;
+            *captured = Arc::new(CapturedRelation { table, definition, ..**captured });
+        }
         Ok(())
     }
 
@@ -267,11 +315,8 @@ impl Changes {
         self.incremental.table_changed(oid);
         if session.settings.common.skips('t') && !session.settings.common.skipped_operations.is_set
         {
-            let id = &captured.table.id;
-            session.context.warn_of_gap(format!(
-                "The table {id} was truncated, and no event says so. Set skipped.operations=none \
-                 to get one."
-            ));
+            let gap = gaps::truncated(&captured.table.id);
+            session.context.report_gap(gap.at(format_args!("LSN {lsn}")));
         }
         let change =
             Change::new(Operation::Truncate, SchemaAndValue::NULL, Value::Null, Value::Null);
@@ -304,7 +349,17 @@ impl Changes {
             )));
         }
 
-        let superseded = self.incremental.supersede(table, old.as_deref(), new.as_deref());
+        if let Some(types) = self.described.remove(&relation) {
+            self.streamed.push(StreamedColumns {
+                id: table.id.clone(),
+                types,
+                key: key_fingerprint(table.key_schema()),
+                after: self.position.complete.0,
+                xid: self.recent_xids.back().copied().unwrap_or_default(),
+            });
+        }
+
+        let superseded = self.incremental.supersede(table, lsn, old.as_deref(), new.as_deref());
         let mut missing = Vec::new();
         // Rebind the new row with a shorter lifetime, so that its cells can borrow from `missing`.
         let mut new: Option<Vec<Cell<'_>>> = new;

@@ -3,6 +3,7 @@
 mod changes;
 mod rows;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use headwater_change_events::{Batch, SnapshotRequest, Timer, kafka_signals};
@@ -11,6 +12,7 @@ use headwater_connector_api::{Fields, Signal, SignalTopic, now_us};
 
 use crate::end_position::is_reached;
 use crate::incremental::Incremental;
+use crate::migrations::StreamedColumns;
 use crate::offset::Position;
 use crate::session::Session;
 use crate::wire::{Connection, Lsn, Replication, ReplicationMessage, pgoutput};
@@ -88,6 +90,7 @@ impl Stream {
         session: &mut Session,
         batch: &mut Batch,
     ) -> Result<Option<Fields>> {
+        self.changes.incremental.queue.accept_repairs(&session.settings.common, &session.context);
         self.changes.read_chunk(session).await?;
 
         let was_in_transaction = self.is_in_transaction();
@@ -138,6 +141,18 @@ impl Stream {
 
     pub fn offset(&self) -> Fields {
         self.changes.incremental.queue.add_to_offset(self.changes.position.to_fields(now_us()))
+    }
+
+    pub fn take_streamed_columns(&mut self) -> Vec<StreamedColumns> {
+        std::mem::take(&mut self.changes.streamed)
+    }
+
+    pub async fn tables_altered(
+        &mut self,
+        oids: &BTreeSet<u32>,
+        session: &mut Session,
+    ) -> Result<()> {
+        self.changes.refresh_enums(oids, session).await
     }
 
     pub fn request_snapshots(&mut self, requests: Vec<SnapshotRequest>) {

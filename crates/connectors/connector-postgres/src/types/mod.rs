@@ -31,6 +31,8 @@ pub struct PgType {
     /// `atttypmod`: a length or precision, or -1.
     pub modifier: i32,
     pub enum_labels: Option<Vec<String>>,
+    /// The OID of each enum label, which a rename of the label keeps.
+    pub enum_oids: Vec<u32>,
     /// The element delimiter, if the type is an array.
     pub array_delimiter: Option<char>,
 }

@@ -196,6 +196,15 @@ impl RunningTask {
         }
     }
 
+    /// The open gaps, each as its kind and its table.
+    pub fn gaps(&self) -> Vec<String> {
+        let gaps = self.context.open_gaps().into_iter();
+        let mut gaps =
+            Vec::from_iter(gaps.map(|it| format!("{} {}", it.gap.kind, it.gap.subject.name())));
+        gaps.sort();
+        gaps
+    }
+
     pub fn warnings(&self) -> String {
         self.context.report().warnings.join("\n")
     }

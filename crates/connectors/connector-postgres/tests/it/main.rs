@@ -5,6 +5,7 @@ mod connections;
 mod coverage;
 mod database;
 mod definitions;
+mod migrations;
 mod settings;
 mod slots;
 mod snapshots;

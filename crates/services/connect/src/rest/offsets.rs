@@ -45,8 +45,13 @@ pub(super) async fn get(instance: State, Path(name): Path<String>) -> Result<Jso
                 let shown =
                     |offset: &Fields| offset.without(source.hidden_offset_fields()).to_json();
                 let offsets = worker.connector_offsets(&connector)?.read().await?;
+                let hidden = source.hidden_offset_fields();
+                let is_internal = |offset: &Fields| {
+                    *offset != Fields::new() && offset.without(hidden) == Fields::new()
+                };
                 offsets
                     .iter()
+                    .filter(|(_, offset)| !offset.is_some_and(is_internal))
                     .map(|(partition, offset)| PartitionOffset {
                         offset: offset.map(shown).into(),
                         partition: partition.to_json(),

@@ -1,0 +1,128 @@
+//! The gaps that the change capture connectors report for a table, each with its kind of repair.
+//! The caller adds the position in its database's log.
+
+use std::fmt::{self, Display};
+
+use headwater_connector_api::gaps::{Gap, GapSubject, Repair};
+
+use crate::warnings::list;
+
+/// The kind of every gap in which rows may have come or gone without events. One kind for all of
+/// them lets the gap of a table that returns replace that of its removal.
+const MISSED_CHANGES: &str = "missed-changes";
+
+/// The kind of the gap of a new table whose changes did not arrive from its creation on.
+pub const LATE_TABLE: &str = "late-table";
+
+pub(crate) const UNREAD_ROWS: &str = "unread-rows";
+
+const FORCE: &str = "If most of the table's rows are gone, its repair needs --force.";
+
+/// Why the existing rows of a table may have a value that their records lack.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ColumnChange {
+    /// The column is new, and existing rows have a value in it.
+    Filled(String),
+    /// The column is new, and earlier records have the values of another column under its name.
+    Reused(String),
+    Renamed {
+        old: String,
+        new: String,
+    },
+    /// The database has converted the values, or events represent them differently.
+    Converted(String),
+    /// A label of the column's enum type has another text.
+    Relabeled(String),
+    /// Some records were written while the column was missing or had another definition.
+    Redefined(String),
+}
+
+impl Display for ColumnChange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Filled(name) => write!(f, "{name} was added with values"),
+            Self::Reused(name) => write!(f, "{name} has the name of an earlier column"),
+            Self::Renamed { old, new } => write!(f, "{old} was renamed to {new}"),
+            Self::Converted(name) => write!(f, "{name} was converted"),
+            Self::Relabeled(name) => write!(f, "a label of {name} was renamed"),
+            Self::Redefined(name) => write!(f, "{name} had another definition"),
+        }
+    }
+}
+
+fn gap(table: &impl Display, kind: &str, cause: String, repair: Repair) -> Gap {
+    Gap::new(GapSubject::Table(table.to_string()), kind, cause).repaired_by(repair)
+}
+
+/// DDL has changed values without events. An incremental snapshot repairs that.
+pub fn altered(table: &impl Display, changes: &[ColumnChange]) -> Gap {
+    let changes = list(&Vec::from_iter(changes.iter().map(ToString::to_string)));
+    let cause = format!("Existing rows of {table} may have values that no event has: {changes}.");
+    gap(table, "altered", cause, Repair::Task)
+}
+
+/// The schema of the table's key has changed.
+pub fn keys_moved(table: &impl Display) -> Gap {
+    let cause = format!(
+        "The key of {table} has another definition, so a row's new records can be in another \
+         partition than its earlier ones. A consumer with a backlog can apply them in the wrong \
+         order."
+    );
+    gap(table, "keys-moved", cause, Repair::Verification)
+}
+
+/// The table had rows before it was captured. An incremental snapshot reads them. The topic may have
+/// others from an earlier time in which the table was captured, so a verification follows.
+pub fn unread(table: &impl Display) -> Gap {
+    let cause = format!("The rows that {table} had before it was captured have no events.");
+    gap(table, UNREAD_ROWS, cause, Repair::Task)
+}
+
+/// None of a new table's changes has arrived so far.
+pub fn never_delivered(table: &impl Display) -> Gap {
+    let cause = format!("The new table {table} is not published, so its rows have no events.");
+    gap(table, LATE_TABLE, cause, Repair::Manual).with_remedy(
+        "Exclude it, or publish it as the task's warning describes. A snapshot then reads it.",
+    )
+}
+
+/// A new table's changes arrive now, but its first ones may not have.
+pub fn late(table: &impl Display) -> Gap {
+    let cause = format!("The rows that {table} had before it was published have no events yet.");
+    gap(table, LATE_TABLE, cause, Repair::Task)
+}
+
+/// An incremental snapshot has failed, so the rows that it was to read may have no events.
+pub(crate) fn abandoned(table: &impl Display, cause: String) -> Gap {
+    gap(table, "abandoned-snapshot", cause, Repair::Verification)
+}
+
+pub fn truncated(table: &impl Display) -> Gap {
+    let cause = format!("The table {table} was truncated, and no event says so.");
+    gap(table, "truncated", cause, Repair::Verification)
+        .with_remedy(format!("{FORCE} With skipped.operations=none, TRUNCATE has an event."))
+}
+
+/// Rows may have been added, changed or removed without events.
+pub fn missed_changes(table: &impl Display, cause: String) -> Gap {
+    gap(table, MISSED_CHANGES, cause, Repair::Verification).with_remedy(FORCE)
+}
+
+/// The table's changes still do not arrive, so no repair can succeed yet.
+pub fn undelivered(table: &impl Display, cause: String) -> Gap {
+    gap(table, MISSED_CHANGES, cause, Repair::Manual)
+}
+
+pub fn removed(table: &impl Display) -> Gap {
+    let cause = format!(
+        "The table {table} was dropped or renamed. Its topic keeps its rows, and gets no more \
+         changes."
+    );
+    undelivered(table, cause)
+        .with_remedy("If it was renamed, make sure that the connector captures the new name.")
+}
+
+/// Changes of any table may be missing.
+pub fn of_all_tables(kind: &str, cause: String) -> Gap {
+    Gap::new(GapSubject::Connector, kind, cause).repaired_by(Repair::Verification)
+}

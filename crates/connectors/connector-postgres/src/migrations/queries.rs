@@ -1,0 +1,179 @@
+//! Reads what the checks for migrations need from the catalog and from the tables.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use headwater_change_events::fingerprints::key_fingerprint;
+use headwater_connect_data::Result;
+
+use super::state::{ColumnState, TableState};
+use crate::catalog::{Catalog, TableId};
+use crate::publication::published_part;
+use crate::session::Session;
+use crate::table::{Columns, Table};
+use crate::wire::Row;
+
+/// Keeps a check from waiting for the lock of a long migration, which would stall the stream.
+const NO_WAIT: &str = "SET LOCAL lock_timeout = '100ms'";
+/// The oldest running transaction.
+const HORIZON: &str = "SELECT txid_snapshot_xmin(txid_current_snapshot())";
+/// The maximum number of partitions of one table whose files are stored, at 14 bytes each.
+const MAX_FILES: usize = 16_384;
+/// How many rows of a new file are searched for one that is older than the file.
+const SAMPLE_ROWS: usize = 1000;
+
+/// A table's present name, and a hash that changes with each DDL statement that may concern it.
+pub struct Version {
+    pub id: TableId,
+    pub hash: String,
+}
+
+pub struct Versions {
+    pub tables: HashMap<u32, Version>,
+    /// The oldest transaction that may be invisible in these versions, with its epoch.
+    pub horizon: u64,
+}
+
+/// A common table expression with the tables `roots` and all their partitions. Unlike
+/// `pg_partition_tree`, it takes no locks.
+fn partition_tree(roots: &str) -> String {
+    format!(
+        "WITH RECURSIVE tree(root, oid) AS (SELECT oid, oid FROM pg_class WHERE oid = ANY('{{{roots}}}')
+           UNION SELECT root, inhrelid FROM tree JOIN pg_inherits ON inhparent = tree.oid JOIN pg_class c ON c.oid = inhrelid WHERE relispartition)"
+    )
+}
+
+/// Reads the versions of those of the tables that still exist.
+pub async fn versions(catalog: &mut Catalog, oids: &BTreeSet<u32>) -> Result<Versions> {
+    let horizon = catalog.connection.query_one(HORIZON).await?.parse(0)?;
+
+    let rows_of = |relation: &str, condition: &str| {
+        format!(
+            "(SELECT sum(xmin::text::int8) || ' ' || count(*) FROM {relation} WHERE {condition})"
+        )
+    };
+    let sql = format!(
+        "SET LOCAL jit = off; {}
+         SELECT c.oid, nspname, relname, md5(concat_ws(',', nspname, relname, relreplident, files, {}))
+         FROM (SELECT root, sum(relfilenode::int8) AS files FROM tree JOIN pg_class USING (oid) GROUP BY root) f
+           JOIN pg_class c ON c.oid = root JOIN pg_namespace n ON n.oid = relnamespace",
+        partition_tree(&Vec::from_iter(oids.iter().map(u32::to_string)).join(",")),
+        [
+            rows_of("pg_attribute", "attrelid = c.oid"),
+            rows_of("pg_attrdef", "adrelid = c.oid"),
+            rows_of("pg_index", "indrelid = c.oid"),
+            rows_of("pg_description", "objoid = c.oid"),
+            rows_of("pg_publication_rel", "prrelid = c.oid"),
+            rows_of("pg_enum", "true"),
+        ]
+        .join(", ")
+    );
+
+    let version = |row: &Row| {
+        let oid = row.parse(0)?;
+        let id = TableId { oid, schema: row.text(1).into(), name: row.text(2).into() };
+        Ok((oid, Version { id, hash: row.text(3).to_owned() }))
+    };
+    let rows = catalog.connection.query(&sql).await?;
+    Ok(Versions { tables: rows.iter().map(version).collect::<Result<_>>()?, horizon })
+}
+
+/// Reads a table's state, without its history. Returns `None` if it was dropped, or if that fails,
+/// as it does while a migration locks the table. The next check then tries again.
+pub async fn state(session: &mut Session, id: &TableId) -> Result<Option<TableState>> {
+    let begin = format!("BEGIN READ ONLY ISOLATION LEVEL REPEATABLE READ; {NO_WAIT}");
+    session.catalog.connection.query(&begin).await?;
+    let outcome = read_state(session, id).await;
+    session.catalog.connection.query("ROLLBACK").await?;
+
+    if let Some(error) = outcome.as_ref().err().filter(|error| !error.is_retriable()) {
+        session.context.warn(format!("Cannot check {id} for migrations: {error}"));
+    }
+    Ok(outcome.ok().filter(|state| state.last_number > 0))
+}
+
+async fn read_state(session: &mut Session, id: &TableId) -> Result<TableState> {
+    let Session { settings, context, catalog, .. } = session;
+    let oid = id.oid;
+
+    let horizon = catalog.connection.query_one(HORIZON).await?.parse(0)?;
+    let since = catalog.end_of_inserts().await?.0;
+
+    let tree = partition_tree(&oid.to_string());
+    let sql = format!(
+        "{tree} SELECT oid, relfilenode FROM tree JOIN pg_class USING (oid) WHERE relkind = 'r' \
+         ORDER BY oid LIMIT {MAX_FILES}"
+    );
+    let files = catalog.connection.query(&sql).await?;
+    let files =
+        files.iter().map(|row| Ok((row.parse(0)?, row.parse(1)?))).collect::<Result<_>>()?;
+
+    // Only the leaves of a partitioned table have missing values.
+    let sql = format!(
+        "{tree} SELECT attnum, attname, atttypid, xmin, attgenerated <> '', attisdropped,
+           attname IN (SELECT attname FROM pg_attribute JOIN tree ON attrelid = tree.oid WHERE atthasmissing)
+         FROM pg_attribute WHERE attrelid = {oid} AND attnum > 0 ORDER BY attnum"
+    );
+    let attributes = catalog.connection.query(&sql).await?;
+
+    let (definition, _) = published_part(catalog, settings, id).await?;
+    let table = Table::new(definition, Columns::All, settings, context)?;
+    let column = |row: &Row| {
+        let index = table.column(row.text(1));
+        let pg_type = index.map(|index| &table.columns[index].pg_type);
+        let labels = pg_type.map_or_else(BTreeMap::new, |it| {
+            it.enum_oids.iter().copied().zip(it.enum_labels.iter().flatten().cloned()).collect()
+        });
+        Ok(ColumnState {
+            number: row.parse(0)?,
+            name: row.text(1).to_owned(),
+            type_oid: row.parse(2)?,
+            representation: index.and_then(|index| table.representation(index)),
+            labels,
+            xmin: row.parse(3)?,
+            has_missing_value: row.flag(6),
+            is_generated: row.flag(4),
+            since,
+        })
+    };
+
+    Ok(TableState {
+        schema: id.schema.to_string(),
+        name: id.name.to_string(),
+        oid,
+        key: key_fingerprint(table.key_schema()),
+        columns: attributes.iter().filter(|row| !row.flag(5)).map(column).collect::<Result<_>>()?,
+        last_number: attributes.len(),
+        former_names: BTreeSet::new(),
+        files,
+        since,
+        horizon,
+    })
+}
+
+/// Whether the table is known to have no rows.
+pub async fn is_empty(catalog: &mut Catalog, id: &TableId) -> Result<bool> {
+    is_true(catalog, &format!("SELECT NOT EXISTS (SELECT FROM {})", id.quoted())).await
+}
+
+/// Whether a table is known to have a row that was written before the transaction `horizon`.
+/// VACUUM FULL, CLUSTER and SET TABLESPACE keep the `xmin` of each row when they make a new file,
+/// whereas no such row survives TRUNCATE or a rewrite that converts values.
+pub async fn has_older_row(catalog: &mut Catalog, oid: u32, horizon: u64) -> Result<bool> {
+    let name = catalog.connection.query_one(&format!("SELECT {oid}::regclass")).await?;
+    let sql = format!(
+        "SELECT txid_snapshot_xmax(txid_current_snapshot()) - {horizon} BETWEEN 0 AND 2 ^ 30
+           AND EXISTS (SELECT FROM (SELECT xmin FROM ONLY {} LIMIT {SAMPLE_ROWS}) sample WHERE age(xmin) > age('{}'::xid))",
+        name.text(0),
+        horizon as u32
+    );
+    is_true(catalog, &sql).await
+}
+
+/// Evaluates a condition on a table's rows. It is false if the table is locked or not readable.
+async fn is_true(catalog: &mut Catalog, sql: &str) -> Result<bool> {
+    match catalog.connection.query(&format!("{NO_WAIT}; {sql}")).await {
+        Ok(rows) => Ok(rows.iter().any(|row| row.flag(0))),
+        // A lost connection fails this query too.
+        Err(_) => catalog.connection.query("SELECT").await.map(|_| false),
+    }
+}
