@@ -11,7 +11,7 @@ use headwater_connector_api::gaps::{Gap, Repair};
 
 use crate::ddl::{Alteration, Migration, SqlMode, Statement, new_name};
 use crate::history::Schemas;
-use crate::schema::{Definition, TableId};
+use crate::schema::{Column, Definition, TableId};
 use crate::server::Connection;
 use crate::session::Session;
 use crate::shadow::{is_shadow_table, originals};
@@ -94,6 +94,9 @@ impl Reporter<'_> {
                     }
                 }
             }
+            Statement::CreateTableLike { id, original, .. } if self.follows(id) => {
+                self.warn_of_unmasked_copy(id, original, schemas);
+            }
             Statement::Unparsed(id) => self.unknown_effect(id),
             _ => {}
         }
@@ -129,8 +132,8 @@ impl Reporter<'_> {
         tables.dedup();
         for id in tables.iter().filter(|id| self.follows(id)) {
             let is_replaced = before.replaced.contains(id);
-            let is_temporary_name = matches!(statement, Statement::RenameTables(_))
-                && !before.definitions.contains_key(id);
+            let is_temporary_name = matches!(statement, Statement::RenameTables(pairs)
+                if final_names(pairs).values().all(|first| *first != id));
             match exists(id) {
                 true if is_replaced || was_removed(id) => self.report(replaced(id)),
                 false if is_replaced && !is_temporary_name => self.report(gaps::removed(id)),
@@ -228,9 +231,23 @@ impl Reporter<'_> {
         Ok(rows.is_ok_and(|rows| rows.is_empty()))
     }
 
+    /// Warns if a new table may become a copy of `original`, without that table's rules.
+    fn warn_of_unmasked_copy(&self, id: &TableId, original: &TableId, schemas: &Schemas) {
+        let Session { settings, context, .. } = self.session;
+        for Column { name, .. } in schemas.get(id).iter().flat_map(|it| &it.columns) {
+            if settings.common.hides(original, name) && !settings.common.hides(id, name) {
+                context.warn(format!(
+                    "The table {id} was created like {original}, whose column {name} is excluded \
+                     or masked. Its own events have that column in clear."
+                ));
+            }
+        }
+    }
+
     /// Fails if a rename has taken a column of a captured table out of its mask or exclusion.
     fn require_hidden(&self, old: (&TableId, &str), new: (&TableId, &str)) -> Result<()> {
-        if old == new || !self.session.settings.captures(new.0) {
+        // A shadow table takes the place of its original later.
+        if old == new || !(self.session.settings.captures(new.0) || is_shadow_table(new.0)) {
             return Ok(());
         }
         let [former, present] = [old, new].map(|(id, column)| {

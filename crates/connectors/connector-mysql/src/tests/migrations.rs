@@ -135,6 +135,10 @@ async fn masks_cover_shadow_tables_and_a_rename_cannot_escape_them() {
     database.run("RENAME TABLE t TO _t_old, _t_new TO t; UPDATE _t_old SET card = 'c'").await;
     assert_eq!(database.read(&settings, 1).await, masked);
 
+    database.run("CREATE TABLE other LIKE t; INSERT INTO other (id) VALUES (1)").await;
+    database.read(&settings, 1).await.expect("a row");
+    assert!(database.context.report().warnings.concat().contains("created like masked.t"));
+
     database.run("RENAME TABLE t TO u; UPDATE u SET card = 'c'").await;
     let error = database.read(&settings, 1).await.expect_err("the task fails");
     assert!(error.message().contains("masked.t.card is now named masked.u.card"), "{error}");
