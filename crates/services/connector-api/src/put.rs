@@ -25,6 +25,11 @@ pub trait PutHost: fmt::Debug + Send + Sync {
 
     /// The current end offset of a partition.
     async fn end_offset(&self, partition: &Partition) -> Result<i64>;
+
+    /// Fails with a retriable error unless the task still has the partitions of this `put`.
+    async fn confirm_assignment(&self) -> Result<()> {
+        Ok(())
+    }
 }
 
 /// The context of one call of a sink task's `put`: its deadline, and the records that the task has
@@ -102,6 +107,23 @@ impl PutContext {
     pub async fn end_offset(&self, partition: &Partition) -> Result<Option<i64>> {
         let Some(host) = &self.host else { return Ok(None) };
         host.end_offset(partition).await.map(Some)
+    }
+
+    /// Confirms that the task still has the partitions of these records. Call it before committing
+    /// a transaction that holds its locks: a task whose worker was frozen would otherwise overwrite
+    /// what its successor has written.
+    ///
+    /// # Errors
+    /// The partitions may belong to another task. Roll back, and return the error from `put`.
+    pub async fn confirm_assignment(&self) -> Result<()> {
+        let Some(host) = &self.host else { return Ok(()) };
+        host.confirm_assignment().await
+    }
+
+    /// Whether bad records are skipped (`errors.tolerance=all`) instead of failing the task.
+    #[must_use]
+    pub fn is_tolerant(&self) -> bool {
+        self.is_tolerant
     }
 }
 

@@ -52,6 +52,12 @@ pub trait SinkTask: Send {
     /// after each, and checks [`PutContext::should_yield`] before the next.
     async fn put(&mut self, records: &[SinkRecord], put: &mut PutContext) -> Result<Durable>;
 
+    /// Whether the task keeps records that it will try to write in a later `put`. The worker then
+    /// calls `put` regularly, without records if there are none.
+    fn has_postponed_writes(&self) -> bool {
+        false
+    }
+
     /// Flushes buffered records before offsets are committed; not called if all records are already
     /// durable. With [`Flush::Final`], the task must discard the records that it does not report as
     /// durable, because they will be redelivered to this or another task.
