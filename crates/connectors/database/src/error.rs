@@ -120,6 +120,24 @@ impl From<Error> for ConnectError {
     }
 }
 
+/// Whether the database has rejected a row because of other rows: it violates a foreign key, a
+/// unique index or an exclusion constraint.
+#[must_use]
+pub fn is_conflict(error: &ConnectError) -> bool {
+    use rusqlite::ffi::{SQLITE_CONSTRAINT_FOREIGNKEY, SQLITE_CONSTRAINT_UNIQUE};
+
+    if let Some(state) = error.find_source().and_then(tokio_postgres::Error::code) {
+        return matches!(state.code(), "23001" | "23503" | "23505" | "23P01");
+    }
+    if let Some(mysql_async::Error::Server(response)) = error.find_source() {
+        // The older codes 1216 and 1217 are sent if the user has no privilege on the other table.
+        return matches!(response.code, 1062 | 1216 | 1217 | 1451 | 1452);
+    }
+    let code =
+        error.find_source().and_then(rusqlite::Error::sqlite_error).map(|it| it.extended_code.get());
+    matches!(code, Some(SQLITE_CONSTRAINT_FOREIGNKEY | SQLITE_CONSTRAINT_UNIQUE))
+}
+
 impl From<io::Error> for Error {
     fn from(error: io::Error) -> Self {
         classify_io(&error).with_source(error)

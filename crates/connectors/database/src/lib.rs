@@ -30,6 +30,6 @@ pub use catalog::{Column, ColumnType, Table, TableName};
 pub use cell::{Cell, Row};
 pub use connection::{Connection, Cursor};
 pub use dialect::Dialect;
-pub use error::{Error, ErrorKind, NameError, Result};
+pub use error::{Error, ErrorKind, NameError, Result, is_conflict};
 pub use settings::{Address, Database, Password, ServerSettings, TlsMode, TlsSettings};
 pub use url::ResolveFile;

@@ -25,6 +25,8 @@ pub(super) struct ColumnDefinition {
     pub compares_bytes: bool,
     /// Whether the column is `GENERATED ALWAYS AS IDENTITY`, so that an UPDATE cannot set it.
     pub is_insert_only: bool,
+    /// Whether the database supplies a value if an INSERT omits the column.
+    pub has_default: bool,
     /// Further column attributes, used only to detect a changed definition.
     details: String,
 }
@@ -55,7 +57,8 @@ impl Definition {
                     type_name: text(1),
                     compares_bytes: flag(2),
                     is_insert_only: flag(3),
-                    details: text(4),
+                    has_default: flag(4),
+                    details: text(5),
                 },
             )
         };
@@ -126,6 +129,7 @@ impl Queries {
         match self.dialect {
             Dialect::Postgres => format!(
                 "SELECT attname, ltrim(base.typname, '_'), collisdeterministic, attidentity = 'a',
+                   atthasdef OR attidentity <> '' OR t.typdefault IS NOT NULL,
                    concat_ws(' ', attrelid, atttypid, atttypmod, attnotnull, attgenerated,
                      (SELECT indkey FROM pg_index WHERE indrelid = attrelid AND indisprimary))
                  FROM pg_attribute JOIN pg_type t ON t.oid = atttypid JOIN pg_type base ON base.oid = coalesce(nullif(t.typbasetype, 0), t.oid)
@@ -133,12 +137,13 @@ impl Queries {
                  WHERE attrelid = {oid} AND attnum > 0 AND NOT attisdropped"
             ),
             Dialect::MySql => format!(
-                "SELECT column_name, data_type, RIGHT(collation_name, 4) = '_bin' AND data_type <> 'enum', 0, CONCAT_WS(' ', column_type, is_nullable, extra)
+                "SELECT column_name, data_type, RIGHT(collation_name, 4) = '_bin' AND data_type <> 'enum', 0,
+                   column_default IS NOT NULL OR extra LIKE '%auto_increment%', CONCAT_WS(' ', column_type, is_nullable, extra)
                  FROM information_schema.columns WHERE table_schema = {schema} AND table_name = {name}"
             ),
             Dialect::Sqlite => format!(
-                "SELECT name, '', 0, 0, type || `notnull` || pk || hidden FROM \
-                 pragma_table_xinfo({name})"
+                "SELECT name, '', 0, 0, dflt_value IS NOT NULL, type || `notnull` || pk || hidden \
+                 FROM pragma_table_xinfo({name})"
             ),
         }
     }

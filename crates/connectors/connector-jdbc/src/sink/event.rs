@@ -14,15 +14,10 @@ pub(super) enum Event<'a> {
 }
 
 impl<'a> Event<'a> {
-    /// The database operation for a record; `None` if the record is skipped.
-    pub(super) fn of(record: &'a Record, settings: &Settings) -> Result<Option<Self>> {
-        let delete = settings.deletes.then_some(Self::Delete);
+    /// The database operation that a record asks for; `None` for a schema change event.
+    pub(super) fn of(record: &'a Record) -> Result<Option<Self>> {
         let value = match &record.value.value {
-            // Skip a tombstone if the table name comes from the envelope, which a tombstone lacks.
-            // The preceding delete event has removed the row.
-            Value::Null => {
-                return Ok(delete.filter(|_| !settings.table_format.contains(SOURCE_FIELD)));
-            }
+            Value::Null => return Ok(Some(Self::Delete)),
             Value::Struct(value) => value,
             other => {
                 return Err(ConnectError::data(format!(
@@ -49,8 +44,8 @@ impl<'a> Event<'a> {
             if name.ends_with("Envelope") { value.get("op").and_then(Value::as_str) } else { None };
         match (operation, operation.and_then(|_| value.get("after"))) {
             (None, _) => Ok(Some(Self::Write(value))),
-            (Some("d"), _) => Ok(delete),
-            (Some("t"), _) => Ok(settings.truncates.then_some(Self::Truncate)),
+            (Some("d"), _) => Ok(Some(Self::Delete)),
+            (Some("t"), _) => Ok(Some(Self::Truncate)),
             (Some("c" | "r" | "u"), Some(Value::Struct(row))) => Ok(Some(Self::Write(row))),
             (Some(other), _) => Err(ConnectError::data(format!(
                 "The change event with op={other:?} has no row in its field after."
@@ -63,22 +58,39 @@ impl<'a> Event<'a> {
     }
 }
 
+/// Whether the record is a change event, whole or after `ExtractNewRecordState`. Its schema then
+/// mirrors a table of another database, whose constraints its row has satisfied.
+pub(super) fn is_change_event(record: &Record) -> bool {
+    let name = record.value.value.as_struct().and_then(|value| value.schema().name());
+    name.is_some_and(|name| name.ends_with("Envelope"))
+        || record.headers.iter().any(|header| header.key.starts_with("__debezium."))
+}
+
 /// The prefix of a variable in the table name format that refers to a field of the Debezium event's
 /// `source` block.
 pub(super) const SOURCE_FIELD: &str = "${source.";
 
 pub(super) fn table_name(record: &Record, settings: &Settings) -> Result<TableName> {
+    let source = record.value.value.get("source");
+    format_table_name(&record.topic, |field| source?.get(field)?.as_str(), settings)
+}
+
+/// Replaces the variables in the table name format.
+pub(super) fn format_table_name<'a>(
+    topic: &str,
+    source_field: impl Fn(&str) -> Option<&'a str>,
+    settings: &Settings,
+) -> Result<TableName> {
     let topic = match settings.flavor {
-        Flavor::Confluent => record.topic.to_string(),
-        Flavor::Debezium => record.topic.replace('.', "_"),
+        Flavor::Confluent => topic.to_owned(),
+        Flavor::Debezium => topic.replace('.', "_"),
     };
     let mut name = String::new();
     let mut rest = settings.table_format.as_str();
     while let Some((before, (field, after))) =
         rest.split_once(SOURCE_FIELD).and_then(|(before, it)| Some((before, it.split_once('}')?)))
     {
-        let value = record.value.value.get("source").and_then(|source| source.get(field)?.as_str());
-        let value = value.ok_or_else(|| {
+        let value = source_field(field).ok_or_else(|| {
             ConnectError::data(format!("The record has no source.{field} for the table's name."))
         })?;
         name.extend([&before.replace("${topic}", &topic), value]);

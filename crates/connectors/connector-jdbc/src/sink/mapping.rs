@@ -6,11 +6,12 @@ use headwater_change_events::list;
 use headwater_connect_data::{
     ConnectError, ErrorKind, Record, Result, Schema, SchemaType, Struct, Value,
 };
-use headwater_connector_api::{Context, SinkRecord};
+use headwater_connector_api::{Context, Partition, SinkRecord};
 use headwater_database::{Cell, Column, ColumnType, Dialect, Table, TableName};
 
 use super::catalog::{ColumnDefinition, Definition, Triggers};
-use super::settings::{KeyMode, Settings};
+use super::event::is_change_event;
+use super::settings::{InsertMode, KeyMode, Settings};
 use super::types::{LogicalType, loses_precision};
 use super::values::Encoder;
 
@@ -151,6 +152,9 @@ pub(super) struct Layout {
     /// The column names, with the primary key's first.
     pub columns: Vec<String>,
     pub key_count: usize,
+    /// The number of leading key columns that the database generates. They identify the row, but
+    /// cannot be inserted.
+    pub generated_count: usize,
     /// The number of trailing columns that can be inserted but not updated.
     pub insert_only_count: usize,
     pub triggers: Triggers,
@@ -158,6 +162,8 @@ pub(super) struct Layout {
     /// upsert. A native upsert fails even for an existing row if a NOT NULL column is omitted, and
     /// in MySQL it overwrites any other row that matches in a unique index.
     pub avoids_upsert: bool,
+    /// Whether columns are left out because the record has only markers for their values.
+    pub is_partial: bool,
 }
 
 impl Layout {
@@ -166,10 +172,17 @@ impl Layout {
             table,
             columns,
             key_count,
+            generated_count: 0,
             insert_only_count: 0,
             triggers: Triggers::None,
             avoids_upsert: false,
+            is_partial: false,
         }
+    }
+
+    /// The per-column items of the columns that an INSERT sets.
+    pub(super) fn inserted<'a, T>(&self, items: &'a [T]) -> &'a [T] {
+        &items[self.generated_count..]
     }
 
     /// Splits per-column items into those of the key columns and those of the columns that an
@@ -200,10 +213,13 @@ pub(super) enum Operation {
 }
 
 /// A sink record mapped to a table row change: the operation and the column values to write.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Change {
     /// The record's index in the batch that was passed to the sink's `put`.
     pub index: usize,
+    /// The partition and offset from which the record was consumed.
+    pub partition: Partition,
+    pub offset: i64,
     pub operation: Operation,
     pub layout: Arc<Layout>,
     /// The value of each column to write.
@@ -211,17 +227,22 @@ pub(super) struct Change {
     /// Whether the change's key is the table's primary key in canonical form. Two changes with this
     /// flag and different keys always affect different rows.
     pub has_exact_key: bool,
+    /// Whether the record [is a change event](is_change_event).
+    pub is_change_event: bool,
 }
 
 impl Change {
-    pub(super) fn truncate(index: usize, table: TableName) -> Self {
+    pub(super) fn truncate(index: usize, source: &SinkRecord, table: TableName) -> Self {
         let layout = Arc::new(Layout::new(table, Vec::new(), 0));
         Self {
             index,
+            partition: source.partition.clone(),
+            offset: source.offset,
             operation: Operation::Truncate,
             layout,
             cells: Vec::new(),
             has_exact_key: false,
+            is_change_event: true,
         }
     }
 
@@ -266,6 +287,9 @@ pub(super) struct Mapping {
     row_schema: Option<Schema>,
     columns: Vec<Binding>,
     uses_primary_key: bool,
+    /// The NOT NULL columns that schema evolution may relax, because the records lack their fields
+    /// or declare them optional.
+    relaxable: Vec<String>,
     layout: Arc<Layout>,
 }
 
@@ -297,17 +321,18 @@ impl Mapping {
             }
         }
 
-        if columns.is_empty() {
+        if row.is_some() && columns.iter().all(|it| it.column.is_generated) {
             return Err(ConnectError::data("The record has only fields for generated columns."));
         }
 
-        columns.sort_by_key(Binding::is_insert_only);
+        columns.sort_by_key(|it| (!it.column.is_generated, it.is_insert_only()));
         let names = columns.iter().map(|it| it.column.name.clone()).collect();
         let mut layout = Layout::new(
             table.name.clone(),
             names,
             columns.iter().filter(|it| it.field.is_key).count(),
         );
+        layout.generated_count = columns.iter().filter(|it| it.column.is_generated).count();
         layout.insert_only_count = columns.iter().filter(|it| it.is_insert_only()).count();
         layout.triggers = definition.triggers;
         layout.avoids_upsert = settings.dialect() == Dialect::MySql
@@ -317,6 +342,10 @@ impl Mapping {
         Ok(Self {
             key_schema: key_schema(record, settings).cloned(),
             row_schema: row.map(Struct::schema).cloned(),
+            relaxable: match row.is_some() && settings.adds_columns {
+                true => relaxable_columns(record, &columns, &layout, table, definition, settings),
+                false => Vec::new(),
+            },
             columns,
             uses_primary_key: key.len() == table.primary_key.len()
                 && key.iter().all(|name| table.primary_key.contains(name)),
@@ -350,6 +379,26 @@ impl Mapping {
                 it.field.schema.is_optional() && it.field.schema.default_value().is_some()
             });
         }
+    }
+
+    /// The columns whose NOT NULL constraints schema evolution must remove before `change` can be
+    /// written.
+    pub(super) fn columns_to_relax(&self, change: &Change) -> Vec<String> {
+        let needs_null =
+            |name: &&String| match change.layout.columns.iter().position(|it| it == *name) {
+                Some(index) => change.cells[index] == Cell::Null,
+                None => !self.layout.columns.contains(name),
+            };
+        self.relaxable.iter().filter(needs_null).cloned().collect()
+    }
+
+    /// Whether [`Self::change`] writes a field's default in place of a null of `row`.
+    pub(super) fn replaces_null(&self, row: &Struct, settings: &Settings) -> bool {
+        let is_replaced = |Binding { field, .. }: &Binding| {
+            field.schema.default_value().is_some()
+                && matches!(field.origin, Origin::RowField(at) if row.values()[at].is_null())
+        };
+        settings.replaces_null && self.columns.iter().any(is_replaced)
     }
 
     pub(super) fn fits(&self, record: &Record, row: Option<&Struct>, settings: &Settings) -> bool {
@@ -417,7 +466,16 @@ impl Mapping {
         let mut key = self.columns.iter().zip(&cells).take(self.layout.key_count);
         let has_exact_key =
             self.uses_primary_key && key.all(|(binding, cell)| binding.is_exact(cell));
-        Ok(Change { index, operation, layout: self.layout_without(&omitted), cells, has_exact_key })
+        Ok(Change {
+            index,
+            partition: source.partition.clone(),
+            offset: source.offset,
+            operation,
+            layout: self.layout_without(&omitted),
+            cells,
+            has_exact_key,
+            is_change_event: is_change_event(&source.record),
+        })
     }
 
     fn layout_without(&self, omitted: &[&Column]) -> Arc<Layout> {
@@ -434,9 +492,47 @@ impl Mapping {
             columns: kept.cloned().collect(),
             avoids_upsert: self.layout.avoids_upsert
                 || omitted.iter().any(|column| !column.is_nullable),
+            is_partial: true,
             ..*self.layout
         })
     }
+}
+
+/// Finds the NOT NULL columns that the source has dropped or relaxed. Only a change event shows
+/// that a column was relaxed: the optional field of another record may be one that the table's
+/// owner wants to reject.
+fn relaxable_columns(
+    record: &Record,
+    bindings: &[Binding],
+    layout: &Layout,
+    table: &Table,
+    definition: &Definition,
+    settings: &Settings,
+) -> Vec<String> {
+    // A trigger that runs before the row is written may supply the value.
+    if definition.triggers == Triggers::Immediate && settings.dialect() == Dialect::Postgres {
+        return Vec::new();
+    }
+
+    let is_mirrored = is_change_event(record);
+    let inserts =
+        settings.insert_mode != InsertMode::Update && (is_mirrored || !layout.avoids_upsert);
+    let is_relaxable = |column: &&Column| {
+        let has_default = definition.columns.get(&column.name).is_some_and(|it| it.has_default);
+        match bindings.iter().find(|it| it.column.name == column.name) {
+            Some(Binding { field, .. }) => {
+                is_mirrored && !field.is_key && field.schema.is_optional()
+            }
+            None => inserts && !has_default && !column.is_generated,
+        }
+    };
+
+    let required = table.columns.iter().filter(|column| !column.is_nullable);
+    required
+        .filter(|column| !table.primary_key.contains(&column.name))
+        .filter(is_relaxable)
+        .map(|column| column.name.clone())
+        .collect()
 }
 
 fn key_schema<'a>(record: &'a Record, settings: &Settings) -> Option<&'a Schema> {

@@ -2,14 +2,21 @@
 //! groups the changes according to the table metadata from `catalog`, and `writer` executes them.
 
 mod catalog;
+mod deferral;
 mod event;
+mod gaps;
 mod geometry;
+mod losses;
 mod mapping;
 mod plan;
+mod relaxation;
 mod settings;
 mod statement;
 mod tables;
+mod target;
 mod task;
+mod tombstones;
+mod transaction;
 mod types;
 mod values;
 mod verification;

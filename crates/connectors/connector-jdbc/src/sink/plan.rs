@@ -161,6 +161,8 @@ mod tests {
     use std::collections::{BTreeMap, BTreeSet};
     use std::sync::Arc;
 
+    use headwater_connect_data::{Record, SchemaAndValue};
+    use headwater_connector_api::{Partition, SinkRecord};
     use headwater_testkit::{Random, seeds};
 
     use super::super::mapping::Layout;
@@ -191,8 +193,12 @@ mod tests {
 
     fn random_change(index: usize, random: &mut Random) -> Change {
         let table = TableName { schema: None, name: (*random.pick(&["a", "b"])).to_owned() };
+        let record = Record::new("t", SchemaAndValue::NULL, SchemaAndValue::NULL);
+        let partition = Partition { topic: "t".into(), index: 0 };
+        let truncate =
+            Change::truncate(index, &SinkRecord { record, partition, offset: 0 }, table.clone());
         if random.one_in(30) {
-            return Change::truncate(index, table);
+            return truncate;
         }
         let operation = if random.one_in(4) { Operation::Delete } else { Operation::Write };
         let columns = random
@@ -202,11 +208,11 @@ mod tests {
             .collect();
         let layout = Arc::new(Layout::new(table, columns, 1));
         Change {
-            index,
             operation,
             layout,
             cells: vec![Cell::Integer(random.below(5) as i64)],
             has_exact_key: !random.one_in(20),
+            ..truncate
         }
     }
 

@@ -194,6 +194,10 @@ pub(super) struct Settings {
     pub key_fields: Vec<String>,
     pub deletes: bool,
     pub truncates: bool,
+    /// Whether `delete.enabled` is false by the user's choice, and not by default.
+    pub keeps_deleted_rows: bool,
+    /// Whether `truncate.enabled` is false by the user's choice, and not by default.
+    pub keeps_truncated_rows: bool,
     pub unavailable_value: UnavailableValue,
     pub table_format: String,
     pub creates_tables: bool,
@@ -267,6 +271,7 @@ impl Settings {
             config.table_format.or_alias(&it.former_table_format)
         });
         let marker = config.placeholder.as_deref().unwrap_or(UNAVAILABLE);
+        let is_given = |name: &str| config.connection.properties.contains_key(name);
 
         let replaces_null = confluent.is_some_and(|it| it.replaces_null);
         let warning = "Unless replace.null.with.default=false, the sink writes the default in \
@@ -280,6 +285,8 @@ impl Settings {
             key_fields: config.key_fields.clone(),
             deletes: config.deletes,
             truncates: config.truncates,
+            keeps_deleted_rows: !config.deletes && is_given("delete.enabled"),
+            keeps_truncated_rows: !config.truncates && is_given("truncate.enabled"),
             unavailable_value: UnavailableValue::parse(marker)
                 .unwrap_or_else(|| UnavailableValue::new(marker.into())),
             table_format: table_format.value.clone(),

@@ -1,12 +1,12 @@
 //! Builds the JDBC sink's SQL statements. Except in an UPDATE, their parameters are in column
 //! order.
 
-use headwater_database::Dialect;
+use headwater_database::{Cell, Dialect};
 
 use super::mapping::Layout;
 
 pub(super) fn insert(layout: &Layout, rows: usize, dialect: Dialect) -> String {
-    let columns = quoted(&layout.columns, dialect).join(", ");
+    let columns = quoted(layout.inserted(&layout.columns), dialect).join(", ");
     // Use OVERRIDING SYSTEM VALUE on PostgreSQL, because the records supply the values of identity
     // columns too.
     let overriding = if dialect == Dialect::Postgres { " OVERRIDING SYSTEM VALUE" } else { "" };
@@ -14,7 +14,7 @@ pub(super) fn insert(layout: &Layout, rows: usize, dialect: Dialect) -> String {
         "INSERT INTO {} ({columns}){overriding} VALUES ",
         dialect.quote_table(&layout.table)
     );
-    let width = layout.columns.len();
+    let width = layout.inserted(&layout.columns).len();
     for row in 0..rows {
         sql.push_str(if row == 0 { "(" } else { ",(" });
         push_list(&mut sql, row * width..(row + 1) * width, dialect);
@@ -34,7 +34,9 @@ pub(super) fn upsert(layout: &Layout, rows: usize, dialect: Dialect) -> String {
             .join(", ")
     };
     let clause = match (dialect, others.is_empty()) {
-        (Dialect::MySql, true) => format!(" ON DUPLICATE KEY UPDATE {0} = {0}", key[0]),
+        (Dialect::MySql, true) => {
+            format!(" ON DUPLICATE KEY UPDATE {0} = {0}", layout.inserted(key)[0])
+        }
         (Dialect::MySql, false) => {
             format!(
                 " ON DUPLICATE KEY UPDATE {}",
@@ -57,7 +59,7 @@ pub(super) fn update(layout: &Layout, dialect: Dialect) -> String {
     let (key, others) = layout.key_and_updated(&columns);
     let mut sql = format!("UPDATE {} SET ", dialect.quote_table(&layout.table));
     if others.is_empty() {
-        sql.push_str(&format!("{0} = {0}", key[0]));
+        sql.push_str(&format!("{0} = {0}", layout.inserted(key)[0]));
     }
     push_equalities(&mut sql, others, ", ", 0, dialect);
     sql.push_str(" WHERE ");
@@ -78,6 +80,21 @@ pub(super) fn delete(layout: &Layout, rows: usize, dialect: Dialect) -> String {
         push_equalities(&mut sql, &key, " AND ", row * key.len(), dialect);
     }
     sql
+}
+
+/// The query that counts the existing rows with these keys.
+pub(super) fn count(layout: &Layout, keys: &[&[Cell]], dialect: Dialect) -> String {
+    let columns = quoted(&layout.columns[..layout.key_count], dialect);
+    let condition = |key: &&[Cell]| {
+        let parts = columns.iter().zip(*key);
+        let parts = parts.map(|(column, cell)| format!("{column} = {}", dialect.literal(cell)));
+        Vec::from_iter(parts).join(" AND ")
+    };
+    format!(
+        "SELECT COUNT(*) FROM {} WHERE {}",
+        dialect.quote_table(&layout.table),
+        Vec::from_iter(keys.iter().map(condition)).join(" OR ")
+    )
 }
 
 /// The statement that empties a table. It uses DELETE, because TRUNCATE would end MySQL's

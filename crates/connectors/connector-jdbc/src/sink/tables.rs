@@ -1,4 +1,4 @@
-//! The tables that a task writes: it looks them up, creates them and adds columns.
+//! The tables that a task writes: it looks them up, creates them, and adds or relaxes columns.
 
 use std::collections::HashMap;
 
@@ -8,6 +8,7 @@ use headwater_database::{Cell, ColumnType, Connection, Dialect, ErrorKind, Table
 use tracing::info;
 
 use super::mapping::Field;
+use super::relaxation::drop_not_null;
 use super::settings::Settings;
 use super::types::{LogicalType, sql_type};
 use super::values::Encoder;
@@ -111,10 +112,34 @@ impl Tables {
                      a renamed column, snapshot the source table again.",
                     field.name
                 ));
+            } else if is_filled_at_source {
+                self.context.warn(format!(
+                    "The new column {:?} of {name} has its field's default in existing rows. If \
+                     those have another value at the source, snapshot the source table again.",
+                    field.name
+                ));
             }
         }
 
         Ok(table)
+    }
+
+    /// Removes NOT NULL from a column.
+    pub(super) async fn relax(
+        &mut self,
+        connection: &mut Connection,
+        name: &TableName,
+        column: &str,
+    ) -> Result<()> {
+        let is_done = |table: &Table| table.column(column).is_none_or(|it| it.is_nullable);
+        // Another task may have done it, and MySQL's statement could then not be built.
+        if let Some(table) = connection.table(name).await?.filter(is_done) {
+            self.found.insert(name.clone(), Some(table));
+            return Ok(());
+        }
+
+        let sql = drop_not_null(connection, name, column).await?;
+        self.alter(connection, name, &sql, is_done).await.map(drop)
     }
 
     /// Runs DDL with DEFAULT clauses, and retries without them if it fails: MySQL before 8.0.13
@@ -257,8 +282,9 @@ fn create_table(
 ) -> String {
     let dialect = settings.dialect();
     let column = |field: &Field| {
-        let is_required =
-            field.is_key || (!field.schema.is_optional() && field.schema.default_value().is_none());
+        // A table that evolves must accept the records of later schemas, which may lack any field.
+        let is_mandatory = !field.schema.is_optional() && field.schema.default_value().is_none();
+        let is_required = field.is_key || (is_mandatory && !settings.adds_columns);
         let constraint = if is_required { " NOT NULL" } else { "" };
         column(field, has_defaults, settings) + constraint
     };

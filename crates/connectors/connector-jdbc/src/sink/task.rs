@@ -2,30 +2,41 @@
 
 use std::collections::hash_map::Entry;
 use std::collections::{HashMap, HashSet};
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use headwater_connect_data::{ErrorKind, Result};
 use headwater_connector_api::{
-    BadRecords, Context, Durable, SinkRecord, SinkTask, TopicInfo, async_trait,
+    Context, Durable, Flush, PutContext, SinkRecord, SinkTask, TopicInfo, async_trait,
 };
 use headwater_database::{Connection, TableName};
+use tokio::time::timeout;
 use tracing::info;
 
-use super::catalog::{Definition, cascade_warning, has_independent_rows};
+use super::catalog::has_independent_rows;
+use super::deferral::Deferral;
 use super::event::{Event, SOURCE_FIELD, table_name};
-use super::mapping::{Change, Mapping, fields};
+use super::gaps::{unordered_truncate, unresolved_tombstone};
+use super::losses::Losses;
+use super::mapping::Change;
 use super::plan::{may_move, plan};
 use super::settings::{InsertMode, Settings};
 use super::tables::Tables;
-use super::writer;
+use super::target::Target;
+use super::tombstones::Tombstones;
+use super::writer::Writer;
 
 /// The maximum number of topic-table pairs whose field-to-column mappings are cached.
 const MAX_TARGETS: usize = 4096;
 
-/// The maximum number of record schemas whose field-to-column mappings are cached for one
-/// topic-table pair.
-const MAX_SCHEMAS: usize = 16;
+/// How long a batch may take before the task's status says so.
+const LONG_WAIT: Duration = Duration::from_secs(15);
+
+/// How long a `put` retries deferred changes after it has written new ones, which may be what they
+/// wait for, and how long if it has none.
+const RETRY_TIME: Duration = Duration::from_millis(100);
+const IDLE_RETRY_TIME: Duration = Duration::from_secs(1);
 
 /// A batch with at most this many statements is written in record order, without querying the
 /// catalog for whether it may be reordered.
@@ -35,21 +46,13 @@ const FEW_STATEMENTS: usize = 8;
 /// determine it.
 type Route = (Arc<str>, Option<TableName>);
 
-struct Target {
-    table: TableName,
-    definition: Definition,
-    /// The sequence number of the record batch during which the table's definition was last read
-    /// from the database.
-    batch: u64,
-    /// The mappings from record fields to columns, newest first.
-    mappings: Vec<Mapping>,
-}
-
 pub(super) struct Task {
     settings: Settings,
     context: Context,
     connection: Connection,
     targets: HashMap<Route, Target>,
+    tombstones: Tombstones,
+    deferral: Deferral,
     /// The partition count of each consumed topic. It is known only with `truncate.enabled`.
     partition_counts: HashMap<String, i32>,
     /// The number of `put` calls so far, used to detect the first use of a table within each call.
@@ -73,6 +76,8 @@ impl Task {
             context,
             connection,
             targets: HashMap::new(),
+            tombstones: Tombstones::default(),
+            deferral: Deferral::default(),
             partition_counts: HashMap::new(),
             batch: 0,
             catalog_time: Duration::ZERO,
@@ -80,79 +85,159 @@ impl Task {
         })
     }
 
-    /// Converts a sink record to a row change, first creating or altering the table if necessary.
-    async fn change(
-        &mut self,
-        index: usize,
-        source: &SinkRecord,
-        tables: &mut Tables,
-    ) -> Result<Option<Change>> {
-        let Self { settings, context, connection, targets, partition_counts, batch, .. } = self;
-        let record = &source.record;
-        let Some(event) = Event::of(record, settings)? else { return Ok(None) };
-        let row = event.row();
+    async fn write(&mut self, records: &[SinkRecord], put: &mut PutContext) -> Result<Durable> {
+        if self.targets.len() > MAX_TARGETS {
+            self.targets.clear();
+            self.tombstones = Tombstones::default();
+            // After clearing the table cache, reconnect to drop the prepared statements too,
+            // because later DDL on those tables would no longer be detected.
+            self.connection = Connection::open(&self.settings.database).await?;
+        }
 
-        let by_source =
-            settings.table_format.contains(SOURCE_FIELD).then(|| table_name(record, settings));
-        let target = match targets.entry((Arc::clone(&record.topic), by_source.transpose()?)) {
+        self.batch += 1;
+        let has_old_mappings = !self.targets.is_empty();
+
+        let tables = Tables::new(self.context.clone());
+        let mut batch = Batch { records, tables, losses: Losses::default() };
+        let mut changes = Vec::with_capacity(records.len());
+        for index in 0..records.len() {
+            match self.change(index, &mut batch).await {
+                Ok(change) => changes.extend(change),
+                Err(error) if error.kind() == ErrorKind::Data => {
+                    put.report(index, error.message())?
+                }
+                Err(error) => return Err(error),
+            }
+        }
+
+        match self.apply(&changes, put).await {
+            // Make the error retriable, because the cached table definition may be stale. The
+            // restarted task reads it again, and fails if the error persists.
+            Err(error) if error.kind() == ErrorKind::Fatal && has_old_mappings => {
+                Err(error.with_kind(ErrorKind::Retriable))
+            }
+            Err(error) => Err(error),
+            Ok(()) => {
+                batch.losses.report(&self.settings, &self.context);
+                self.deferral.report(&self.context)?;
+                Ok(self.deferral.durable(records))
+            }
+        }
+    }
+
+    /// Writes new changes, and then retries the deferred ones.
+    async fn apply(&mut self, changes: &[Change], put: &mut PutContext) -> Result<()> {
+        if changes.is_empty() {
+            return self.writer().retry(IDLE_RETRY_TIME, put).await;
+        }
+
+        let independent = self.independent_tables(changes).await?;
+        let started = Instant::now();
+        let groups = self.writer().write(changes, independent, put).await?;
+        // Count BEGIN and COMMIT in the average statement time.
+        self.statement_time = started.elapsed() / (groups as u32 + 2);
+
+        self.writer().retry(RETRY_TIME, put).await
+    }
+
+    fn writer(&mut self) -> Writer<'_> {
+        let Self { connection, deferral, settings, context, .. } = self;
+        Writer::new(connection, deferral, settings.insert_mode, context)
+    }
+
+    /// Converts the record at `index` to a row change, first creating or altering the table if
+    /// necessary.
+    async fn change(&mut self, index: usize, batch: &mut Batch<'_>) -> Result<Option<Change>> {
+        let source = &batch.records[index];
+        let Some(event) = self.event(source, &mut batch.losses)? else { return Ok(None) };
+        let Some(route) = self.route(source, batch).await? else { return Ok(None) };
+
+        let Self { settings, context, connection, targets, tombstones, .. } = self;
+        let record = &source.record;
+        let target = match targets.entry(route) {
             Entry::Occupied(entry) => entry.into_mut(),
             Entry::Vacant(entry) => {
-                let table = table_name(record, settings)?;
-                let definition = Definition::read(connection, &table).await?;
-                if settings.deletes
-                    && let Some(warning) = cascade_warning(connection, &table).await?
-                {
-                    context.warn(warning);
-                }
-                entry.insert(Target { table, definition, batch: *batch, mappings: Vec::new() })
+                let table =
+                    entry.key().1.clone().map_or_else(|| table_name(record, settings), Ok)?;
+                tombstones.learn(record, &table);
+                entry.insert(Target::open(table, self.batch, connection, settings, context).await?)
             }
         };
-
-        if std::mem::replace(&mut target.batch, *batch) != *batch {
+        if std::mem::replace(&mut target.batch, self.batch) != self.batch {
             target.refresh(connection, settings).await?;
         }
 
-        let topic = &*source.partition.topic;
-        if matches!(event, Event::Truncate)
-            && partition_counts.get(topic).is_some_and(|count| *count > 1)
-        {
-            context.warn_of_gap(format!(
-                "A truncate event of {topic} is not ordered with the records of the topic's other \
-                 partitions, so {} can lack newer rows or keep older ones. To find them, run: \
-                 headwater connectors verify {}",
-                target.table,
-                context.connector_name()
-            ));
-        }
-
-        if !matches!(event, Event::Truncate)
-            && let Some(mapping) = target.mappings.iter().find(|it| it.fits(record, row, settings))
-        {
-            return mapping.change(index, source, row, settings).map(Some);
-        }
+        let row = event.row();
+        let is_truncate = matches!(event, Event::Truncate);
+        let known = target.mapping(record, row, settings).filter(|_| !is_truncate);
 
         // Skip a delete or truncate if the table has not been created yet.
-        if row.is_none() && tables.find(connection, &target.table, settings).await?.is_none() {
+        if known.is_none()
+            && row.is_none()
+            && batch.tables.find(connection, &target.table, settings).await?.is_none()
+        {
             return Ok(None);
         }
-        if matches!(event, Event::Truncate) {
-            return Ok(Some(Change::truncate(index, target.table.clone())));
+        if is_truncate {
+            if self.partition_counts.get(&*source.partition.topic).is_some_and(|count| *count > 1) {
+                context.report_gap(unordered_truncate(source, &target.table, context));
+            }
+            return Ok(Some(Change::truncate(index, source, target.table.clone())));
         }
 
-        let fields = fields(record, row, settings)?;
-        let table = tables.provide(connection, &target.table, &fields, settings).await?;
-        if table.columns.iter().any(|column| !target.definition.columns.contains_key(&column.name))
-        {
+        let mapping = match known {
+            Some(mapping) => mapping,
+            None => {
+                target.map(source, row, &mut batch.tables, connection, settings, context).await?
+            }
+        };
+        let change = mapping.change(index, source, row, settings)?;
+        batch.losses.replaced_nulls +=
+            i64::from(row.is_some_and(|row| mapping.replaces_null(row, settings)));
+
+        let relaxed = mapping.columns_to_relax(&change);
+        for column in &relaxed {
+            batch.tables.relax(connection, &target.table, column).await?;
+        }
+        if !relaxed.is_empty() {
             target.refresh(connection, settings).await?;
         }
+        Ok(Some(change))
+    }
 
-        let mapping = Mapping::new(record, row, fields, &table, &target.definition, settings)?;
-        mapping.warn(settings, context);
-        let change = mapping.change(index, source, row, settings);
+    /// The operation that the settings allow for a record; `None` if the record is skipped.
+    fn event<'a>(
+        &mut self,
+        source: &'a SinkRecord,
+        losses: &mut Losses,
+    ) -> Result<Option<Event<'a>>> {
+        match Event::of(&source.record)? {
+            Some(Event::Delete) if self.tombstones.is_repetition(source) => {}
+            Some(Event::Delete) if !self.settings.deletes => losses.deletes += 1,
+            Some(Event::Truncate) if !self.settings.truncates => losses.truncates += 1,
+            event => return Ok(event),
+        }
+        Ok(None)
+    }
 
-        target.mappings.truncate(MAX_SCHEMAS - 1);
-        target.mappings.insert(0, mapping);
-        change.map(Some)
+    /// The key of a record's target; `None` for a tombstone whose table is unknown, which is a gap.
+    async fn route(&mut self, source: &SinkRecord, batch: &mut Batch<'_>) -> Result<Option<Route>> {
+        let Self { settings, context, connection, tombstones, .. } = self;
+        let record = &source.record;
+        let topic = Arc::clone(&record.topic);
+        if !settings.table_format.contains(SOURCE_FIELD) {
+            return Ok(Some((topic, None)));
+        }
+        if !record.value.value.is_null() {
+            return Ok(Some((topic, Some(table_name(record, settings)?))));
+        }
+
+        let table = tombstones.table(record, batch.records, connection, settings).await?;
+        if table.is_none() {
+            batch.losses.unresolved_tombstones += 1;
+            context.report_gap(unresolved_tombstone(source, context));
+        }
+        Ok(table.map(|table| (topic, Some(table))))
     }
 
     /// Returns the tables whose row changes may be reordered. Finding them takes a query of the
@@ -188,19 +273,29 @@ impl Task {
     }
 }
 
-impl Target {
-    /// Rereads the table definition. If it has changed, reconnects, because prepared statements
-    /// keep their old parameter types.
-    async fn refresh(&mut self, connection: &mut Connection, settings: &Settings) -> Result<()> {
-        let definition = Definition::read(connection, &self.table).await?;
-        if definition != self.definition && !self.definition.columns.is_empty() {
-            info!(table = %self.table, "the target table's definition has changed");
-            self.mappings.clear();
-            *connection = Connection::open(&settings.database).await?;
-        }
-        self.definition = definition;
-        Ok(())
+/// The records of one `put`, and what their conversion has found.
+struct Batch<'a> {
+    records: &'a [SinkRecord],
+    tables: Tables,
+    losses: Losses,
+}
+
+/// Awaits `work`, and warns if it takes long. Database locks give no other sign of a wait.
+async fn warn_if_slow<T>(work: impl Future<Output = T>, context: &Context) -> T {
+    let mut work = pin!(work);
+    if let Ok(outcome) = timeout(LONG_WAIT, &mut work).await {
+        return outcome;
     }
+
+    context.warn(format!(
+        "A batch has waited over {} s for the database. Another transaction may hold locks on its \
+         tables or rows.",
+        LONG_WAIT.as_secs()
+    ));
+    context.set_gauge("blocked_batches", 1);
+    let outcome = work.await;
+    context.set_gauge("blocked_batches", 0);
+    outcome
 }
 
 #[async_trait]
@@ -213,55 +308,21 @@ impl SinkTask for Task {
         self.partition_counts.insert(topic.name, topic.partitions);
     }
 
-    async fn put(&mut self, records: &[SinkRecord], bad: &mut BadRecords) -> Result<Durable> {
-        if self.targets.len() > MAX_TARGETS {
-            self.targets.clear();
-            // After clearing the table cache, reconnect to drop the prepared statements too,
-            // because later DDL on those tables would no longer be detected.
-            self.connection = Connection::open(&self.settings.database).await?;
-        }
+    async fn put(&mut self, records: &[SinkRecord], put: &mut PutContext) -> Result<Durable> {
+        let context = self.context.clone();
+        warn_if_slow(self.write(records, put), &context).await
+    }
 
-        self.batch += 1;
-        let has_old_mappings = !self.targets.is_empty();
+    fn has_postponed_writes(&self) -> bool {
+        !self.deferral.is_empty()
+    }
 
-        let mut tables = Tables::new(self.context.clone());
-        let mut changes = Vec::with_capacity(records.len());
-        for (index, record) in records.iter().enumerate() {
-            match self.change(index, record, &mut tables).await {
-                Ok(change) => changes.extend(change),
-                Err(error) if error.kind() == ErrorKind::Data => {
-                    bad.report(index, error.message())?
-                }
-                Err(error) => return Err(error),
-            }
+    async fn flush(&mut self, flush: Flush) -> Result<Durable> {
+        let durable = self.deferral.durable(&[]);
+        if flush == Flush::Final {
+            self.deferral.clear();
+            self.deferral.report(&self.context)?;
         }
-        if changes.is_empty() {
-            return Ok(Durable::All);
-        }
-
-        let independent = self.independent_tables(&changes).await?;
-        let started = Instant::now();
-        let outcome = writer::write(
-            &mut self.connection,
-            &changes,
-            &independent,
-            self.settings.insert_mode,
-            bad,
-        )
-        .await;
-
-        match outcome {
-            Ok(groups) => {
-                // Count BEGIN and COMMIT in the average statement time.
-                self.statement_time = started.elapsed() / (groups as u32 + 2);
-                Ok(Durable::All)
-            }
-            // Make the error retriable, because the cached table definition may be stale. The
-            // restarted task reads it again, and fails if the error persists.
-            Err(error) if error.kind() == ErrorKind::Fatal && has_old_mappings => {
-                Err(error.with_kind(ErrorKind::Retriable))
-            }
-            Err(error) => Err(error),
-        }
+        Ok(durable)
     }
 }

@@ -160,10 +160,10 @@ impl Targets {
     async fn change(&mut self, index: usize, source: &SinkRecord) -> Result<Option<Change>> {
         let Self { settings, connection, context, targets, .. } = self;
         let record = &source.record;
-        let Some(event) = Event::of(record, settings)? else { return Ok(None) };
+        let Some(event) = Event::of(record)? else { return Ok(None) };
         let name = table_name(record, settings)?;
         if matches!(event, Event::Truncate) {
-            return Ok(Some(Change::truncate(index, name)));
+            return Ok(Some(Change::truncate(index, source, name)));
         }
 
         if !targets.contains_key(&name) {

@@ -2,15 +2,19 @@
 //! rejected rows.
 
 use std::collections::HashSet;
+use std::slice;
+use std::time::{Duration, Instant};
 
-use headwater_connect_data::Result;
-use headwater_connector_api::BadRecords;
-use headwater_database::{self as database, Cell, Connection, Dialect, ErrorKind, TableName};
+use headwater_connect_data::{ErrorKind, Result};
+use headwater_connector_api::{Context, PutContext};
+use headwater_database::{self as database, Cell, Connection, Dialect, TableName, is_conflict};
 
+use super::deferral::{Deferral, row_id};
+use super::gaps::partial_row;
 use super::mapping::{Change, Layout, Operation};
 use super::plan::plan;
 use super::settings::InsertMode;
-use super::statement;
+use super::{statement, transaction};
 
 /// The most rows of one statement.
 const MAX_ROWS: usize = 512;
@@ -19,73 +23,195 @@ const MAX_ROWS: usize = 512;
 /// `max_allowed_packet`.
 const MAX_BYTES: usize = 2 << 20;
 
-/// Writes all changes in one transaction. If a row is rejected, it writes each half in the same
-/// way, down to single rows.
-///
-/// The batch is bisected in its original record order. So if a record is rejected, an earlier
-/// record with the same key is still written, as are two records whose keys only the database
-/// considers equal. Returns the number of groups of changes written.
-///
-/// On an error, the parts of the batch that were already committed are reported as written, so that
-/// a restarted task does not insert their rows again.
-pub(super) async fn write(
-    connection: &mut Connection,
-    changes: &[Change],
-    independent: &HashSet<&TableName>,
+/// Writes the changes of one `put`.
+pub(super) struct Writer<'a> {
+    connection: &'a mut Connection,
+    deferral: &'a mut Deferral,
     mode: InsertMode,
-    bad: &mut BadRecords,
-) -> Result<usize> {
-    let mut groups = 0;
-    let mut pending = vec![changes];
-    // Retry after the first failure even for a single row, because the cause may be a statement
-    // that was prepared before a column's type changed.
-    let mut has_failed = false;
-
-    while let Some(part) = pending.pop() {
-        match transaction(connection, part, independent, mode).await {
-            Ok(written) => {
-                groups += written;
-                continue;
-            }
-            Err(error) if error.kind() != ErrorKind::BadRow => {
-                bad.acknowledge(part[0].index);
-                return Err(error.into());
-            }
-            Err(error) => match part {
-                [_] if !has_failed => pending.push(part),
-                [change] => {
-                    let verdict = bad.report(change.index, error.to_string());
-                    verdict.inspect_err(|_| bad.acknowledge(change.index))?;
-                }
-                _ => {
-                    let (first, second) = part.split_at(part.len() / 2);
-                    pending.extend([second, first]);
-                }
-            },
-        }
-
-        has_failed = true;
-        connection.rollback().await?;
-    }
-
-    Ok(groups)
+    context: &'a Context,
+    independent: HashSet<&'a TableName>,
+    /// The indexes of the partial writes whose rows a later change of the batch replaces.
+    replaced: HashSet<usize>,
 }
 
-async fn transaction(
-    connection: &mut Connection,
-    changes: &[Change],
-    independent: &HashSet<&TableName>,
-    mode: InsertMode,
-) -> database::Result<usize> {
-    connection.begin().await?;
-    let groups = plan(changes, independent);
-    for group in &groups {
-        let written = write_group(connection, group, mode).await;
-        written.map_err(|error| {
-            error.context(format_args!("Cannot write to the table {}", group[0].layout.table))
-        })?;
+impl<'a> Writer<'a> {
+    pub(super) fn new(
+        connection: &'a mut Connection,
+        deferral: &'a mut Deferral,
+        mode: InsertMode,
+        context: &'a Context,
+    ) -> Self {
+        let (independent, replaced) = Default::default();
+        Self { connection, deferral, mode, context, independent, replaced }
     }
-    connection.commit().await.map(|()| groups.len())
+
+    /// Writes all changes in one transaction. If a row is rejected, it writes each half in the same
+    /// way, down to single rows. Only changes to the `independent` tables may be reordered.
+    ///
+    /// The batch is bisected in its original record order. So if a record is rejected, an earlier
+    /// record with the same key is still written, as are two records whose keys only the database
+    /// considers equal. Returns the number of groups of changes written.
+    ///
+    /// On an error, the parts of the batch that were already committed are reported as written, so
+    /// that a restarted task does not insert their rows again.
+    pub(super) async fn write(
+        mut self,
+        changes: &[Change],
+        independent: HashSet<&'a TableName>,
+        put: &mut PutContext,
+    ) -> Result<usize> {
+        self.independent = independent;
+        self.replaced = replaced_partial_writes(changes);
+
+        let mut groups = 0;
+        let mut pending = vec![changes];
+        // Retry after the first failure even for a single row, because the cause may be a statement
+        // that was prepared before a column's type changed.
+        let mut has_failed = false;
+
+        while let Some(part) = pending.pop() {
+            // An acknowledgement would also cover the deferred records.
+            let acknowledged = if self.deferral.is_empty() { part[0].index } else { 0 };
+            let overlaps = part.iter().any(|change| self.deferral.overlaps(change));
+
+            let outcome = match part {
+                [change] if has_failed || overlaps => self.write_one(change, put).await.map(Some),
+                _ if overlaps => Ok(None),
+                _ => match self.transaction(part, put).await {
+                    Err(error) if error.kind() == ErrorKind::Data => Ok(None),
+                    other => other.map(Some),
+                },
+            };
+
+            match outcome.inspect_err(|_| put.acknowledge(acknowledged))? {
+                Some(written) => groups += written,
+                None => {
+                    let (first, second) = part.split_at(part.len() / 2);
+                    pending.extend([second, first].into_iter().filter(|half| !half.is_empty()));
+                    has_failed = true;
+                }
+            }
+        }
+
+        Ok(groups)
+    }
+
+    /// Writes, defers or rejects one change.
+    async fn write_one(&mut self, change: &Change, put: &mut PutContext) -> Result<usize> {
+        let candidate = self.deferral.replace(change);
+        let error = match self.transaction(slice::from_ref(&candidate.change), put).await {
+            Err(error) if error.kind() == ErrorKind::Data => error,
+            outcome => return outcome,
+        };
+
+        // A tolerant task hands the record to the dead-letter queue at once. Without an exact key,
+        // a later change of the same row could not be recognized.
+        let may_wait = self.mode == InsertMode::Upsert
+            && change.is_change_event
+            && change.has_exact_key
+            && !put.is_tolerant();
+        match may_wait && is_conflict(&error) {
+            true => self.deferral.insert(candidate, &error)?,
+            false => put.report(change.index, error.to_string())?,
+        }
+        Ok(0)
+    }
+
+    /// Tries the deferred changes again for about `budget`, continuing where the last call ended.
+    /// The size of a transaction doubles after a success and halves after a conflict.
+    pub(super) async fn retry(mut self, budget: Duration, put: &PutContext) -> Result<()> {
+        let started = Instant::now();
+        let mut count = 1;
+
+        while started.elapsed() < budget {
+            let changes = self.deferral.next(count);
+            if changes.is_empty() {
+                break;
+            }
+
+            match (self.transaction(&changes, put).await, &changes[..]) {
+                (Ok(_), _) => {
+                    self.deferral.finish(&changes);
+                    count = MAX_ROWS.min(count * 2);
+                }
+                (Err(error), _) if !is_conflict(&error) => return Err(error),
+                (Err(_), [change]) => self.deferral.skip(change),
+                (Err(_), _) => count = changes.len() / 2,
+            }
+        }
+        Ok(())
+    }
+
+    /// Commits the changes, or rolls them back. Returns the number of their groups.
+    async fn transaction(&mut self, changes: &[Change], put: &PutContext) -> Result<usize> {
+        let outcome = self.commit(changes, put).await;
+        // After any other error the task drops its connection, which ends the transaction.
+        if outcome.as_ref().is_err_and(|error| error.kind() == ErrorKind::Data) {
+            transaction::roll_back(self.connection).await?;
+        }
+        outcome
+    }
+
+    async fn commit(&mut self, changes: &[Change], put: &PutContext) -> Result<usize> {
+        transaction::begin(self.connection, changes, self.context).await?;
+
+        let groups = plan(changes, &self.independent);
+        let mut incomplete = Vec::new();
+        for group in &groups {
+            let failure = |error: database::Error| {
+                error.context(format_args!("Cannot write to the table {}", group[0].layout.table))
+            };
+            if self.inserts_partial_row(group).await.map_err(failure)? {
+                incomplete.push(group[0]);
+            }
+            write_group(self.connection, group, self.mode).await.map_err(failure)?;
+        }
+
+        if let Err(error) = put.confirm_assignment().await {
+            // Release the locks now, because the worker keeps the task while it tries to commit.
+            transaction::roll_back(self.connection).await?;
+            return Err(error);
+        }
+        transaction::commit(self.connection).await?;
+
+        incomplete.into_iter().for_each(|change| self.context.report_gap(partial_row(change)));
+        Ok(groups.len())
+    }
+
+    /// Whether a record that has a marker in place of a value will create its row, which then has no
+    /// earlier value to keep.
+    async fn inserts_partial_row(&mut self, group: &[&Change]) -> database::Result<bool> {
+        let layout = &*group[0].layout;
+        if !layout.is_partial || self.mode != InsertMode::Upsert {
+            return Ok(false);
+        }
+
+        let lasting = group.iter().filter(|change| !self.replaced.contains(&change.index));
+        for keys in Vec::from_iter(lasting.map(|change| change.key())).chunks(MAX_ROWS) {
+            let sql = statement::count(layout, keys, self.connection.dialect());
+            if self.connection.query_cell(&sql).await?.to_integer() < Some(keys.len() as i64) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}
+
+/// Finds the partial writes that a later delete or complete write replaces. After a restart, such a
+/// write can be repeated for a row that has been deleted since.
+fn replaced_partial_writes(changes: &[Change]) -> HashSet<usize> {
+    let first = changes.iter().position(|change| change.layout.is_partial);
+    let mut rows = HashSet::new();
+    let mut replaced = HashSet::new();
+
+    for change in changes[first.unwrap_or(changes.len())..].iter().rev() {
+        if !change.layout.is_partial {
+            rows.insert(row_id(change));
+        } else if rows.contains(&row_id(change)) {
+            replaced.insert(change.index);
+        }
+    }
+    replaced
 }
 
 async fn write_group(
@@ -95,18 +221,21 @@ async fn write_group(
 ) -> database::Result<()> {
     let layout = &*group[0].layout;
     let dialect = connection.dialect();
-    let text: fn(&Layout, usize, Dialect) -> String = match (group[0].operation, mode) {
-        (Operation::Truncate, _) => {
-            return connection.run(&statement::truncate(layout, dialect)).await;
-        }
-        (Operation::Delete, _) => statement::delete,
-        (Operation::Write, InsertMode::Insert) => statement::insert,
-        (Operation::Write, InsertMode::Upsert) if !layout.avoids_upsert => statement::upsert,
-        (Operation::Write, _) => return update_each(connection, group, mode).await,
-    };
+    let (text, skipped): (fn(&Layout, usize, Dialect) -> String, _) =
+        match (group[0].operation, mode) {
+            (Operation::Truncate, _) => {
+                return connection.run(&statement::truncate(layout, dialect)).await;
+            }
+            (Operation::Delete, _) => (statement::delete, 0),
+            (Operation::Write, InsertMode::Insert) => (statement::insert, layout.generated_count),
+            (Operation::Write, InsertMode::Upsert) if !layout.avoids_upsert => {
+                (statement::upsert, layout.generated_count)
+            }
+            (Operation::Write, _) => return update_each(connection, group, mode).await,
+        };
     while !group.is_empty() {
         let (rows, rest) = group.split_at(statement_rows(group));
-        let parameters: Vec<&Cell> = rows.iter().flat_map(|change| &change.cells).collect();
+        let parameters: Vec<&Cell> = rows.iter().flat_map(|it| &it.cells[skipped..]).collect();
         connection.execute(&text(layout, rows.len(), dialect), &parameters).await?;
         group = rest;
     }
@@ -125,7 +254,7 @@ async fn update_each(
         let (key, updated) = layout.key_and_updated(&change.cells);
         let parameters: Vec<&Cell> = updated.iter().chain(key).collect();
         if connection.execute(&sql, &parameters).await? == 0 && mode == InsertMode::Upsert {
-            let parameters: Vec<&Cell> = change.cells.iter().collect();
+            let parameters: Vec<&Cell> = layout.inserted(&change.cells).iter().collect();
             connection.execute(&statement::insert(layout, 1, dialect), &parameters).await?;
         }
     }

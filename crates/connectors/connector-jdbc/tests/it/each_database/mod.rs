@@ -1,3 +1,4 @@
+mod evolution;
 mod fidelity;
 mod sink;
 mod source;

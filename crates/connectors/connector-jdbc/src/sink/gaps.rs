@@ -1,0 +1,85 @@
+//! The gaps that the sink reports.
+
+use headwater_connector_api::gaps::{Gap, GapSubject, Repair};
+use headwater_connector_api::{Context, Partition, SinkRecord};
+use headwater_database::TableName;
+
+use super::mapping::Change;
+
+const SOURCE_REPAIR: &str = "To write the source's values, run headwater connectors verify with \
+                             --repair for the source connector.";
+
+pub(super) fn unordered_truncate(source: &SinkRecord, table: &TableName, context: &Context) -> Gap {
+    let cause = format!(
+        "A truncate event of {} is not ordered with the records of the topic's other partitions, \
+         so {table} can lack newer rows or keep older ones.",
+        source.partition.topic
+    );
+    gap(
+        GapSubject::Table(table.to_string()),
+        "unordered-truncate",
+        cause,
+        &source.partition,
+        source.offset,
+    )
+    .with_remedy(verification(context))
+}
+
+pub(super) fn unresolved_tombstone(source: &SinkRecord, context: &Context) -> Gap {
+    let topic = &source.partition.topic;
+    let cause = format!(
+        "A tombstone of {topic} has no delete event before it, and its table cannot be derived \
+         from its key or topic, so its row was not deleted."
+    );
+    let remedy = format!("Name the tables after their topics. {}", verification(context));
+    gap(
+        GapSubject::Topic(topic.to_string()),
+        "unresolved-tombstone",
+        cause,
+        &source.partition,
+        source.offset,
+    )
+    .with_remedy(remedy)
+}
+
+pub(super) fn partial_row(change: &Change) -> Gap {
+    let table = &change.layout.table;
+    let cause = format!(
+        "A row was inserted into {table} from a record that has only a marker for an unavailable \
+         value, so the row lacks that value."
+    );
+    gap(
+        GapSubject::Table(table.to_string()),
+        "unavailable-value",
+        cause,
+        &change.partition,
+        change.offset,
+    )
+    .with_remedy(SOURCE_REPAIR)
+}
+
+pub(super) fn outdated_default(source: &SinkRecord, table: &TableName, column: &str) -> Gap {
+    let cause = format!(
+        "The column {column:?} was added to {table} with the default of a later record, and an \
+         earlier record has another default, so older rows have the wrong value."
+    );
+    gap(
+        GapSubject::Table(table.to_string()),
+        "changed-default",
+        cause,
+        &source.partition,
+        source.offset,
+    )
+    .with_remedy(SOURCE_REPAIR)
+}
+
+/// A gap at the position of a record. It ends when a verification of the sink finds no difference.
+fn gap(subject: GapSubject, kind: &str, cause: String, partition: &Partition, offset: i64) -> Gap {
+    Gap::new(subject, kind, cause)
+        .at(format_args!("offset {offset} of {}-{}", partition.topic, partition.index))
+        .repaired_by(Repair::Verification)
+}
+
+fn verification(context: &Context) -> String {
+    format!("To find the rows, run: headwater connectors verify {}", context.connector_name())
+}

@@ -1,0 +1,133 @@
+//! What a task knows of one target table: its definition, and how records map to it.
+
+use headwater_connect_data::{Record, Result, Struct, Value};
+use headwater_connector_api::{Context, Partition, SinkRecord};
+use headwater_database::{Connection, TableName};
+use tracing::info;
+
+use super::catalog::{Definition, cascade_warning};
+use super::gaps::outdated_default;
+use super::mapping::{Field, Mapping, fields};
+use super::settings::Settings;
+use super::tables::Tables;
+
+/// The maximum number of record schemas whose field-to-column mappings are cached for one
+/// topic-table pair.
+const MAX_SCHEMAS: usize = 16;
+
+pub(super) struct Target {
+    pub table: TableName,
+    definition: Definition,
+    /// The sequence number of the record batch during which the table's definition was last read
+    /// from the database.
+    pub batch: u64,
+    /// The mappings from record fields to columns, newest first.
+    mappings: Vec<Mapping>,
+    additions: Vec<Addition>,
+}
+
+/// A column that the task has added, with the record whose default the existing rows got.
+struct Addition {
+    column: String,
+    default: Option<Value>,
+    partition: Partition,
+    timestamp_ms: Option<i64>,
+}
+
+impl Addition {
+    /// Whether a record that may be older declares another default. Partitions are read in any
+    /// order, and only the column's first default is the value of the rows before it.
+    fn is_contradicted(&self, source: &SinkRecord, fields: &[Field]) -> bool {
+        let differs = |field: &Field| {
+            field.name == self.column && field.schema.default_value() != self.default.as_ref()
+        };
+        source.partition != self.partition
+            && source.record.timestamp_ms <= self.timestamp_ms
+            && fields.iter().any(differs)
+    }
+}
+
+impl Target {
+    pub(super) async fn open(
+        table: TableName,
+        batch: u64,
+        connection: &mut Connection,
+        settings: &Settings,
+        context: &Context,
+    ) -> Result<Self> {
+        let definition = Definition::read(connection, &table).await?;
+        if settings.deletes
+            && let Some(warning) = cascade_warning(connection, &table).await?
+        {
+            context.warn(warning);
+        }
+        Ok(Self { table, definition, batch, mappings: Vec::new(), additions: Vec::new() })
+    }
+
+    /// The cached mapping for the schemas of a record.
+    pub(super) fn mapping(
+        &self,
+        record: &Record,
+        row: Option<&Struct>,
+        settings: &Settings,
+    ) -> Option<&Mapping> {
+        self.mappings.iter().find(|it| it.fits(record, row, settings))
+    }
+
+    /// Makes the mapping for the schemas of a record, after creating the table or adding columns.
+    pub(super) async fn map(
+        &mut self,
+        source: &SinkRecord,
+        row: Option<&Struct>,
+        tables: &mut Tables,
+        connection: &mut Connection,
+        settings: &Settings,
+        context: &Context,
+    ) -> Result<&Mapping> {
+        let record = &source.record;
+        let fields = fields(record, row, settings)?;
+        for addition in self.additions.iter().filter(|it| it.is_contradicted(source, &fields)) {
+            context.report_gap(outdated_default(source, &self.table, &addition.column));
+        }
+
+        if let Some(table) = tables.find(connection, &self.table, settings).await?
+            && settings.adds_columns
+        {
+            let added = fields.iter().filter(|it| !it.is_key && table.column(&it.name).is_none());
+            self.additions.extend(added.map(|field| Addition {
+                column: field.name.clone(),
+                default: field.schema.default_value().cloned(),
+                partition: source.partition.clone(),
+                timestamp_ms: record.timestamp_ms,
+            }));
+        }
+
+        let table = tables.provide(connection, &self.table, &fields, settings).await?;
+        if table.columns.iter().any(|column| !self.definition.columns.contains_key(&column.name)) {
+            self.refresh(connection, settings).await?;
+        }
+
+        let mapping = Mapping::new(record, row, fields, &table, &self.definition, settings)?;
+        mapping.warn(settings, context);
+        self.mappings.truncate(MAX_SCHEMAS - 1);
+        self.mappings.insert(0, mapping);
+        Ok(&self.mappings[0])
+    }
+
+    /// Rereads the table definition. If it has changed, reconnects, because prepared statements
+    /// keep their old parameter types.
+    pub(super) async fn refresh(
+        &mut self,
+        connection: &mut Connection,
+        settings: &Settings,
+    ) -> Result<()> {
+        let definition = Definition::read(connection, &self.table).await?;
+        if definition != self.definition && !self.definition.columns.is_empty() {
+            info!(table = %self.table, "the target table's definition has changed");
+            self.mappings.clear();
+            *connection = Connection::open(&settings.database).await?;
+        }
+        self.definition = definition;
+        Ok(())
+    }
+}
