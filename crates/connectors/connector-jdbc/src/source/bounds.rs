@@ -46,7 +46,7 @@ impl Position {
 /// The SQL expressions by which rows are ordered. In bulk mode there are none.
 pub(super) struct Order {
     dialect: Dialect,
-    timestamp: Option<String>,
+    pub timestamp: Option<String>,
     pub incrementing: Option<String>,
     /// The time zone in which the values of the timestamp column are interpreted.
     zone: TimeZone,

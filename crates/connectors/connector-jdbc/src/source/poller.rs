@@ -13,7 +13,7 @@ use super::bounds::{Order, Position};
 use super::rows;
 use super::settings::{Mode, Settings, WAIT_FOR_WRITERS};
 use super::tables::Subject;
-use super::writers::Writers;
+use super::writers::{Writers, hidden_writers_warning};
 use crate::time::{self, MILLISECOND, Nanos, SECOND};
 
 const BATCH_RECORDS: usize = 2000;
@@ -28,6 +28,8 @@ pub(super) type Batches = mpsc::Sender<Result<SourceBatch>>;
 /// have ended.
 struct Range {
     end: Position,
+    /// A further SQL condition on the rows, beginning with AND, or nothing.
+    restriction: String,
     writers: Writers,
     since: Instant,
 }
@@ -38,7 +40,9 @@ pub(super) struct Poller {
     topic: Arc<str>,
     /// The position up to which all rows have been returned.
     last: Position,
-    waiting: Option<Range>,
+    /// The range that waits for its writers, or that a LIMIT has left partly unread.
+    range: Option<Range>,
+    has_checked_server: bool,
     /// The current columns and their record schema. The schema is reused until the columns change,
     /// because converters cache by schema identity.
     shape: Option<(Vec<Column>, Schema)>,
@@ -51,7 +55,15 @@ impl Poller {
             Subject::Query(_) => settings.topic_prefix.clone(),
         };
         let last = offsets.get(&subject.partition()).map(Position::from_offset).unwrap_or_default();
-        Self { subject, due: Instant::now(), topic: topic.into(), last, waiting: None, shape: None }
+        Self {
+            subject,
+            due: Instant::now(),
+            topic: topic.into(),
+            last,
+            range: None,
+            has_checked_server: false,
+            shape: None,
+        }
     }
 
     /// Looks up the current columns. `None` if the table has been dropped.
@@ -115,7 +127,9 @@ impl Poller {
             let has_read = self.read(connection, &sql, &order, settings, batches).await?;
             // Poll again immediately if `query.suffix` is set, because it may contain a LIMIT that
             // left rows unread.
-            Ok(has_read && settings.mode != Mode::Bulk && !settings.query_suffix.is_empty())
+            let has_more = settings.mode != Mode::Bulk && !settings.query_suffix.is_empty();
+            self.range.take_if(|_| !(has_read && has_more));
+            Ok(has_read && has_more)
         };
         let polled: Result<bool> = polled.await;
         polled.map_err(|error| error.context(format_args!("Cannot poll {}", self.subject)))
@@ -146,21 +160,14 @@ impl Poller {
             _ => {}
         }
 
-        let mut range = match self.waiting.take() {
-            Some(range) => range,
-            None => {
-                let end = self.choose_end(connection, order, settings, batches).await?;
-                Range { end, writers: Writers::default(), since: Instant::now() }
-            }
-        };
-        let condition = order.condition(self.last, range.end);
+        if self.range.is_none() {
+            self.range = self.choose_range(connection, order, settings, context, batches).await?;
+        }
+        let Some(range) = &mut self.range else { return Ok(None) };
+        let mut condition = order.condition(self.last, range.end) + &range.restriction;
         let keys = order.expressions().join(", ");
 
-        if settings.waits_for_writers
-            && !range
-                .writers
-                .have_ended(connection, &settings.database, &self.subject, &keys, &condition)
-                .await?
+        if !range.writers.have_ended(connection, settings, &self.subject, &keys, &condition).await?
         {
             if range.since.elapsed() > LONG_WAIT {
                 context.warn(format!(
@@ -169,13 +176,65 @@ impl Poller {
                     self.subject
                 ));
             }
-            self.waiting = Some(range);
             return Ok(None);
+        }
+
+        // A limit must not fall between rows with one timestamp, because the next query begins after
+        // that timestamp. So it only chooses the last timestamp to read.
+        let mut suffix = suffix.as_str();
+        if let (Mode::Timestamp, Some(limit_start)) = (settings.mode, settings.limit_start) {
+            let limited = format!(
+                "(SELECT {keys} AS polled_at FROM {relation} WHERE {condition} ORDER BY {keys} {}\n)",
+                suffix.trim_end_matches([';', ' '])
+            );
+            let sql = format!("SELECT MAX(polled_at) FROM {limited} limited");
+            let last = dialect.literal(&connection.query_cell(&sql).await?);
+            condition = format!("{condition} AND {keys} <= {last}");
+            suffix = &suffix[..limit_start];
         }
 
         Ok(Some(format!(
             "SELECT {columns}, {keys} FROM {relation} WHERE {condition} ORDER BY {keys} {suffix}"
         )))
+    }
+
+    /// Fixes the end of the next range; `None` if it is known to have no rows.
+    async fn choose_range(
+        &mut self,
+        connection: &mut Connection,
+        order: &Order,
+        settings: &Settings,
+        context: &Context,
+        batches: &Batches,
+    ) -> Result<Option<Range>> {
+        if !std::mem::replace(&mut self.has_checked_server, true)
+            && settings.waits_for_writers
+            && let Some(warning) =
+                hidden_writers_warning(connection, settings, &self.subject).await?
+        {
+            context.warn(warning);
+        }
+
+        let end = self.choose_end(connection, order, settings, batches).await?;
+        if settings.mode == Mode::Incrementing && end.id <= self.last.id {
+            return Ok(None);
+        }
+
+        let writers = Writers::new(connection, settings).await?;
+        let mut restriction = String::new();
+        // A standby's clock is ahead of its data, so end the range at the newest row that it has.
+        if let (Writers::Unreplayed { .. }, Some(time)) = (&writers, &order.timestamp) {
+            let dialect = connection.dialect();
+            let relation = self.subject.relation(dialect);
+            let condition = order.condition(self.last, end);
+            let sql = format!("SELECT MAX({time}) FROM {relation} WHERE {condition}");
+            match connection.query_cell(&sql).await? {
+                Cell::Null => return Ok(None),
+                newest => restriction = format!(" AND {time} <= {}", dialect.literal(&newest)),
+            }
+        }
+
+        Ok(Some(Range { end, restriction, writers, since: Instant::now() }))
     }
 
     async fn choose_end(

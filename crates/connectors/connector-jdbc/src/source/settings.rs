@@ -186,12 +186,19 @@ impl ColumnChoice {
     }
 }
 
+fn limit_start(suffix: &str) -> Option<usize> {
+    let keyword = Regex::new(r"(?i)\b(LIMIT|FETCH)\b").expect("the pattern is valid");
+    keyword.find(suffix).map(|found| found.start())
+}
+
 pub(super) struct Settings {
     pub tables: TablesConfig,
     pub database: Database,
     pub time_zone: TimeZone,
     pub query: Option<String>,
     pub query_suffix: String,
+    /// Where the LIMIT or FETCH clause begins in `query_suffix`, if it has one.
+    pub limit_start: Option<usize>,
     pub topic_prefix: String,
     pub mode: Mode,
     pub incrementing: ColumnChoice,
@@ -214,6 +221,7 @@ impl Settings {
             database: connection::database(&config.connection, context)?,
             time_zone: config.time_zone.0,
             query: config.query.map(|query| query.trim_end_matches(';').to_owned()),
+            limit_start: limit_start(&config.query_suffix),
             query_suffix: config.query_suffix,
             topic_prefix: config.topic_prefix,
             mode: config.mode,

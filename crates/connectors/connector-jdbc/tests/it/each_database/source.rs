@@ -87,6 +87,7 @@ async fn each_incremental_mode_passes_the_shared_suite() {
     for settings in [
         "table.whitelist=source_suite; mode=incrementing",
         "table.whitelist=source_suite; mode=timestamp; query.suffix=, id",
+        "table.whitelist=source_suite; mode=timestamp; query.suffix=, id LIMIT 30",
         "table.include.list=.*source_suite; mode=timestamp+incrementing; \
          incrementing.column.mapping=.*suite:id; query.suffix=LIMIT 30",
         "query=SELECT s.id FROM source_suite s WHERE id > 0 -- all; mode=incrementing; \
@@ -117,6 +118,26 @@ async fn a_row_that_commits_late_is_not_skipped() {
             slow.run("COMMIT").await;
             assert_eq!(read_ids(&mut *task, 2).await, [1, 2]);
         }
+    }
+}
+
+#[tokio::test]
+async fn a_row_with_the_start_time_of_its_transaction_is_not_skipped() {
+    for mut database in
+        databases("stamped").await.into_iter().filter(|it| it.dialect == Dialect::Postgres)
+    {
+        // The rows are dated back, because a poll reads only up to the last whole second.
+        let insert = |id| format!("INSERT INTO stamped VALUES ({id}, now() - interval '1 minute')");
+        create(&mut database, "stamped").await;
+        let mut slow = TestDatabase::open(&database.url).await;
+        slow.run("BEGIN").await;
+        database.run(&insert(2)).await;
+
+        let settings = "table.whitelist=stamped; mode=timestamp; timestamp.column.name=at";
+        let mut task = start(&database, settings, &SourceOffsets::new()).await;
+        assert!(task.poll().await.expect("a poll").records.is_empty());
+        slow.run(&format!("{}; COMMIT", insert(1))).await;
+        assert_eq!(read_ids(&mut *task, 2).await, [1, 2]);
     }
 }
 
