@@ -5,6 +5,7 @@
 //! | --- | --- |
 //! | `backlog.rs` | the converted records of a poll that the sink has not accepted yet |
 //! | `put.rs` | one `put` within a time budget, and its partial results |
+//! | `lease.rs` | confirms that the task still has its partitions |
 //! | `progress.rs` | the positions of each partition |
 //! | `outputs.rs` | the dead-letter queue and the reporter topics |
 //!
@@ -12,6 +13,7 @@
 //! cost the group membership.
 
 mod backlog;
+mod lease;
 mod outputs;
 mod progress;
 mod put;
@@ -32,6 +34,7 @@ use super::{Attempt, Command, stop_in_time};
 use crate::clients::{ClientSettings, connect_error};
 use crate::pipeline::Pipeline;
 use backlog::Backlog;
+use lease::Lease;
 use outputs::Outputs;
 use progress::Progress;
 pub(super) use put::PutThrottle;
@@ -80,6 +83,7 @@ pub(super) async fn run(
         has_written: false,
         backlogs: VecDeque::new(),
         progress: Progress::default(),
+        lease: Lease::default(),
         described: HashSet::new(),
         discontinued: Vec::new(),
     };
@@ -181,6 +185,7 @@ struct Running<'a, 'b> {
     has_written: bool,
     backlogs: VecDeque<Backlog>,
     progress: Progress,
+    lease: Lease,
     /// The topics passed to the sink's `set_topic` since the last rebalance or log discontinuity.
     described: HashSet<String>,
     /// Partitions whose consumer position has moved after a log discontinuity. Their records from

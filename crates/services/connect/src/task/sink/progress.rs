@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use headwater_base::Uuid;
 use headwater_client::consumer::{LogPosition, Offsets};
 use headwater_client::{Batch, ConsumedRecord, PartitionIndex, TopicPartition};
-use headwater_connector_api::Durable;
+use headwater_connector_api::{Durable, SinkRecord};
 
 use super::backlog::first_records;
 
@@ -146,6 +146,18 @@ impl Progress {
             }
         }
         rewound
+    }
+
+    /// The durable positions of the partitions that the sink is writing: those of `records`, and
+    /// those with buffered records.
+    pub(super) fn durable_offsets(&self, records: &[SinkRecord]) -> Offsets {
+        let runs = records.chunk_by(|left, right| left.partition == right.partition);
+        let offered: BTreeSet<_> =
+            runs.map(|run| (&*run[0].partition.topic, run[0].partition.index)).collect();
+        let written = self.0.iter().filter(|(key, it)| {
+            !it.processed.is_empty() || offered.contains(&(key.topic.as_str(), key.partition.0))
+        });
+        written.map(|(partition, it)| (partition.clone(), it.durable.into())).collect()
     }
 
     pub(super) fn uncommitted(&self) -> Offsets {

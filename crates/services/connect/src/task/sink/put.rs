@@ -58,6 +58,8 @@ struct WorkerPutHost {
     /// The sink's requests for end offsets. The task serves them with its consumer, which has the
     /// right cluster and credentials.
     end_offset_requests: mpsc::Sender<(TopicPartition, oneshot::Sender<Result<i64>>)>,
+    /// The sink's requests to confirm its assignment.
+    confirmation_requests: mpsc::Sender<oneshot::Sender<Result<()>>>,
 }
 
 #[async_trait]
@@ -77,6 +79,12 @@ impl PutHost for WorkerPutHost {
         let _ = self.end_offset_requests.send((partition, sender)).await;
         response.await.map_err(|_| ConnectError::retriable("The put has ended."))?
     }
+
+    async fn confirm_assignment(&self) -> Result<()> {
+        let (sender, response) = oneshot::channel();
+        let _ = self.confirmation_requests.send(sender).await;
+        response.await.map_err(|_| ConnectError::retriable("The put has ended."))?
+    }
 }
 
 async fn end_offset(
@@ -90,7 +98,13 @@ async fn end_offset(
 impl Running<'_, '_> {
     /// Passes the first records of the backlog, if any, to the sink's `put`.
     pub(super) async fn put(&mut self) -> Result<()> {
-        let Some(mut backlog) = self.backlogs.pop_front() else { return Ok(()) };
+        let Some(mut backlog) = self.backlogs.pop_front() else {
+            if self.sink.has_postponed_writes() {
+                let durable = self.call_sink(&[]).await.1?;
+                self.note_durable(durable);
+            }
+            return Ok(());
+        };
         let offered = backlog.records().len().min(self.throttle.max_records);
         let (put, outcome) = self.call_sink(&backlog.records()[..offered]).await;
         let (count, durable) = match &outcome {
@@ -114,14 +128,16 @@ impl Running<'_, '_> {
 
     async fn call_sink(&mut self, records: &[SinkRecord]) -> (PutContext, Result<Durable>) {
         let (end_offset_requests, mut requests) = mpsc::channel(1);
+        let (confirmation_requests, mut confirmations) = mpsc::channel(1);
         let host = Arc::new(WorkerPutHost {
             command: self.attempt.task.command.clone(),
             end_offset_requests,
+            confirmation_requests,
         });
         let mut put =
             PutContext::new(self.attempt.is_tolerant()).with_budget(BUDGET).with_host(host);
 
-        if records.is_empty() {
+        if records.is_empty() && !self.sink.has_postponed_writes() {
             return (put, Ok(Durable::Unchanged));
         }
 
@@ -134,6 +150,14 @@ impl Running<'_, '_> {
                     let _ = response.send(
                         end_offset(&self.consumer, partition).await.map_err(connect_error)
                     );
+                }
+                Some(response) = confirmations.recv() => {
+                    let offsets = self.progress.durable_offsets(records);
+                    // The confirmation commits offsets, which must not pass an unstored gap.
+                    let _ = response.send(match self.attempt.store_gaps().await {
+                        Ok(()) => self.lease.confirm(&self.consumer, offsets).await,
+                        Err(error) => Err(error),
+                    });
                 }
             }
         };
