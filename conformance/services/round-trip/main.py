@@ -167,7 +167,7 @@ def main() -> int:
                 eventually(lambda: database.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"), PATIENCE_S)
         if options.planted:
             with contextlib.suppress(Failed):
-                verification.run(checks, database, broker.bootstrap, options.work)
+                verification.run(checks, database, broker.bootstrap, registry.url, options.work)
     return min(checks.failed, 1)
 
 

@@ -13,6 +13,7 @@ from harness.connect import Worker
 from harness.databases import PostgreSQL
 from harness.paths import HEADWATER
 from harness.results import Checks, eventually, must
+from harness.services import OPENER
 from source import source_config
 
 PATIENCE_S = 240
@@ -34,23 +35,25 @@ def must_list(report: dict[str, Any], expected: dict[int, str]) -> None:
     must(found == expected, f"the report is {report}")
 
 
+def sink_config(database: PostgreSQL | binlog.Server) -> dict[str, str]:
+    url = "postgresql://127.0.0.1:{}/postgres?user=postgres" if isinstance(database, PostgreSQL) else "mysql://127.0.0.1:{}/test?user=root&useSSL=false"
+    return {"connector.class": "io.debezium.connector.jdbc.JdbcSinkConnector", "connection.url": f"jdbc:{url.format(database.port)}", "insert.mode": "upsert",
+            "primary.key.mode": "record_key", "delete.enabled": "true", "schema.evolution": "basic", "consumer.override.metadata.max.age.ms": "500"}
+
+
 class Scenario:
     def __init__(self, database: PostgreSQL | binlog.Server, bootstrap: str, workers: list[Worker]) -> None:
         self.database = database
         self.bootstrap = bootstrap
         self.workers = workers
         self.worker = workers[0]
-        settings = {"table.include.list": "shop.items,shop.keyless", "column.mask.with.3.chars": "shop.items.card", "signal.enabled.channels": "kafka"}
+        settings = {"table.include.list": "shop.items,shop.keyless,shop.misspelled", "column.mask.with.3.chars": "shop.items.card", "signal.enabled.channels": "kafka"}
         if isinstance(database, PostgreSQL):
             self.source = source_config(database, "checked", {**settings, "publication.autocreate.mode": "filtered",
                                                               "replica.identity.autoset.values": "shop.keyless:FULL"})
-            url = f"jdbc:postgresql://127.0.0.1:{database.port}/postgres?user=postgres"
         else:
             self.source = binlog.source_config(database, bootstrap, "checked", settings)
-            url = f"jdbc:mysql://127.0.0.1:{database.port}/test?user=root&useSSL=false"
-        self.sink = {"connector.class": "io.debezium.connector.jdbc.JdbcSinkConnector", "connection.url": url, "insert.mode": "upsert", "topics": TOPIC,
-                     "collection.name.format": "shop.copied", "primary.key.mode": "record_key", "delete.enabled": "true", "schema.evolution": "basic",
-                     "consumer.override.metadata.max.age.ms": "500"}
+        self.sink = {**sink_config(database), "topics": TOPIC, "collection.name.format": "shop.copied"}
 
     def configure(self, settings: dict[str, str]) -> None:
         self.worker.stop_connector("source")
@@ -108,8 +111,11 @@ class Scenario:
         self.worker.put("sink", self.sink)
         self.await_change()
         for worker in self.workers:
-            report = verify(worker, "source")
-            must(report["destinations"][TOPIC]["equal"] == 49 and "shop.keyless was not compared: it has no key." in report["notes"], str(report))
+            report = verify(worker, "source", code=1)
+            must(report["destinations"][TOPIC]["equal"] == 49 and not report["differences"], str(report))
+            must("shop.keyless was not compared: it has no key." in report["notes"] and "shop.misspelled was not" in str(report["notes"]), str(report))
+        self.source["table.include.list"] = "shop.items"
+        self.source.pop("replica.identity.autoset.values", None)
 
     def repair(self) -> None:
         self.configure({"skipped.operations": "c,d,t"})
@@ -136,9 +142,9 @@ class Scenario:
         value = {"type": "execute-snapshot", "data": {"data-collections": ["shop.items"], "additional-condition": condition}}
         self.produce("checked-signal", key, value)
 
-    def produce(self, topic: str, key: str, value: object) -> None:
+    def produce(self, topic: str, key: str, value: object, *headers: str) -> None:
         done = headwater("kafka-console-producer", "--bootstrap-server", self.bootstrap, "--topic", topic, "--property", "parse.key=true",
-                         stdin=f"{key}\t{json.dumps(value)}\n")
+                         "--property", f"parse.headers={bool(headers)}".lower(), stdin="\t".join([*headers, key, json.dumps(value)]) + "\n")
         must(done.returncode == 0, done.stderr)
 
     def suspect_topics(self) -> None:
@@ -148,6 +154,11 @@ class Scenario:
         self.configure({})
         self.must_need_force("more keys would be deleted than the table has rows")
         self.await_equal("id < 99")
+        # Another server's connector has the same names, but its run has written none of this table's keys.
+        container = {"db": "postgres", "schema": "shop"} if isinstance(self.database, PostgreSQL) else {"db": "shop"}
+        namesake = {"op": "c", "after": {"id": 76, "n": 0}, "source": {"name": "checked", "table": "items", **container}}
+        self.produce(TOPIC, json.dumps({"schema": None, "payload": {"id": 76}}), {"schema": None, "payload": namesake}, "__debezium.context.runId:other")
+        self.must_need_force("do not prove that they come from this table")
         event = {"op": "c", "after": {"id": 77, "n": 0}, "source": {"name": "checked", "db": "another", "table": "items"}}
         self.produce(TOPIC, json.dumps({"schema": None, "payload": {"id": 77}}), {"schema": None, "payload": event})
         self.must_need_force("is from another table or database")
@@ -172,7 +183,79 @@ class Scenario:
         self.await_equal("id = 5")
 
 
-def run(checks: Checks, database: PostgreSQL | binlog.Server, bootstrap: str, work: Path) -> None:
+class Migrations:
+    """Schema changes of a table with three partitions, in Avro with the converter's default settings."""
+
+    topic = "migrated.app.users"
+
+    def __init__(self, database: PostgreSQL | binlog.Server, bootstrap: str, registry: str, worker: Worker) -> None:
+        self.database, self.bootstrap, self.registry, self.worker = database, bootstrap, registry, worker
+        avro = {f"{part}.converter{name}": value for part in ("key", "value")
+                for name, value in {"": "io.confluent.connect.avro.AvroConverter", ".schema.registry.url": registry}.items()}
+        settings = {**avro, "table.include.list": "app.users", "topic.creation.default.partitions": "3", "topic.creation.default.replication.factor": "1"}
+        if isinstance(database, PostgreSQL):
+            self.source = source_config(database, "migrated", {**settings, "publication.name": "migrated", "publication.autocreate.mode": "filtered"})
+        else:
+            self.source = binlog.source_config(database, bootstrap, "migrated", {**settings, "include.schema.changes": "false", "database.server.id": "7102"})
+        self.sink = {**sink_config(database), **avro, "topics": self.topic, "collection.name.format": "app.copied"}
+
+    def await_equal(self, columns: str) -> None:
+        def compare() -> None:
+            for name in "users", "users-copy":
+                self.worker.must_not_have_failed(name)
+            must(self.database.sql(f"SELECT {columns} FROM app.copied ORDER BY id") == expected, f"the copy differs in {columns}")
+        expected = self.database.sql(f"SELECT {columns} FROM app.users ORDER BY id")
+        eventually(compare, PATIENCE_S, every=0.3)
+
+    def schema_count(self) -> int:
+        with OPENER.open(f"{self.registry}/subjects/{self.topic}-value/versions") as response:
+            return len(json.load(response))
+
+    def added_columns(self) -> None:
+        self.database.sql("CREATE SCHEMA app; CREATE TABLE app.users (id int PRIMARY KEY, name varchar(9) NOT NULL);"
+                          "INSERT INTO app.users VALUES " + ",".join(f"({key}, 'old')" for key in range(12)))
+        self.worker.put("users", self.source)
+        self.worker.put("users-copy", self.sink)
+        self.await_equal("id")
+
+        self.database.sql("ALTER TABLE app.users ADD note varchar(9); ALTER TABLE app.users ADD vip boolean NOT NULL DEFAULT true;"
+                          "ALTER TABLE app.users ALTER vip SET DEFAULT false")
+        lacking = dict.fromkeys(range(12), "different vip")
+        must_list(verify(self.worker, "users", code=1), lacking)
+        must(self.schema_count() == 1, "a comparison has registered a schema")
+
+        self.database.sql("INSERT INTO app.users (id, name) VALUES (12, 'new')")
+        self.await_equal("id")
+        must(verify(self.worker, "users-copy", code=1)["destinations"]["app.copied"]["not_compared"] == 12, "the sink's defaults count as compared")
+        must_list(verify(self.worker, "users", "--repair"), lacking)
+        must(self.schema_count() == 2, "the repair has another schema than the task")
+        self.await_equal("id, note, vip")
+
+    def moved_keys(self) -> None:
+        self.worker.request("PUT", "/connectors/users-copy/pause")
+        widening = "ALTER id TYPE bigint" if isinstance(self.database, PostgreSQL) else "MODIFY id bigint"
+        self.database.sql(f"UPDATE app.users SET name = 'paid'; ALTER TABLE app.users {widening};"
+                          "UPDATE app.users SET name = 'shipped'; DELETE FROM app.users WHERE id < 4")
+        report = verify(self.worker, "users", code=1)
+        must(report["differences"] and not report["destinations"][self.topic]["not_compared"], str(report))
+
+        with ThreadPoolExecutor() as pool:
+            repair = pool.submit(verify, self.worker, "users", "--repair")
+            eventually(lambda: must("sinks" in self.worker.request("GET", "/connectors/users/verification")["step"], "the repair does not wait"), PATIENCE_S)
+            self.worker.request("PUT", "/connectors/users-copy/resume")
+            repair.result()
+        self.await_equal("id, name")
+        for name in "users", "users-copy":
+            verify(self.worker, name)
+
+    def replaced_null(self) -> None:
+        self.database.sql("ALTER TABLE app.users ALTER note SET DEFAULT 'none'; UPDATE app.users SET note = 'set'; UPDATE app.users SET note = NULL WHERE id = 5")
+        report = verify(self.worker, "users", "--repair", code=1)
+        must('{"id":5}' in [it["key"] for it in report["differences"] if it["columns"] == ["note"]], str(report))
+        must("ignore.default.for.nullables=true" in str(report["notes"]), str(report))
+
+
+def run(checks: Checks, database: PostgreSQL | binlog.Server, bootstrap: str, registry: str, work: Path) -> None:
     with contextlib.ExitStack() as ends:
         settings = {"exactly.once.source.support": "enabled" if isinstance(database, PostgreSQL) else "disabled"}
         workers = [ends.enter_context(Worker("headwater", bootstrap, work, "verification", settings)) for _ in range(2)]
@@ -184,3 +267,7 @@ def run(checks: Checks, database: PostgreSQL | binlog.Server, bootstrap: str, wo
         checks.check("missing, extra and different rows of a sink's table are listed under load", scenario.damaged_copy)
         checks.check("a signal from Kafka is obeyed once, and its SQL needs a setting", scenario.signals)
         checks.check("a repair of a nearly empty table, or of a topic with another writer, needs --force", scenario.suspect_topics)
+        migrations = Migrations(database, bootstrap, registry, workers[0])
+        checks.check("values that no record has are found and repaired, and only the repair needs a schema", migrations.added_columns)
+        checks.check("moved keys are repaired after the sink has passed their old records", migrations.moved_keys)
+        checks.check("a NULL that the converter replaces is a difference", migrations.replaced_null)

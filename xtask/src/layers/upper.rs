@@ -345,7 +345,17 @@ pub(super) const ROWS: &[Row] = &[
             "serdes",
             "http",
         ],
-        others: &["axum", "base64", "jiff", "serde", "serde_json", "tempfile", "tokio", "tracing"],
+        others: &[
+            "axum",
+            "base64",
+            "jiff",
+            "serde",
+            "serde_json",
+            "tempfile",
+            "tokio",
+            "tracing",
+            "unicode-normalization",
+        ],
     },
     Row {
         folder: "crates/connectors/connector-table",

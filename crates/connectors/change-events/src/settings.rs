@@ -95,6 +95,7 @@ impl ConversionFailures {
         match self {
             Self::Fail => return Err(ConnectError::fatal(format!("{cause}.{advice}"))),
             Self::Warn(context) => {
+                context.add_to_gauge(headwater_connector_api::tables::UNREPRESENTABLE_VALUES, 1);
                 context.warn(format!("{cause}, and was written as null.{advice}"))
             }
             Self::Skip => {}

@@ -8,6 +8,7 @@ use headwater_connect_data::{
 use headwater_connector_api::tables::CapturedTable;
 
 use crate::envelope::{Change, Envelopes, KeyedRow, Operation};
+use crate::patterns::Patterns;
 use crate::settings::CommonSettings;
 
 pub fn require_stream(streams: bool) -> Result<()> {
@@ -40,7 +41,46 @@ pub fn scan_properties(properties: &Properties, tables: &[String]) -> Properties
         ("snapshot.locking.mode", "none"),
     ]
     .map(|(name, value)| (name.to_owned(), value.to_owned()));
-    properties.clone().into_iter().chain(own).collect()
+    let mut properties: Properties = properties.clone().into_iter().chain(own).collect();
+
+    // Only this mode counts the values that are replaced with null.
+    let failures = properties.get_mut("event.converting.failure.handling.mode");
+    if let Some(mode) = failures.filter(|mode| mode.trim().eq_ignore_ascii_case("skip")) {
+        "warn".clone_into(mode);
+    }
+    properties
+}
+
+/// A sentence for each entry of `table.include.list` that matches none of the existing `tables`.
+pub fn absent_tables(properties: &Properties, tables: &[String]) -> Result<Vec<String>> {
+    let list = properties.get("table.include.list").map_or("", String::as_str).replace("\\,", "\0");
+    let mut omissions = Vec::new();
+    for entry in list.split(',').map(|entry| entry.trim().replace('\0', ",")) {
+        let pattern = Patterns::new([&entry])?;
+        if !pattern.is_empty() && !tables.iter().any(|name| pattern.matches(name)) {
+            omissions.push(format!(
+                "{entry} was not compared: table.include.list has it, but there is no such table."
+            ));
+        }
+    }
+    Ok(omissions)
+}
+
+/// A sentence for each of a table's `columns` that the settings select but its events lack.
+pub fn absent_columns<'a>(
+    table: &CapturedTable,
+    columns: impl Iterator<Item = &'a str>,
+    settings: &CommonSettings,
+) -> Vec<String> {
+    let row = table.blank.value.value.get("after");
+    let is_absent = |column: &&str| {
+        let field = settings.events.field_names.field_name(column);
+        settings.columns.accepts(&format!("{}.{column}", table.name))
+            && row.and_then(|row| row.get(&field)).is_none()
+    };
+    let sentence =
+        |column| format!("{}.{column} was not compared: its events lack it.", table.name);
+    columns.filter(is_absent).map(sentence).collect()
 }
 
 /// Describes a captured table for the comparison with its topic. `nulls` is a row of only NULL

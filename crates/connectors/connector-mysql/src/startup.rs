@@ -10,7 +10,7 @@ use crate::binlog::{self, ChangedTables};
 use crate::catalog::Catalog;
 use crate::history::Schemas;
 use crate::offset::{Cursor, Offset, Position, Progress};
-use crate::schema::Definition;
+use crate::schema::{Definition, TableId};
 use crate::server::{Connection, driver_error};
 use crate::session::Session;
 use crate::settings::{LockingMode, SnapshotMode};
@@ -63,6 +63,29 @@ pub async fn begin(
 
     let snapshot = Snapshot::start(connection, lock, session.clone(), &catalog, &offset, position)?;
     Ok((offset, Some(snapshot)))
+}
+
+/// Begins a snapshot for a verification, which reads each table by the definition that `choose`
+/// returns for the catalog's.
+pub async fn begin_scan(
+    mut connection: Connection,
+    session: &Arc<Session>,
+    choose: impl Fn(&TableId, Arc<Definition>) -> Arc<Definition>,
+) -> Result<Snapshot> {
+    let (position, lock) = begin_transaction(&mut connection, session).await?;
+    let mut catalog = Catalog::read(&mut connection, session).await?;
+    let changed = Catalog::changed_since(&mut connection, session, &position).await?;
+    for table in &mut catalog.tables {
+        if changed.contains(&table.id) && session.settings.captures(&table.id) {
+            let message = format!("{} was altered during the verification. Try again.", table.id);
+            return Err(ConnectError::retriable(message));
+        }
+        table.definition = choose(&table.id, Arc::clone(&table.definition));
+    }
+
+    let snapshot = Some(Cursor::default());
+    let offset = Offset { position: position.clone(), snapshot, ..Offset::default() };
+    Snapshot::start(connection, lock, session.clone(), &catalog, &offset, position)
 }
 
 /// Returns the stored source offset if the task can resume from it, or `None` if it must start with

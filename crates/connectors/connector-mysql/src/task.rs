@@ -189,7 +189,7 @@ impl SourceTask for Task {
     async fn end_position(&mut self) -> Result<Option<Fields>> {
         let tracks_gtids =
             self.reported.as_ref().is_some_and(|offset| offset.position.gtids.is_some());
-        crate::verification::end_position(&self.session, tracks_gtids).await
+        crate::verification::end_position(&self.session, &self.schemas, tracks_gtids).await
     }
 
     async fn has_reached(&mut self, position: &Fields) -> Result<bool> {

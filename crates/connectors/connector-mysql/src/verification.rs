@@ -1,12 +1,14 @@
 //! Reads the captured tables for a comparison with their topics.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use headwater_change_events::verification::{
-    captured_table, require_same_server, require_stream, scan_properties,
+    absent_columns, absent_tables, captured_table, require_same_server, require_stream,
+    scan_properties,
 };
-use headwater_connect_data::{ConnectError, Properties, Record, Result, Value};
-use headwater_connector_api::tables::{CapturedTable, SourceTables};
+use headwater_connect_data::{ConnectError, ErrorKind, Properties, Record, Result, Value};
+use headwater_connector_api::tables::{CapturedTable, Listing, SourceTables};
 use headwater_connector_api::{Context, Fields, async_trait, now_us};
 use tokio::sync::mpsc::Sender;
 
@@ -14,6 +16,7 @@ use crate::class::BinlogConnector;
 use crate::events::{Events, Source};
 use crate::history::Schemas;
 use crate::offset::Offset;
+use crate::schema::{Definition, TableId};
 use crate::server::{Connection, Server};
 use crate::session::Session;
 use crate::settings::{LockingMode, Settings};
@@ -22,10 +25,21 @@ use crate::table::Table;
 use crate::types::Cell;
 
 const LOCKING: &str = "snapshot.locking.mode";
+/// The field of a task's end position that has its [`StreamedDefinitions`].
+const DEFINITIONS: &str = "definitions";
 
 #[async_trait]
 impl SourceTables for BinlogConnector {
     async fn list(&self, properties: &Properties, context: &Context) -> Result<Vec<CapturedTable>> {
+        Ok(self.list_at(properties, context, &Fields::new()).await?.tables)
+    }
+
+    async fn list_at(
+        &self,
+        properties: &Properties,
+        context: &Context,
+        task_position: &Fields,
+    ) -> Result<Listing> {
         let (mut connection, session) =
             connect(Settings::parse(*self, properties, context)?, context).await?;
         let Session { settings, server, events, .. } = &session;
@@ -39,13 +53,19 @@ impl SourceTables for BinlogConnector {
             ..Source::default()
         };
 
-        let mut tables = Vec::new();
-        for (id, _) in connection.tables(server).await? {
+        let streamed = StreamedDefinitions::parse(task_position)?;
+        let entries = connection.tables(server).await?;
+        let names = Vec::from_iter(entries.iter().map(|(id, _)| id.to_string()));
+        let mut listing = Listing::default();
+        listing.omissions = absent_tables(properties, &names)?;
+
+        for (id, _) in entries {
             if !settings.captures(&id) {
                 continue;
             }
 
-            let table = Table::new(id.clone(), connection.definition(&id).await?.1, &session)?;
+            let definition = streamed.or_catalog(&id, connection.definition(&id).await?.1);
+            let table = Table::new(id.clone(), definition, &session)?;
             let nulls = table
                 .convert(&Vec::from_iter(table.definition.columns.iter().map(|_| Cell::Null)))?;
 
@@ -59,16 +79,15 @@ impl SourceTables for BinlogConnector {
                     Value::Null,
                 )
             };
-            tables.push(captured_table(
-                id.to_string(),
-                nulls,
-                &settings.common,
-                &events.envelopes,
-                event,
-            ));
+            let captured =
+                captured_table(id.to_string(), nulls, &settings.common, &events.envelopes, event);
+
+            let columns = table.definition.columns.iter().map(|column| column.name.as_str());
+            listing.omissions.extend(absent_columns(&captured, columns, &settings.common));
+            listing.tables.push(captured);
         }
 
-        Ok(tables)
+        Ok(listing)
     }
 
     async fn check_repair(
@@ -114,9 +133,11 @@ impl SourceTables for BinlogConnector {
         }
         session.settings = Settings::parse(*self, &own, context)?;
 
-        let (_, snapshot) =
-            startup::begin(connection, &Arc::new(session), None, &mut Schemas::default()).await?;
-        let mut snapshot = snapshot.expect("a start without an offset has a snapshot");
+        let streamed = StreamedDefinitions::parse(task_position)?;
+        let mut snapshot = startup::begin_scan(connection, &Arc::new(session), |id, definition| {
+            streamed.or_catalog(id, definition)
+        })
+        .await?;
         loop {
             if let Some((records, cursor)) = snapshot.poll().await?
                 && (sender.send(records).await.is_err() || cursor.is_none())
@@ -130,7 +151,11 @@ impl SourceTables for BinlogConnector {
 /// The binlog's current end, as a source offset. `None` if a new connection reaches a different
 /// server than the task's, whose positions are not comparable. GTIDs are included only if the task
 /// tracks them, which it does not if they were enabled after its snapshot.
-pub async fn end_position(task: &Session, tracks_gtids: bool) -> Result<Option<Fields>> {
+pub async fn end_position(
+    task: &Session,
+    schemas: &Schemas,
+    tracks_gtids: bool,
+) -> Result<Option<Fields>> {
     let mut connection = Connection::open(&task.settings).await?;
     let server = Server::inspect(&mut connection).await?;
     if let Err(error) = require_same_server(Some(task.server.identity()), server.identity()) {
@@ -139,10 +164,32 @@ pub async fn end_position(task: &Session, tracks_gtids: bool) -> Result<Option<F
     }
     let mut position = connection.position(&server).await?;
     position.gtids = position.gtids.filter(|_| tracks_gtids);
-    Ok(Some(
-        Offset { position, server: Some(server.identity().to_owned()), ..Offset::default() }
-            .to_fields(),
-    ))
+    let offset =
+        Offset { position, server: Some(server.identity().to_owned()), ..Offset::default() };
+
+    let captured = schemas.iter().filter(|(id, _)| !id.is_database() && task.settings.captures(id));
+    let definitions = BTreeMap::from_iter(captured.map(|(id, it)| (id.quoted(), it)));
+    let json = serde_json::to_string(&definitions).expect("a definition has only strings as keys");
+    Ok(Some(offset.to_fields().with(DEFINITIONS, json)))
+}
+
+/// The task's definitions of the captured tables, by quoted name. They come from DDL statements and
+/// can differ from the catalog's: `BOOLEAN` is `TINYINT(1)` there, which has another schema.
+struct StreamedDefinitions(BTreeMap<String, Arc<Definition>>);
+
+impl StreamedDefinitions {
+    fn parse(task_position: &Fields) -> Result<Self> {
+        let json = task_position.text(DEFINITIONS).unwrap_or("{}");
+        let definitions = serde_json::from_str(json);
+        definitions.map(Self).map_err(|error| ConnectError::from_source(ErrorKind::Fatal, error))
+    }
+
+    /// The task's definition of a table, unless the table has other columns by now.
+    fn or_catalog(&self, id: &TableId, catalog: Arc<Definition>) -> Arc<Definition> {
+        let names = |it: &Definition| Vec::from_iter(it.columns.iter().map(|it| it.name.clone()));
+        let streamed = self.0.get(&id.quoted()).filter(|it| names(it) == names(&catalog));
+        streamed.map_or(catalog, Arc::clone)
+    }
 }
 
 async fn connect(settings: Settings, context: &Context) -> Result<(Connection, Session)> {

@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use headwater_change_events::verification::{
-    captured_table, fill_required, require_same_server, require_stream, scan_properties,
+    absent_columns, absent_tables, captured_table, fill_required, require_same_server,
+    require_stream, scan_properties,
 };
 use headwater_change_events::{Batch, Change, Envelopes, Operation};
 use headwater_connect_data::{Properties, Record, Result, Value};
-use headwater_connector_api::tables::{CapturedTable, SourceTables};
+use headwater_connector_api::tables::{CapturedTable, Listing, SourceTables};
 use headwater_connector_api::{Context, Fields, async_trait, now_us};
 use tokio::sync::mpsc::Sender;
 
@@ -26,6 +27,15 @@ use crate::wire::Cell;
 #[async_trait]
 impl SourceTables for PostgresConnector {
     async fn list(&self, properties: &Properties, context: &Context) -> Result<Vec<CapturedTable>> {
+        Ok(self.list_at(properties, context, &Fields::new()).await?.tables)
+    }
+
+    async fn list_at(
+        &self,
+        properties: &Properties,
+        context: &Context,
+        _: &Fields,
+    ) -> Result<Listing> {
         let settings = Settings::parse(properties, context)?;
         require_stream(settings.streams())?;
 
@@ -39,8 +49,12 @@ impl SourceTables for PostgresConnector {
         let envelopes = Envelopes::new("postgresql", &settings.common, context);
         let mut events = Events::new(&settings, context);
 
-        let mut tables = Vec::new();
-        for entry in catalog.tables().await? {
+        let entries = catalog.tables().await?;
+        let names = Vec::from_iter(entries.iter().map(|entry| entry.id.to_string()));
+        let mut listing = Listing::default();
+        listing.omissions = absent_tables(properties, &names)?;
+
+        for entry in entries {
             if !settings.captures(&entry.id) || publication.is_part_of_captured(&entry, &settings) {
                 continue;
             }
@@ -73,11 +87,14 @@ impl SourceTables for PostgresConnector {
             } else if entry.is_partitioned && !publication.is_via_root {
                 captured.obstacle = Some("its changes go to the topics of its partitions");
             }
-            tables.push(captured);
+
+            let columns = table.columns.iter().map(|column| column.name.as_str());
+            listing.omissions.extend(absent_columns(&captured, columns, &settings.common));
+            listing.tables.push(captured);
         }
 
         catalog.connection.close().await;
-        Ok(tables)
+        Ok(listing)
     }
 
     async fn scan(

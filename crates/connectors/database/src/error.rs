@@ -133,8 +133,10 @@ pub fn is_conflict(error: &ConnectError) -> bool {
         // The older codes 1216 and 1217 are sent if the user has no privilege on the other table.
         return matches!(response.code, 1062 | 1216 | 1217 | 1451 | 1452);
     }
-    let code =
-        error.find_source().and_then(rusqlite::Error::sqlite_error).map(|it| it.extended_code.get());
+    let code = error
+        .find_source()
+        .and_then(rusqlite::Error::sqlite_error)
+        .map(|it| it.extended_code.get());
     matches!(code, Some(SQLITE_CONSTRAINT_FOREIGNKEY | SQLITE_CONSTRAINT_UNIQUE))
 }
 

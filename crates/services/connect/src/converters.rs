@@ -126,12 +126,13 @@ impl TaskConverter {
         topic: &str,
         data: &SchemaAndValue,
     ) -> Result<SchemaAndValue> {
-        let mut bytes = Vec::new();
-        let written = self.serialize(topic, data, &mut bytes).await?;
-        let bytes = (written == Written::Bytes).then_some(&bytes[..]);
         match &mut self.instance {
-            Instance::Local(converter) => converter.deserialize(bytes),
-            Instance::Registry(converter) => converter.deserialize(topic, bytes, None).await,
+            Instance::Local(converter) => {
+                let mut bytes = Vec::new();
+                let written = converter.serialize(data, &mut bytes)?;
+                converter.deserialize((written == Written::Bytes).then_some(&bytes[..]))
+            }
+            Instance::Registry(converter) => converter.read_back(topic, data).await,
         }
     }
 
@@ -182,6 +183,16 @@ pub(crate) fn create(
     connector: &Properties,
     part: Part,
 ) -> Result<TaskConverter> {
+    create_with(worker, connector, part, &[])
+}
+
+/// Like [`create`], with other defaults for some of the converter's settings.
+pub(crate) fn create_with(
+    worker: &WorkerConfig,
+    connector: &Properties,
+    part: Part,
+    defaults: &[(&str, &str)],
+) -> Result<TaskConverter> {
     let prefix = format!("{}.", part.setting());
     let (name, mut settings) = match connector.get(part.setting()) {
         Some(name) => {
@@ -192,6 +203,9 @@ pub(crate) fn create(
         }
         None => (worker.text(part.setting()), worker.settings.with_prefix(&prefix)),
     };
+    for (name, value) in defaults {
+        settings.entry((*name).to_owned()).or_insert_with(|| (*value).to_owned());
+    }
     settings.insert(
         "converter.type".to_owned(),
         part.setting().trim_end_matches(".converter").to_owned(),

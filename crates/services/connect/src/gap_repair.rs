@@ -213,8 +213,9 @@ impl Verified {
         let counts = self.counts_of(subject);
         let total = |count: fn(&Counts) -> u64| counts.iter().copied().map(count).sum::<u64>();
         let differences = total(|it| it.missing + it.extra + it.different);
-        let is_compared =
-            !counts.is_empty() && counts.iter().all(|it| it.equal > 0 || it.not_compared == 0);
+        let is_compared = !counts.is_empty()
+            && counts.iter().all(|it| it.not_compared == it.changing)
+            && counts.iter().all(|it| it.equal > 0 || it.not_compared == 0);
 
         let verdict = match differences {
             0 if is_compared => return Some(RepairOutcome::Repaired),
@@ -265,7 +266,8 @@ mod tests {
         };
         let mut report = Report::default();
         for (name, counts) in [
-            ("equal", Counts { equal: 2, not_compared: 1, ..Counts::default() }),
+            ("equal", Counts { equal: 2, not_compared: 1, changing: 1, ..Counts::default() }),
+            ("omitted", Counts { equal: 2, not_compared: 1, ..Counts::default() }),
             ("unread", Counts { not_compared: 1, ..Counts::default() }),
             ("written", Counts { extra: 1, repaired: 1, ..Counts::default() }),
             ("guarded", Counts { extra: 3, ..Counts::default() }),
@@ -284,6 +286,7 @@ mod tests {
             ("written", false, failed("Differences remain: 1.")),
             ("guarded", true, failed("Differences remain: 3.")),
             ("unread", true, uncompared.clone()),
+            ("omitted", true, uncompared.clone()),
             ("keyless", true, uncompared.clone()),
             ("dropped", true, uncompared.clone()),
         ] {

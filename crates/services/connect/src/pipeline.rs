@@ -53,6 +53,12 @@ pub(crate) struct EncodedRecord {
     pub headers: Vec<(Arc<str>, Option<Range<usize>>)>,
 }
 
+/// A source record after the transforms, before and after the converters.
+pub(crate) struct ReadBack {
+    pub sent: Record,
+    pub received: Record,
+}
+
 pub(crate) struct Pipeline {
     transforms: TransformChain,
     key: TaskConverter,
@@ -64,7 +70,27 @@ type StageResult<T> = std::result::Result<T, StageError>;
 
 impl Pipeline {
     pub(crate) fn new(worker: &WorkerConfig, connector: &ConnectorConfig) -> Result<Self> {
-        let converter = |part| converters::create(worker, connector.properties(), part);
+        Self::with_defaults(worker, connector, &[])
+    }
+
+    /// A pipeline whose converters keep null in a field with a default, unless the user has chosen
+    /// otherwise.
+    pub(crate) fn keeping_nulls(
+        worker: &WorkerConfig,
+        connector: &ConnectorConfig,
+    ) -> Result<Self> {
+        let defaults =
+            [("replace.null.with.default", "false"), ("ignore.default.for.nullables", "true")];
+        Self::with_defaults(worker, connector, &defaults)
+    }
+
+    fn with_defaults(
+        worker: &WorkerConfig,
+        connector: &ConnectorConfig,
+        defaults: &[(&str, &str)],
+    ) -> Result<Self> {
+        let converter =
+            |part| converters::create_with(worker, connector.properties(), part, defaults);
         Ok(Self {
             transforms: TransformChain::new(connector.properties())?,
             key: converter(Part::Key)?,
@@ -149,15 +175,16 @@ impl Pipeline {
     }
 
     /// Transforms, serializes and deserializes a source record, giving what [`Self::read`] would
-    /// return for it; `None` if a transform drops it.
-    pub(crate) async fn read_back(&mut self, record: Record) -> Result<Option<Record>> {
+    /// return for it; `None` if a transform drops it. No schema is registered.
+    pub(crate) async fn read_back(&mut self, record: Record) -> Result<Option<ReadBack>> {
         consume_budget().await;
         let Some(record) = self.transform(record).map_err(|failure| failure.error)? else {
             return Ok(None);
         };
         let key = self.key.read_back(&record.topic, &record.key).await?;
         let value = self.value.read_back(&record.topic, &record.value).await?;
-        Ok(Some(Record::new(record.topic, key, value)))
+        let received = Record::new(Arc::clone(&record.topic), key, value);
+        Ok(Some(ReadBack { sent: record, received }))
     }
 
     fn transform(&mut self, record: Record) -> StageResult<Option<Record>> {

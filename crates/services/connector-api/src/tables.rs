@@ -1,15 +1,21 @@
 //! Traits that let the worker read a connector's database tables, to verify them against the
 //! corresponding Kafka topics.
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use async_trait::async_trait;
-use headwater_connect_data::{Properties, Record, Result, Value};
+use headwater_connect_data::{Properties, Record, Result, SchemaBuilder, Struct, Value};
 use tokio::sync::mpsc::Sender;
 
 use crate::Fields;
 use crate::context::Context;
 use crate::sink::SinkRecord;
+
+/// The gauge in which a source counts the values that it has replaced with null because no event can
+/// hold them. A verification whose scan has met one is incomplete.
+pub const UNREPRESENTABLE_VALUES: &str = "unrepresentable_values";
+
+const UNAVAILABLE: &str = "headwater.UnavailableValue";
 
 /// Lists and scans the database tables of a source connector that writes Debezium change events,
 /// for verification. The connector's task must implement
@@ -18,6 +24,17 @@ use crate::sink::SinkRecord;
 pub trait SourceTables: Sync {
     /// The captured tables.
     async fn list(&self, properties: &Properties, context: &Context) -> Result<Vec<CapturedTable>>;
+
+    /// The captured tables with the definitions that the task had at `task_position`, and what the
+    /// settings ask for but no table provides.
+    async fn list_at(
+        &self,
+        properties: &Properties,
+        context: &Context,
+        _task_position: &Fields,
+    ) -> Result<Listing> {
+        Ok(Listing { tables: self.list(properties, context).await?, omissions: Vec::new() })
+    }
 
     /// Fails if a table scan could miss a change that the task has already written to Kafka,
     /// because repairing the topic from that scan would undo the change.
@@ -41,6 +58,16 @@ pub trait SourceTables: Sync {
         task_position: &Fields,
         events: Sender<Vec<Record>>,
     ) -> Result<()>;
+}
+
+/// The result of [`SourceTables::list_at`].
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Listing {
+    /// The captured tables.
+    pub tables: Vec<CapturedTable>,
+    /// A sentence for each selected table or column that cannot be compared.
+    pub omissions: Vec<String>,
 }
 
 /// A table that a connector captures, with sample change events. The samples show the output of the
@@ -71,6 +98,54 @@ pub trait SinkTables: Send {
     /// Reads every row of the sink's destination tables and sends it to `rows`. Only the tables to
     /// which earlier `effects` calls mapped records are read.
     async fn scan(&mut self, rows: Sender<Vec<TableRow>>) -> Result<()>;
+
+    /// Chooses each table's key columns from the newest record so far. Returns whether that changes
+    /// the keys of earlier effects, in which case all records are passed to `effects` again.
+    fn adopt_newest_keys(&mut self) -> bool {
+        false
+    }
+
+    /// What the records so far say about the columns of their tables.
+    fn coverage(&self) -> Coverage {
+        Coverage::default()
+    }
+}
+
+/// The result of [`SinkTables::coverage`].
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Coverage {
+    /// A table, a column and the meaning of its absence. Other columns have [`Absence::Null`].
+    pub absences: Vec<(Arc<str>, Arc<str>, Absence)>,
+    /// A sentence for each field that cannot be compared.
+    pub omissions: Vec<String>,
+}
+
+/// What it means for a row that none of its records has a column.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Absence {
+    /// The row's value is NULL, as after adding a column without a default.
+    Null,
+    /// The records do not say what the row's value is.
+    Unknown,
+    /// The source no longer has the column, so its value does not matter.
+    Dropped,
+}
+
+/// The value of a [`TableRow`]'s column for which the record has only a marker, such as that of an
+/// unchanged TOAST value. It leaves an earlier value in place.
+#[must_use]
+pub fn unavailable_value() -> Value {
+    static VALUE: LazyLock<Value> =
+        LazyLock::new(|| Struct::new(SchemaBuilder::structure().name(UNAVAILABLE).build()).into());
+    VALUE.clone()
+}
+
+/// Whether `value` is [`unavailable_value`].
+#[must_use]
+pub fn is_unavailable(value: &Value) -> bool {
+    value.as_struct().is_some_and(|it| it.schema().name() == Some(UNAVAILABLE))
 }
 
 /// The change that a Kafka record makes to a table: a write, a delete, a truncation or none.

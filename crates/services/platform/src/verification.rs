@@ -29,6 +29,9 @@ pub struct Report {
     pub differences: Vec<Difference>,
     /// Notes for the user on data that the verification did not compare or did not repair.
     pub notes: Vec<String>,
+    /// The number of notes about data that was not compared, other than keys that were changing.
+    #[serde(default)]
+    pub omissions: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
 }
@@ -41,6 +44,9 @@ pub struct Counts {
     pub extra: u64,
     pub different: u64,
     pub not_compared: u64,
+    /// How many of the keys that were not compared had a change in transit.
+    #[serde(default)]
+    pub changing: u64,
     pub repaired: u64,
 }
 
@@ -72,6 +78,12 @@ impl Report {
     pub fn fail(&mut self, error: String) {
         self.state = State::Failed;
         self.error = Some(error);
+    }
+
+    /// Notes data that was not compared, so that the verification does not succeed.
+    pub fn omit(&mut self, text: String) {
+        self.omissions += 1;
+        self.note(text);
     }
 
     pub fn note(&mut self, text: String) {

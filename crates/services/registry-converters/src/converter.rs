@@ -31,6 +31,8 @@ pub struct RegistryConverter {
     /// Cached readers, by the address of the parsed schema, because a schema id differs in meaning
     /// between contexts.
     readers: HashMap<usize, Readers>,
+    /// The readers for [`Self::read_back`], whose schemas need not be registered.
+    own_readers: SchemaCache<Reader>,
 }
 
 struct Readers {
@@ -80,6 +82,7 @@ impl RegistryConverter {
             targets: SchemaCache::default(),
             targets_by_text: HashMap::new(),
             readers: HashMap::new(),
+            own_readers: SchemaCache::default(),
         })
     }
 
@@ -103,13 +106,7 @@ impl RegistryConverter {
         };
         out.extend_from_slice(&target.prefix);
         let start = out.len();
-        match (self.format, schema) {
-            (SchemaType::Avro, _) => avro::write(out, schema, &data.value, &options)?,
-            (SchemaType::Protobuf, Some(schema)) => {
-                protobuf::write(out, schema, &data.value, &options)?
-            }
-            _ => json::write(out, schema, &data.value, options.json)?,
-        }
+        self.write(data, out)?;
 
         if let Some(own) = &target.own {
             let record = out.split_off(start);
@@ -121,8 +118,52 @@ impl RegistryConverter {
         Ok(Written::Bytes)
     }
 
-    async fn target(&mut self, topic: &str, schema: Option<&Schema>) -> Result<Arc<Target>> {
-        let text = match (self.format, schema) {
+    /// Returns what a consumer would read if `data` were written to `topic`, and registers nothing.
+    pub async fn read_back(
+        &mut self,
+        topic: &str,
+        data: &SchemaAndValue,
+    ) -> Result<SchemaAndValue> {
+        let mut bytes = Vec::new();
+        if data.value.is_null() {
+            return Ok(SchemaAndValue::NULL);
+        }
+        if let Selection::Latest { .. } | Selection::Id { .. } = self.options.selection {
+            let written = self.serialize(topic, data, &mut bytes).await?;
+            let bytes = (written == Written::Bytes).then_some(&bytes[..]);
+            return self.deserialize(topic, bytes, None).await;
+        }
+
+        let schema = data.schema.as_ref();
+        if let Some(reader) = schema.and_then(|schema| self.own_readers.get(schema)) {
+            self.write(data, &mut bytes)?;
+            return reader.read(&bytes);
+        }
+
+        let text = SchemaText::new(self.format, self.schema_text(schema)?);
+        let own = self.client.resolve(text).await.map_err(failure)?;
+        let reader = self.reader(&own, own.codec().map_err(failure)?)?;
+        self.write(data, &mut bytes)?;
+        let read = reader.read(&bytes);
+        if let Some(schema) = schema {
+            self.own_readers.insert(schema, reader);
+        }
+        read
+    }
+
+    /// Appends a value in its own schema, without a schema id.
+    fn write(&self, data: &SchemaAndValue, out: &mut Vec<u8>) -> Result<()> {
+        match (self.format, data.schema.as_ref()) {
+            (SchemaType::Avro, schema) => avro::write(out, schema, &data.value, &self.options),
+            (SchemaType::Protobuf, Some(schema)) => {
+                protobuf::write(out, schema, &data.value, &self.options)
+            }
+            (_, schema) => json::write(out, schema, &data.value, self.options.json),
+        }
+    }
+
+    fn schema_text(&self, schema: Option<&Schema>) -> Result<String> {
+        Ok(match (self.format, schema) {
             (SchemaType::Avro, _) => avro::schema_text(schema, &self.options)?,
             (SchemaType::Protobuf, Some(schema)) => protobuf::schema_text(schema, &self.options)?,
             (SchemaType::Json, Some(schema)) => json_schema::schema_text(schema, &self.options)?,
@@ -132,8 +173,11 @@ impl RegistryConverter {
                     format.as_str()
                 )));
             }
-        };
-        let key = (topic.to_owned(), text);
+        })
+    }
+
+    async fn target(&mut self, topic: &str, schema: Option<&Schema>) -> Result<Arc<Target>> {
+        let key = (topic.to_owned(), self.schema_text(schema)?);
         let target = match self.targets_by_text.get(&key) {
             Some(target) => Arc::clone(target),
             None => Arc::new(self.select(topic, &key.1).await.map_err(failure)?),

@@ -401,6 +401,10 @@ impl Mapping {
         settings.replaces_null && self.columns.iter().any(is_replaced)
     }
 
+    pub(super) fn layout(&self) -> &Layout {
+        &self.layout
+    }
+
     pub(super) fn fits(&self, record: &Record, row: Option<&Struct>, settings: &Settings) -> bool {
         self.row_schema.as_ref() == row.map(Struct::schema)
             && self.key_schema.as_ref() == key_schema(record, settings)

@@ -110,6 +110,10 @@ impl Schemas {
         Some(offsets)
     }
 
+    pub fn iter(&self) -> impl Iterator<Item = (&TableId, &Arc<Definition>)> {
+        self.definitions.iter()
+    }
+
     pub fn get(&self, id: &TableId) -> Option<&Arc<Definition>> {
         self.definitions.get(id)
     }

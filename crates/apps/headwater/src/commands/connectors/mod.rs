@@ -79,14 +79,14 @@ pub enum ConnectorsCommand {
         only_failed: bool,
     },
     /// Compare a database connector's tables with its topics, by key. The exit code is 1 if
-    /// differences remain.
+    /// differences remain or something could not be compared.
     Verify {
         name: String,
         /// For a source: write missing and different rows again, and deletes for extra ones.
         #[arg(long)]
         repair: bool,
         /// Also repair a topic that has events of other tables, or more extra keys than its table
-        /// has rows.
+        /// has rows, and delete keys that may not be the table's.
         #[arg(long, requires = "repair")]
         force: bool,
         /// Cancel the running verification.

@@ -13,8 +13,9 @@ use crate::failure::Failure;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
+const INCOMPLETE: &str = "Not everything could be compared; see the notes.";
 
-/// Runs a connector's verification and waits for it. Returns true if data was compared and no
+/// Runs a connector's verification and waits for it. Returns true if everything was compared and no
 /// difference remains.
 pub(super) fn run(worker: &Worker, name: &str, repair: bool, force: bool) -> Result<bool, Failure> {
     let path = ["connectors", name, "verification"];
@@ -85,9 +86,14 @@ fn verdict(report: &Report) -> (bool, String) {
         {
             (false, "Nothing could be compared.".to_owned())
         }
+        0 if report.omissions > 0 => (false, INCOMPLETE.to_owned()),
         0 => (true, "No differences were found.".to_owned()),
         _ if report.repair => {
-            (repaired == differences, format!("Differences: {differences}, repaired: {repaired}."))
+            let counts = format!("Differences: {differences}, repaired: {repaired}.");
+            match report.omissions {
+                0 => (repaired == differences, counts),
+                _ => (false, format!("{counts} {INCOMPLETE}")),
+            }
         }
         _ if listed < differences => {
             (false, format!("Differences: {differences}, listed: {listed}."))

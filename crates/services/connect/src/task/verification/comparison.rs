@@ -1,57 +1,23 @@
-//! Collects a digest of each table row and Kafka record, and compares each key's row with the row
-//! obtained by replaying its records.
+//! Collects a digest of each table row and Kafka record, and brings those of each key together.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
-use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::{io, mem};
 
-use headwater_connect_data::{ConnectError, Result, Value};
-use headwater_connector_api::tables::{Effect, TableRow};
-use headwater_host::platform::verification::{Counts, Difference, Kind, Report};
+use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::tables::{Absence, Effect, TableRow};
+use headwater_host::platform::verification::Report;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
+use super::digest::digest;
+use super::results::{Findings, Results};
 use super::sorter::Runs;
+use super::verdict::{Columns, Destination, KeyState, Omission, RecordPosition};
 
-/// The maximum size of the in-memory buffer of the external sort. A full buffer is sorted and
-/// written to disk as one run.
+/// The maximum size of an in-memory buffer of the external sort. A full buffer is sorted and written
+/// to disk as one run.
 const RUN_BYTES: usize = 8 << 20;
-/// The maximum number of differing keys that are kept for a repair.
-const MAX_KEYS: usize = 100_000;
-const MAX_KEY_BYTES: usize = 8 << 20;
-const MAX_LISTED: usize = 1000;
-const MAX_LISTED_PER_DESTINATION: u64 = 100;
-const MAX_LISTED_KEY_CHARS: usize = 500;
-const NULL: u64 = 0;
-
-/// A set of row keys under verification, each with the name of the topic or table that it is
-/// written to.
-pub(super) type Keys = HashSet<(Arc<str>, String)>;
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Destination {
-    Topic,
-    Table,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) struct RecordPosition {
-    pub partition: usize,
-    pub offset: i64,
-    pub timestamp_ms: i64,
-    pub is_recent: bool,
-}
-
-impl RecordPosition {
-    fn is_before(self, other: Self) -> bool {
-        if self.partition == other.partition {
-            self.offset < other.offset
-        } else {
-            self.timestamp_ms < other.timestamp_ms
-        }
-    }
-}
 
 /// The digests of a table row or a topic record. Destination and column names are indexes into
 /// [`Comparison::names`].
@@ -61,47 +27,62 @@ struct Entry {
     key: String,
     /// The record's position in its topic; `None` for a table row.
     position: Option<RecordPosition>,
-    /// Column names with digests of their values; `None` for a delete.
-    columns: Option<Vec<(usize, u64)>>,
+    /// `None` for a delete.
+    columns: Option<Columns>,
+    /// For a record with a former key, the present key of its row.
+    successor: Option<String>,
 }
 
-/// The comparison state of one key: its row in the database table, and the row obtained by
-/// replaying its change records from Kafka.
 #[derive(Default)]
-struct KeyState {
-    row: Option<Vec<(usize, u64)>>,
-    replayed: Option<BTreeMap<usize, u64>>,
-    partition: Option<usize>,
-    is_recent: bool,
-    ambiguity: Option<Omission>,
+struct Entries {
+    buffer: Vec<Entry>,
+    bytes: usize,
+    runs: Runs,
 }
 
-/// Why a key, or one of its columns, is skipped when a connector's topics are compared with its
-/// database.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Omission {
-    Recent,
-    SeveralRows,
-    SeveralPartitions,
-    Column(usize),
-}
+impl Entries {
+    /// Adds an entry, and returns whether the buffer is full.
+    fn push(&mut self, entry: Entry) -> bool {
+        let columns = entry.columns.as_deref().map_or(0, size_of_val);
+        let keys = entry.key.capacity() + entry.successor.as_ref().map_or(0, String::capacity);
+        self.bytes += size_of::<Entry>() + keys + columns;
+        self.buffer.push(entry);
+        self.bytes >= RUN_BYTES
+    }
 
-impl KeyState {
-    fn add(&mut self, position: Option<RecordPosition>, columns: Option<Vec<(usize, u64)>>) {
-        let Some(position) = position else {
-            if mem::replace(&mut self.row, columns).is_some() {
-                self.ambiguity = Some(Omission::SeveralRows);
+    fn spill(&mut self) -> io::Result<()> {
+        self.bytes = 0;
+        self.runs.add(mem::take(&mut self.buffer))
+    }
+
+    /// Calls `visit` with the last entry and the state of each key. Records that a truncate event
+    /// has removed are left out.
+    fn for_each_key(
+        mut self,
+        truncations: &HashMap<usize, RecordPosition>,
+        report: &watch::Sender<Report>,
+        mut visit: impl FnMut(Entry, KeyState) -> io::Result<()>,
+    ) -> io::Result<()> {
+        self.spill()?;
+        let mut entries =
+            self.runs.merge::<Entry>()?.take_while(|_| !report.is_closed()).peekable();
+        let mut state = KeyState::default();
+
+        while let Some(mut entry) = entries.next().transpose()? {
+            let truncation = entry.position.zip(truncations.get(&entry.destination));
+            if !truncation
+                .is_some_and(|(it, truncation)| !it.is_recent && it.is_before(*truncation))
+            {
+                state.add(entry.position, entry.columns.take());
             }
-            return;
-        };
-        if *self.partition.get_or_insert(position.partition) != position.partition {
-            self.ambiguity = Some(Omission::SeveralPartitions);
+
+            let is_same =
+                |next: &Entry| next.destination == entry.destination && next.key == entry.key;
+            if !entries.peek().is_some_and(|next| next.as_ref().is_ok_and(is_same)) {
+                visit(entry, mem::take(&mut state))?;
+            }
         }
-        self.is_recent |= position.is_recent;
-        match columns {
-            Some(columns) => self.replayed.get_or_insert_default().extend(columns),
-            None => self.replayed = None,
-        }
+        Ok(())
     }
 }
 
@@ -109,17 +90,20 @@ impl KeyState {
 pub(super) struct Comparison {
     names: Vec<Arc<str>>,
     indexes: HashMap<Arc<str>, usize>,
-    entries: Vec<Entry>,
-    entry_bytes: usize,
-    runs: Runs,
+    entries: Entries,
+    /// The records from before their table's key got other columns.
+    former_entries: Entries,
     /// The last truncate event of each destination.
     truncations: HashMap<usize, RecordPosition>,
+    /// By destination and column, where it is not [`Absence::Null`].
+    absences: HashMap<(usize, usize), Absence>,
     invalid_records: u64,
 }
 
 impl Comparison {
     pub(super) async fn add_row(&mut self, row: TableRow) -> Result<()> {
-        self.add(row, None, true).await
+        let entry = self.entry(row, None, true);
+        push(&mut self.entries, entry).await
     }
 
     pub(super) async fn add_record(
@@ -127,11 +111,91 @@ impl Comparison {
         effect: Effect,
         position: RecordPosition,
     ) -> Result<()> {
+        match self.apply(effect, position)? {
+            Some(entry) => push(&mut self.entries, entry).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Adds a record whose key has other columns than the table's present key. `successor` is the
+    /// present key of the row that it writes.
+    pub(super) async fn add_former_record(
+        &mut self,
+        effect: Effect,
+        position: RecordPosition,
+        successor: Option<String>,
+    ) -> Result<()> {
+        match self.apply(effect, position)? {
+            Some(entry) => push(&mut self.former_entries, Entry { successor, ..entry }).await,
+            None => Ok(()),
+        }
+    }
+
+    pub(super) fn set_absence(&mut self, table: &Arc<str>, column: &Arc<str>, absence: Absence) {
+        let place = (self.index(table), self.index(column));
+        self.absences.insert(place, absence);
+    }
+
+    /// Compares the collected table rows and topic records, and completes the verification report.
+    pub(super) async fn finish(
+        self,
+        destination: Destination,
+        report: &watch::Sender<Report>,
+    ) -> Result<Findings> {
+        report.send_modify(|report| report.step = "comparing".to_owned());
+        let report = report.clone();
+        let Self { names, mut entries, former_entries, truncations, absences, .. } = self;
+        let invalid_records = self.invalid_records;
+
+        on_disk(move || {
+            let mut results = Results::new(names);
+
+            // A row that its former key still has counts as a record of its present key.
+            former_entries.for_each_key(&truncations, &report, |last, mut state| {
+                state.histories.sort_by_key(|history| history.last.timestamp_ms);
+                let newest = state.histories.pop().and_then(|it| Some((it.last, it.row?)));
+                match (newest, last.successor) {
+                    (None, _) => {}
+                    (Some(_), None) => results.omit(last.destination, Omission::FormerKey),
+                    (Some((position, row)), Some(key)) => {
+                        let (position, columns) = (Some(position), Some(Vec::from_iter(row)));
+                        if entries.push(Entry { key, position, columns, successor: None, ..last }) {
+                            entries.spill()?;
+                        }
+                    }
+                }
+                Ok(())
+            })?;
+
+            entries.for_each_key(&truncations, &report, |last, mut state| {
+                let absence = |column| absences.get(&(last.destination, column)).copied();
+                let verdict = state.verdict(destination, |it| absence(it).unwrap_or(Absence::Null));
+                results.add(last.destination, last.key, state, verdict);
+                Ok(())
+            })?;
+
+            let mut findings = Findings::default();
+            report.send_modify(|report| {
+                if invalid_records > 0 {
+                    report.omit(format!(
+                        "Records that were skipped because they have no key or cannot be \
+                         converted: {invalid_records}."
+                    ));
+                }
+                findings = results.publish(report);
+            });
+            Ok(findings)
+        })
+        .await
+    }
+
+    /// Returns the entry of a write or a delete, and notes any other effect.
+    fn apply(&mut self, effect: Effect, position: RecordPosition) -> Result<Option<Entry>> {
         match effect {
             Effect::None => {}
             Effect::Invalid => self.invalid_records += 1,
-            Effect::Write(row) => self.add(row, Some(position), true).await?,
-            Effect::Delete(row) => self.add(row, Some(position), false).await?,
+            Effect::Write(row) => return Ok(Some(self.entry(row, Some(position), true))),
+            Effect::Delete(row) => return Ok(Some(self.entry(row, Some(position), false))),
             Effect::Truncate(name) if position.is_recent => return Err(truncated(&name)),
             Effect::Truncate(name) => {
                 let destination = self.index(&name);
@@ -140,70 +204,14 @@ impl Comparison {
                 }
             }
         }
-        Ok(())
+        Ok(None)
     }
 
-    /// Compares the collected table rows and topic records, completes the verification report, and
-    /// returns the first keys that differ.
-    pub(super) async fn finish(
-        mut self,
-        destination: Destination,
-        report: &watch::Sender<Report>,
-    ) -> Result<Keys> {
-        report.send_modify(|report| report.step = "comparing".to_owned());
-        let report = report.clone();
-        on_disk(move || {
-            self.runs.add(self.entries)?;
-
-            let mut tally = ComparisonResults { names: self.names, ..ComparisonResults::default() };
-            let mut entries =
-                self.runs.merge::<Entry>()?.take_while(|_| !report.is_closed()).peekable();
-            let mut state = KeyState::default();
-
-            while let Some(entry) = entries.next().transpose()? {
-                let truncation = entry.position.zip(self.truncations.get(&entry.destination));
-                if !truncation.is_some_and(|(position, truncation)| {
-                    !position.is_recent && position.is_before(*truncation)
-                }) {
-                    state.add(entry.position, entry.columns);
-                }
-                if !matches!(
-                    entries.peek(),
-                    Some(Ok(next)) if next.destination == entry.destination && next.key == entry.key
-                ) {
-                    tally.add(entry.destination, entry.key, &mem::take(&mut state), destination);
-                }
-            }
-
-            report.send_modify(|report| tally.publish(report, self.invalid_records));
-            Ok(tally.keys)
-        })
-        .await
-    }
-
-    async fn add(
-        &mut self,
-        row: TableRow,
-        position: Option<RecordPosition>,
-        exists: bool,
-    ) -> Result<()> {
-        let columns: Vec<_> =
-            row.columns.iter().map(|(name, value)| (self.index(name), digest(value))).collect();
-        self.entry_bytes += size_of::<Entry>() + row.key.capacity() + size_of_val(&columns[..]);
+    fn entry(&mut self, row: TableRow, position: Option<RecordPosition>, exists: bool) -> Entry {
+        let columns = row.columns.iter().map(|(name, value)| (self.index(name), digest(value)));
+        let columns = exists.then(|| columns.collect());
         let destination = self.index(&row.table);
-        self.entries.push(Entry {
-            destination,
-            key: row.key,
-            position,
-            columns: exists.then_some(columns),
-        });
-        if self.entry_bytes >= RUN_BYTES {
-            self.entry_bytes = 0;
-            let entries = mem::take(&mut self.entries);
-            let mut runs = mem::take(&mut self.runs);
-            self.runs = on_disk(move || runs.add(entries).map(|()| runs)).await?;
-        }
-        Ok(())
+        Entry { destination, key: row.key, position, columns, successor: None }
     }
 
     fn index(&mut self, name: &Arc<str>) -> usize {
@@ -214,95 +222,12 @@ impl Comparison {
     }
 }
 
-#[derive(Default)]
-struct ComparisonResults {
-    names: Vec<Arc<str>>,
-    counts: BTreeMap<usize, Counts>,
-    omissions: BTreeMap<(usize, Omission), u64>,
-    listed: Vec<Difference>,
-    keys: Keys,
-    key_bytes: usize,
-}
-
-impl ComparisonResults {
-    fn add(&mut self, name: usize, key: String, state: &KeyState, destination: Destination) {
-        let counts = self.counts.entry(name).or_default();
-        let mut omit = |omission| *self.omissions.entry((name, omission)).or_default() += 1;
-        let mut columns = Vec::new();
-
-        let kind = match (&state.row, &state.replayed, destination) {
-            (None, None, _) => None,
-            (Some(_), None, Destination::Topic) | (None, Some(_), Destination::Table) => {
-                Some(Kind::Missing)
-            }
-            (Some(_), None, Destination::Table) | (None, Some(_), Destination::Topic) => {
-                Some(Kind::Extra)
-            }
-            (Some(row), Some(replayed), _) => {
-                for (column, digest) in row {
-                    match replayed.get(column) {
-                        Some(other) if other != digest => {
-                            columns.push(self.names[*column].to_string())
-                        }
-                        None if *digest != NULL => omit(Omission::Column(*column)),
-                        _ => {}
-                    }
-                }
-                (!columns.is_empty()).then_some(Kind::Different)
-            }
-        };
-
-        if let Some(omission) =
-            state.ambiguity.or((state.is_recent && kind.is_some()).then_some(Omission::Recent))
-        {
-            counts.not_compared += 1;
-            return omit(omission);
-        }
-
-        match kind {
-            None => counts.equal += u64::from(state.row.is_some()),
-            Some(Kind::Missing) => counts.missing += 1,
-            Some(Kind::Extra) => counts.extra += 1,
-            Some(Kind::Different) => counts.different += 1,
-        }
-
-        let Some(kind) = kind else { return };
-        let name = &self.names[name];
-        if self.listed.len() < MAX_LISTED
-            && counts.missing + counts.extra + counts.different <= MAX_LISTED_PER_DESTINATION
-        {
-            let key = key.chars().take(MAX_LISTED_KEY_CHARS).collect();
-            self.listed.push(Difference { destination: name.to_string(), kind, key, columns });
-        }
-        if self.keys.len() < MAX_KEYS && self.key_bytes < MAX_KEY_BYTES {
-            self.key_bytes += key.len();
-            self.keys.insert((Arc::clone(name), key));
-        }
+async fn push(entries: &mut Entries, entry: Entry) -> Result<()> {
+    if entries.push(entry) {
+        let mut full = mem::take(entries);
+        *entries = on_disk(move || full.spill().map(|()| full)).await?;
     }
-
-    fn publish(&mut self, report: &mut Report, invalid_records: u64) {
-        report.destinations.extend(
-            self.counts.iter().map(|(name, counts)| (self.names[*name].to_string(), *counts)),
-        );
-        report.differences = mem::take(&mut self.listed);
-        if invalid_records > 0 {
-            report.note(format!(
-                "Records that were skipped because they have no key or cannot be converted: \
-                 {invalid_records}."
-            ));
-        }
-        for ((name, omission), count) in &self.omissions {
-            let what = match omission {
-                Omission::Recent => "keys with a change in transit",
-                Omission::SeveralRows => "keys that several rows share",
-                Omission::SeveralPartitions => "keys with records in several partitions",
-                Omission::Column(column) => {
-                    &format!("values of {} that no record has", self.names[*column])
-                }
-            };
-            report.note(format!("Not compared in {}: {what} ({count}).", self.names[*name]));
-        }
-    }
+    Ok(())
 }
 
 pub(super) fn truncated(name: &str) -> ConnectError {
@@ -322,33 +247,10 @@ async fn on_disk<T: Send + 'static>(
     })
 }
 
-/// Hashes a value, independently of the width of a number, the scale of a decimal, and the order of
-/// a map.
-fn digest(value: &Value) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    match value {
-        Value::Null => return NULL,
-        Value::String(text) => text.hash(&mut hasher),
-        Value::Bytes(bytes) => bytes.hash(&mut hasher),
-        Value::Boolean(flag) => flag.hash(&mut hasher),
-        Value::Float32(number) => f64::from(*number).to_bits().hash(&mut hasher),
-        Value::Float64(number) => number.to_bits().hash(&mut hasher),
-        Value::Decimal(number) => number.normalized().into_bigint_and_exponent().hash(&mut hasher),
-        Value::Array(items) => items.iter().for_each(|item| hasher.write_u64(digest(item))),
-        Value::Struct(fields) => {
-            fields.values().iter().for_each(|item| hasher.write_u64(digest(item)))
-        }
-        Value::Map(entries) => {
-            BTreeMap::from_iter(entries.iter().map(|(key, value)| (digest(key), digest(value))))
-                .hash(&mut hasher)
-        }
-        other => other.as_i64().or(other.epoch_ms()).hash(&mut hasher),
-    }
-    hasher.finish()
-}
-
 #[cfg(test)]
 mod tests {
+    use headwater_host::platform::verification::{Counts, Kind};
+
     use super::*;
 
     fn row(key: &str, value: Option<i32>) -> TableRow {
@@ -357,6 +259,10 @@ mod tests {
             key: key.to_owned(),
             columns: Vec::from_iter(value.map(|value| ("c".into(), value.into()))),
         }
+    }
+
+    fn write(key: &str, value: i32) -> Effect {
+        Effect::Write(row(key, Some(value)))
     }
 
     #[tokio::test]
@@ -368,7 +274,6 @@ mod tests {
             comparison.add_row(row(key, Some(1))).await?;
         }
 
-        let write = |key, value| Effect::Write(row(key, Some(value)));
         let effects = [
             write("truncated", 1),
             Effect::Truncate("t".into()),
@@ -383,7 +288,7 @@ mod tests {
             write("moved", 1),
         ];
 
-        let first = RecordPosition { partition: 0, offset: 0, timestamp_ms: 0, is_recent: false };
+        let first = RecordPosition::default();
         for (offset, effect) in (0..).zip(effects) {
             comparison.add_record(effect, RecordPosition { offset, ..first }).await?;
         }
@@ -393,22 +298,48 @@ mod tests {
         comparison.add_record(write("moved", 2), RecordPosition { partition: 1, ..first }).await?;
 
         let (sender, report) = watch::channel(Report::default());
-        assert_eq!(comparison.finish(Destination::Topic, &sender).await?.len(), 4);
+        assert_eq!(comparison.finish(Destination::Topic, &sender).await?.keys.len(), 5);
 
         let report = report.borrow();
-        assert_eq!(
-            report.destinations["t"],
-            Counts { equal: 1, missing: 1, extra: 1, different: 2, not_compared: 3, repaired: 0 }
-        );
+        let counts = Counts { equal: 1, missing: 1, extra: 1, different: 3, ..Counts::default() };
+        assert_eq!(report.destinations["t"], Counts { not_compared: 2, changing: 1, ..counts });
+        assert_eq!(report.omissions, 1);
         assert_eq!(
             Vec::from_iter(report.differences.iter().map(|it| (&*it.key, it.kind))),
             [
                 ("different", Kind::Different),
                 ("extra", Kind::Extra),
                 ("missing", Kind::Missing),
+                ("moved", Kind::Different),
                 ("omitted", Kind::Different)
             ]
         );
+        Ok(())
+    }
+
+    #[tokio::test]
+    async fn records_with_a_former_key_count_for_the_present_key_of_their_row() -> Result<()> {
+        let mut comparison = Comparison::default();
+        comparison.add_row(row("1b", Some(1))).await?;
+
+        let at = |offset| RecordPosition { offset, ..RecordPosition::default() };
+        let records = [
+            (write("1", 2), Some("1a")),
+            (write("1", 1), Some("1b")),
+            (write("2", 1), Some("2a")),
+            (Effect::Delete(row("2", None)), None),
+            (write("3", 1), Some("3a")),
+            (write("4", 1), None),
+        ];
+        for (offset, (effect, successor)) in (0..).zip(records) {
+            comparison.add_former_record(effect, at(offset), successor.map(str::to_owned)).await?;
+        }
+        comparison.add_record(Effect::Delete(row("3a", None)), at(9)).await?;
+
+        let (sender, report) = watch::channel(Report::default());
+        comparison.finish(Destination::Topic, &sender).await?;
+        let expected = Counts { equal: 1, not_compared: 1, ..Counts::default() };
+        assert_eq!(report.borrow().destinations["t"], expected);
         Ok(())
     }
 }

@@ -1,31 +1,45 @@
 //! Extracts the key and the table row from a source connector's change events, for verification.
 //!
 //! A scanned row passes through the connector's transforms and converters and is read back, so it
-//! has the same form as a consumed record.
+//! has the same form as a consumed record. Where they change a value, the database's value counts.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_client::ConsumedRecord;
-use headwater_connect_data::json::{self, Options};
-use headwater_connect_data::{ConnectError, ErrorKind, Record, Result, SchemaAndValue, Value};
-use headwater_connector_api::tables::{CapturedTable, Effect, TableRow};
+use headwater_connect_data::{ConnectError, ErrorKind, Field, Record, Result, Schema, Value};
+use headwater_connector_api::tables::{
+    CapturedTable, Effect, TableRow, is_unavailable, unavailable_value,
+};
 
 use super::Job;
-use crate::pipeline::Pipeline;
+use super::digest::{bytes_digest, is_preserved};
+use super::keys::{has_other_columns, key_text, present_key};
+use super::verdict::Writer;
+use crate::pipeline::{Pipeline, ReadBack};
 
 /// The field paths at which a change event has the table row: in a CloudEvent, in a Debezium
 /// envelope, and after `ExtractNewRecordState`.
 const ROW_PATHS: [&[&str]; 3] = [&["data", "after"], &["after"], &[]];
-pub(super) const KEY_FORMAT: Options =
-    Options { replace_null_with_default: false, numeric_decimals: true };
 
+const PREFIX_HEADER: &str = "__debezium.context.connectorLogicalName";
+const RUN_HEADER: &str = "__debezium.context.runId";
+
+#[derive(Default)]
 pub(super) struct Topic {
     pub tables: Vec<CapturedTable>,
     path: &'static [&'static str],
+    /// The schema of the key, if it is a struct and all tables have the same columns in it.
+    key_schema: Option<Schema>,
+    /// The names of the tables' key schemas, which contain the prefix and the table's name.
+    key_names: Vec<Option<String>>,
     /// The table's columns, each with its unavailable-value marker, if any. A change event contains
     /// that marker when the database's log omits an unchanged value.
     columns: BTreeMap<Arc<str>, Option<Value>>,
+    /// The columns that have had a default, which a consumer assumes for records without them.
+    pub defaulted_columns: BTreeSet<Arc<str>>,
+    /// The columns in which the converter or a transform has changed a value of the table.
+    changed_columns: BTreeSet<Arc<str>>,
     /// The [`origin`] (topic prefix, database, schema and table name) of each table that is
     /// captured into this topic.
     origins: Vec<[String; 4]>,
@@ -34,17 +48,89 @@ pub(super) struct Topic {
     pub foreign_event: Option<String>,
 }
 
+impl Topic {
+    pub(super) fn note_changed_columns(&self, name: &str, job: &Job) {
+        if !self.changed_columns.is_empty() {
+            job.note(&format!(
+                "The converter or a transform changes values of {} in {name}, so a repair cannot \
+                 write them. To keep NULL, set replace.null.with.default=false for JSON and for \
+                 ExtractNewRecordState, ignore.default.for.nullables=true for the Schema Registry's \
+                 converters, and also optional.for.nullables=true for Protobuf.",
+                Vec::from_iter(self.changed_columns.iter().cloned()).join(", ")
+            ));
+        }
+    }
+
+    fn note_defaults(&mut self, row: Option<&Value>) {
+        for field in fields(row).iter().filter(|field| field.schema.default_value().is_some()) {
+            self.defaulted_columns.insert(Arc::clone(&field.name));
+        }
+    }
+
+    /// Identifies a record's writer by its `source` block, or without one by its headers and the
+    /// name of its key's schema.
+    fn writer(&mut self, record: &Record, consumed: &ConsumedRecord<'_>, prefix: &str) -> Writer {
+        let header = |wanted: &str| {
+            consumed.headers().find(|(name, _)| *name == wanted.as_bytes()).and_then(|it| it.1)
+        };
+        let is_named = match origin(record, self.path) {
+            Some(found) if self.origins.iter().any(|own| *own == found) => true,
+            Some(_) => {
+                let place = || format!("offset {} of {}", consumed.offset(), consumed.place());
+                self.foreign_event.get_or_insert_with(place);
+                false
+            }
+            None => {
+                header(PREFIX_HEADER) == Some(prefix.as_bytes())
+                    && self.key_names.iter().any(|name| name.as_deref() == key_name(record))
+            }
+        };
+
+        match header(RUN_HEADER) {
+            _ if !is_named => Writer::Unknown,
+            None => Writer::Named,
+            run => Writer::Run(bytes_digest(run)),
+        }
+    }
+}
+
+/// What a consumed record does.
+pub(super) struct Consumed {
+    pub effect: Effect,
+    pub writer: Writer,
+    pub key_form: KeyForm,
+}
+
+pub(super) enum KeyForm {
+    Present,
+    /// The key has other columns than the table's. `successor` is the key that the record's row has
+    /// by the table's definition.
+    Other {
+        successor: Option<String>,
+    },
+}
+
+/// A row of a table, with the database's values.
+pub(super) struct Scanned {
+    pub row: TableRow,
+    /// Whether the row's event arrives with these values.
+    pub is_writable: bool,
+}
+
 pub(super) struct Events {
     pub pipeline: Pipeline,
     /// The topics that can be compared with their tables.
     pub topics: BTreeMap<Arc<str>, Topic>,
+    prefix: String,
 }
 
 impl Events {
     pub(super) async fn new(job: &Job, tables: Vec<CapturedTable>) -> Result<Self> {
+        let prefix = job.connector.properties().get("topic.prefix");
         let mut events = Self {
             pipeline: Pipeline::new(&job.worker.config, &job.connector)?,
             topics: BTreeMap::new(),
+            prefix: prefix.map_or("", |prefix| prefix.trim()).to_owned(),
         };
 
         let mut incomplete = BTreeSet::new();
@@ -52,7 +138,7 @@ impl Events {
             let name = table.name.clone();
             let mut topic = Arc::clone(&table.blank.topic);
             let added = match events.pipeline.read_back(table.blank.clone()).await {
-                Ok(Some(blank)) => {
+                Ok(Some(ReadBack { received: blank, .. })) => {
                     topic = Arc::clone(&blank.topic);
                     events.add(table, &blank, job).await
                 }
@@ -62,7 +148,7 @@ impl Events {
 
             match added {
                 Err(error) if error.kind() == ErrorKind::Data => {
-                    job.note(&format!(
+                    job.omit(&format!(
                         "{name} was not compared: {}.",
                         error.message().trim_end_matches('.')
                     ));
@@ -74,7 +160,7 @@ impl Events {
 
         for topic in incomplete {
             if events.topics.remove(&topic).is_some() {
-                job.note(&format!("{topic} was not compared, because one of its tables was not."));
+                job.omit(&format!("{topic} was not compared, because one of its tables was not."));
             }
         }
         Ok(events)
@@ -87,14 +173,8 @@ impl Events {
             return Err(ConnectError::data(obstacle));
         }
 
-        let fields = table
-            .blank
-            .value
-            .value
-            .get("after")
-            .and_then(Value::as_struct)
-            .map_or(&[][..], |row| row.schema().fields());
-        let has_columns = |row: &&Value| fields.iter().any(|field| row.get(&field.name).is_some());
+        let columns = fields(table.blank.value.value.get("after"));
+        let has_columns = |row: &&Value| columns.iter().any(|field| row.get(&field.name).is_some());
         let (path, row) = ROW_PATHS
             .into_iter()
             .find_map(|path| Some((path, row_at(blank, path).filter(has_columns)?)))
@@ -108,13 +188,9 @@ impl Events {
             Some(record) => unless_invalid(self.pipeline.read_back(record).await)?.flatten(),
             None => None,
         };
-        let empty = Topic {
-            tables: Vec::new(),
-            path,
-            columns: BTreeMap::new(),
-            origins: Vec::new(),
-            foreign_event: None,
-        };
+        let key = blank.key.value.as_struct();
+        let empty =
+            Topic { path, key_schema: key.map(|it| it.schema().clone()), ..Topic::default() };
         let topic = self.topics.entry(Arc::clone(&blank.topic)).or_insert(empty);
         if topic.path != path {
             return Err(ConnectError::data(
@@ -122,60 +198,91 @@ impl Events {
             ));
         }
 
-        for field in fields {
+        for field in columns {
             let Some(blank) = row.get(&field.name) else {
-                job.note(&format!(
-                    "{}.{} was not compared: a transform removes or renames it.",
-                    table.name, field.name
-                ));
+                note_absent_column(&table, &field.name, row, job);
                 continue;
             };
             let marker =
-                placeholders.as_ref().and_then(|record| row_at(record, path)?.get(&field.name));
+                placeholders.as_ref().and_then(|it| row_at(&it.received, path)?.get(&field.name));
             topic
                 .columns
                 .insert(Arc::clone(&field.name), marker.filter(|it| *it != blank).cloned());
         }
 
+        topic
+            .key_schema
+            .take_if(|schema| key.is_none_or(|key| key.schema().fields() != schema.fields()));
+        topic.key_names.push(key_name(blank).map(str::to_owned));
+        topic.note_defaults(Some(row));
         topic.origins.extend(origin(blank, path).map(|names| names.map(str::to_owned)));
         topic.tables.push(table);
         Ok(())
     }
 
-    pub(super) async fn of_consumed(&mut self, consumed: &ConsumedRecord<'_>) -> Result<Effect> {
-        let Some(record) = unless_invalid(self.pipeline.read(consumed).await)? else {
-            return Ok(Effect::Invalid);
+    pub(super) async fn of_consumed(&mut self, consumed: &ConsumedRecord<'_>) -> Result<Consumed> {
+        let invalid = Consumed {
+            effect: Effect::Invalid,
+            writer: Writer::Unknown,
+            key_form: KeyForm::Present,
         };
-        if let Some(topic) = self.topics.get_mut(&record.topic)
-            && topic.foreign_event.is_none()
-            && origin(&record, topic.path)
-                .is_some_and(|found| topic.origins.iter().all(|own| *own != found))
-        {
-            topic.foreign_event =
-                Some(format!("offset {} of {}", consumed.offset(), consumed.place()));
-        }
-        Ok(unless_invalid(self.effect(&record))?.unwrap_or(Effect::Invalid))
+        let Some(record) = unless_invalid(self.pipeline.read(consumed).await)? else {
+            return Ok(invalid);
+        };
+        let effect = unless_invalid(self.effect(&record))?.unwrap_or(Effect::Invalid);
+        let Some(topic) = self.topics.get_mut(&record.topic) else { return Ok(invalid) };
+
+        let row = row_at(&record, topic.path);
+        topic.note_defaults(row);
+        let key_form = match record.key.value.as_struct().zip(topic.key_schema.as_ref()) {
+            Some((key, present)) if has_other_columns(key, present) => {
+                KeyForm::Other { successor: row.and_then(|row| present_key(row, present)) }
+            }
+            _ => KeyForm::Present,
+        };
+        Ok(Consumed { effect, writer: topic.writer(&record, consumed, &self.prefix), key_form })
     }
 
     /// Passes a connector's change event through the transforms and converters, and returns its
     /// effect on the database table's row.
     pub(super) async fn of_event(&mut self, event: Record) -> Result<Effect> {
-        self.pipeline
-            .read_back(event)
-            .await?
-            .map_or(Ok(Effect::None), |record| self.effect(&record))
+        let read = self.pipeline.read_back(event).await?;
+        read.map_or(Ok(Effect::None), |it| self.effect(&it.received))
     }
 
     /// Converts the change event of a scanned table row into a row for comparison. Fails if the
     /// transforms drop or reroute the event, because its key would then be wrongly reported as
     /// extra in the topic.
-    pub(super) async fn of_scanned(&mut self, event: Record) -> Result<TableRow> {
-        let context = format!("Cannot compare a row of {}", event.topic);
-        match self.of_event(event).await.map_err(|error| error.context(&context))? {
-            Effect::Write(row) => Ok(row),
-            _ => Err(ConnectError::data("the transforms drop it or route it by its content.")
-                .context(context)),
+    pub(super) async fn of_scanned(&mut self, event: Record) -> Result<Scanned> {
+        let topic = Arc::clone(&event.topic);
+        let failure =
+            |error: ConnectError| error.context(format_args!("Cannot compare a row of {topic}"));
+        let rerouted =
+            || failure(ConnectError::data("the transforms drop it or route it by its content."));
+
+        let nulls = nulls_with_defaults(&event);
+        let read = self.pipeline.read_back(event).await.map_err(failure)?;
+        let ReadBack { sent, received } = read.ok_or_else(rerouted)?;
+        let Effect::Write(mut row) = self.effect(&received).map_err(failure)? else {
+            return Err(rerouted());
+        };
+
+        // Only the converter makes a CloudEvent, so the record is still an envelope before it.
+        let topic = self.topics.get_mut(&row.table).expect("the effect is of a known topic");
+        let sent = row_at(&sent, &topic.path[topic.path.len().saturating_sub(1)..]);
+
+        let mut is_writable = true;
+        for (name, value) in row.columns.iter_mut().filter(|(_, value)| !is_unavailable(value)) {
+            let Some(sent) = sent.and_then(|row| row.get(name)) else { continue };
+            let was_null = nulls.iter().any(|(column, default)| column == name && default == sent);
+            let stored = if was_null { &Value::Null } else { sent };
+            if !is_preserved(stored, value) {
+                *value = stored.clone();
+                is_writable = false;
+                topic.changed_columns.insert(Arc::clone(name));
+            }
         }
+        Ok(Scanned { row, is_writable })
     }
 
     fn effect(&self, record: &Record) -> Result<Effect> {
@@ -189,7 +296,14 @@ impl Events {
                 Effect::Invalid
             });
         }
-        let key = key_text(&record.key)?;
+
+        let retyped =
+            record.key.value.as_struct().zip(topic.key_schema.as_ref()).filter(|(key, present)| {
+                key.schema() != *present && !has_other_columns(key, present)
+            });
+        let key = retyped.and_then(|(_, present)| present_key(&record.key.value, present));
+        let key = key.map_or_else(|| key_text(&record.key), Ok)?;
+
         let row = row_at(record, topic.path);
         if record.is_tombstone()
             || row.is_some_and(Value::is_null)
@@ -201,12 +315,51 @@ impl Events {
         else {
             return Ok(Effect::Invalid);
         };
+
         let columns = topic.columns.iter().filter_map(|(name, marker)| {
-            let value = row.get(name).filter(|value| Some(*value) != marker.as_ref())?;
-            Some((Arc::clone(name), value.clone()))
+            let value = row.get(name)?;
+            let is_marker = Some(value) == marker.as_ref();
+            Some((Arc::clone(name), if is_marker { unavailable_value() } else { value.clone() }))
         });
         Ok(Effect::Write(TableRow { table, key, columns: columns.collect() }))
     }
+}
+
+/// Notes a column that the transformed `row` lacks. Removing it is a choice like a mask, but a field
+/// that is not a column may be the same column under another name.
+fn note_absent_column(table: &CapturedTable, column: &str, row: &Value, job: &Job) {
+    let columns = table.blank.value.value.get("after");
+    let is_new =
+        |name: &str| !name.starts_with("__") && columns.and_then(|it| it.get(name)).is_none();
+    let has_new_field = match row {
+        Value::Map(entries) => entries.iter().filter_map(|(name, _)| name.as_str()).any(is_new),
+        _ => fields(Some(row)).iter().any(|field| is_new(&field.name)),
+    };
+
+    let note = format!("{}.{column} was not compared: a transform", table.name);
+    match has_new_field {
+        true => job.omit(&format!("{note} removes or renames it.")),
+        false => job.note(&format!("{note} removes it.")),
+    }
+}
+
+/// The columns that are NULL in an event's row although they have a default, with that default.
+fn nulls_with_defaults(event: &Record) -> Vec<(Arc<str>, Value)> {
+    let row = event.value.value.get("after").and_then(Value::as_struct);
+    let nulls = row.into_iter().flat_map(|row| row.iter()).filter(|(_, value)| value.is_null());
+    nulls
+        .filter_map(|(field, _)| {
+            Some((Arc::clone(&field.name), field.schema.default_value()?.clone()))
+        })
+        .collect()
+}
+
+fn fields(row: Option<&Value>) -> &[Field] {
+    row.and_then(Value::as_struct).map_or(&[], |row| row.schema().fields())
+}
+
+fn key_name(record: &Record) -> Option<&str> {
+    record.key.schema.as_ref()?.name()
 }
 
 /// Converts an error caused by a record's data to `Ok(None)`, and passes other errors on.
@@ -229,10 +382,4 @@ fn origin<'a>(record: &'a Record, row_path: &[&str]) -> Option<[&'a str; 4]> {
 
 fn row_at<'a>(record: &'a Record, path: &[&str]) -> Option<&'a Value> {
     path.iter().try_fold(&record.value.value, |value, name| value.get(name))
-}
-
-fn key_text(key: &SchemaAndValue) -> Result<String> {
-    let mut text = Vec::new();
-    json::write(&mut text, key.schema.as_ref(), &key.value, KEY_FORMAT)?;
-    Ok(String::from_utf8_lossy(&text).into_owned())
 }

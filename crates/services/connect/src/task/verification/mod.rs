@@ -5,27 +5,37 @@
 //! | --- | --- |
 //! | `source.rs`, `sink.rs` | the order of the reads for each kind of connector |
 //! | `events.rs` | finds the row in a change event after any transforms and converters |
+//! | `keys.rs`, `digest.rs` | the forms in which keys and values are compared |
 //! | `topics.rs` | reads topics up to their end offsets |
-//! | `comparison.rs` | the verdict for each key, from the entries that `sorter.rs` orders on disk |
+//! | `commits.rs` | waits for the offset commits of sinks |
+//! | `comparison.rs` | groups rows and records by key, with `sorter.rs` ordering them on disk |
+//! | `verdict.rs`, `results.rs` | the verdict for each key, and the report |
 //! | `repair.rs` | writes the differing rows through the task |
-//! | `writers.rs` | keeps a repair out of topics that have other writers |
+//! | `writers.rs` | keeps a repair away from the keys of other writers |
 //!
 //! A record is *recent* if it may be newer than the scan of its table. A key with a recent record
-//! is never reported or repaired.
+//! is never reported or repaired. Anything else that is not compared is an *omission*, which keeps
+//! the verification from succeeding.
 
+mod commits;
 mod comparison;
+mod digest;
 mod events;
+mod keys;
 mod repair;
+mod results;
 mod sink;
 mod sorter;
 mod source;
 mod topics;
+mod verdict;
 mod writers;
 
 use std::sync::{Arc, Weak};
 
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::Plugin;
+use headwater_connector_api::tables::UNREPRESENTABLE_VALUES;
 use headwater_host::platform::verification::{Report, State};
 use tokio::sync::{Semaphore, watch};
 use tracing::Instrument as _;
@@ -108,7 +118,12 @@ impl Job {
                 .await?
             }
         }
-        context.report().warnings.iter().for_each(|warning| self.note(warning));
+
+        let scan = context.report();
+        scan.warnings.iter().for_each(|warning| self.note(warning));
+        if let Some(count) = scan.gauges.get(UNREPRESENTABLE_VALUES) {
+            self.omit(&format!("Values that no event can hold were read as null: {count}."));
+        }
         Ok(())
     }
 
@@ -123,5 +138,9 @@ impl Job {
 
     fn note(&self, text: &str) {
         self.report.send_modify(|report| report.note(self.connector.secrets.scrub(text)));
+    }
+
+    fn omit(&self, text: &str) {
+        self.report.send_modify(|report| report.omit(self.connector.secrets.scrub(text)));
     }
 }

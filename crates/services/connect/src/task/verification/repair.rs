@@ -5,19 +5,23 @@
 //! without a recent record. Such a key has not changed between the scan and the task's position, so
 //! a repair never overwrites a newer value.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use headwater_client::ConsumedRecord;
 use headwater_connect_data::{ConnectError, Record, Result, Struct, Value, json};
-use headwater_connector_api::tables::{CapturedTable, Effect, SourceTables};
+use headwater_connector_api::tables::{CapturedTable, Effect, SourceTables, TableRow};
 use headwater_connector_api::{Context, Fields};
 use tokio::sync::mpsc;
 
-use super::Job;
-use super::comparison::{Keys, truncated};
-use super::events::{Events, KEY_FORMAT, unless_invalid};
-use super::topics::TopicReader;
+use super::comparison::truncated;
+use super::digest::bytes_digest;
+use super::events::{Consumed, Events, KeyForm, unless_invalid};
+use super::keys::{KEY_FORMAT, folded};
+use super::results::{Finding, Findings, Key};
+use super::topics::{SUPERSEDES, TopicReader};
+use super::writers::is_own_key;
+use super::{Job, commits};
 use crate::pipeline::EncodedRecords;
 
 /// The size limit for the records of one repair.
@@ -29,17 +33,23 @@ pub(super) struct Repair<'a> {
     reader: TopicReader<'a>,
     encoded: EncodedRecords,
     /// For each topic and key to repair, the `index` that identifies its encoded repair records.
-    planned: HashMap<(Arc<str>, String), usize>,
+    planned: HashMap<Key, usize>,
+    /// The indexes of the planned keys that have, or will have, records in several partitions.
+    moved: HashSet<usize>,
+    /// The extra keys that no row resembles, by their [`folded`] text. A sink whose collation takes
+    /// two keys for equal would delete the row of one for the other.
+    deletable: HashMap<Key, Vec<String>>,
 }
 
 impl<'a> Repair<'a> {
     pub(super) fn new(job: &'a Job, events: Events, reader: TopicReader<'a>) -> Self {
-        Self { job, events, reader, encoded: EncodedRecords::default(), planned: HashMap::new() }
+        let (encoded, planned, moved, deletable) = Default::default();
+        Self { job, events, reader, encoded, planned, moved, deletable }
     }
 
     pub(super) async fn run(
         mut self,
-        mut keys: Keys,
+        mut findings: Findings,
         tables: &dyn SourceTables,
         context: &Context,
         task_position: &Fields,
@@ -47,12 +57,16 @@ impl<'a> Repair<'a> {
         self.job.begin("reading the differing rows");
 
         let properties = self.job.connector.properties();
-        let topics: BTreeSet<_> = keys.iter().map(|(topic, _)| topic).collect();
+        let keys = &mut findings.keys;
+        let topics: BTreeSet<_> = keys.keys().map(|(topic, _)| topic).collect();
         let names: Vec<_> = topics
             .into_iter()
             .flat_map(|topic| &self.events.topics[topic].tables)
             .map(|table| table.name.clone())
             .collect();
+        for (topic, key) in keys.keys() {
+            self.deletable.entry((Arc::clone(topic), folded(key))).or_default().push(key.clone());
+        }
 
         let (sender, mut batches) = mpsc::channel(1);
         let scan = tables.scan(properties, context, &names, task_position, sender);
@@ -60,10 +74,12 @@ impl<'a> Repair<'a> {
             while let Some(batch) = batches.recv().await {
                 self.job.report.send_modify(|report| report.rows_read += batch.len() as u64);
                 for mut event in batch {
-                    let row = self.events.of_scanned(event.clone()).await?;
-                    if let Some(key) = keys.take(&(row.table, row.key)) {
+                    let scanned = self.events.of_scanned(event.clone()).await?;
+                    self.protect(&scanned.row);
+                    let finding = keys.remove_entry(&(scanned.row.table, scanned.row.key));
+                    if let Some((key, finding)) = finding.filter(|_| scanned.is_writable) {
                         set(&mut event, "source", "snapshot", "incremental".into());
-                        self.plan(key, vec![event]).await?;
+                        self.plan(key, &finding, vec![event]).await?;
                     }
                 }
             }
@@ -73,53 +89,85 @@ impl<'a> Repair<'a> {
         let reads = self.encoded.records.len();
         // List the tables again, so that delete events have a current log position, and none are
         // written for a renamed or dropped table.
-        self.plan_deletes(keys, tables.list(properties, context).await?).await?;
+        let listing = tables.list_at(properties, context, task_position).await?;
+        self.plan_deletes(findings, listing.tables).await?;
 
         // Emit the delete events before the snapshot read events that restore missing rows.
         // Otherwise inserting a missing row in a downstream database could violate a unique
         // constraint because of a stale row.
         self.encoded.records.rotate_left(reads);
+        self.follow_sinks().await?;
         self.write().await
     }
 
-    async fn plan(&mut self, key: (Arc<str>, String), events: Vec<Record>) -> Result<()> {
-        if self.encoded.bytes.len() < MAX_BYTES {
-            let index = self.planned.len();
-            self.planned.insert(key, index);
-            for event in events {
-                self.events
-                    .pipeline
-                    .encode(index, event, &mut self.encoded)
-                    .await
-                    .map_err(|failure| failure.error)?;
-            }
+    /// Withdraws the deletes that a sink could apply to this existing row. A forced repair keeps
+    /// them.
+    fn protect(&mut self, row: &TableRow) {
+        if self.job.is_forced {
+            return;
         }
+        let similar = self.deletable.remove(&(Arc::clone(&row.table), folded(&row.key)));
+        for key in similar.into_iter().flatten() {
+            self.planned.remove(&(Arc::clone(&row.table), key));
+        }
+    }
+
+    async fn plan(&mut self, key: Key, finding: &Finding, events: Vec<Record>) -> Result<()> {
+        if self.encoded.bytes.len() >= MAX_BYTES {
+            return Ok(());
+        }
+
+        // Every key has at least one record, so their number so far is a new index.
+        let index = self.encoded.records.len();
+        for event in events {
+            let encoded = self.events.pipeline.encode(index, event, &mut self.encoded).await;
+            encoded.map_err(|failure| failure.error)?;
+        }
+
+        let bytes = self.encoded.records.last().and_then(|record| record.key.clone());
+        let key_digest = bytes_digest(bytes.map(|range| &self.encoded.bytes[range]));
+        let partitions = self.reader.ends.keys().filter(|it| it.topic == *key.0);
+        if finding.is_moved
+            || (finding.key_digest.is_some_and(|old| old != key_digest) && partitions.count() > 1)
+        {
+            self.moved.insert(index);
+        }
+        self.planned.insert(key, index);
         Ok(())
     }
 
-    async fn plan_deletes(&mut self, keys: Keys, tables: Vec<CapturedTable>) -> Result<()> {
+    async fn plan_deletes(&mut self, findings: Findings, tables: Vec<CapturedTable>) -> Result<()> {
         let tables: HashMap<_, _> =
             tables.into_iter().map(|table| (Arc::clone(&table.blank.topic), table)).collect();
+        let is_forced = self.job.is_forced;
         let mut refusals = BTreeSet::new();
-        for (topic, key) in keys {
-            let Some(table) = tables.get(&topic) else {
-                refusals.insert((
-                    topic,
+
+        for ((topic, key), finding) in findings.keys {
+            let reason = match tables.get(&topic) {
+                None => {
                     "a transform routes records to it, so the keys may belong to other tables or \
-                     connectors",
-                ));
-                continue;
+                     connectors"
+                }
+                Some(_) if !is_forced && !is_own_key(&finding, &findings.writers_of_rows) => {
+                    "their records do not prove that they come from this table. If the topic has no \
+                     other writer, repeat with --force"
+                }
+                Some(_) if !self.deletable.contains_key(&(Arc::clone(&topic), folded(&key))) => {
+                    "they differ from keys of existing rows only in case, accents or trailing \
+                     spaces. If every consumer distinguishes such keys, repeat with --force"
+                }
+                Some(table) => {
+                    let events = deletion(table, &key).unwrap_or_default();
+                    if self.deletes(&events, &key).await? {
+                        self.plan((topic, key), &finding, events).await?;
+                        continue;
+                    }
+                    "with its settings, the connector cannot make a delete for these keys"
+                }
             };
-            let events = deletion(table, &key).unwrap_or_default();
-            if self.deletes(&events, &key).await? {
-                self.plan((topic, key), events).await?;
-            } else {
-                refusals.insert((
-                    topic,
-                    "with its settings, the connector cannot make a delete for these keys",
-                ));
-            }
+            refusals.insert((topic, reason));
         }
+
         for (topic, reason) in refusals {
             self.job.note(&format!("Extra keys of {topic} were not deleted: {reason}."));
         }
@@ -140,6 +188,26 @@ impl<'a> Repair<'a> {
             }
         }
         Ok(is_deleted)
+    }
+
+    /// Waits until the sinks have passed the old records of moved keys, which they could otherwise
+    /// apply after the repair, and marks the repair records of those keys.
+    async fn follow_sinks(&mut self) -> Result<()> {
+        let moved = self.planned.iter().filter(|(_, index)| self.moved.contains(index));
+        for topic in BTreeSet::from_iter(moved.map(|((topic, _), _)| Arc::clone(topic))) {
+            if let Some(sink) = commits::await_sinks(self.job, &topic, &self.reader.recent).await? {
+                self.job.note(&format!(
+                    "Moved keys of {topic} were not repaired: connector {sink} has not passed their \
+                     earlier records. Repeat the repair when it has caught up."
+                ));
+                self.planned.retain(|key, index| key.0 != topic || !self.moved.contains(index));
+            }
+        }
+
+        for record in self.encoded.records.iter_mut().filter(|it| self.moved.contains(&it.index)) {
+            record.headers.push((SUPERSEDES.into(), None));
+        }
+        Ok(())
     }
 
     async fn write(mut self) -> Result<()> {
@@ -182,8 +250,13 @@ impl<'a> Repair<'a> {
         self.reader.extend().await?;
         while let Some(batch) = self.reader.next().await? {
             for record in Vec::from_iter(batch.records()) {
-                match self.events.of_consumed(&record).await? {
+                let Consumed { effect, key_form, .. } = self.events.of_consumed(&record).await?;
+                match effect {
+                    _ if !matches!(key_form, KeyForm::Present) => {
+                        return Err(rekeyed(record.topic));
+                    }
                     Effect::Write(row) | Effect::Delete(row) => {
+                        self.protect(&row);
                         self.planned.remove(&(row.table, row.key));
                     }
                     Effect::Truncate(topic) => return Err(truncated(&topic)),
@@ -194,6 +267,12 @@ impl<'a> Repair<'a> {
         }
         Ok(())
     }
+}
+
+pub(super) fn rekeyed(topic: &str) -> ConnectError {
+    ConnectError::retriable(format!(
+        "The key of {topic} changed during the verification. Try again."
+    ))
 }
 
 /// Creates the error that stops a repair when a topic record cannot be parsed as a change event.

@@ -5,16 +5,17 @@
 //! second. So a key without a record after the first pause must match the scanned row.
 
 use headwater_connect_data::{ConnectError, Properties, Result};
-use headwater_connector_api::Context;
-use headwater_connector_api::tables::{Effect, SourceTables};
+use headwater_connector_api::tables::{Absence, Effect, SourceTables};
+use headwater_connector_api::{Context, Fields};
 use headwater_host::platform::verification::Counts;
 use tokio::sync::mpsc;
 
 use super::Job;
-use super::comparison::{Comparison, Destination};
-use super::events::Events;
-use super::repair::{Repair, unreadable};
+use super::comparison::Comparison;
+use super::events::{Consumed, Events, KeyForm};
+use super::repair::{Repair, rekeyed, unreadable};
 use super::topics::TopicReader;
+use super::verdict::{Destination, RecordPosition};
 use super::writers::{exclude_shared_topics, exclude_suspect_topics};
 use crate::config::ROLES;
 use crate::pipeline::EncodedRecords;
@@ -27,8 +28,17 @@ pub(super) async fn verify(
 ) -> Result<()> {
     let properties = job.connector.properties();
     require_one_cluster(properties)?;
+
+    // A task's position describes the tables as the task knew them when it began to catch up, so
+    // only that of a second barrier is current. Listing them first refuses unsuitable settings.
     job.begin("listing the tables");
-    let mut events = Events::new(job, tables.list(properties, context).await?).await?;
+    tables.list(properties, context).await?;
+    drop(job.reach_barrier().await?);
+    let listed_at = job.reach_barrier().await?.position.clone();
+    let listing = tables.list_at(properties, context, &listed_at).await?;
+    listing.omissions.iter().for_each(|omission| job.omit(omission));
+
+    let mut events = Events::new(job, listing.tables).await?;
     let topics: Vec<_> = events.topics.keys().map(ToString::to_string).collect();
     if topics.is_empty() {
         return Ok(());
@@ -36,6 +46,7 @@ pub(super) async fn verify(
     job.report.send_modify(|report| {
         report.destinations = topics.iter().map(|name| (name.clone(), Counts::default())).collect()
     });
+
     let mut reader = TopicReader::open(job, topics)?;
     let barrier = job.reach_barrier().await?;
     reader.extend().await?;
@@ -46,27 +57,61 @@ pub(super) async fn verify(
         tables.check_repair(properties, context, &task_position).await?;
     }
 
-    job.begin("reading the tables");
     let mut comparison = Comparison::default();
-    let names: Vec<_> = events
-        .topics
-        .values()
-        .flat_map(|topic| &topic.tables)
-        .map(|table| table.name.clone())
-        .collect();
+    read_tables(job, tables, context, &task_position, &mut events, &mut comparison).await?;
+    drop(job.reach_barrier().await?);
+    read_topics(job, &mut reader, &mut events, &mut comparison).await?;
+
+    for (name, topic) in &events.topics {
+        topic.note_changed_columns(name, job);
+        for column in &topic.defaulted_columns {
+            comparison.set_absence(name, column, Absence::Unknown);
+        }
+    }
+    let mut findings = comparison.finish(Destination::Topic, &job.report).await?;
+
+    if repairs {
+        exclude_shared_topics(job, &mut findings).await?;
+        exclude_suspect_topics(job, &events, &mut findings);
+    }
+    if repairs && !findings.keys.is_empty() {
+        Repair::new(job, events, reader).run(findings, tables, context, &task_position).await?;
+    }
+    Ok(())
+}
+
+async fn read_tables(
+    job: &Job,
+    tables: &dyn SourceTables,
+    context: &Context,
+    task_position: &Fields,
+    events: &mut Events,
+    comparison: &mut Comparison,
+) -> Result<()> {
+    job.begin("reading the tables");
+    let captured = events.topics.values().flat_map(|topic| &topic.tables);
+    let names: Vec<_> = captured.map(|table| table.name.clone()).collect();
+
     let (sender, mut batches) = mpsc::channel(1);
-    let scan = tables.scan(properties, context, &names, &task_position, sender);
+    let scan = tables.scan(job.connector.properties(), context, &names, task_position, sender);
     tokio::try_join!(scan, async {
         while let Some(batch) = batches.recv().await {
             job.report.send_modify(|report| report.rows_read += batch.len() as u64);
             for event in batch {
-                comparison.add_row(events.of_scanned(event).await?).await?;
+                comparison.add_row(events.of_scanned(event).await?.row).await?;
             }
         }
         Ok(())
-    })?;
-    drop(job.reach_barrier().await?);
+    })
+    .map(drop)
+}
 
+async fn read_topics(
+    job: &Job,
+    reader: &mut TopicReader<'_>,
+    events: &mut Events,
+    comparison: &mut Comparison,
+) -> Result<()> {
     job.begin("reading the topics");
     // Read to the end of the topics, then continue to their new end: compaction may have removed
     // unread records during the first pass in favor of newer ones.
@@ -74,21 +119,20 @@ pub(super) async fn verify(
         reader.extend().await?;
         while let Some(batch) = reader.next().await? {
             for record in Vec::from_iter(batch.records()) {
-                let position = reader.position(&record);
-                match events.of_consumed(&record).await? {
-                    Effect::Invalid if position.is_recent => return Err(unreadable(&record)),
-                    effect => comparison.add_record(effect, position).await?,
+                let Consumed { effect, writer, key_form } = events.of_consumed(&record).await?;
+                let position = RecordPosition { writer, ..reader.position(&record) };
+                match (effect, key_form) {
+                    (Effect::Invalid, _) if position.is_recent => return Err(unreadable(&record)),
+                    (effect, KeyForm::Present) => comparison.add_record(effect, position).await?,
+                    (_, KeyForm::Other { .. }) if position.is_recent => {
+                        return Err(rekeyed(record.topic));
+                    }
+                    (effect, KeyForm::Other { successor }) => {
+                        comparison.add_former_record(effect, position, successor).await?
+                    }
                 }
             }
         }
-    }
-    let mut keys = comparison.finish(Destination::Topic, &job.report).await?;
-    if repairs {
-        exclude_shared_topics(job, &mut keys).await?;
-        exclude_suspect_topics(job, &events, &mut keys);
-    }
-    if repairs && !keys.is_empty() {
-        Repair::new(job, events, reader).run(keys, tables, context, &task_position).await?;
     }
     Ok(())
 }

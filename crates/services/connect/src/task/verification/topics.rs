@@ -11,10 +11,15 @@ use headwater_connect_data::Result;
 use headwater_connector_api::Plugin;
 
 use super::Job;
-use super::comparison::RecordPosition;
+use super::digest::bytes_digest;
+use super::verdict::{RecordPosition, Writer};
 use crate::clients::{ClientSettings, connect_error};
 
 const POLL_TIMEOUT: Duration = Duration::from_millis(100);
+
+/// The header, without a value, of a repair record that was written after the sinks had passed its
+/// key's records in other partitions.
+pub(super) const SUPERSEDES: &str = "__headwater.repair.supersedes";
 
 pub(super) type Offsets = BTreeMap<TopicPartition, i64>;
 
@@ -140,6 +145,9 @@ impl<'a> TopicReader<'a> {
             offset: record.offset(),
             timestamp_ms: record.timestamp(),
             is_recent: self.recent.get(&partition).is_none_or(|first| record.offset() >= *first),
+            key_digest: bytes_digest(record.key()),
+            supersedes: record.headers().any(|(name, _)| name == SUPERSEDES.as_bytes()),
+            writer: Writer::Unknown,
         }
     }
 }

@@ -1,0 +1,302 @@
+//! Replays the records of one key, and decides whether the result equals the key's row.
+
+use std::collections::BTreeMap;
+
+use headwater_connector_api::tables::Absence;
+use headwater_host::platform::verification::Kind;
+use serde::{Deserialize, Serialize};
+
+use super::digest::{NULL, UNAVAILABLE};
+
+/// The digests of a row's values, each with the index of its column's name.
+pub(super) type Columns = Vec<(usize, u64)>;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Destination {
+    Topic,
+    Table,
+}
+
+/// What a record says about its origin.
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+)]
+pub(super) enum Writer {
+    /// It does not name the connector and the table.
+    #[default]
+    Unknown,
+    /// It names them, and has no run id.
+    Named,
+    /// It names them, and has the run id with this digest. A task has a new one at each start.
+    Run(u64),
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) struct RecordPosition {
+    pub partition: usize,
+    pub offset: i64,
+    pub timestamp_ms: i64,
+    pub is_recent: bool,
+    pub key_digest: u64,
+    /// Whether a repair wrote the record after the sinks had passed the key's records in other
+    /// partitions.
+    pub supersedes: bool,
+    pub writer: Writer,
+}
+
+impl RecordPosition {
+    pub(super) fn is_before(self, other: Self) -> bool {
+        if self.partition == other.partition {
+            self.offset < other.offset
+        } else {
+            self.timestamp_ms < other.timestamp_ms
+        }
+    }
+}
+
+/// The result of a key's records in one partition.
+#[derive(Clone, Default)]
+pub(super) struct History {
+    pub last: RecordPosition,
+    /// The row after the last record; `None` if that is a delete.
+    pub row: Option<BTreeMap<usize, u64>>,
+    has_delete: bool,
+    /// The timestamp of the last record that [supersedes](RecordPosition::supersedes).
+    superseding_ms: Option<i64>,
+}
+
+impl History {
+    fn apply(&mut self, columns: Option<impl IntoIterator<Item = (usize, u64)>>) {
+        let Some(columns) = columns else {
+            self.row = None;
+            self.has_delete = true;
+            return;
+        };
+
+        let row = self.row.get_or_insert_default();
+        for (column, digest) in columns {
+            if digest != UNAVAILABLE || !row.contains_key(&column) {
+                row.insert(column, digest);
+            }
+        }
+    }
+}
+
+/// Why a key is not compared.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Omission {
+    Recent,
+    SeveralRows,
+    SeveralPartitions,
+    FormerKey,
+    Column(usize),
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Verdict {
+    Equal,
+    /// The key differs. If it has a row on both sides, it does so in these columns.
+    Differs(Kind, Vec<usize>),
+    Omitted(Omission),
+}
+
+/// A key's row in the database table, and its records in Kafka.
+#[derive(Default)]
+pub(super) struct KeyState {
+    pub row: Option<Columns>,
+    has_several_rows: bool,
+    pub histories: Vec<History>,
+    /// The writers of the records.
+    pub writers: Vec<Writer>,
+    is_recent: bool,
+}
+
+impl KeyState {
+    /// Adds the table's row, which has no position, or the next record. The records of one partition
+    /// must be added together and in order.
+    pub(super) fn add(&mut self, position: Option<RecordPosition>, columns: Option<Columns>) {
+        let Some(position) = position else {
+            self.has_several_rows |= self.row.is_some();
+            self.row = columns;
+            return;
+        };
+
+        self.is_recent |= position.is_recent;
+        if columns.is_some() && !self.writers.contains(&position.writer) {
+            self.writers.push(position.writer);
+        }
+
+        if self.histories.last().is_none_or(|it| it.last.partition != position.partition) {
+            self.histories.push(History::default());
+        }
+        let history = self.histories.last_mut().expect("the partition has a history");
+        history.last = position;
+        history.apply(columns);
+        if position.supersedes {
+            history.superseding_ms = Some(position.timestamp_ms);
+        }
+    }
+
+    /// `absence` says what it means that no record has a value for a column.
+    pub(super) fn verdict(
+        &mut self,
+        destination: Destination,
+        absence: impl Fn(usize) -> Absence,
+    ) -> Verdict {
+        if self.has_several_rows {
+            return Verdict::Omitted(Omission::SeveralRows);
+        }
+
+        self.histories.sort_by_key(|history| history.last.timestamp_ms);
+        let compare =
+            |history: &History| compare(self.row.as_ref(), history, destination, &absence);
+        let verdict = match (&self.histories[..], destination) {
+            ([], _) => compare(&History::default()),
+            ([only], _) => compare(only),
+            ([.., second, newest], Destination::Topic)
+                if newest.superseding_ms >= Some(second.last.timestamp_ms) =>
+            {
+                compare(newest)
+            }
+            // A consumer reads partitions in any order, so any of them can have the last word.
+            (all, Destination::Topic) => {
+                let mut verdicts = all.iter().rev().map(compare);
+                verdicts.find(|verdict| *verdict != Verdict::Equal).unwrap_or(Verdict::Equal)
+            }
+            (all @ [.., second, newest], Destination::Table) => match compare(&combined(all)) {
+                Verdict::Differs(..) if second.last.timestamp_ms == newest.last.timestamp_ms => {
+                    Verdict::Omitted(Omission::SeveralPartitions)
+                }
+                verdict => verdict,
+            },
+        };
+
+        match verdict {
+            Verdict::Equal => Verdict::Equal,
+            _ if self.is_recent => Verdict::Omitted(Omission::Recent),
+            verdict => verdict,
+        }
+    }
+}
+
+/// The result of applying the partitions one after another.
+fn combined(histories: &[History]) -> History {
+    let mut combined = History::default();
+    for history in histories {
+        if history.has_delete {
+            combined.row = None;
+        }
+        combined.apply(history.row.clone());
+    }
+    combined
+}
+
+fn compare(
+    row: Option<&Columns>,
+    history: &History,
+    destination: Destination,
+    absence: impl Fn(usize) -> Absence,
+) -> Verdict {
+    let (row, replayed) = match (row, &history.row, destination) {
+        (Some(row), Some(replayed), _) => (row, replayed),
+        (None, None, _) => return Verdict::Equal,
+        (Some(_), None, Destination::Topic) | (None, Some(_), Destination::Table) => {
+            return Verdict::Differs(Kind::Missing, Vec::new());
+        }
+        (Some(_), None, Destination::Table) | (None, Some(_), Destination::Topic) => {
+            return Verdict::Differs(Kind::Extra, Vec::new());
+        }
+    };
+
+    let mut differing = Vec::new();
+    let mut lacking = Vec::new();
+    // In a table's row, only a masked value is unavailable.
+    for &(column, digest) in row.iter().filter(|(_, digest)| *digest != UNAVAILABLE) {
+        match (replayed.get(&column), absence(column)) {
+            (Some(&UNAVAILABLE), _) => lacking.push(column),
+            (Some(other), _) => differing.extend((*other != digest).then_some(column)),
+            (None, Absence::Dropped) => {}
+            (None, Absence::Null) if digest == NULL => {}
+            (None, _) => lacking.push(column),
+        }
+    }
+
+    // A topic should have every value of its table. A sink's table is not wrong for having a value
+    // that its topic lacks, but nothing confirms it.
+    if destination == Destination::Topic {
+        differing.append(&mut lacking);
+    }
+    match (differing.is_empty(), lacking.first()) {
+        (false, _) => Verdict::Differs(Kind::Different, differing),
+        (true, Some(column)) => Verdict::Omitted(Omission::Column(*column)),
+        (true, None) => Verdict::Equal,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Destination::{Table, Topic};
+    use super::*;
+
+    const OLD: u64 = 8;
+    const NEW: u64 = 9;
+
+    /// The verdict for a row of one column, and records of a partition, a timestamp and a value.
+    /// The record with the timestamp 99 is a repair.
+    fn verdict(
+        destination: Destination,
+        row: Option<u64>,
+        records: &[(usize, i64, Option<u64>)],
+    ) -> Verdict {
+        let mut state = KeyState::default();
+        state.add(None, row.map(|digest| vec![(0, digest)]));
+        for &(partition, timestamp_ms, value) in records {
+            let supersedes = timestamp_ms == 99;
+            let position =
+                RecordPosition { partition, timestamp_ms, supersedes, ..RecordPosition::default() };
+            state.add(Some(position), value.map(|digest| vec![(0, digest)]));
+        }
+        state.verdict(destination, |_| Absence::Null)
+    }
+
+    #[test]
+    fn a_moved_key_is_equal_if_no_order_matters_or_a_repair_has_followed_the_sinks() {
+        let different = || Verdict::Differs(Kind::Different, vec![0]);
+        let extra = || Verdict::Differs(Kind::Extra, Vec::new());
+        let moved = |last| [(0, 2, last), (1, 1, Some(OLD))];
+        let repaired = |last| [(0, 99, last), (1, 1, Some(OLD))];
+
+        assert_eq!(verdict(Topic, Some(OLD), &moved(Some(OLD))), Verdict::Equal);
+        assert_eq!(verdict(Topic, Some(NEW), &moved(Some(NEW))), different());
+        assert_eq!(verdict(Topic, None, &moved(None)), extra());
+        assert_eq!(verdict(Topic, Some(NEW), &repaired(Some(NEW))), Verdict::Equal);
+        assert_eq!(verdict(Topic, None, &repaired(None)), Verdict::Equal);
+        let moved_again = [(0, 99, Some(OLD)), (1, 100, Some(NEW))];
+        assert_eq!(verdict(Topic, Some(NEW), &moved_again), different());
+
+        assert_eq!(verdict(Table, Some(NEW), &moved(Some(NEW))), Verdict::Equal);
+        assert_eq!(verdict(Table, Some(OLD), &moved(Some(NEW))), different());
+        assert_eq!(verdict(Table, Some(OLD), &moved(None)), extra());
+    }
+
+    #[test]
+    fn a_value_that_no_record_has_is_never_equal() {
+        let markers = [(0, 1, Some(UNAVAILABLE))];
+        let unconfirmed = || Verdict::Omitted(Omission::Column(0));
+        assert_eq!(verdict(Topic, Some(NEW), &markers), Verdict::Differs(Kind::Different, vec![0]));
+        assert_eq!(verdict(Table, Some(NULL), &markers), unconfirmed());
+        assert_eq!(verdict(Topic, Some(NEW), &[(0, 1, Some(NEW)), markers[0]]), Verdict::Equal);
+
+        for (digest, absence, expected) in [
+            (NULL, Absence::Null, Verdict::Equal),
+            (NEW, Absence::Null, unconfirmed()),
+            (NULL, Absence::Unknown, unconfirmed()),
+            (NEW, Absence::Dropped, Verdict::Equal),
+        ] {
+            let mut state = KeyState::default();
+            state.add(None, Some(vec![(0, digest)]));
+            state.add(Some(RecordPosition::default()), Some(Vec::new()));
+            assert_eq!(state.verdict(Table, |_| absence), expected, "{absence:?}");
+        }
+    }
+}
