@@ -10,6 +10,8 @@ from pathlib import Path
 
 import relays
 import replica
+import standby
+import takeovers
 from harness.broker import Broker
 from harness.paths import CONFORMANCE
 from harness.results import Checks, Failed, must
@@ -48,6 +50,9 @@ def main() -> int:
             "outbox-postgresql": lambda: relays.kills(postgres, broker, work, options.events, options.faults),
             "outbox-mariadb": lambda: relays.kills(maria, broker, work, options.events, options.faults),
             "copy": lambda: replica.copy(postgres, maria, broker, work, options.rows, options.faults),
+            "standby": lambda: standby.late_commit(broker, work),
+            "stale-batch": lambda: takeovers.stale_batch(postgres, broker, work),
+            "held-locks": lambda: takeovers.held_locks(postgres, broker, work),
         }
         for name in options.parts or parts:
             with contextlib.suppress(Failed):

@@ -239,7 +239,14 @@ pub(super) const AREAS: &[Area] = &[
                and databases are killed",
         build: &[RELEASE],
         parts: Parts::Named {
-            names: &["outbox-postgresql", "outbox-mariadb", "copy"],
+            names: &[
+                "outbox-postgresql",
+                "outbox-mariadb",
+                "copy",
+                "standby",
+                "stale-batch",
+                "held-locks",
+            ],
             run: "conformance/services/jdbc/run --events 100000 --rows 1000000 --faults 3 $part",
         },
     },
