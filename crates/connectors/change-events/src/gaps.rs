@@ -4,6 +4,7 @@
 use std::fmt::{self, Display};
 
 use headwater_connector_api::gaps::{Gap, GapSubject, Repair};
+use headwater_connector_api::tables::KEYS_MOVED;
 
 use crate::warnings::list;
 
@@ -68,7 +69,8 @@ pub fn keys_moved(table: &impl Display) -> Gap {
          partition than its earlier ones. A consumer with a backlog can apply them in the wrong \
          order."
     );
-    gap(table, "keys-moved", cause, Repair::Verification)
+    gap(table, KEYS_MOVED, cause, Repair::Verification)
+        .with_remedy("Its repair waits until the sinks have passed the earlier records.")
 }
 
 /// The table had rows before it was captured. An incremental snapshot reads them. The topic may have

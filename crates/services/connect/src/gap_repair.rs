@@ -3,13 +3,14 @@
 //! compared its table or topic and found no difference.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::Plugin;
 use headwater_connector_api::gaps::{GapState, GapSubject, Repair, RepairOutcome, StoredGap};
-use headwater_connector_api::tables::CapturedTable;
+use headwater_connector_api::tables::{CapturedTable, KEYS_MOVED};
 use headwater_host::HttpError;
 use headwater_host::platform::verification::{Counts, Report, State};
 use tokio::task::{AbortHandle, JoinSet};
@@ -21,10 +22,11 @@ use crate::java::JavaWorker;
 use crate::status::LiveStatus;
 use crate::store::configs::Configs;
 use crate::store::statuses::{RunState, Subject};
-use crate::task::verification::{self, shares_prefix};
+use crate::task::verification::{self, OldRecords, shares_prefix};
 use crate::worker::Worker;
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
+const SINK_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// The most verifications of one repair. Each writes a limited number of bytes.
 const MAX_ROUNDS: usize = 32;
 /// The most notes of a verification that the reason of a failed repair repeats.
@@ -93,6 +95,18 @@ fn awaits_verification(gap: &StoredGap) -> bool {
     gap.state == GapState::Repairing && gap.gap.repair == Repair::Verification
 }
 
+fn is_moved(gap: &StoredGap) -> bool {
+    gap.gap.kind == KEYS_MOVED
+}
+
+/// A gap's id with one of its revisions.
+type Revision = (String, i64);
+type OldRecordsByGap = BTreeMap<Revision, OldRecords>;
+
+fn revision(gap: &StoredGap) -> Revision {
+    (gap.id.clone(), gap.revision)
+}
+
 fn is_ready(task: &LiveStatus) -> bool {
     task.state() == RunState::Running && !task.is_retrying()
 }
@@ -114,10 +128,13 @@ impl Job {
     }
 
     async fn repair(&self) -> Result<()> {
+        let mut old_records = OldRecordsByGap::new();
         for round in 1..=MAX_ROUNDS {
+            let passed = self.await_due_gap(&mut old_records).await?;
             // A verification that is already running may have begun before the gaps did.
             self.last_report().await;
-            let (gaps, is_forced) = self.requested();
+            let (gaps, is_forced) =
+                self.requested(|gap| !is_moved(gap) || passed.contains(&revision(gap)));
             let Some(connector) = self.connector().filter(|_| !gaps.is_empty()) else { break };
 
             let secrets = connector.secrets.clone();
@@ -140,13 +157,60 @@ impl Job {
         Ok(())
     }
 
+    /// Waits while the only requested gaps are those of moved keys whose old records a sink has not
+    /// passed. Returns the gaps of moved keys that need not wait any more.
+    async fn await_due_gap(&self, known: &mut OldRecordsByGap) -> Result<Vec<Revision>> {
+        loop {
+            let mut gaps = self.worker.gaps.of(&self.name).unwrap_or_default();
+            gaps.retain(awaits_verification);
+            let is_running = || self.task.upgrade().is_some_and(|task| is_ready(&task));
+            let Some(source) = self.connector().filter(|_| is_running()) else {
+                return Ok(Vec::new());
+            };
+
+            let mut passed = Vec::new();
+            for gap in gaps.iter().filter(|gap| is_moved(gap)) {
+                match self.have_sinks_passed(gap, &source, known).await {
+                    Ok(has_passed) => passed.extend(has_passed.then(|| revision(gap))),
+                    Err(error) if error.is_retriable() || !is_running() => return Err(error),
+                    Err(error) => {
+                        let outcome = RepairOutcome::Failed(source.secrets.scrub(error.message()));
+                        let revision = (gap.id.as_str(), gap.revision);
+                        self.worker.gaps.finish_repair(&self.name, revision, &outcome).await?;
+                    }
+                }
+            }
+
+            if gaps.is_empty() || !passed.is_empty() || !gaps.iter().all(is_moved) {
+                return Ok(passed);
+            }
+            sleep(SINK_CHECK_INTERVAL).await;
+        }
+    }
+
+    async fn have_sinks_passed(
+        &self,
+        gap: &StoredGap,
+        source: &ConnectorConfig,
+        known: &mut OldRecordsByGap,
+    ) -> Result<bool> {
+        let records = match known.entry(revision(gap)) {
+            Entry::Occupied(entry) => entry.into_mut(),
+            Entry::Vacant(entry) => {
+                let table = gap.gap.subject.name();
+                entry.insert(OldRecords::find(&self.worker, source, &self.task, table).await?)
+            }
+        };
+        records.are_consumed(&self.worker).await
+    }
+
     /// The gaps to repair next, and whether that repair is forced. Forced ones are repaired apart,
     /// so that their outcome does not depend on the guards.
-    fn requested(&self) -> (Vec<StoredGap>, bool) {
+    fn requested(&self, is_due: impl Fn(&StoredGap) -> bool) -> (Vec<StoredGap>, bool) {
         let stored = self.worker.gaps.of(&self.name).unwrap_or_default();
         let (forced, guarded): (Vec<_>, Vec<_>) = stored
             .into_iter()
-            .filter(awaits_verification)
+            .filter(|gap| awaits_verification(gap) && is_due(gap))
             .partition(|gap| self.worker.gaps.is_forced(&self.name, &gap.id));
         if forced.is_empty() { (guarded, false) } else { (forced, true) }
     }

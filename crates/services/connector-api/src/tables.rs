@@ -17,6 +17,10 @@ pub const UNREPRESENTABLE_VALUES: &str = "unrepresentable_values";
 
 const UNAVAILABLE: &str = "headwater.UnavailableValue";
 
+/// The [kind](crate::gaps::Gap::kind) of a table's gap after which its keys can be in other
+/// partitions. The worker verifies it only when the sinks have passed the earlier records.
+pub const KEYS_MOVED: &str = "keys-moved";
+
 /// Lists and scans the database tables of a source connector that writes Debezium change events,
 /// for verification. The connector's task must implement
 /// [`SourceTask::has_reached`](crate::SourceTask::has_reached).

@@ -11,6 +11,7 @@
 //! | `comparison.rs` | groups rows and records by key, with `sorter.rs` ordering them on disk |
 //! | `verdict.rs`, `results.rs` | the verdict for each key, and the report |
 //! | `repair.rs` | writes the differing rows through the task |
+//! | `old_records.rs` | tells when the gap of moved keys can be verified |
 //! | `writers.rs` | keeps a repair away from the keys of other writers |
 //!
 //! A record is *recent* if it may be newer than the scan of its table. A key with a recent record
@@ -22,6 +23,7 @@ mod comparison;
 mod digest;
 mod events;
 mod keys;
+mod old_records;
 mod repair;
 mod results;
 mod sink;
@@ -44,6 +46,7 @@ use crate::config::ConnectorConfig;
 use crate::status::LiveStatus;
 use crate::status::barrier::Barrier;
 use crate::worker::Worker;
+pub(crate) use old_records::OldRecords;
 pub(crate) use writers::shares_prefix;
 
 /// Limits the number of concurrent verifications in the process, to bound their memory.

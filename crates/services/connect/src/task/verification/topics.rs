@@ -152,7 +152,7 @@ impl<'a> TopicReader<'a> {
     }
 }
 
-async fn list_offsets(
+pub(super) async fn list_offsets(
     admin: &SharedAdmin,
     partitions: &[TopicPartition],
     spec: OffsetSpec,
