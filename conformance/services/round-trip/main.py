@@ -5,6 +5,7 @@ import random
 import signal
 import sys
 from pathlib import Path
+from typing import Any
 
 import verification
 from harness import binlog
@@ -13,6 +14,7 @@ from harness.connect import JSON_CONVERTER, Worker
 from harness.databases import PostgreSQL
 from harness.results import Checks, Failed, eventually, must
 from harness.services import Services
+from migrations import migrated_tables
 from promotion import promote, shut_down
 from source import source_config
 from workload import NARROW, Workload
@@ -38,23 +40,33 @@ class RoundTrip:
         self.numbers = random.Random(seed)
         converter = CONVERTERS[seed % len(CONVERTERS)]
         self.workload = Workload(self.numbers, isinstance(database, Postgres), "protobuf" in converter)
+        self.migrated = migrated_tables(seed, self.workload.is_postgres, self.numbers)
+        self.is_migrated = False
+        # Half of the seeds have the guides' settings. The others have the defaults, and an operator who runs the repairs.
+        self.follows_guide = (seed + seed // len(CONVERTERS)) % 2 == 0
         (work / self.name).mkdir()
         self.worker = Worker("headwater", bootstrap, work / self.name, self.name, connectors=[])
         options = {".replace.null.with.default": "false"}
         if converter != JSON_CONVERTER:
             options = {".schema.registry.url": registry, ".ignore.default.for.nullables": "true", ".optional.for.nullables": "true"}
         common = {f"{part}.converter{name}": value for part in ("key", "value") for name, value in {"": converter, **options}.items()}
-        tables = [f"origin.{table.name}" for table in self.workload.tables] + ["origin.tree"]
-        settings = {**common, "table.include.list": ",".join([*tables, "origin.respelled"])}
+        tables = [f"origin.{table.name}" for table in self.workload.tables] + [f"origin.{table.name}" for table in self.migrated] + ["origin.tree"]
+        topics = {"default.replication.factor": "1", "default.partitions": "1", "groups": "wide", "wide.include": ".*moved", "wide.partitions": "6"}
+        settings = {**common, "table.include.list": ",".join([*tables, "origin.respelled"]),
+                    **{f"topic.creation.{name}": value for name, value in topics.items()}}
+        if self.follows_guide:
+            settings |= {"gaps.auto.repair": "true", "skipped.operations": "none"}
         if isinstance(database, Postgres):
-            source = source_config(database, self.name, {**settings, "publication.name": self.name, "publication.autocreate.mode": "filtered"})
+            if self.follows_guide:
+                settings["publication.autocreate.mode"] = "filtered"
+            source = source_config(database, self.name, {**settings, "publication.name": self.name, "status.update.interval.ms": "1000"})
             url = f"jdbc:postgresql://127.0.0.1:{database.port}/postgres?user=postgres"
         else:
             source = binlog.source_config(database, bootstrap, self.name, {**settings, "include.schema.changes": "false", "bigint.unsigned.handling.mode": "precise"})
             url = f"jdbc:mysql://127.0.0.1:{database.port}/test?user=root&useSSL=false"
         sink = {**common, "connector.class": "io.debezium.connector.jdbc.JdbcSinkConnector", "connection.url": url, "insert.mode": "upsert",
                 "topics": ",".join(f"{self.name}.{table}" for table in tables), "collection.name.format": "copy.${source.table}",
-                "primary.key.mode": "record_key", "delete.enabled": "true", "schema.evolution": "basic",
+                "primary.key.mode": "record_key", "delete.enabled": "true", "truncate.enabled": "true", "schema.evolution": "basic",
                 "consumer.override.group.instance.id": "sink", "consumer.override.metadata.max.age.ms": "500"}
         # A changed key is captured as a delete and an insert. Only a sink that ignores deletes gets successive upserts of keys that differ in case.
         upserts = {**sink, "topics": f"{self.name}.origin.respelled", "delete.enabled": "false"}
@@ -70,12 +82,6 @@ class RoundTrip:
             self.worker.put(name, config)
 
     def kill_worker(self) -> None:
-        def has_position() -> None:
-            offsets = self.worker.request("GET", f"/connectors/{self.name}-source/offsets")["offsets"]
-            must(any(it["offset"].keys() & {"lsn", "pos"} for it in offsets), "the source has stored no position")
-
-        # Without a stored position the source takes a new snapshot, which has no events for the rows that were deleted since the first.
-        eventually(has_position, PATIENCE_S)
         self.worker.kill()
         self.sql(*self.workload.changes(10))
         self.start()
@@ -88,13 +94,43 @@ class RoundTrip:
             self.database.stop()
             self.database.start()
 
+    def gaps(self) -> list[dict[str, Any]]:
+        return list(self.worker.request("GET", f"/connectors/{self.name}-source/gaps")["gaps"])
+
+    def require_no_open_gap(self) -> None:
+        """With the default settings, this follows the printed remedy of each gap."""
+        gaps = [gap for gap in self.gaps() if gap["state"] in ("OPEN", "REPAIRING")]
+        # Not an AssertionError, which `eventually` would retry.
+        if any(gap["repair_error"] for gap in gaps):
+            raise RuntimeError(f"a repair has failed: {gaps}")
+
+        # The truncated table has lost most of its rows, so its remedy is a forced repair.
+        for options in [], ["--force"]:
+            ids = [gap["id"] for gap in gaps if gap["state"] == "OPEN" and (gap["kind"] == "truncated") == bool(options)]
+            if ids and not self.follows_guide:
+                verification.headwater("connectors", "repair", f"{self.name}-source", *ids, *options, "--no-wait", "--url", self.worker.url)
+        must(not gaps, f"these gaps are open: {gaps}")
+
+    def check_reported_gaps(self) -> None:
+        """Each migration that changes rows or keys has a gap, and no other has one. TRUNCATE has an event with the guides' settings."""
+        reported = {gap["subject"] for gap in self.gaps()}
+        for table in self.migrated:
+            is_expected = not table.is_harmless and not (table.name == "truncated" and self.follows_guide)
+            must((f"origin.{table.name}" in reported) == is_expected, f"{'no' if is_expected else 'a'} gap after {table.migration.sql}: {self.gaps()}")
+
+    def pause(self, name: str) -> None:
+        self.worker.request("PUT", f"/connectors/{name}/pause")
+        eventually(lambda: must(self.worker.task(name)["state"] == "PAUSED", f"{name} is not paused"), PATIENCE_S)
+
     def await_equal(self) -> None:
         def cells(schema: str) -> dict[tuple[str, str], str]:
-            return {(column, key): value for column, key, value in self.sql(self.workload.cells(schema))}
+            queries = self.workload.cells(schema) + "".join(table.cells(schema) for table in self.migrated if self.is_migrated)
+            return {(column, key): value for column, key, value in self.sql(queries)}
 
         def compare() -> None:
             for name in self.connectors:
                 self.worker.must_not_have_failed(name)
+            self.require_no_open_gap()
             found = cells("copy")
             wrong = {place[0]: f"id {place[1]} has {found.get(place)!s:.60} for {expected.get(place)!s:.60}"
                      for place in found | expected if found.get(place) != expected.get(place)}
@@ -105,7 +141,7 @@ class RoundTrip:
 
     def run(self, verifies: bool) -> None:
         workload = self.workload
-        self.sql(*workload.create(), *workload.changes(60))
+        self.sql(*workload.create(), *(table.create() for table in self.migrated), *workload.changes(60))
         with self.worker:
             self.start()
             self.sql(*workload.changes(20))
@@ -121,23 +157,26 @@ class RoundTrip:
             self.sql(*workload.widen_column(NARROW[0]), workload.respell_keys())
             self.await_equal()
             paused = self.numbers.choice([f"{self.name}-source", f"{self.name}-sink"])
-            self.worker.request("PUT", f"/connectors/{paused}/pause")
+            self.pause(paused)
             self.sql(*workload.widen_column(NARROW[1]), *workload.changes(80), *(workload.prune_tree() for _ in range(6)), workload.respell_keys())
+            self.sql(*(table.migrate() for table in self.migrated))
+            self.is_migrated = True
+            # A sink's backlog then has the records from both sides of each migration.
+            if paused.endswith("sink"):
+                eventually(self.check_reported_gaps, PATIENCE_S)
             self.worker.request("PUT", f"/connectors/{paused}/resume")
+            eventually(self.check_reported_gaps, PATIENCE_S)
             self.await_equal()
+            self.check_reported_gaps()
             if verifies:
                 self.verify()
 
     def verify(self) -> None:
-        # Records from before a column was widened have its old representation.
-        repaired = verification.verify(self.worker, f"{self.name}-source", "--repair")
-        must(all(it["columns"] and set(it["columns"]) <= set(NARROW) for it in repaired["differences"]), str(repaired))
-        self.await_equal()
         # The source also captures `tree` and `respelled`, and this sink also writes `tree`.
         for name, others in (f"{self.name}-source", 2), (f"{self.name}-sink", 1):
             report = verification.verify(self.worker, name)
             counts = report["destinations"].values()
-            must(len(counts) == len(self.workload.tables) + others and sum(it["equal"] for it in counts) == report["rows_read"], f"{name}: {report}")
+            must(len(counts) == len(self.workload.tables) + len(self.migrated) + others and sum(it["equal"] for it in counts) == report["rows_read"], f"{name}: {report}")
 
 
 def main() -> int:
@@ -165,6 +204,7 @@ def main() -> int:
                 checks.check(f"{options.server}-seed-{seed}", RoundTrip(seed, database, broker.bootstrap, registry.url, options.work).run, options.verify)
             if isinstance(database, Postgres):
                 eventually(lambda: database.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"), PATIENCE_S)
+                database.sql(f"DROP PUBLICATION IF EXISTS seed{seed}")
         if options.planted:
             with contextlib.suppress(Failed):
                 verification.run(checks, database, broker.bootstrap, registry.url, options.work)

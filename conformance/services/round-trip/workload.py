@@ -87,8 +87,10 @@ class Workload:
     def add_column(self) -> str:
         table = self.numbers.choice(self.tables)
         name = f"c{next(self.serial)}"
-        kind = table.columns[name] = self.numbers.choice([kind for kind in self.types if kind.has_default])
-        return f"ALTER TABLE origin.{table.name} ADD {name} {kind.sql}" + ("" if self.is_plain else f" DEFAULT {kind.values[0]}")
+        kind = table.columns[name] = self.numbers.choice([kind for kind in self.types if kind.is_creatable])
+        # MySQL needs parentheses around the default of some types.
+        default = kind.values[0] if kind.has_default else f"({kind.values[0]})"
+        return f"ALTER TABLE origin.{table.name} ADD {name} {kind.sql} DEFAULT {default}"
 
     def widen_column(self, name: str) -> list[str]:
         kind = self.existing.columns[name] = BIGINT if self.is_plain else ColumnType("timestamp" if self.is_postgres else "datetime(6)", TIMESTAMPS)
