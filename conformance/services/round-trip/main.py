@@ -126,6 +126,8 @@ class RoundTrip:
             self.worker.request("PUT", f"/connectors/{paused}/resume")
             self.await_equal()
             if verifies:
+                verification.repair_values(self.worker, f"{self.name}-source")
+                self.await_equal()
                 self.verify()
 
     def verify(self) -> None:

@@ -30,6 +30,12 @@ def verify(worker: Worker, name: str, *options: str, code: int = 0) -> dict[str,
     return dict(json.loads(done.stdout))
 
 
+def repair_values(worker: Worker, name: str) -> None:
+    """Writes the values that earlier records lack although a sink has them, such as the default of an added column. No row may be missing or extra."""
+    report = verify(worker, name, "--repair")
+    must(all(it["kind"] == "different" for it in report["differences"]), str(report))
+
+
 def must_list(report: dict[str, Any], expected: dict[int, str]) -> None:
     found = {int(json.loads(it["key"])["id"]): " ".join([it["kind"], *it["columns"]]) for it in report["differences"]}
     must(found == expected, f"the report is {report}")
@@ -192,7 +198,7 @@ class Migrations:
         self.database, self.bootstrap, self.registry, self.worker = database, bootstrap, registry, worker
         avro = {f"{part}.converter{name}": value for part in ("key", "value")
                 for name, value in {"": "io.confluent.connect.avro.AvroConverter", ".schema.registry.url": registry}.items()}
-        settings = {**avro, "table.include.list": "app.users", "topic.creation.default.partitions": "3", "topic.creation.default.replication.factor": "1"}
+        settings = {**avro, "table.include.list": "app.users"}
         if isinstance(database, PostgreSQL):
             self.source = source_config(database, "migrated", {**settings, "publication.name": "migrated", "publication.autocreate.mode": "filtered"})
         else:
@@ -214,6 +220,8 @@ class Migrations:
     def added_columns(self) -> None:
         self.database.sql("CREATE SCHEMA app; CREATE TABLE app.users (id int PRIMARY KEY, name varchar(9) NOT NULL);"
                           "INSERT INTO app.users VALUES " + ",".join(f"({key}, 'old')" for key in range(12)))
+        created = headwater("kafka-topics", "--bootstrap-server", self.bootstrap, "--create", "--topic", self.topic, "--partitions", "3")
+        must(created.returncode == 0, created.stderr)
         self.worker.put("users", self.source)
         self.worker.put("users-copy", self.sink)
         self.await_equal("id")
