@@ -169,6 +169,8 @@ class RoundTrip:
             self.await_equal()
             self.check_reported_gaps()
             if verifies:
+                verification.repair_values(self.worker, f"{self.name}-source")
+                self.await_equal()
                 self.verify()
 
     def verify(self) -> None:
