@@ -37,6 +37,7 @@ class RoundTrip:
     def __init__(self, seed: int, database: Postgres | binlog.Server, bootstrap: str, registry: str, work: Path) -> None:
         self.name = f"seed{seed}"
         self.database = database
+        self.bootstrap = bootstrap
         self.numbers = random.Random(seed)
         converter = CONVERTERS[seed % len(CONVERTERS)]
         self.workload = Workload(self.numbers, isinstance(database, Postgres), "protobuf" in converter)
@@ -51,9 +52,7 @@ class RoundTrip:
             options = {".schema.registry.url": registry, ".ignore.default.for.nullables": "true", ".optional.for.nullables": "true"}
         common = {f"{part}.converter{name}": value for part in ("key", "value") for name, value in {"": converter, **options}.items()}
         tables = [f"origin.{table.name}" for table in self.workload.tables] + [f"origin.{table.name}" for table in self.migrated] + ["origin.tree"]
-        topics = {"default.replication.factor": "1", "default.partitions": "1", "groups": "wide", "wide.include": ".*moved", "wide.partitions": "6"}
-        settings = {**common, "table.include.list": ",".join([*tables, "origin.respelled"]),
-                    **{f"topic.creation.{name}": value for name, value in topics.items()}}
+        settings = {**common, "table.include.list": ",".join([*tables, "origin.respelled"])}
         if self.follows_guide:
             settings |= {"gaps.auto.repair": "true", "skipped.operations": "none"}
         if isinstance(database, Postgres):
@@ -142,6 +141,8 @@ class RoundTrip:
     def run(self, verifies: bool) -> None:
         workload = self.workload
         self.sql(*workload.create(), *(table.create() for table in self.migrated), *workload.changes(60))
+        created = verification.headwater("kafka-topics", "--bootstrap-server", self.bootstrap, "--create", "--topic", f"{self.name}.origin.moved", "--partitions", "6")
+        must(created.returncode == 0, created.stderr)
         with self.worker:
             self.start()
             self.sql(*workload.changes(20))
@@ -169,8 +170,6 @@ class RoundTrip:
             self.await_equal()
             self.check_reported_gaps()
             if verifies:
-                verification.repair_values(self.worker, f"{self.name}-source")
-                self.await_equal()
                 self.verify()
 
     def verify(self) -> None:

@@ -30,12 +30,6 @@ def verify(worker: Worker, name: str, *options: str, code: int = 0) -> dict[str,
     return dict(json.loads(done.stdout))
 
 
-def repair_values(worker: Worker, name: str) -> None:
-    """Writes the values that earlier records lack although a sink has them, such as the default of an added column. No row may be missing or extra."""
-    report = verify(worker, name, "--repair")
-    must(all(it["kind"] == "different" for it in report["differences"]), str(report))
-
-
 def must_list(report: dict[str, Any], expected: dict[int, str]) -> None:
     found = {int(json.loads(it["key"])["id"]): " ".join([it["kind"], *it["columns"]]) for it in report["differences"]}
     must(found == expected, f"the report is {report}")
