@@ -110,8 +110,16 @@ impl Schemas {
         Some(offsets)
     }
 
+    pub fn iter(&self) -> impl Iterator<Item = (&TableId, &Arc<Definition>)> {
+        self.definitions.iter()
+    }
+
     pub fn get(&self, id: &TableId) -> Option<&Arc<Definition>> {
         self.definitions.get(id)
+    }
+
+    pub fn tables(&self) -> impl Iterator<Item = &TableId> {
+        self.definitions.keys().filter(|id| !id.is_database())
     }
 
     pub fn set(&mut self, id: &TableId, definition: Option<Arc<Definition>>) {
