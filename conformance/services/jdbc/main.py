@@ -51,8 +51,7 @@ def main() -> int:
             "outbox-mariadb": lambda: relays.kills(maria, broker, work, options.events, options.faults),
             "copy": lambda: replica.copy(postgres, maria, broker, work, options.rows, options.faults),
             "standby": lambda: standby.late_commit(broker, work),
-            "stale-batch": lambda: takeovers.stale_batch(postgres, broker, work),
-            "held-locks": lambda: takeovers.held_locks(postgres, broker, work),
+            "frozen": lambda: takeovers.run(postgres, broker, work),
         }
         for name in options.parts or parts:
             with contextlib.suppress(Failed):

@@ -101,3 +101,8 @@ def held_locks(postgres: Postgres, broker: Broker, work: Path) -> None:
         first.signal(signal.SIGSTOP)
         postgres.sql("INSERT INTO held_gate DEFAULT VALUES")
         takeover.succeed()
+
+
+def run(postgres: Postgres, broker: Broker, work: Path) -> None:
+    stale_batch(postgres, broker, work)
+    held_locks(postgres, broker, work)

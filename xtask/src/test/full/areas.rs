@@ -239,14 +239,7 @@ pub(super) const AREAS: &[Area] = &[
                and databases are killed",
         build: &[RELEASE],
         parts: Parts::Named {
-            names: &[
-                "outbox-postgresql",
-                "outbox-mariadb",
-                "copy",
-                "standby",
-                "stale-batch",
-                "held-locks",
-            ],
+            names: &["outbox-postgresql", "outbox-mariadb", "copy", "standby", "frozen"],
             run: "conformance/services/jdbc/run --events 100000 --rows 1000000 --faults 3 $part",
         },
     },
