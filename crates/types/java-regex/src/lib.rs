@@ -1,9 +1,12 @@
-//! A regex engine with Java's look-around and backreferences, for patterns from
-//! `headwater_java::regex::translate`.
+//! A regex engine with Java's look-around, backreferences and possessive quantifiers, for patterns
+//! from `headwater_java::regex`.
 //!
-//! A search takes linear time, unless the pattern has look-around or a backreference. Such a search
-//! fails at a limit, so it suits only callers that can report an error. The engine is not in
-//! `headwater-java`, because nearly all crates would wait for its dependencies.
+//! A search takes linear time, unless the pattern has look-around, a backreference, or a possessive
+//! quantifier that can change its matches. Such a search fails at a limit, so it suits only callers
+//! that can report an error. The engine is not in `headwater-java`, because nearly all crates would
+//! wait for its dependencies.
+
+mod possessive;
 
 use std::ops::Range;
 
@@ -40,10 +43,14 @@ pub enum LimitError {
     #[error("The regular expression needs more than {MAX_BACKTRACKING_STEPS} backtracking steps.")]
     Steps(#[source] Box<fancy_regex::Error>),
     #[error(
-        "Look-around and backreferences need a text of at most {MAX_BACKTRACKING_TEXT_BYTES} bytes."
+        "Look-around, backreferences and possessive quantifiers need a text of at most \
+         {MAX_BACKTRACKING_TEXT_BYTES} bytes."
     )]
     TextLength,
-    #[error("Look-around and backreferences allow at most {MAX_BACKTRACKING_MATCHES} matches.")]
+    #[error(
+        "Look-around, backreferences and possessive quantifiers allow at most \
+         {MAX_BACKTRACKING_MATCHES} matches."
+    )]
     Matches,
 }
 
@@ -61,18 +68,25 @@ pub enum Captures<'a> {
 
 /// Compiles a translated pattern. `max_program_bytes` limits a pattern that needs no backtracking.
 pub fn compile(translated: &str, max_program_bytes: usize) -> Result<Regex, SyntaxError> {
-    match compile_linear(translated, max_program_bytes) {
+    let Some(greedy) = possessive::as_greedy(translated) else {
+        return compile_backtracking(translated);
+    };
+    match compile_linear(&greedy, max_program_bytes) {
         Ok(regex) => Ok(Regex::Linear(regex)),
         Err(_) if has_differing_escape(translated) => Err(SyntaxError::UnsupportedEscape),
-        Err(_) if needs_backtracking(translated) => fancy_regex::RegexBuilder::new(translated)
-            .backtrack_limit(MAX_BACKTRACKING_STEPS)
-            .max_prog_size(MAX_INSTRUCTIONS)
-            .delegate_size_limit(MAX_AUTOMATON_BYTES)
-            .build()
-            .map(|regex| Regex::Backtracking(Box::new(regex)))
-            .map_err(|error| SyntaxError::Backtracking(Box::new(error))),
+        Err(_) if needs_backtracking(translated) => compile_backtracking(translated),
         Err(error) => Err(error),
     }
+}
+
+fn compile_backtracking(translated: &str) -> Result<Regex, SyntaxError> {
+    fancy_regex::RegexBuilder::new(translated)
+        .backtrack_limit(MAX_BACKTRACKING_STEPS)
+        .max_prog_size(MAX_INSTRUCTIONS)
+        .delegate_size_limit(MAX_AUTOMATON_BYTES)
+        .build()
+        .map(|regex| Regex::Backtracking(Box::new(regex)))
+        .map_err(|error| SyntaxError::Backtracking(Box::new(error)))
 }
 
 /// Compiles a translated pattern whose searches cannot fail. Look-around and backreferences are

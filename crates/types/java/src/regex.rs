@@ -23,13 +23,19 @@ pub enum Ascii {
 }
 
 /// Translates a Java pattern for the `regex` crate. Syntax errors are left for that crate to
-/// report.
+/// report. The crate has no possessive quantifiers, so they become greedy ones.
 #[must_use]
 pub fn translate(pattern: &str, ascii: Ascii) -> String {
+    bounded_quantifiers_as_greedy(&translate_for_backtracking(pattern, ascii))
+}
+
+/// Translates a Java pattern for `headwater_java_regex::compile`, which has possessive quantifiers.
+#[must_use]
+pub fn translate_for_backtracking(pattern: &str, ascii: Ascii) -> String {
     // Java's flag `U` selects Unicode classes, but in the `regex` crate it makes all quantifiers
     // lazy.
     let flags = pattern.strip_prefix("(?").and_then(|rest| rest.split_once(')'));
-    let translated = match flags.filter(|(flags, _)| {
+    match flags.filter(|(flags, _)| {
         flags.contains('U') && flags.bytes().all(|it| it.is_ascii_alphabetic())
     }) {
         Some((flags, rest)) => {
@@ -40,8 +46,7 @@ pub fn translate(pattern: &str, ascii: Ascii) -> String {
             )
         }
         None => translate_escapes(pattern, ascii),
-    };
-    bounded_quantifiers_as_greedy(&translated)
+    }
 }
 
 /// Removes the `+` of the possessive quantifiers `?+` and `{n,m}+`. The `regex` crate reads it as a

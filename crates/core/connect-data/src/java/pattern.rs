@@ -1,6 +1,6 @@
 //! Regular expressions and their replacement strings.
 
-use headwater_java::regex::{Ascii, translate};
+use headwater_java::regex::{Ascii, translate, translate_for_backtracking};
 use headwater_java_regex::{LimitError, Regex, SyntaxError};
 
 use crate::{ConnectError, ErrorKind, Result};
@@ -11,7 +11,7 @@ const MAX_PROGRAM_BYTES: usize = 10 << 20;
 /// Translates a Java regular expression for the `regex` crate. Unlike in Java, `\w` matches all
 /// Unicode letters; existing table and column lists rely on that. A pattern that does not compile
 /// that way, such as `[\w-.]` or one with look-around, has Java's ASCII classes.
-fn translated(pattern: &str) -> String {
+fn translated(pattern: &str, translate: fn(&str, Ascii) -> String) -> String {
     let unicode = translate(pattern, Ascii::Nothing);
     let ascii = translate(pattern, Ascii::Classes);
     if unicode == ascii || regex::Regex::new(&unicode).is_ok() { unicode } else { ascii }
@@ -31,13 +31,13 @@ fn invalid_regex(error: SyntaxError) -> ConnectError {
 /// Patterns with look-around or backreferences are rejected at compile time, so that matching never
 /// returns an error.
 pub fn full_match_regex(pattern: &str) -> Result<regex::Regex> {
-    anchored(pattern, compile_linear)
+    anchored(&translated(pattern, translate), compile_linear)
 }
 
 /// Compiles a pattern that may match anywhere in a text, as with Java's `Matcher.find`. It has the
 /// limits of [`full_match_regex`].
 pub fn search_regex(pattern: &str) -> Result<regex::Regex> {
-    compile_linear(&translated(pattern))
+    compile_linear(&translated(pattern, translate))
 }
 
 fn compile_linear(pattern: &str) -> Result<regex::Regex> {
@@ -52,16 +52,15 @@ pub fn brace_group_numbers(replacement: &str) -> String {
 }
 
 /// Compiles a Java pattern that must match the whole input. Unlike [`full_match_regex`], it
-/// supports lookaround and backreferences.
+/// supports lookaround, backreferences and possessive quantifiers.
 pub(crate) fn backtracking_full_match_regex(pattern: &str) -> Result<Regex> {
-    anchored(pattern, compile)
+    anchored(&translated(pattern, translate_for_backtracking), compile)
 }
 
 fn anchored<T>(pattern: &str, compile: fn(&str) -> Result<T>) -> Result<T> {
-    let pattern = translated(pattern);
     // Compile the pattern alone first, because the added group would balance a pattern such as
     // `a)(b`.
-    compile(&pattern)?;
+    compile(pattern)?;
     compile(&format!("^(?:{pattern})$"))
 }
 
@@ -76,7 +75,7 @@ pub(crate) struct Replacement {
 
 impl Replacement {
     pub fn new(pattern: &str, replacement: &str) -> Result<Self> {
-        let first = compile(&translated(pattern))?;
+        let first = compile(&translated(pattern, translate_for_backtracking))?;
         Ok(Self {
             whole: backtracking_full_match_regex(pattern)?,
             template: template(&first, replacement)?,

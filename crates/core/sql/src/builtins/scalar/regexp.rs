@@ -1,6 +1,6 @@
 //! The built-in SQL functions that take a regular expression, such as REGEXP_EXTRACT.
 
-use headwater_java::regex::{Ascii, translate};
+use headwater_java::regex::{Ascii, translate_for_backtracking};
 use headwater_java_regex::{Captures, LimitError, Regex};
 
 use super::strings::bounded_array;
@@ -29,16 +29,15 @@ pub(super) const ROWS: &[Function] = &[
 ];
 
 fn compile(pattern: &str) -> Result<Regex, ValueError> {
-    headwater_java_regex::compile(&translate(pattern, Ascii::Classes), MAX_PROGRAM_BYTES).map_err(
-        |error| {
-            let reason = error.to_string();
-            let message = format!(
-                "The regular expression '{pattern}' is invalid: {}.",
-                reason.trim_end_matches('.')
-            );
-            ValueError::argument(message).with_source(error)
-        },
-    )
+    let translated = translate_for_backtracking(pattern, Ascii::Classes);
+    headwater_java_regex::compile(&translated, MAX_PROGRAM_BYTES).map_err(|error| {
+        let reason = error.to_string();
+        let message = format!(
+            "The regular expression '{pattern}' is invalid: {}.",
+            reason.trim_end_matches('.')
+        );
+        ValueError::argument(message).with_source(error)
+    })
 }
 
 impl From<LimitError> for ValueError {
