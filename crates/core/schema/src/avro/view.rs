@@ -88,6 +88,17 @@ impl<'a> AvroType<'a> {
         self.node().naming.as_ref().map(|naming| naming.name.0.as_str())
     }
 
+    /// The full names that the `aliases` of a record, enum or fixed type list.
+    pub fn aliases(self) -> impl Iterator<Item = &'a str> {
+        self.node().naming.iter().flat_map(|naming| &naming.aliases).map(|alias| alias.0.as_str())
+    }
+
+    /// The `aliases` of a record's field. There are none if the type has no such field.
+    pub fn field_aliases(self, name: &str) -> &'a [String] {
+        let Shape::Record(record) = &self.node().shape else { return &[] };
+        record.positions.get(name).map_or(&[], |position| &record.fields[*position].aliases)
+    }
+
     /// The name that identifies the type in a union: its full name, or else a name such as `int` or
     /// `array`.
     pub fn branch_name(self) -> &'a str {
