@@ -68,6 +68,11 @@ const ALLOWED: &[Allowed] = &[
         reason: "it locks segments and manifests",
     },
     Allowed {
+        path: "crates/core/sql/src/record/resolutions.rs",
+        rule: "interior-mutability",
+        reason: "a format is shared by a query's threads, and resolves a schema at its first record",
+    },
+    Allowed {
         path: "crates/core/subjects/src/lazy.rs",
         rule: "interior-mutability",
         reason: "texts and GUIDs follow from the records alone, and are computed when a shared \

@@ -61,6 +61,12 @@ pub trait Host: Send + Sync {
     /// The last version of a subject with its id; `None` if there is no such subject.
     fn latest_schema(&self, subject: &str) -> Result<Option<(i32, Schema)>>;
 
+    /// The versions of a subject, the latest first; none if there is no such subject. This is
+    /// called once for each schema that lacks a column. After an error the record is retried.
+    fn versions(&self, _subject: &str) -> Result<Vec<Arc<WriterSchema>>> {
+        Ok(Vec::new())
+    }
+
     /// Registers a schema, unless the subject has it already, and returns its id.
     fn register_schema(&self, subject: &str, schema: &Schema) -> Result<i32>;
 
@@ -92,8 +98,15 @@ pub trait Host: Send + Sync {
     /// Adds a warning to the response of the statement.
     fn warn(&self, _message: String) {}
 
+    /// Counts one occurrence of a problem that distorts a result without costing its record, such
+    /// as an integer that wraps around. The message quotes no data, so a query has few distinct
+    /// ones.
+    fn count_warning(&self, message: &str) {
+        self.warn(message.to_owned());
+    }
+
     /// Whether to warn when an expression's result differs from standard SQL because of how NULL or
-    /// integer overflow is handled.
+    /// the fraction in a CAST is handled.
     fn warns_of_nonstandard_results(&self) -> bool {
         false
     }

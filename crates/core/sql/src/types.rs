@@ -58,6 +58,18 @@ impl Type {
         Type::Decimal { precision: precision.clamp(scale.max(1), MAX_PRECISION), scale }
     }
 
+    /// The DECIMAL type for a schema's decimal. A negative scale stands for zeros before the point.
+    pub(crate) fn stored_decimal(precision: Option<u32>, scale: i64) -> Type {
+        const DEFAULT_PRECISION: u32 = 64;
+        let digits = u32::try_from(scale.unsigned_abs()).unwrap_or(u32::MAX);
+        let precision = precision.unwrap_or(DEFAULT_PRECISION);
+        if scale < 0 {
+            Type::decimal(precision.saturating_add(digits), 0)
+        } else {
+            Type::decimal(precision, digits)
+        }
+    }
+
     pub fn is_numeric(&self) -> bool {
         matches!(self, Type::Integer | Type::BigInt | Type::Double | Type::Decimal { .. })
     }

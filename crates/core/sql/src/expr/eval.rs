@@ -8,7 +8,8 @@ use std::borrow::Cow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::{Expr, Op, operators};
+use super::operators::{self, OverflowTest};
+use super::{Expr, Op};
 use crate::ast::{Arithmetic, Comparison, Literal};
 use crate::builtins::{self, Body, Bound, Call};
 use crate::cast;
@@ -26,8 +27,9 @@ pub(crate) struct Program {
     /// Whether to warn if NULL handling gives another result than standard SQL would. Cleared after
     /// the first warning.
     checks_null_rules: AtomicBool,
-    /// Whether to warn if an integer overflows. Cleared after the first warning.
-    checks_overflow: AtomicBool,
+    /// Whether to warn if a CAST drops a fraction that PostgreSQL would round up. Cleared after the
+    /// first warning.
+    checks_truncation: AtomicBool,
 }
 
 struct Node {
@@ -67,6 +69,7 @@ enum Kind {
         /// Whether this is the `||` operator, which in standard SQL returns NULL if an operand is
         /// NULL.
         is_concatenation: bool,
+        overflows: Option<OverflowTest>,
     },
     Filter,
     Transform,
@@ -84,8 +87,11 @@ struct Frame {
     /// Whether the evaluation has applied an operator to an operand for which standard SQL would
     /// return NULL.
     has_met_null: bool,
-    /// Whether an operator or a cast has had a result outside the range of its integer type.
+    /// Whether an operator, a cast or a function has had a result outside the range of its integer
+    /// type.
     has_overflowed: bool,
+    /// Whether a cast to an integer has had another result than rounding gives.
+    has_truncated: bool,
     /// Whether operators follow the NULL rules of standard SQL.
     is_standard: bool,
 }
@@ -100,7 +106,7 @@ impl Program {
             text,
             host: host.clone(),
             checks_null_rules: host.warns_of_nonstandard_results().into(),
-            checks_overflow: host.warns_of_nonstandard_results().into(),
+            checks_truncation: host.warns_of_nonstandard_results().into(),
         })
     }
 
@@ -112,7 +118,19 @@ impl Program {
     pub fn try_eval(&self, row: &[Value]) -> Outcome {
         let mut frame = Frame::default();
         let value = self.root.eval(row, &mut frame);
+        if frame.has_overflowed {
+            self.count_overflow();
+        }
         frame.failure.map_or(Ok(value), Err)
+    }
+
+    #[cold]
+    fn count_overflow(&self) {
+        self.host.count_warning(&format!(
+            "An integer overflows in {}, so the result is wrong. CAST an operand to BIGINT or \
+             DECIMAL.",
+            self.text
+        ));
     }
 
     /// If the expression is a plain column reference, borrows that column's value from `row`
@@ -137,10 +155,13 @@ impl Program {
         if let Some(failure) = frame.failure {
             log(&*self.host, format!("{} failed: {failure}", self.text));
         }
-        if frame.has_overflowed && self.checks_overflow.swap(false, Ordering::Relaxed) {
-            let remedy = "CAST an operand to BIGINT or DECIMAL";
+        if frame.has_overflowed {
+            self.count_overflow();
+        }
+        if frame.has_truncated && self.checks_truncation.swap(false, Ordering::Relaxed) {
             self.host.warn(format!(
-                "An integer overflows in {}, so the result is wrong. {remedy}.",
+                "A CAST in {} drops a fraction, as in ksqlDB, where PostgreSQL would round up. Use \
+                 ROUND or TRUNC.",
                 self.text
             ));
         }
@@ -173,8 +194,8 @@ impl Program {
         let warns = frame.has_met_null
             && self.checks_null_rules.load(Ordering::Relaxed)
             && result != holds(&mut Frame { is_standard: true, ..Frame::default() });
-        let overflows = frame.has_overflowed && self.checks_overflow.load(Ordering::Relaxed);
-        (frame.failure.is_none() && !warns && !overflows).then_some(result)
+        let truncates = frame.has_truncated && self.checks_truncation.load(Ordering::Relaxed);
+        (frame.failure.is_none() && !warns && !truncates && !frame.has_overflowed).then_some(result)
     }
 
     pub fn is_true(&self, row: &[Value]) -> bool {
@@ -223,8 +244,8 @@ fn compile(expr: &Expr, host: &Arc<dyn Host>) -> Result<Node> {
         // A large constant is not folded but computed for each row, where it counts against the
         // expression size limit.
         if frame.failure.is_none()
-            && !((frame.has_met_null || frame.has_overflowed)
-                && host.warns_of_nonstandard_results())
+            && !frame.has_overflowed
+            && !((frame.has_met_null || frame.has_truncated) && host.warns_of_nonstandard_results())
             && value.byte_size() <= MAX_STATEMENT_BYTES
         {
             return Ok(Node { kind: Kind::Constant(value), args: Vec::new() });
@@ -276,11 +297,14 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
             let function = builtins::find(name)
                 .ok_or_else(|| Error::new(format!("There is no function {name}.")))?;
             let takes_nulls = function.takes_nulls;
-            let is_concatenation = name == "CONCAT";
+            let call = |body: Bound| Kind::Call {
+                body,
+                takes_nulls,
+                is_concatenation: name == "CONCAT",
+                overflows: operators::overflow_test(name),
+            };
             match (function.body, function.name) {
-                (Body::Plain(body) | Body::Table(body), _) => {
-                    Kind::Call { body: Box::new(body), takes_nulls, is_concatenation }
-                }
+                (Body::Plain(body) | Body::Table(body), _) => call(Box::new(body)),
                 (Body::Prepared(prepare), _) => {
                     let types: Vec<_> = expr.args.iter().map(|arg| arg.ty.clone()).collect();
                     let constants: Vec<_> =
@@ -291,7 +315,7 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
                         result: &expr.ty,
                         host,
                     })?;
-                    return Ok((Kind::Call { body, takes_nulls, is_concatenation }, false));
+                    return Ok((call(body), false));
                 }
                 (Body::Lambda, "FILTER") => Kind::Filter,
                 (Body::Lambda, "TRANSFORM") => Kind::Transform,
@@ -430,11 +454,12 @@ impl Node {
             }
             Kind::Cast(from, to) => {
                 let value = args[0].get(row, frame);
-                frame.has_overflowed |= operators::cast_overflows(&value, to);
+                frame.has_overflowed |= operators::cast_overflows(&value, from, to);
+                frame.has_truncated |= operators::cast_truncates(&value, to);
                 frame.or_null(cast::cast(&value, from, to))
             }
-            Kind::Call { body, takes_nulls, is_concatenation } => {
-                self.call(body, *takes_nulls, *is_concatenation, row, frame)
+            Kind::Call { body, takes_nulls, is_concatenation, overflows } => {
+                self.call(body, *takes_nulls, *is_concatenation, *overflows, row, frame)
             }
             Kind::Case { has_operand } => self.case(*has_operand, row, frame),
             Kind::Array => Value::array(args.iter().map(|arg| arg.eval(row, frame))),
@@ -499,6 +524,7 @@ impl Node {
         body: &Bound,
         takes_nulls: bool,
         is_concatenation: bool,
+        overflows: Option<OverflowTest>,
         row: &[Value],
         frame: &mut Frame,
     ) -> Value {
@@ -507,8 +533,10 @@ impl Node {
         }
         let takes_nulls = takes_nulls && !(is_concatenation && frame.is_standard);
         let mut has_null = false;
+        let mut has_overflowed = false;
         let mut run = |args: &[Value]| {
             has_null = args.iter().any(Value::is_null);
+            has_overflowed = overflows.is_some_and(|overflows| overflows(args));
             if has_null && !takes_nulls { Ok(Value::Null) } else { body(args) }
         };
         let outcome = match &self.args[..] {
@@ -518,6 +546,7 @@ impl Node {
             args => run(&args.iter().map(|arg| arg.eval(row, frame)).collect::<Row>()),
         };
         frame.has_met_null |= is_concatenation && has_null;
+        frame.has_overflowed |= has_overflowed;
         let value = frame.or_null(outcome);
         frame.charge(value)
     }

@@ -1,7 +1,7 @@
 //! Evaluates SQL operators, such as arithmetic, on operands that have the same type.
 
 use bigdecimal::num_bigint::BigInt;
-use bigdecimal::{BigDecimal, Zero};
+use bigdecimal::{BigDecimal, RoundingMode, ToPrimitive, Zero};
 
 use crate::ast::{Arithmetic, Comparison};
 use crate::cast::fit_decimal;
@@ -78,14 +78,56 @@ pub(super) fn overflows(operator: Arithmetic, left: &Value, right: &Value) -> bo
     }
 }
 
-/// Whether a number that is cast to an integer type is outside its range.
-pub(super) fn cast_overflows(value: &Value, to: &Type) -> bool {
-    let range = match to {
-        Type::Integer => f64::from(i32::MIN)..=f64::from(i32::MAX),
-        Type::BigInt => i64::MIN as f64..=i64::MAX as f64,
+/// Whether a number that is cast to an integer type is outside its range. The number may be inside
+/// an array, a map or a struct.
+pub(super) fn cast_overflows(value: &Value, from: &Type, to: &Type) -> bool {
+    let whole = match (value, from, to) {
+        (Value::BigInt(number), _, Type::Integer) => Some(*number),
+        (Value::Double(number), _, Type::Integer | Type::BigInt) => number.to_i64(),
+        (Value::Decimal(number), _, Type::Integer | Type::BigInt) => number.with_scale(0).to_i64(),
+        (Value::Array(items), Type::Array(from), Type::Array(to)) => {
+            return items.iter().any(|item| cast_overflows(item, from, to));
+        }
+        (Value::Map(entries), Type::Map(from_key, from), Type::Map(to_key, to)) => {
+            return entries.iter().any(|(key, value)| {
+                cast_overflows(key, from_key, to_key) || cast_overflows(value, from, to)
+            });
+        }
+        (Value::Struct(values), Type::Struct(from), Type::Struct(to)) => {
+            return values.iter().zip(from).any(|(value, from)| {
+                to.iter().any(|to| to.name == from.name && cast_overflows(value, &from.ty, &to.ty))
+            });
+        }
         _ => return false,
     };
-    value.as_f64().is_some_and(|number| !range.contains(&number.trunc()))
+    whole.is_none_or(|whole| *to == Type::Integer && i32::try_from(whole).is_err())
+}
+
+/// Whether a cast to an integer type, which drops the fraction, differs from rounding.
+pub(super) fn cast_truncates(value: &Value, to: &Type) -> bool {
+    match (value, to) {
+        (Value::Double(number), Type::Integer | Type::BigInt) => {
+            number.is_finite() && number.round_ties_even() != number.trunc()
+        }
+        (Value::Decimal(number), Type::Integer | Type::BigInt) => {
+            number.with_scale_round(0, RoundingMode::HalfUp) != number.with_scale(0)
+        }
+        _ => false,
+    }
+}
+
+/// Tells from a function's arguments whether its result is outside the range of its integer type.
+pub(super) type OverflowTest = fn(&[Value]) -> bool;
+
+/// The overflow test of a function, if the function can overflow.
+pub(super) fn overflow_test(function: &str) -> Option<OverflowTest> {
+    match function {
+        "ABS" => Some(|args| matches!(args, [Value::Integer(i32::MIN) | Value::BigInt(i64::MIN)])),
+        "ROUND" | "TRUNC" => {
+            Some(|args| matches!(args, [Value::Double(it)] if it.to_i64().is_none()))
+        }
+        _ => None,
+    }
 }
 
 /// The quotient, cut off after `scale` digits.

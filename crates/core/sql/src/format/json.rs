@@ -17,6 +17,7 @@ use serde::de::{
 };
 use serde_json::value::RawValue;
 
+use super::logical::{self, VARIABLE_DECIMAL};
 use super::{find_field, from_number, in_field, mismatch};
 use crate::cast;
 use crate::error::ValueError;
@@ -75,11 +76,20 @@ fn read_streaming<'de, S: DeserializeSeed<'de>>(
 pub(crate) enum Fit {
     Declared,
     /// Column types were inferred from sample records: a fractional number in an integer column is
-    /// an error, and unused fields are not checked.
+    /// an error, and unused fields are not checked. A value that its column would distort is an
+    /// error too, after which the record is read as [`Fit::Distorting`].
     Sampled,
+    /// Like [`Fit::Sampled`], but a DOUBLE rounds large integers, and a STRING takes numbers.
+    Distorting,
     /// Column types were inferred from sample records, and any JSON value or field that would have
     /// changed those types is an error.
     Strict,
+}
+
+impl Fit {
+    pub fn allowing_distortion(self) -> Fit {
+        if self == Fit::Sampled { Fit::Distorting } else { self }
+    }
 }
 
 /// Whether the JSON scalar `raw` is consistent with the inferred type `ty`, so that type inference
@@ -91,6 +101,30 @@ fn is_inferred_as(raw: &str, ty: &Type) -> bool {
         (_, Type::BigInt) => !raw.contains(['.', 'e', 'E']),
         _ => true,
     }
+}
+
+/// How a column of the inferred type `ty` would distort the JSON scalar `raw`, if it would.
+fn distortion(raw: &str, ty: &Type) -> Option<&'static str> {
+    /// A double holds every integer with at most this many digits.
+    const EXACT_DIGITS: usize = 15;
+    match ty {
+        Type::String if matches!(raw.as_bytes()[0], b'-' | b'0'..=b'9') => {
+            Some("A number is read as text, which MIN, MAX and ORDER BY sort by its characters.")
+        }
+        Type::Double if raw.len() > EXACT_DIGITS => {
+            let integer: i128 = raw.parse().ok()?;
+            (integer as f64 as i128 != integer).then_some("A large integer is rounded to a DOUBLE.")
+        }
+        _ => None,
+    }
+}
+
+/// Reads Debezium's `VariableScaleDecimal`; `None` for any other object.
+fn variable_decimal(raw: &str, ty: &Type) -> Option<Outcome> {
+    let members = members(raw).filter(|members| members.keys().eq(VARIABLE_DECIMAL))?;
+    let [scale, digits] = VARIABLE_DECIMAL.map(|name| members[name].get());
+    let scale = read_json(scale, &Type::Integer).ok()?;
+    Some(logical::variable_decimal(&scale, &read_json(digits, &Type::Bytes).ok()?, ty))
 }
 
 #[derive(Clone, Copy)]
@@ -145,6 +179,11 @@ pub(crate) fn scalar(raw: &str, Seed { ty, fit }: Seed<'_>) -> Outcome {
     match (raw.as_bytes()[0], ty) {
         (b'n', _) => Ok(Value::Null),
         _ if fit == Fit::Strict && !is_inferred_as(raw, ty) => Err(cast::invalid(raw, ty)),
+        _ if matches!(fit, Fit::Sampled | Fit::Strict)
+            && let Some(distortion) = distortion(raw, ty) =>
+        {
+            Err(ValueError::mismatch(distortion))
+        }
         (_, Type::Decimal { scale: 0, .. })
             if fit != Fit::Declared
                 && cast::parse_decimal(raw).is_some_and(|it| !it.is_integer()) =>
@@ -170,13 +209,19 @@ pub(crate) fn scalar(raw: &str, Seed { ty, fit }: Seed<'_>) -> Outcome {
                 _ if ty.is_temporal() && text.parse::<i64>().is_ok() => {
                     scalar(&text, Seed { ty, fit })
                 }
-                _ => cast::parse(&text, ty),
+                _ => logical::parse_text(&text, ty),
             }
         }
         (_, Type::String) => Ok(raw.into()),
         (first @ (b't' | b'f'), Type::Boolean) => Ok((first == b't').into()),
         (b't' | b'f', _) => Err(mismatch("a boolean", ty)),
         (b'[', _) => Err(mismatch("an array", ty)),
+        (b'{', _)
+            if ty.is_numeric()
+                && let Some(number) = variable_decimal(raw, ty) =>
+        {
+            number
+        }
         (b'{', _) => Err(mismatch("an object", ty)),
         (_, Type::Boolean | Type::Bytes) => Err(mismatch("a number", ty)),
         (_, Type::Double | Type::Decimal { .. }) => cast::parse(raw, ty),

@@ -2,6 +2,8 @@
 
 use headwater_schema::{JsonObject, JsonValue};
 
+use super::json_logical::JsonShape;
+use super::logical::Logical;
 use super::registry::Expansion;
 use crate::limits::MAX_TYPE_DEPTH;
 use crate::types::{Field, Type};
@@ -32,13 +34,10 @@ pub(super) fn to_type(
             (_, "Date", _) => Type::Date,
             (_, "Time", _) => Type::Time,
             (_, "Timestamp", _) => Type::Timestamp,
-            (_, "Decimal", _) => {
-                let parameter = |name| number(member(schema, "connect.parameters"), name);
-                Type::decimal(
-                    parameter("connect.decimal.precision").unwrap_or(64),
-                    parameter("scale").unwrap_or(0),
-                )
-            }
+            (_, "Decimal", _) => Type::stored_decimal(
+                number(member(schema, "connect.parameters"), "connect.decimal.precision"),
+                scale(schema).unwrap_or(0),
+            ),
             ("boolean", ..) => Type::Boolean,
             ("integer", _, "int8" | "int16" | "int32") => Type::Integer,
             ("integer", ..) => Type::BigInt,
@@ -84,7 +83,7 @@ fn alias_of<'a>(root: &'a JsonValue, schema: &'a JsonValue) -> Option<&'a JsonVa
 
 /// Follows references and nullable unions. The number of steps is limited, because references can
 /// form a cycle.
-pub(super) fn resolve<'a>(root: &'a JsonValue, schema: &'a JsonValue) -> &'a JsonValue {
+fn resolve<'a>(root: &'a JsonValue, schema: &'a JsonValue) -> &'a JsonValue {
     let aliases = std::iter::successors(Some(schema), |schema| alias_of(root, schema));
     aliases.take(3 * MAX_TYPE_DEPTH).last().unwrap_or(schema)
 }
@@ -93,16 +92,52 @@ fn logical_type(schema: &JsonValue) -> &str {
     text(schema, "title").strip_prefix(CONNECT_TYPES).unwrap_or_default()
 }
 
-/// The scale of a schema of Kafka Connect's type Decimal. `None` for any other schema.
-pub(super) fn decimal_scale(schema: &JsonValue) -> Option<i64> {
+fn scale(schema: &JsonValue) -> Option<i64> {
     let parameters = member(schema, "connect.parameters");
-    let scale =
-        member(parameters, "scale").as_integer().or_else(|| text(parameters, "scale").parse().ok());
-    scale.filter(|_| logical_type(schema) == "Decimal")
+    member(parameters, "scale").as_integer().or_else(|| text(parameters, "scale").parse().ok())
+}
+
+/// A part of a JSON Schema, after its references and nullable unions.
+#[derive(Clone, Copy)]
+pub(crate) struct Subschema<'a> {
+    root: &'a JsonValue,
+    schema: &'a JsonValue,
+}
+
+impl<'a> Subschema<'a> {
+    pub fn root(root: &'a JsonValue) -> Subschema<'a> {
+        Subschema { root, schema: resolve(root, root) }
+    }
+
+    fn at(self, schema: &'a JsonValue) -> Subschema<'a> {
+        Subschema { schema: resolve(self.root, schema), ..self }
+    }
+}
+
+impl<'a> JsonShape<'a> for Subschema<'a> {
+    fn logical(self) -> Option<Logical> {
+        Logical::named(text(self.schema, "title"), scale(self.schema))
+    }
+
+    fn fields(self) -> Vec<(&'a str, Self)> {
+        let properties = member(self.schema, "properties").as_object().into_iter();
+        properties.flat_map(JsonObject::iter).map(|(name, it)| (name, self.at(it))).collect()
+    }
+
+    fn items(self) -> Option<Self> {
+        Some(self.at(member(self.schema, "items")))
+    }
+
+    fn values(self) -> Option<Self> {
+        Some(self.at(match text(self.schema, "type") {
+            "array" => ["items", "properties", "value"].into_iter().fold(self.schema, member),
+            _ => member(self.schema, "additionalProperties"),
+        }))
+    }
 }
 
 /// The member of an object, or JSON null if there is none.
-pub(super) fn member<'a>(object: &'a JsonValue, name: &str) -> &'a JsonValue {
+fn member<'a>(object: &'a JsonValue, name: &str) -> &'a JsonValue {
     object.as_object().and_then(|object| object.get(name)).unwrap_or(&JsonValue::Null)
 }
 

@@ -1,24 +1,30 @@
 //! The formats of keys and values in topics.
 //!
 //! A reader matches the fields of a record with the columns by name, whatever their case, and
-//! converts where nothing is lost. A column that the record lacks is NULL. A writer writes the
-//! schema that the source names, or else one that it derives from the columns.
+//! converts where nothing is lost. `resolution` handles a column that the record's schema lacks,
+//! and `logical` the types of Kafka Connect and Debezium. A writer writes the schema that the
+//! source names, or else one that it derives from the columns.
 
 mod avro;
+pub(crate) mod correction;
 pub(crate) mod delimited;
 pub(crate) mod internal;
 pub(crate) mod json;
-pub(crate) mod json_decimals;
+pub(crate) mod json_envelope;
+pub(crate) mod json_logical;
 pub(crate) mod json_object;
-mod json_schema;
+pub(crate) mod json_schema;
 pub(crate) mod kafka;
-mod protobuf;
+pub(crate) mod logical;
+pub(crate) mod path;
+pub(crate) mod protobuf;
 pub(crate) mod registry;
+pub(crate) mod resolution;
 mod survey;
 
 use serde::{Deserialize, Serialize};
 
-use crate::cast::{cast, fit_decimal};
+use crate::cast::{cast, fit_decimal, parse};
 use crate::error::{Error, Result, ValueError};
 use crate::temporal::DAY_MS;
 use crate::types::{Field, Type};
@@ -185,6 +191,12 @@ fn adapt(value: Value, ty: &Type) -> Outcome {
         | (Value::Bytes(_), Type::Bytes, _) => Ok(value),
         (Value::Decimal(number), &Type::Decimal { precision, scale }, _) => {
             fit_decimal((**number).clone(), precision, scale)
+        }
+        (Value::Decimal(number), Type::Integer | Type::BigInt, _) if number.is_integer() => {
+            parse(&number.to_plain_string(), ty)
+        }
+        (Value::String(text), ..) if ty.is_temporal() || ty.is_numeric() => {
+            logical::parse_text(text, ty)
         }
         (Value::Date(_), Type::Timestamp, _)
         | (Value::Timestamp(_), Type::Date | Type::Time, _) => cast(&value, &Type::Null, ty),

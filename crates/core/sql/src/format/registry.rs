@@ -4,6 +4,7 @@
 use headwater_schema::{JsonValue, RecordCodec, Schema, SchemaType};
 use headwater_topology::Part;
 
+use super::resolution::SchemaNode;
 use super::{Format, FormatSpec, avro, json_schema, protobuf};
 use crate::error::{Error, ErrorKind, Result};
 use crate::limits::{MAX_COLUMNS, MAX_TYPE_DEPTH};
@@ -52,6 +53,30 @@ impl WriterSchema {
             .map_or(Ok(first.clone()), |name| first.with_message(name))
             .map_err(|error| Error::new(format!("{error}.")).with_cause(error))?;
         Ok(codec.record_name().and_then(|name| layout.message(name)).map(|id| (codec, id)))
+    }
+
+    /// The Avro type or the Protobuf message of the schema's records.
+    pub(crate) fn root(&self, message: Option<&str>) -> Option<SchemaNode<'_>> {
+        match &self.0 {
+            Model::Avro(layout) => Some(layout.root()),
+            Model::Protobuf(layout, _) => {
+                Some(SchemaNode::Protobuf(layout, self.message(message).ok()??.1))
+            }
+            Model::Json(_) => None,
+        }
+    }
+
+    /// This schema's version of another schema's record or message, if it has one with its name.
+    pub(crate) fn version_of(&self, other: SchemaNode<'_>) -> Option<SchemaNode<'_>> {
+        match (&self.0, other) {
+            (Model::Avro(layout), SchemaNode::Avro(other, _)) => {
+                layout.has_name_of(other).then(|| layout.root())
+            }
+            (Model::Protobuf(layout, _), SchemaNode::Protobuf(other, id)) => {
+                Some(SchemaNode::Protobuf(layout, layout.message(other.full_name(id))?))
+            }
+            _ => None,
+        }
     }
 
     /// The SQL type of the schema's records, with the schema's field names. A field whose type

@@ -8,7 +8,8 @@ use headwater_topology::{self as topology, Part, RawRecord};
 use super::rows::id_header;
 use crate::error::{Error, Result};
 use crate::expr::scope::is_pseudo_column;
-use crate::format::{Format, FormatSpec, TypeSurvey, WriterSchema, subject};
+use crate::format::json_envelope::Envelope;
+use crate::format::{Format, FormatSpec, TypeSurvey, WriterSchema, find_field, subject};
 use crate::host::Host;
 use crate::types::{Field, Type};
 
@@ -109,9 +110,13 @@ pub(crate) fn from_sample(
         .filter(|_| part == Part::Value)
         .filter_map(|text| survey.add(text.trim_start_matches('\u{feff}').as_bytes()))
         .count();
-    if let Type::Struct(fields) = upper_case(&survey.into_type())
+    if let Type::Struct(mut fields) = upper_case(&survey.into_type())
         && is_most(objects)
     {
+        let payload = payload_columns(&texts);
+        if payload.iter().all(|column| find_field(&fields, &column.name, 0).is_none()) {
+            fields.extend(payload);
+        }
         return Ok(Some((FormatSpec { sampled: true, ..FormatSpec::new(Format::Json) }, fields)));
     }
 
@@ -122,6 +127,30 @@ pub(crate) fn from_sample(
         _ => Type::Bytes,
     };
     Ok(Some((FormatSpec::new(Format::Kafka), sole(ty))))
+}
+
+/// The columns of the payloads of those records that are in Kafka Connect's JSON envelope.
+fn payload_columns(records: &[&str]) -> Vec<Field> {
+    let schemas = records.iter().filter_map(|text| Envelope::parse(text)?.connect_schema());
+    let mut columns = Vec::<Field>::new();
+    for schema in schemas {
+        let Type::Struct(fields) = schema.to_type() else { continue };
+        for (position, field) in fields.into_iter().enumerate() {
+            match find_field(&columns, &field.name, position) {
+                Some(index) => {
+                    let ty = &mut columns[index].ty;
+                    *ty = ty.common(&field.ty).unwrap_or(Type::String);
+                }
+                None => columns.push(field),
+            }
+        }
+    }
+
+    match upper_case(&Type::Struct(columns)) {
+        ty if ty.check_size().is_err() => Vec::new(),
+        Type::Struct(columns) => columns,
+        _ => unreachable!("a struct stays one"),
+    }
 }
 
 /// As [`from_sample`] for values. For a topic without records, falls back to the latest schema of

@@ -2,6 +2,7 @@
 //! that the [`Host`] looks up.
 
 pub(crate) mod infer;
+mod resolutions;
 mod rows;
 
 use std::sync::Arc;
@@ -38,6 +39,7 @@ impl RecordWriter {
                 &subject(&source.topic, part),
                 host,
             )
+            .map(|writer| writer.counting_lost_nulls(&source.topic))
         };
         Ok(RecordWriter {
             source: source.clone(),

@@ -5,15 +5,20 @@ use std::sync::Arc;
 use headwater_schema::{Frame, KEY_ID_HEADER, SchemaId, VALUE_ID_HEADER};
 use headwater_topology::{self as topology, FormatError, Part};
 
+use super::resolutions::{EnvelopeResolution, Resolutions, unavailable};
 use crate::error::{Error, Result, ValueError};
 use crate::expr::scope::PSEUDO_COLUMNS;
+use crate::format::correction::Correction;
 use crate::format::json::{self, Fields, Fit, Seed};
-use crate::format::json_decimals::{self, has_decimal};
+use crate::format::json_envelope::Envelope;
 use crate::format::json_object::ObjectReader;
+use crate::format::path::{ColumnPath, any_element};
+use crate::format::protobuf::LostNulls;
 use crate::format::registry::Model;
+use crate::format::resolution::SchemaNode;
 use crate::format::{
     Format, FormatSpec, JsonStyle, WriterSchema, delimited, derive_schema, find_field, kafka,
-    subject, write_json,
+    logical, subject, write_json,
 };
 use crate::host::Host;
 use crate::types::{Field, Type};
@@ -32,8 +37,9 @@ pub(crate) struct RowReader {
     fit: Fit,
     /// The fast path for flat JSON objects.
     object_reader: Option<ObjectReader>,
-    /// Whether the format is JSON_SR and a column has a DECIMAL, which a record may have as base64.
-    needs_json_schema: bool,
+    resolutions: Resolutions,
+    /// The TIMESTAMP columns and fields that the query uses.
+    timestamps: Vec<ColumnPath>,
 }
 
 /// For the format PROTOBUF_NOSR, derives a Protobuf schema from the columns and returns it with the
@@ -58,8 +64,8 @@ impl RowReader {
             host: host.clone(),
             wanted: Vec::new(),
             object_reader: None,
-            needs_json_schema: spec.format == Format::JsonSr
-                && columns.iter().any(|it| has_decimal(&it.ty)),
+            resolutions: Resolutions::new(spec, &columns, &[], host),
+            timestamps: ColumnPath::default().descendants_of_type(&columns, &Type::Timestamp),
             capacity: columns.len(),
             fit: if spec.sampled { Fit::Sampled } else { Fit::Declared },
             columns,
@@ -87,8 +93,10 @@ impl RowReader {
     /// Configures the reader for the record values of a stream or table. `used` marks the columns
     /// that the query needs. Rows are allocated with room for columns that are appended later, such
     /// as ROWTIME.
-    pub fn for_source(self, used: &[bool]) -> RowReader {
+    pub fn for_source(mut self, used: &[bool]) -> RowReader {
+        self.timestamps.retain(|path| path.is_wanted(used));
         RowReader {
+            resolutions: Resolutions::new(&self.spec, &self.columns, used, &self.host),
             wanted: used.to_vec(),
             capacity: used.len().max(self.capacity + PSEUDO_COLUMNS.len()),
             ..self
@@ -103,6 +111,23 @@ impl RowReader {
     /// Deserializes a key or value. The row is empty if there are no columns, or if the bytes
     /// represent null.
     pub fn read(&self, field: topology::Field<'_>, bytes: &[u8]) -> Result<Row, FormatError> {
+        self.decode(field, bytes).inspect(|row| self.check_timestamps(field.topic, row))
+    }
+
+    /// Warns of a number that is too large to be milliseconds. A record without a logical type
+    /// does not give its unit.
+    fn check_timestamps(&self, topic: &str, row: &[Value]) {
+        for path in &self.timestamps {
+            if path.any(row, &|value| any_element(value, &logical::is_implausible)) {
+                self.host.count_warning(&format!(
+                    "The column {path} of the topic {topic} is after the year 9999. If its numbers \
+                     are not milliseconds, declare it BIGINT and convert it with FROM_UNIXTIME."
+                ));
+            }
+        }
+    }
+
+    fn decode(&self, field: topology::Field<'_>, bytes: &[u8]) -> Result<Row, FormatError> {
         let row = match self.spec.format {
             _ if self.columns.is_empty() => Ok(Row::new()),
             Format::Kafka => kafka::read(bytes, &self.record_type).map(|value| self.row_of(value)),
@@ -110,12 +135,8 @@ impl RowReader {
                 let mut row = Row::with_capacity(self.capacity);
                 delimited::read(bytes, &self.columns, self.spec.delimiter, &mut row).map(|()| row)
             }
-            Format::JsonSr if self.needs_json_schema => {
-                return self.read_json_with_schema(field, bytes);
-            }
-            // Strip the schema id prefix and parse plain JSON, because only decimals need the
-            // schema of a JSON_SR record.
-            Format::Json | Format::JsonSr => self.read_json(without_prefix(bytes)),
+            Format::JsonSr => return self.read_json_with_schema(field, bytes),
+            Format::Json => json_text(bytes).and_then(|text| self.read_json(field.topic, text)),
             _ => match self.own_schema.as_ref().map(|(schema, id)| (&schema.0, *id)) {
                 Some((Model::Protobuf(layout, _), id)) => {
                     layout.read(id, bytes, &self.columns, &self.wanted, 0)
@@ -135,20 +156,21 @@ impl RowReader {
         row: &mut Row,
     ) -> Result<(), FormatError> {
         if let Some(reader) = &self.object_reader
-            && !self.needs_json_schema
+            && self.spec.format == Format::Json
             && !self.spec.unwrapped
             && !self.columns.is_empty()
             && let Ok(text) = std::str::from_utf8(without_prefix(bytes))
+            && !Envelope::may_be(text)
         {
             if row.len() < self.columns.len() {
                 row.resize_with(self.capacity, Value::default);
             }
-            if reader.read_into(&self.fields(), text, row).is_none() {
-                *row = self.fields().read(text).map_err(FormatError::from)?;
+            if reader.read_into(&self.fields(), text, row).is_some() {
+                self.check_timestamps(field.topic, row);
+                return Ok(());
             }
-        } else {
-            *row = self.read(field, bytes)?;
         }
+        *row = self.read(field, bytes)?;
         Ok(())
     }
 
@@ -164,58 +186,90 @@ impl RowReader {
         }
     }
 
-    fn read_json(&self, bytes: &[u8]) -> Result<Row, ValueError> {
-        let text = std::str::from_utf8(bytes)
-            .map_err(|_| ValueError::malformed("It is not JSON, nor any text in UTF-8."))?;
-        if self.spec.unwrapped {
-            return Seed { ty: &self.record_type, fit: self.fit }
-                .read(text)
-                .map(|value| self.row_of(value));
+    fn corrected(&self, mut row: Row, corrections: &[Correction]) -> Result<Row, ValueError> {
+        let warn = |warning: &str| self.host.count_warning(warning);
+        corrections.iter().try_for_each(|it| it.apply(&mut row, warn)).map(|()| row)
+    }
+
+    /// Reads plain JSON, or the payload of Kafka Connect's envelope.
+    fn read_json(&self, topic: &str, text: &str) -> Result<Row, ValueError> {
+        let resolved = Envelope::parse(text)
+            .and_then(|envelope| Some((self.resolutions.of_envelope(topic, &envelope)?, envelope)));
+        let Some((resolution, envelope)) = resolved else {
+            return self.parse_json(topic, text, self.fit);
+        };
+        let EnvelopeResolution { payload, outer_columns } = &*resolution;
+
+        // The payload's columns were inferred from its schema, and not from the form of its values.
+        let fit = if self.fit == Fit::Strict { Fit::Sampled } else { self.fit };
+        let mut row = self.parse_json(topic, &payload.rewrite(envelope.payload.get())?, fit)?;
+        if !outer_columns.is_empty() {
+            row.resize(self.columns.len(), Value::Null);
         }
-        let object = self.fields();
+        if outer_columns.iter().any(|index| self.wanted.get(*index) != Some(&false)) {
+            let mut outer = self.parse_json_as(text, self.fit.allowing_distortion())?;
+            outer_columns.iter().for_each(|index| row[*index] = std::mem::take(&mut outer[*index]));
+        }
+        self.corrected(row, &payload.corrections)
+    }
+
+    /// Parses JSON, and warns if an inferred type distorts a value.
+    fn parse_json(&self, topic: &str, text: &str, fit: Fit) -> Result<Row, ValueError> {
+        match self.parse_json_as(text, fit) {
+            Err(distortion) if fit == Fit::Sampled => {
+                let row = self.parse_json_as(text, Fit::Distorting)?;
+                self.host.count_warning(&format!(
+                    "A column of the topic {topic} has mixed types. {distortion} Declare its type."
+                ));
+                Ok(row)
+            }
+            outcome => outcome,
+        }
+    }
+
+    fn parse_json_as(&self, text: &str, fit: Fit) -> Result<Row, ValueError> {
+        if self.spec.unwrapped {
+            return Seed { ty: &self.record_type, fit }.read(text).map(|value| self.row_of(value));
+        }
+        let object = Fields { fit, ..self.fields() };
         self.object_reader
             .as_ref()
             .and_then(|it| it.read(&object, text))
             .map_or_else(|| object.read(text), Ok)
     }
 
-    /// Reads a JSON_SR record that may have base64 decimals. A record without a known schema is
-    /// read as plain JSON.
+    /// Reads a JSON_SR record. A record without a known schema is read as plain JSON.
     fn read_json_with_schema(
         &self,
         field: topology::Field<'_>,
         bytes: &[u8],
     ) -> Result<Row, FormatError> {
-        let frame = Frame::read(id_header(field), bytes).ok();
-        let schema =
-            frame.map(|frame| self.host.schema(&subject(field.topic, field.part), frame.id));
-        let schema =
-            schema.transpose().map_err(|error| FormatError::Unavailable(error.message))?.flatten();
-        let json = match schema.as_ref().map(|schema| &schema.0) {
-            Some(Model::Json(schema)) => {
-                json_decimals::to_numbers(without_prefix(bytes), schema, &self.record_type)
-            }
-            _ => without_prefix(bytes).into(),
+        let text = json_text(bytes)?;
+        let resolution = match Frame::read(id_header(field), bytes) {
+            Ok(frame) => self.resolutions.of_json_schema(field, frame.id)?,
+            Err(_) => None,
         };
-        self.read_json(&json).map_err(FormatError::from)
+        let Some(resolution) = resolution else { return Ok(self.read_json(field.topic, text)?) };
+
+        let row = self.parse_json(field.topic, &resolution.rewrite(text)?, self.fit)?;
+        Ok(self.corrected(row, &resolution.corrections)?)
     }
 
     fn read_framed(&self, field: topology::Field<'_>, bytes: &[u8]) -> Result<Row, FormatError> {
         let invalid = |error: &dyn std::fmt::Display| FormatError::Invalid(error.to_string());
         let header = id_header(field);
         let frame = Frame::read(header, bytes).map_err(|error| invalid(&error))?;
-        let schema = self
-            .host
-            .schema(&subject(field.topic, field.part), frame.id)
-            .map_err(|error| FormatError::Unavailable(error.message))?;
+        let subject = subject(field.topic, field.part);
+        let schema = self.host.schema(&subject, frame.id).map_err(unavailable)?;
         let schema = schema
             .ok_or_else(|| invalid(&format_args!("The registry has no schema {}.", frame.id)))?;
 
-        let row = match &schema.0 {
+        let (row, resolution) = match &schema.0 {
             Model::Avro(layout) => {
+                let resolution = self.resolutions.of_binary(&subject, frame.id, layout.root())?;
                 let payload = if header.is_some() { bytes } else { without_prefix(bytes) };
                 let wanted = if self.spec.unwrapped { &[] } else { &self.wanted[..] };
-                layout.read(payload, &self.record_type, wanted).map(|value| self.row_of(value))
+                (self.row_of(layout.read(payload, &resolution.record_type, wanted)?), resolution)
             }
             Model::Protobuf(layout, codec) => {
                 let (codec, payload) = codec.open(&frame).map_err(|error| invalid(&error))?;
@@ -223,16 +277,25 @@ impl RowReader {
                     .record_name()
                     .and_then(|name| layout.message(name))
                     .expect("the layout has the codec's messages");
-                layout.read(id, payload, &self.columns, &self.wanted, 0)
+                let message = SchemaNode::Protobuf(layout, id);
+                let resolution = self.resolutions.of_binary(&subject, frame.id, message)?;
+                match &resolution.record_type {
+                    Type::Struct(columns) if !self.spec.unwrapped => {
+                        (layout.read(id, payload, columns, &self.wanted, 0)?, resolution)
+                    }
+                    // The source was declared with another format, which can unwrap a column.
+                    _ => return Ok(layout.read(id, payload, &self.columns, &self.wanted, 0)?),
+                }
             }
-            Model::Json(schema) => self.read_json(&json_decimals::to_numbers(
-                without_prefix(bytes),
-                schema,
-                &self.record_type,
-            )),
+            Model::Json(_) => return self.read_json_with_schema(field, bytes),
         };
-        row.map_err(FormatError::from)
+        Ok(self.corrected(row, &resolution.corrections)?)
     }
+}
+
+fn json_text(bytes: &[u8]) -> Result<&str, ValueError> {
+    std::str::from_utf8(without_prefix(bytes))
+        .map_err(|_| ValueError::malformed("It is not JSON, nor any text in UTF-8."))
 }
 
 /// The value of the record header that carries the schema id of the key or value, as an alternative
@@ -259,6 +322,9 @@ pub(crate) struct RowWriter {
     /// The schema to write with and, for Protobuf, the index of its message.
     schema: Option<(Arc<WriterSchema>, usize)>,
     prefix: Vec<u8>,
+    /// The columns whose NULLs the schema loses, each with its warning.
+    lost_nulls: Vec<(LostNulls, String)>,
+    host: Arc<dyn Host>,
 }
 
 impl RowWriter {
@@ -270,7 +336,14 @@ impl RowWriter {
     ) -> Result<RowWriter> {
         let record_type = spec.record_type(columns);
         let schema = own_schema(spec, columns)?;
-        let mut writer = RowWriter { spec: spec.clone(), record_type, schema, prefix: Vec::new() };
+        let mut writer = RowWriter {
+            spec: spec.clone(),
+            record_type,
+            schema,
+            prefix: Vec::new(),
+            lost_nulls: Vec::new(),
+            host: host.clone(),
+        };
         if !spec.format.uses_registry() || columns.is_empty() {
             return Ok(writer);
         }
@@ -287,6 +360,25 @@ impl RowWriter {
         Ok(writer)
     }
 
+    /// Makes the writer count each NULL that Protobuf turns into a zero or an empty value.
+    pub fn counting_lost_nulls(mut self, topic: &str) -> RowWriter {
+        if let (Some((schema, id)), Type::Struct(columns)) = (&self.schema, &self.record_type)
+            && let Model::Protobuf(layout, _) = &schema.0
+        {
+            let lost = layout.lost_nulls(*id, columns, &ColumnPath::default()).into_iter();
+            self.lost_nulls.extend(lost.map(|lost| {
+                let warning = format!(
+                    "Protobuf writes a NULL in the column {} of the topic {topic} as zero or an \
+                     empty value. Use COALESCE, or VALUE_PROTOBUF_NULLABLE_REPRESENTATION = \
+                     'OPTIONAL'.",
+                    lost.path
+                );
+                (lost, warning)
+            }));
+        }
+        self
+    }
+
     /// Serializes a row; `None` (null) if it has no columns, or its only column is unwrapped and
     /// NULL.
     pub fn to_bytes(&self, row: &[Value]) -> Result<Option<Vec<u8>>, ValueError> {
@@ -299,6 +391,15 @@ impl RowWriter {
     }
 
     pub fn write(&self, row: &[Value], out: &mut Vec<u8>) -> Result<(), ValueError> {
+        for (LostNulls { path, includes_elements }, warning) in &self.lost_nulls {
+            let is_lost = |value: &Value| {
+                value.is_null() || *includes_elements && any_element(value, &Value::is_null)
+            };
+            if path.any(row, &is_lost) {
+                self.host.count_warning(warning);
+            }
+        }
+
         out.extend_from_slice(&self.prefix);
         let model = self.schema.as_ref().map(|(schema, id)| (&schema.0, *id));
         match (self.spec.format, model, &self.record_type) {

@@ -48,6 +48,9 @@ const EDGE_CASES: &[(&str, &str)] = &[
     ("REGEXP_EXTRACT('\\Q(\\E\\p{Alpha}\\<', 'a(b<')", "(b<"),
     ("REGEXP_EXTRACT('\\d', '٣')", "null"),
     ("REGEXP_EXTRACT('a(?=b)', 'ab')", "a"),
+    ("REGEXP_EXTRACT('a++a', 'aaa')", "null"),
+    ("REGEXP_EXTRACT('a?+a', 'a')", "null"),
+    ("REGEXP_EXTRACT('\\d++', LPAD('12', 20000, 'x'))", "12"),
     ("REGEXP_EXTRACT('a(?=b', 'ab')", "error"),
     ("REGEXP_EXTRACT('(\\w)\\1', 'ééabb')", "bb"),
     ("REGEXP_EXTRACT_ALL('(?<=\\$)\\d+', '$1 2 $30')", "[1, 30]"),
@@ -147,4 +150,20 @@ fn a_statement_error_keeps_the_value_error_that_caused_it() {
         let cause = error.cause.expect("a cause");
         assert_eq!(cause.downcast_ref().map(ValueError::kind), Some(kind), "{expression}");
     }
+}
+
+#[test]
+fn each_value_that_a_full_collection_leaves_out_is_counted() {
+    let mut session = crate::scripts::Session::new();
+    session.run(
+        "CREATE STREAM s (k STRING KEY, v STRING) WITH (KAFKA_TOPIC='s', FORMAT='KAFKA', PARTITIONS=1);
+         SELECT ARRAY_LENGTH(COLLECT_LIST(v)), ARRAY_LENGTH(COLLECT_SET(v)), HISTOGRAM(v)['0'] FROM s
+         GROUP BY k HAVING COUNT(*) = 1003 EMIT CHANGES;",
+    );
+    let sends: Vec<_> = (0..1_002).chain([0]).map(|value| format!("send s k {value}")).collect();
+    assert_eq!(session.run(&sends.join("\n")), ["push: 1000 | 1000 | 2"]);
+
+    let warnings = session.take_warnings();
+    let counts = warnings.iter().filter_map(|it| Some(it.split_once(" leaves out")?.0));
+    assert_eq!(Vec::from_iter(counts), ["3 × COLLECT_LIST", "2 × COLLECT_SET", "2 × HISTOGRAM"]);
 }

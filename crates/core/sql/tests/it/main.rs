@@ -2,6 +2,7 @@
 
 mod formats;
 mod functions;
+mod logical_types;
 mod scripts;
 mod seeded;
 mod spill;

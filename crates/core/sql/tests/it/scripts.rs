@@ -10,12 +10,14 @@
 //!   queries; `restart` for the others
 //! - `columns SOURCE`; `store TABLE` for the rows that pull queries get; `bounds SELECT …`;
 //!   `parse STATEMENT`
+//! - `encode TOPIC JSON` for a record with the topic's latest schema; `warnings` for those counted
+//!   since the last time
 //! - `apply JSON` for a stored command, and `topics QUERY` for the topics that a query has written
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use headwater_schema::{Schema, SchemaType};
+use headwater_schema::{Schema, SchemaId, SchemaType};
 use headwater_sql::ast::Statement;
 use headwater_sql::{
     ColumnRole, Error, JsonStyle, KeyWindow, Next, Planned, RecordReader, Run, Select, Source,
@@ -190,6 +192,8 @@ impl Session {
                     self.world.registry.add(words[0], None, &schema)?
                 )]);
             }
+            "encode" => self.encode(words[0], &words[1..].join(" "))?,
+            "warnings" => return Ok(self.take_warnings()),
             "memory" => self.max_bytes = rest.parse().expect("a number"),
             "topics" => return Ok(self.world.queries[rest].driver.produced_topics()),
             "parse" => {
@@ -259,6 +263,22 @@ impl Session {
         }
 
         Ok(Vec::new())
+    }
+
+    fn encode(&mut self, topic: &str, json: &str) -> Result<(), Error> {
+        let latest = self.world.host.latest_schema(&format!("{topic}-value"))?;
+        let (id, schema) = latest.expect("a registered schema");
+        let codec = schema.codec().expect("a codec");
+        let mut value = codec.prefix(SchemaId::Id(id));
+        codec.from_json(json, &mut value).expect("the record fits its schema");
+        let record = RawRecord { key: None, value: Some(value), timestamp: 0, headers: Vec::new() };
+        self.world.produce(topic, record)
+    }
+
+    pub fn take_warnings(&self) -> Vec<String> {
+        let counts =
+            std::mem::take(&mut *self.world.registry.warnings.lock().expect("not poisoned"));
+        counts.iter().map(|(message, count)| format!("{count} × {message}")).collect()
     }
 
     /// The rows that pull queries get from a table's store, which is read here through its
@@ -408,6 +428,21 @@ fn joins() {
 #[test]
 fn formats() {
     check("formats");
+}
+
+#[test]
+fn schema_evolution() {
+    check("evolution");
+}
+
+#[test]
+fn connect_envelopes() {
+    check("envelopes");
+}
+
+#[test]
+fn counted_warnings() {
+    check("warnings");
 }
 
 #[test]

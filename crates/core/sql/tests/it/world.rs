@@ -19,7 +19,10 @@ use headwater_topology::{RawRecord, TestDriver};
 #[derive(Default)]
 pub struct Registry {
     pub schemas: Mutex<BTreeMap<i32, (Schema, Arc<WriterSchema>)>>,
-    subjects: Mutex<BTreeMap<String, i32>>,
+    /// The ids of each subject's versions.
+    subjects: Mutex<BTreeMap<String, Vec<i32>>>,
+    /// How often each warning has occurred.
+    pub warnings: Mutex<BTreeMap<String, u64>>,
     pub log: Mutex<Vec<String>>,
     pub later_ms: i64,
     pub spill_files: AtomicUsize,
@@ -34,7 +37,7 @@ impl Registry {
             .map(|(id, _)| *id);
         let id = id.or(known).unwrap_or(schemas.keys().last().map_or(1, |last| last + 1));
         schemas.insert(id, (schema.clone(), Arc::new(WriterSchema::new(schema)?)));
-        self.subjects.lock().expect("not poisoned").insert(subject.to_owned(), id);
+        self.subjects.lock().expect("not poisoned").entry(subject.to_owned()).or_default().push(id);
         Ok(id)
     }
 }
@@ -68,8 +71,23 @@ impl Host for Registry {
     }
 
     fn latest_schema(&self, subject: &str) -> Result<Option<(i32, Schema)>, Error> {
-        let id = self.subjects.lock().expect("not poisoned").get(subject).copied();
+        let id = self
+            .subjects
+            .lock()
+            .expect("not poisoned")
+            .get(subject)
+            .and_then(|ids| ids.last().copied());
         Ok(id.map(|id| (id, self.schemas.lock().expect("not poisoned")[&id].0.clone())))
+    }
+
+    fn versions(&self, subject: &str) -> Result<Vec<Arc<WriterSchema>>, Error> {
+        let ids = self.subjects.lock().expect("not poisoned").get(subject).cloned();
+        let schemas = self.schemas.lock().expect("not poisoned");
+        Ok(ids.iter().flatten().rev().map(|id| schemas[id].1.clone()).collect())
+    }
+
+    fn count_warning(&self, message: &str) {
+        *self.warnings.lock().expect("not poisoned").entry(message.to_owned()).or_default() += 1;
     }
 
     fn register_schema(&self, subject: &str, schema: &Schema) -> Result<i32, Error> {

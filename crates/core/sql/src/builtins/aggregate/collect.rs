@@ -7,11 +7,12 @@ use std::sync::Arc;
 use super::{Aggregator, items, ordered};
 use crate::builtins::Call;
 use crate::error::ValueError;
+use crate::host::Host;
 use crate::types::Type;
 use crate::value::Value;
 
 /// The maximum number of values in an aggregate's state, which must fit into one changelog record.
-pub(super) const MAX_VALUES: usize = 1_000;
+const MAX_VALUES: usize = 1_000;
 /// The upper limit for the `k` argument of TOPK and the `count` argument of LATEST_BY_OFFSET.
 const MAX_COUNT: i64 = 10_000;
 
@@ -29,9 +30,40 @@ fn constant_count(call: &Call<'_>, index: usize) -> Result<usize, ValueError> {
     })
 }
 
+/// The limit on the number of values in an aggregate's state.
+pub(super) enum Capacity {
+    Unlimited,
+    /// [`MAX_VALUES`]. The host counts the warning for each value that is left out.
+    Limited {
+        host: Arc<dyn Host>,
+        warning: String,
+    },
+}
+
+impl Capacity {
+    pub fn limited(call: &Call<'_>, function: &str) -> Capacity {
+        let warning = format!(
+            "{function} leaves out a value, because a continuous query keeps at most {MAX_VALUES} \
+             for each group. Use smaller groups or windows."
+        );
+        Capacity::Limited { host: call.host.clone(), warning }
+    }
+
+    /// Whether a state with `length` values takes another one. A refusal is counted.
+    fn admits(&self, length: usize) -> bool {
+        match self {
+            Capacity::Limited { host, warning } if length >= MAX_VALUES => {
+                host.count_warning(warning);
+                false
+            }
+            _ => true,
+        }
+    }
+}
+
 pub(super) struct Collect {
     pub distinct: bool,
-    pub max_values: usize,
+    pub capacity: Capacity,
 }
 
 impl Aggregator for Collect {
@@ -40,8 +72,8 @@ impl Aggregator for Collect {
     }
 
     fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), ValueError> {
-        if slice(state).len() < self.max_values
-            && !(self.distinct && slice(state).contains(&args[0]))
+        if !(self.distinct && slice(state).contains(&args[0]))
+            && self.capacity.admits(slice(state).len())
         {
             items(state).push(args[0].clone());
         }
@@ -65,13 +97,13 @@ impl Aggregator for Collect {
 }
 
 /// Changes the count of a value in a map, and removes it at zero.
-fn tally(state: &mut Value, value: &Value, by: i64, max_values: usize) -> Result<(), ValueError> {
+fn tally(state: &mut Value, value: &Value, by: i64, capacity: &Capacity) -> Result<(), ValueError> {
     let Value::Map(counts) = state else { unreachable!("the state is a map") };
     let counts: &mut BTreeMap<Value, Value> = Arc::make_mut(counts);
     match counts.get(value).and_then(Value::as_i64) {
         Some(count) if count + by <= 0 => drop(counts.remove(value)),
         Some(count) => drop(counts.insert(value.clone(), (count + by).into())),
-        None if by > 0 && counts.len() < max_values => {
+        None if by > 0 && capacity.admits(counts.len()) => {
             drop(counts.insert(value.clone(), by.into()))
         }
         None => {}
@@ -79,14 +111,13 @@ fn tally(state: &mut Value, value: &Value, by: i64, max_values: usize) -> Result
     Ok(())
 }
 
-fn merge_tallies(state: &mut Value, other: &Value, max_values: usize) -> Result<(), ValueError> {
+fn merge_tallies(state: &mut Value, other: &Value, capacity: &Capacity) -> Result<(), ValueError> {
     let mut counts = other.as_map().into_iter().flatten();
-    counts
-        .try_for_each(|(value, count)| tally(state, value, count.as_i64().unwrap_or(0), max_values))
+    counts.try_for_each(|(value, count)| tally(state, value, count.as_i64().unwrap_or(0), capacity))
 }
 
 /// The HISTOGRAM aggregate, with its limit on distinct values.
-pub(super) struct Histogram(pub usize);
+pub(super) struct Histogram(pub Capacity);
 
 impl Aggregator for Histogram {
     fn initial(&self) -> Value {
@@ -94,7 +125,7 @@ impl Aggregator for Histogram {
     }
 
     fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), ValueError> {
-        tally(state, &args[0], i64::from(!args[0].is_null()), self.0)
+        tally(state, &args[0], i64::from(!args[0].is_null()), &self.0)
     }
 
     fn can_subtract(&self) -> bool {
@@ -102,15 +133,15 @@ impl Aggregator for Histogram {
     }
 
     fn subtract(&self, state: &mut Value, args: &[Value]) -> Result<(), ValueError> {
-        tally(state, &args[0], -1, self.0)
+        tally(state, &args[0], -1, &self.0)
     }
 
     fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
-        merge_tallies(state, other, self.0)
+        merge_tallies(state, other, &self.0)
     }
 }
 
-pub(super) struct Attribute;
+pub(super) struct Attribute(pub Capacity);
 
 impl Aggregator for Attribute {
     fn initial(&self) -> Value {
@@ -118,7 +149,7 @@ impl Aggregator for Attribute {
     }
 
     fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), ValueError> {
-        tally(state, &args[0], 1, MAX_VALUES)
+        tally(state, &args[0], 1, &self.0)
     }
 
     fn can_subtract(&self) -> bool {
@@ -126,11 +157,11 @@ impl Aggregator for Attribute {
     }
 
     fn subtract(&self, state: &mut Value, args: &[Value]) -> Result<(), ValueError> {
-        tally(state, &args[0], -1, MAX_VALUES)
+        tally(state, &args[0], -1, &self.0)
     }
 
     fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
-        merge_tallies(state, other, MAX_VALUES)
+        merge_tallies(state, other, &self.0)
     }
 
     fn result(&self, state: &Value) -> Value {

@@ -13,7 +13,7 @@ use super::{Body, Call, Function};
 use crate::error::ValueError;
 use crate::types::{Field, Type};
 use crate::value::Value;
-use collect::{Attribute, ByOffset, Collect, Histogram, MAX_VALUES, TopK};
+use collect::{Attribute, ByOffset, Capacity, Collect, Histogram, TopK};
 use distinct::CountDistinct;
 use numeric::{Count, Extreme, Moments, Statistic, Sum};
 use unbounded::Percentile;
@@ -86,7 +86,7 @@ pub(super) const ROWS: &[Function] = &[
         &["(x T) T"],
         "The value if all rows of the group have the same one, otherwise NULL.",
         ("ATTR(x IS NULL OR x > 0)", "true"),
-        Body::Aggregate(|_| boxed(Attribute)),
+        Body::Aggregate(|call| boxed(Attribute(Capacity::limited(call, "ATTR")))),
     ),
     Function::new(
         "AVG",
@@ -100,7 +100,9 @@ pub(super) const ROWS: &[Function] = &[
         &["(x T) ARRAY<T>"],
         "The values in their order; in a continuous query the first 1,000.",
         ("COLLECT_LIST(x)", "[3, 1, 3, null]"),
-        Body::Aggregate(|_| boxed(Collect { max_values: MAX_VALUES, distinct: false })),
+        Body::Aggregate(|call| {
+            boxed(Collect { capacity: Capacity::limited(call, "COLLECT_LIST"), distinct: false })
+        }),
     ),
     Function::new(
         "COLLECT_SET",
@@ -108,7 +110,9 @@ pub(super) const ROWS: &[Function] = &[
         "The distinct values in their order; in a continuous query the first 1,000. Not for \
          tables.",
         ("COLLECT_SET(x)", "[3, 1, null]"),
-        Body::Aggregate(|_| boxed(Collect { max_values: MAX_VALUES, distinct: true })),
+        Body::Aggregate(|call| {
+            boxed(Collect { capacity: Capacity::limited(call, "COLLECT_SET"), distinct: true })
+        }),
     ),
     Function::new(
         "CORRELATION",
@@ -146,7 +150,7 @@ pub(super) const ROWS: &[Function] = &[
         &["(x STRING) MAP<STRING, BIGINT>"],
         "How often each value occurs; in a continuous query each of the first 1,000.",
         ("HISTOGRAM(CAST(x AS STRING))", "{1=1, 3=2}"),
-        Body::Aggregate(|_| boxed(Histogram(MAX_VALUES))),
+        Body::Aggregate(|call| boxed(Histogram(Capacity::limited(call, "HISTOGRAM")))),
     ),
     Function::new(
         "LATEST_BY_OFFSET",

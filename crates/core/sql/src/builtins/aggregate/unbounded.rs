@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::collect::{Collect, Histogram};
+use super::collect::{Capacity, Collect, Histogram};
 use super::{Aggregator, CountDistinct, items};
 use crate::builtins::Call;
 use crate::error::ValueError;
@@ -12,10 +12,10 @@ use crate::value::Value;
 /// values; `None` if there is no such variant.
 pub(crate) fn without_limit(name: &str) -> Option<Box<dyn Aggregator>> {
     Some(match name {
-        "COLLECT_LIST" => Box::new(Collect { distinct: false, max_values: usize::MAX }),
+        "COLLECT_LIST" => Box::new(Collect { distinct: false, capacity: Capacity::Unlimited }),
         "COLLECT_SET" => Box::new(OrderedSet),
         "COUNT_DISTINCT" => Box::new(CountDistinct::EXACT),
-        "HISTOGRAM" => Box::new(Histogram(usize::MAX)),
+        "HISTOGRAM" => Box::new(Histogram(Capacity::Unlimited)),
         _ => return None,
     })
 }

@@ -1,11 +1,13 @@
 //! The AVRO format: maps Avro schema types to SQL types, and derives Avro schemas from SQL types.
 
+mod fields;
 mod read;
 mod write;
 
 use headwater_schema::{AvroShape, AvroType};
 use serde_json::Value as Json;
 
+use super::logical::Logical;
 use super::registry::Expansion;
 use crate::error::{Error, Result};
 use crate::types::{Field, Type};
@@ -16,7 +18,11 @@ pub(super) const DEFAULT_NAME: &str = "io.confluent.ksql.avro_schemas.KsqlDataSo
 
 pub(crate) struct Layout {
     nodes: Vec<Node>,
+    /// For each node, the logical type that its SQL type does not express.
+    logical_types: Vec<Option<Logical>>,
     root: usize,
+    /// The name and the aliases of the root, without their namespaces.
+    root_names: Vec<String>,
 }
 
 enum Node {
@@ -44,6 +50,7 @@ enum Node {
 
 struct Member {
     name: String,
+    aliases: Vec<String>,
     node: usize,
     /// The field's default value, as JSON.
     default: Option<String>,
@@ -51,7 +58,13 @@ struct Member {
 
 impl Layout {
     pub fn new(root: AvroType<'_>) -> Layout {
-        Layout { nodes: root.all_types().map(node).collect(), root: root.index() }
+        let names = root.aliases().chain([root.branch_name()]);
+        Layout {
+            nodes: root.all_types().map(node).collect(),
+            logical_types: root.all_types().map(logical_type).collect(),
+            root: root.index(),
+            root_names: names.map(|name| without_namespace(name).to_owned()).collect(),
+        }
     }
 
     /// The branches of a union other than null.
@@ -110,8 +123,30 @@ impl Layout {
     }
 }
 
+fn without_namespace(name: &str) -> &str {
+    name.rsplit('.').next().unwrap_or_default()
+}
+
 fn simple_name(avro: AvroType<'_>) -> &str {
-    avro.branch_name().rsplit('.').next().unwrap_or_default()
+    without_namespace(avro.branch_name())
+}
+
+/// The scale of a decimal. Avro allows no negative one, but PostgreSQL's columns can have it.
+fn scale(avro: AvroType<'_>) -> i64 {
+    let properties = serde_json::from_str::<Json>(&avro.properties()).unwrap_or_default();
+    properties["scale"].as_i64().unwrap_or(0)
+}
+
+fn logical_type(avro: AvroType<'_>) -> Option<Logical> {
+    match (avro.text_property("logicalType"), avro.shape()) {
+        (Some("decimal"), AvroShape::Bytes | AvroShape::Fixed(_)) => {
+            Some(scale(avro)).filter(|scale| *scale < 0).map(|scale| Logical::Decimal { scale })
+        }
+        (None, AvroShape::Int | AvroShape::Long) => {
+            Logical::named(avro.text_property("connect.name")?, None)
+        }
+        _ => None,
+    }
 }
 
 fn node(avro: AvroType<'_>) -> Node {
@@ -124,10 +159,7 @@ fn node(avro: AvroType<'_>) -> Node {
         .map_or(1, |it| it.1);
 
     let bytes = || match logical {
-        "decimal" => Type::decimal(
-            avro.integer_property("precision").unwrap_or(64),
-            avro.integer_property("scale").unwrap_or(0),
-        ),
+        "decimal" => Type::stored_decimal(avro.integer_property("precision"), scale(avro)),
         _ => Type::Bytes,
     };
 
@@ -155,6 +187,7 @@ fn node(avro: AvroType<'_>) -> Node {
                 || avro.text_property("connect.internal.type") == Some("MapEntry");
             let members = fields.into_iter().map(|it| Member {
                 name: it.name.to_owned(),
+                aliases: avro.field_aliases(it.name).to_vec(),
                 node: it.field_type.index(),
                 default: it.default,
             });

@@ -6,6 +6,7 @@ use headwater_schema::binary::{Strictness, avro};
 
 use super::{Layout, Member, Node};
 use crate::error::ValueError;
+use crate::format::logical::{VARIABLE_DECIMAL, variable_decimal};
 use crate::format::{adapt, find_field, from_number, in_field, internal, mismatch};
 use crate::types::{Field, Type};
 use crate::value::{Outcome, Row, Value};
@@ -27,17 +28,18 @@ impl Layout {
         if let Node::Bytes(own, None) = &self.nodes[self.root] {
             return adapt(from_bytes(bytes, own)?, ty);
         }
-        let mut reader = Reader {
-            layout: self,
-            input: avro::Reader::new(bytes, Strictness::Lenient),
-            is_unwanted: false,
-        };
+        let mut reader = Reader::new(self, bytes);
         match (&self.nodes[self.root], ty) {
             (Node::Record { members, .. }, Type::Struct(fields)) => {
                 Ok(Value::Struct(reader.record(members, fields, wanted)?.into()))
             }
             _ => reader.value(self.root, Some(ty)),
         }
+    }
+
+    /// Decodes one value of the Avro type `id`.
+    pub(super) fn read_node(&self, id: usize, bytes: &[u8], ty: &Type) -> Outcome {
+        Reader::new(self, bytes).value(id, Some(ty))
     }
 }
 
@@ -49,7 +51,11 @@ fn from_bytes(bytes: &[u8], ty: &Type) -> Outcome {
     }
 }
 
-impl Reader<'_> {
+impl<'a> Reader<'a> {
+    fn new(layout: &'a Layout, bytes: &'a [u8]) -> Reader<'a> {
+        Reader { layout, input: avro::Reader::new(bytes, Strictness::Lenient), is_unwanted: false }
+    }
+
     /// Reads one Avro value as the SQL type `ty`, or skips it if `ty` is `None`.
     fn value(&mut self, id: usize, ty: Option<&Type>) -> Outcome {
         self.input.enter()?;
@@ -87,6 +93,13 @@ impl Reader<'_> {
             (Node::Union(branches), _) => return self.union(branches, ty),
             (Node::Record { members, .. }, Some(Type::Struct(fields))) => {
                 return Ok(Value::Struct(self.record(members, fields, &[])?.into()));
+            }
+            (Node::Record { members, .. }, Some(ty))
+                if members.iter().map(|member| &member.name).eq(VARIABLE_DECIMAL) =>
+            {
+                let scale = self.value(members[0].node, Some(&Type::Integer))?;
+                let digits = self.value(members[1].node, Some(&Type::Bytes))?;
+                return variable_decimal(&scale, &digits, ty);
             }
             (Node::Record { members, .. }, None) => drop(self.record(members, &[], &[])?),
             (Node::Array(item), None) => self.blocks(|it| it.value(*item, None).map(drop))?,

@@ -1,6 +1,7 @@
 //! The formats PROTOBUF and PROTOBUF_NOSR: the SQL types of messages, and the schemas that are
 //! derived from types.
 
+mod fields;
 mod read;
 mod write;
 
@@ -12,6 +13,8 @@ use super::ProtobufNulls;
 use super::registry::{Expansion, check_field_name};
 use crate::error::Result;
 use crate::types::{Field, Type};
+
+pub(crate) use fields::LostNulls;
 
 pub(crate) struct Layout {
     messages: Vec<(ProtobufMessage, Role)>,
@@ -84,6 +87,10 @@ impl Layout {
         self.by_name.get(full_name).copied()
     }
 
+    pub(super) fn full_name(&self, id: usize) -> &str {
+        &self.messages[id].0.full_name
+    }
+
     /// The SQL type of a Protobuf message. The members of a oneof become ordinary fields.
     pub(super) fn message_type(&self, id: usize, expansion: &mut Expansion) -> Option<Type> {
         expansion.expand(id, |expansion| {
@@ -102,14 +109,14 @@ impl Layout {
             ProtobufType::Message(id) => {
                 let (ProtobufMessage { fields, .. }, role) = &self.messages[id];
                 let parameter =
-                    |name: &str| field.parameters.iter().find(|it| it.0 == name)?.1.parse().ok();
+                    |name: &str| Some(&field.parameters.iter().find(|it| it.0 == name)?.1);
                 match role {
                     Role::Timestamp => Type::Timestamp,
                     Role::Date => Type::Date,
                     Role::Time => Type::Time,
-                    Role::Decimal => Type::decimal(
-                        parameter("precision").unwrap_or(64),
-                        parameter("scale").unwrap_or(0),
+                    Role::Decimal => Type::stored_decimal(
+                        parameter("precision").and_then(|it| it.parse().ok()),
+                        parameter("scale").and_then(|it| it.parse().ok()).unwrap_or(0),
                     ),
                     Role::Wrapper => {
                         expansion.expand(id, |expansion| self.field_type(&fields[0], expansion))?

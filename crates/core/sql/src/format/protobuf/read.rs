@@ -10,6 +10,7 @@ use headwater_schema::{ProtobufField, ProtobufLabel, ProtobufType};
 use super::{Layout, Role};
 use crate::error::ValueError;
 use crate::format::internal::{self, Input};
+use crate::format::logical::{VARIABLE_DECIMAL, variable_decimal};
 use crate::format::{adapt, find_field, from_number, in_field, mismatch};
 use crate::temporal;
 use crate::types::{Field, Type};
@@ -227,10 +228,16 @@ impl Layout {
     }
 
     fn read_nested(&self, id: usize, bytes: &[u8], ty: &Type, depth: usize) -> Outcome {
-        let role = self.messages[id].1;
+        let (message, role) = (&self.messages[id].0, self.messages[id].1);
         match (role, ty) {
             (_, Type::Struct(fields)) => {
                 return Ok(Value::Struct(self.read(id, bytes, fields, &[], depth)?.into()));
+            }
+            (Role::Struct, _) if message.fields.iter().map(|it| &it.name).eq(VARIABLE_DECIMAL) => {
+                let targets = [Some((0, &Type::Integer)), Some((1, &Type::Bytes))];
+                let mut parts = [Value::Null, Value::Null];
+                self.read_into(id, bytes, &targets, &mut parts, depth)?;
+                return variable_decimal(&parts[0], &parts[1], ty);
             }
             (Role::Struct | Role::Entry, _) => return Err(mismatch("a message", ty)),
             (Role::Wrapper, _) => {

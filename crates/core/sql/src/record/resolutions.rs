@@ -1,0 +1,224 @@
+//! Resolves the columns of a key or value with each schema that its records have, and keeps the
+//! results.
+
+use std::borrow::Borrow;
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use headwater_schema::SchemaId;
+use headwater_topology::{self as topology, FormatError};
+
+use crate::error::Error;
+use crate::format::correction::{Action, Correction};
+use crate::format::json_envelope::Envelope;
+use crate::format::json_logical::{JsonResolution, JsonShape};
+use crate::format::json_schema::Subschema;
+use crate::format::path::ColumnPath;
+use crate::format::registry::Model;
+use crate::format::resolution::{Resolution, SchemaNode};
+use crate::format::{FormatSpec, WriterSchema, find_field, subject};
+use crate::host::Host;
+use crate::types::{Field, Type};
+
+/// A map that is emptied when it is full.
+struct Cache<K, V, const MAX_ENTRIES: usize>(Mutex<BTreeMap<K, V>>);
+
+impl<K: Ord, V: Clone, const MAX_ENTRIES: usize> Cache<K, V, MAX_ENTRIES> {
+    fn new() -> Self {
+        Cache(Mutex::default())
+    }
+
+    fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<V>
+    where
+        K: Borrow<Q>,
+    {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(key).cloned()
+    }
+
+    fn insert(&self, key: K, value: V) -> V {
+        let mut entries = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if entries.len() >= MAX_ENTRIES {
+            entries.clear();
+        }
+        entries.insert(key, value.clone());
+        value
+    }
+}
+
+/// How to read the records that have one schema in Kafka Connect's JSON envelope.
+pub(super) struct EnvelopeResolution {
+    pub payload: JsonResolution,
+    /// The positions of the columns that read the envelope's own members SCHEMA and PAYLOAD.
+    pub outer_columns: Vec<usize>,
+}
+
+pub(super) struct Resolutions {
+    spec: FormatSpec,
+    record_type: Type,
+    /// The path of an unwrapped column; otherwise empty.
+    root: ColumnPath,
+    wanted: Vec<bool>,
+    host: Arc<dyn Host>,
+    /// The entries have the schema's id and the index of its Protobuf message as their key.
+    binary: Cache<(SchemaId, usize), Arc<Resolution>, 1_000>,
+    json: Cache<SchemaId, Arc<JsonResolution>, 1_000>,
+    /// The entries have the schema's text as their key, and are `None` for records that are read
+    /// as plain JSON.
+    envelopes: Cache<String, Option<Arc<EnvelopeResolution>>, 32>,
+    /// The number of JSON_SR records that were read while the registry failed.
+    unchecked_records: AtomicU64,
+}
+
+pub(super) fn unavailable(error: Error) -> FormatError {
+    FormatError::Unavailable(error.message)
+}
+
+impl Resolutions {
+    /// `wanted` says whether the query uses each column, and is empty if it uses all.
+    pub fn new(
+        spec: &FormatSpec,
+        columns: &[Field],
+        wanted: &[bool],
+        host: &Arc<dyn Host>,
+    ) -> Resolutions {
+        Resolutions {
+            spec: spec.clone(),
+            record_type: spec.record_type(columns),
+            root: match columns {
+                [only] if spec.unwrapped => ColumnPath::default().child(0, &only.name),
+                _ => ColumnPath::default(),
+            },
+            wanted: wanted.to_vec(),
+            host: host.clone(),
+            binary: Cache::new(),
+            json: Cache::new(),
+            envelopes: Cache::new(),
+            unchecked_records: AtomicU64::new(0),
+        }
+    }
+
+    /// Removes the corrections of unused columns. Conversions stay, so that the same records are
+    /// unreadable for every query.
+    fn keep_wanted(&self, corrections: &mut Vec<Correction>) {
+        corrections.retain(|it| {
+            it.path.is_wanted(&self.wanted) || matches!(it.action, Action::Convert(..))
+        });
+    }
+
+    /// The resolution of an Avro schema or a Protobuf message.
+    pub fn of_binary(
+        &self,
+        subject: &str,
+        id: SchemaId,
+        writer: SchemaNode<'_>,
+    ) -> Result<Arc<Resolution>, FormatError> {
+        let (SchemaNode::Avro(_, index) | SchemaNode::Protobuf(_, index)) = writer;
+        if let Some(known) = self.binary.get(&(id, index)) {
+            return Ok(known);
+        }
+
+        // The schema from which the columns were taken is preferred to all other versions.
+        let own = self.spec.schema_id.map(|id| self.host.schema(subject, SchemaId::Id(id)));
+        let own = own.transpose().map_err(unavailable)?.flatten();
+        let own = own.as_ref().and_then(|own| own.root(self.spec.schema_name.as_deref()));
+
+        let name = format!("The schema {id} of {subject}");
+        let resolve = |others: &[Arc<WriterSchema>]| {
+            let others = others.iter().filter_map(|other| other.version_of(writer));
+            let readers: Vec<_> = own.into_iter().chain(others).collect();
+            let mut resolution =
+                Resolution::new(writer, &readers, (&self.root, &self.record_type), &name);
+            self.keep_wanted(&mut resolution.corrections);
+            resolution
+        };
+
+        let mut resolution = resolve(&[]);
+        if resolution.corrections.iter().any(|it| matches!(it.action, Action::Fill { .. })) {
+            resolution = resolve(&self.host.versions(subject).map_err(unavailable)?);
+        }
+        Ok(self.binary.insert((id, index), Arc::new(resolution)))
+    }
+
+    /// The resolution of a JSON Schema; `None` if the record is to be read as plain JSON.
+    pub fn of_json_schema(
+        &self,
+        field: topology::Field<'_>,
+        id: SchemaId,
+    ) -> Result<Option<Arc<JsonResolution>>, FormatError> {
+        if let Some(known) = self.json.get(&id) {
+            return Ok(Some(known));
+        }
+
+        // Without times and decimals the schema only shows missing fields. A query then goes on
+        // while the registry fails, and asks it at growing intervals.
+        let is_logical = |ty: &Type| ty.is_temporal() || matches!(ty, Type::Decimal { .. });
+        let is_needed = self.record_type.contains(&is_logical);
+        let unchecked = self.unchecked_records.load(Ordering::Relaxed);
+        let subject = subject(field.topic, field.part);
+        let found = (is_needed || unchecked == 0 || unchecked.is_power_of_two())
+            .then(|| self.host.schema(&subject, id));
+        let schema = match found {
+            Some(Ok(schema)) => schema,
+            Some(Err(error)) if is_needed => return Err(unavailable(error)),
+            _ => {
+                self.unchecked_records.fetch_add(1, Ordering::Relaxed);
+                return Ok(None);
+            }
+        };
+        self.unchecked_records.store(0, Ordering::Relaxed);
+
+        let Some(Model::Json(root)) = schema.as_ref().map(|schema| &schema.0) else {
+            return Ok(None);
+        };
+        let resolution =
+            self.of_shape(Subschema::root(root), &format!("The schema {id} of {subject}"));
+        Ok(Some(self.json.insert(id, Arc::new(resolution))))
+    }
+
+    fn of_shape<'a>(&self, shape: impl JsonShape<'a>, name: &str) -> JsonResolution {
+        let mut resolution = JsonResolution::new(shape, (&self.root, &self.record_type), name);
+        self.keep_wanted(&mut resolution.corrections);
+        resolution
+    }
+
+    /// The resolution of an envelope; `None` if the columns describe the envelope itself.
+    pub fn of_envelope(
+        &self,
+        topic: &str,
+        envelope: &Envelope<'_>,
+    ) -> Option<Arc<EnvelopeResolution>> {
+        let text = envelope.schema.get();
+        self.envelopes.get(text).unwrap_or_else(|| {
+            let resolution = self.resolve_envelope(topic, envelope).map(Arc::new);
+            self.envelopes.insert(text.to_owned(), resolution)
+        })
+    }
+
+    fn resolve_envelope(&self, topic: &str, envelope: &Envelope<'_>) -> Option<EnvelopeResolution> {
+        let schema = &envelope.connect_schema()?;
+        let is_outer = |field: &Field| Envelope::has_member(&field.name);
+        let mut outer_columns = Vec::new();
+
+        match &self.record_type {
+            // These types can hold any object.
+            Type::String | Type::Map(..) => return None,
+            Type::Struct(fields) if fields.iter().any(is_outer) => {
+                // Such a field can mean the envelope's member or a field of the payload. It is the
+                // payload's only if that has it, and another field is in the payload too.
+                let inner = schema.fields().into_iter();
+                let inner: Vec<_> = inner.filter_map(|it| find_field(fields, it.0, 0)).collect();
+                if self.spec.unwrapped || inner.iter().all(|index| is_outer(&fields[*index])) {
+                    return None;
+                }
+                outer_columns.extend(
+                    (0..fields.len()).filter(|it| is_outer(&fields[*it]) && !inner.contains(it)),
+                );
+            }
+            _ => {}
+        }
+
+        let payload = self.of_shape(schema, &format!("The schema in a record of {topic}"));
+        Some(EnvelopeResolution { payload, outer_columns })
+    }
+}
