@@ -242,6 +242,8 @@ pub struct Join {
 pub enum JoinCondition {
     On(Expr),
     Using(Vec<Name>),
+    /// A comma or CROSS JOIN.
+    None,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

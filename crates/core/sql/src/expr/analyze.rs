@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::coerce::unify;
 use super::scope::{ROWTIME, Scope, WINDOWEND, WINDOWSTART};
-use super::{Expr, Op};
+use super::{Expr, Op, differences};
 use crate::ast::{self, Arithmetic, Comparison, ExprKind, Literal};
 use crate::error::{Error, Result, suggestion};
 use crate::host::Host;
@@ -43,11 +43,19 @@ impl<'a> Analyzer<'a> {
     pub fn expr(&mut self, expr: &ast::Expr) -> Result<Expr> {
         let typed = match &expr.kind {
             ExprKind::Column { source, name } => self.column(source.as_deref(), name),
+            ExprKind::Call(name) if name == "MOD" && expr.args.len() == 2 => {
+                self.all(&expr.args).and_then(|args| arithmetic(Arithmetic::Remainder, args))
+            }
             ExprKind::Call(name) => self.call(name, &expr.args),
             ExprKind::Arithmetic(operator)
                 if let Some(args) = interval_arguments(*operator, &expr.args) =>
             {
                 self.call("ADD_INTERVAL", &args)
+            }
+            kind @ (ExprKind::Compare(_) | ExprKind::Between)
+                if expr.args.iter().any(|arg| matches!(arg.kind, ExprKind::Interval { .. })) =>
+            {
+                self.with_intervals(&expr.args).and_then(|args| operator(kind, args))
             }
             kind => self.all(&expr.args).and_then(|args| {
                 if self.scope.has_inferred_columns {
@@ -64,6 +72,22 @@ impl<'a> Analyzer<'a> {
         let mut typed = Vec::with_capacity(exprs.len());
         for expr in exprs {
             typed.push(self.expr(expr)?);
+        }
+        Ok(typed)
+    }
+
+    /// Analyzes the operands of a comparison between a difference of timestamps and INTERVALs.
+    fn with_intervals(&mut self, operands: &[ast::Expr]) -> Result<Vec<Expr>> {
+        let mut typed = Vec::new();
+        for operand in operands {
+            typed.push(match operand.kind {
+                ExprKind::Interval { months, milliseconds } => {
+                    differences::interval(months, milliseconds)?
+                }
+                _ => Some(self.expr(operand)?).filter(differences::is_difference).ok_or_else(
+                    || Error::new("An INTERVAL compares only with a difference of timestamps."),
+                )?,
+            });
         }
         Ok(typed)
     }
@@ -91,7 +115,15 @@ impl<'a> Analyzer<'a> {
                 }
                 Ok(expr.clone())
             }
-            None => Ok(self.scope.resolve(source, name)?.expr.clone()),
+            None => match (self.scope.resolve(source, name), source, name) {
+                (Err(_), None, "CURRENT_TIMESTAMP") if !self.scope.has_name(name) => {
+                    self.call("NOW", &[])
+                }
+                (Err(_), None, "CURRENT_DATE") if !self.scope.has_name(name) => {
+                    Ok(self.call("NOW", &[])?.cast(&Type::Date))
+                }
+                (found, ..) => Ok(found?.expr.clone()),
+            },
         }
     }
 }
@@ -267,6 +299,10 @@ fn subscript(mut args: Vec<Expr>) -> Result<Expr> {
 }
 
 fn arithmetic(operator: Arithmetic, args: Vec<Expr>) -> Result<Expr> {
+    if let Some(temporal) = differences::arithmetic(operator, &args[0], &args[1]) {
+        return Ok(temporal);
+    }
+
     let left = &args[0].ty;
     let right = &args[1].ty;
     let common = left

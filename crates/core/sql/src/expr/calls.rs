@@ -1,6 +1,7 @@
 //! Type-checks SQL function calls, including those with lambda arguments.
 
 use super::analyze::{Analyzer, boolean};
+use super::differences::{self, is_difference};
 use super::{Expr, Op, eval};
 use crate::ast::{self, ExprKind, Literal};
 use crate::builtins::signature::{self, Argument};
@@ -10,9 +11,18 @@ use crate::temporal;
 use crate::types::Type;
 
 /// The names that other dialects have for some functions.
-const SYNONYMS: [(&str, &str); 7] = [
+const SYNONYMS: [(&str, &str); 16] = [
+    ("ARG_MAX", "MAX_BY"),
+    ("ARG_MIN", "MIN_BY"),
+    ("ARRAY_AGG", "COLLECT_LIST"),
+    ("BOOL_AND", "MIN"),
+    ("BOOL_OR", "MAX"),
+    ("CEILING", "CEIL"),
+    ("CHAR_LENGTH", "LEN"),
+    ("CORR", "CORRELATION"),
     ("LENGTH", "LEN"),
     ("LOWER", "LCASE"),
+    ("POW", "POWER"),
     ("QUANTILE_CONT", "PERCENTILE_CONT"),
     ("QUANTILE_DISC", "PERCENTILE_DISC"),
     ("STDDEV", "STDDEV_SAMPLE"),
@@ -34,6 +44,7 @@ fn as_timestamp(expr: Expr) -> Expr {
 
 impl Analyzer<'_> {
     pub(super) fn call(&mut self, name: &str, args: &[ast::Expr]) -> Result<Expr> {
+        let condition_for = Some(name).filter(|name| name.starts_with("BOOL_"));
         let name =
             SYNONYMS.iter().find(|(synonym, _)| *synonym == name).map_or(name, |(_, own)| own);
         let Some(function) = builtins::find(name) else {
@@ -59,6 +70,10 @@ impl Analyzer<'_> {
                 |ms| Ok(Expr::literal(Literal::BigInt(ms), Type::BigInt)),
             )?;
             let expr = match (name, self.widens_sums, &expr.ty) {
+                _ if let Some(name) = condition_for => boolean(expr, name)?,
+                ("DATE_PART", ..) if index == 1 && args.len() == 2 && is_difference(&expr) => {
+                    return differences::extract(&typed[0], expr);
+                }
                 ("DATE_PART" | "DATE_TRUNC", ..) if index == 1 => as_timestamp(expr),
                 ("ADD_INTERVAL", ..) if index == 0 => as_timestamp(expr),
                 ("SUM", true, Type::Integer) => expr.cast(&Type::BigInt),

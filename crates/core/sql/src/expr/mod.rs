@@ -4,6 +4,7 @@
 pub(crate) mod analyze;
 mod calls;
 mod coerce;
+mod differences;
 pub(crate) mod eval;
 mod operators;
 pub(crate) mod scope;
@@ -123,6 +124,11 @@ impl Expr {
             _ => Ok(None),
         };
         self.rewrite(&mut replace).ok()
+    }
+
+    /// A copy of the expression for a row that has `offset` more columns at its start.
+    pub fn shifted(&self, offset: usize) -> Expr {
+        self.moved(|index| Some(index + offset)).expect("every column has a position")
     }
 
     /// Splits the expression into the operands of its top-level ANDs. Any other expression is

@@ -141,6 +141,22 @@ impl Scope {
         self.entries.iter().find(|entry| entry.expr.as_column() == Some(index))
     }
 
+    /// A copy of the scope whose columns come after `offset` others.
+    pub fn shifted(&self, offset: usize) -> Scope {
+        let mut scope = self.clone();
+        for entry in scope.entries.iter_mut().chain(&mut scope.merged) {
+            entry.expr = entry.expr.shifted(offset);
+        }
+        scope
+    }
+
+    /// Adds the columns of a joined source.
+    pub fn append(&mut self, other: Scope) {
+        self.has_inferred_columns |= other.has_inferred_columns;
+        self.sources.extend(other.sources);
+        self.entries.extend(other.entries);
+    }
+
     pub fn has_name(&self, name: &str) -> bool {
         self.entries.iter().any(|entry| entry.name == name)
     }

@@ -27,6 +27,14 @@ pub(super) struct Cursor<'p, 'd> {
     pub dialect: &'p StreamDialect,
 }
 
+/// A name as a statement must spell it, in backquotes if it needs them.
+pub(crate) fn quoted(name: &str) -> String {
+    let is_plain = name.starts_with(|first: char| first.is_ascii_uppercase())
+        && name.chars().all(|it| it.is_ascii_uppercase() || it.is_ascii_digit() || it == '_')
+        && !RESERVED.contains(&name);
+    if is_plain { name.to_owned() } else { format!("`{}`", name.replace('`', "``")) }
+}
+
 pub(super) fn position(span: Span) -> Position {
     let length = if span.end.line == span.start.line {
         span.end.column.saturating_sub(span.start.column)

@@ -164,7 +164,7 @@ impl Cursor<'_, '_> {
                 expr = node(form::SUBSCRIPT, "", span, vec![expr, self.subexpr(0)?]);
                 self.expect_token(&Token::RBracket)?;
             } else if self.take_token(&Token::DoubleColon) {
-                expr = cast_to(&self.data_type()?, span, expr);
+                expr = cast_to(&self.cast_type()?, span, expr);
             } else if *self.peek(0) == Token::Period {
                 return Err(Error::at(
                     self.position(),
@@ -218,8 +218,7 @@ impl Cursor<'_, '_> {
             Err(self.unsupported(SUBQUERY))
         } else if let Some(literal) = self.typed_literal()? {
             Ok(literal)
-        } else if !matches!(self.peek(0), Token::Word(_)) || self.is_reserved() && !self.is("CAST")
-        {
+        } else if !matches!(self.peek(0), Token::Word(_)) || self.is_reserved() && !self.is_call() {
             Err(self.expected_among("an expression", &[]))
         } else if self.is("ARRAY") && *self.peek(1) == Token::LBracket {
             (0..2).for_each(|_| self.advance());
@@ -242,6 +241,11 @@ impl Cursor<'_, '_> {
         }
     }
 
+    /// Whether the next word is a keyword that is also the name of a function.
+    fn is_call(&self) -> bool {
+        self.is("CAST") || (self.is("LEFT") || self.is("RIGHT")) && *self.peek(1) == Token::LParen
+    }
+
     fn identifier(&mut self) -> Result<Ident> {
         let span = self.span();
         Ok(Ident::with_span(span, self.any_name()?.text))
@@ -257,10 +261,12 @@ impl Cursor<'_, '_> {
             "CAST" => {
                 let value = self.subexpr(0)?;
                 self.expect("AS")?;
-                let ty = self.data_type()?;
+                let ty = self.cast_type()?;
                 self.expect_token(end).map(|()| cast_to(&ty, span, value))
             }
             "EXTRACT" => self.extract(span),
+            "SUBSTRING" => self.substring(span),
+            "STRING_AGG" if !self.is("DISTINCT") => self.string_agg(span),
             "ROLLUP" | "CUBE" => Err(self.unsupported(&name)),
             "MAP" | "STRUCT" => {
                 let pairs = self.list_until(end, |cursor| {

@@ -25,6 +25,7 @@ use crate::limits::{MAX_NESTING, MAX_OPERATORS, MAX_STATEMENT_BYTES};
 use cursor::Cursor;
 use dialect::StreamDialect;
 
+pub(crate) use cursor::quoted;
 pub use script::{is_complete, split, substitute};
 
 /// The words of the language, for completion and for suggestions.

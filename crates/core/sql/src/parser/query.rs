@@ -42,7 +42,13 @@ impl Cursor<'_, '_> {
         };
 
         let mut joins = Vec::new();
-        while let Some((_, kind)) = JOINS.iter().find(|(words, _)| self.take(words)) {
+        loop {
+            let has_condition = !(self.take_token(&Token::Comma) || self.take("CROSS JOIN"));
+            let kind = match JOINS.iter().find(|(words, _)| has_condition && self.take(words)) {
+                Some((_, kind)) => *kind,
+                None if has_condition => break,
+                None => JoinKind::Inner,
+            };
             if joins.len() + 1 >= MAX_SOURCES {
                 return Err(Error::at(
                     self.position(),
@@ -51,16 +57,18 @@ impl Cursor<'_, '_> {
             }
             let relation = self.relation(enclosing)?;
             let within = self.clause("WITHIN", Self::within)?;
-            let condition = if self.take("USING") {
+            let condition = if !has_condition {
+                JoinCondition::None
+            } else if self.take("USING") {
                 JoinCondition::Using(self.parenthesized(Self::name)?)
             } else {
                 self.expect("ON")?;
                 JoinCondition::On(self.expr()?)
             };
-            joins.push(Join { kind: *kind, relation, within, condition });
+            joins.push(Join { kind, relation, within, condition });
         }
 
-        if *self.peek(0) == Token::Comma || self.is("CROSS JOIN") || self.is("NATURAL JOIN") {
+        if self.is("NATURAL JOIN") {
             return Err(Error::at(self.position(), "A join needs JOIN … ON or JOIN … USING."));
         }
 

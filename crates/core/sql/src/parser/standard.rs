@@ -14,6 +14,8 @@ use crate::{cast, temporal};
 /// excluded values with NULL.
 const FILTERABLE: &[&str] = &[
     "AVG",
+    "BOOL_AND",
+    "BOOL_OR",
     "CORRELATION",
     "COUNT",
     "COUNT_DISTINCT",
@@ -25,6 +27,7 @@ const FILTERABLE: &[&str] = &[
     "PERCENTILE_DISC",
     "STDDEV_SAMP",
     "STDDEV_SAMPLE",
+    "STRING_AGG",
     "SUM",
     "TOPK",
     "TOPKDISTINCT",
@@ -93,6 +96,28 @@ impl Cursor<'_, '_> {
         self.expect("FROM")?;
         let args = vec![field, self.subexpr(0)?];
         self.expect_token(&Token::RParen).map(|()| node(form::CALL, "DATE_PART", span, args))
+    }
+
+    /// Parses the rest of a SUBSTRING call, which may be `SUBSTRING(text FROM start FOR length)`.
+    pub(super) fn substring(&mut self, span: Span) -> Result<Expr> {
+        let mut args = self.list(|cursor| cursor.subexpr(0))?;
+        if args.len() == 1 && self.take("FROM") {
+            args.push(self.subexpr(0)?);
+            args.extend(self.clause("FOR", |cursor| cursor.subexpr(0))?);
+        }
+        self.expect_token(&Token::RParen)?;
+        self.finish_call("SUBSTRING", span, args)
+    }
+
+    /// Parses the rest of `STRING_AGG(text, separator [ORDER BY key [ASC | DESC]])`.
+    pub(super) fn string_agg(&mut self, span: Span) -> Result<Expr> {
+        let mut args = self.list(|cursor| cursor.subexpr(0))?;
+        if let Some(key) = self.clause("ORDER BY", |cursor| cursor.subexpr(0))? {
+            let is_descending = !self.take("ASC") && self.take("DESC");
+            args.extend([key, Expr::Value(Value::Boolean(is_descending).with_span(span))]);
+        }
+        self.expect_token(&Token::RParen)?;
+        self.finish_call("STRING_AGG", span, args)
     }
 
     /// Builds a function call, parsing any clauses after its argument list, such as WITHIN GROUP.

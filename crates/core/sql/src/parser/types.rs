@@ -21,21 +21,36 @@ const SIMPLE: [(&str, Type); 11] = [
     ("TIMESTAMP", Type::Timestamp),
 ];
 
-/// Type names of other databases, with their equivalents here.
-const FOREIGN: [(&str, &str); 8] = [
-    ("TEXT", "STRING"),
-    ("CHAR", "STRING"),
-    ("FLOAT", "DOUBLE"),
-    ("REAL", "DOUBLE"),
-    ("LONG", "BIGINT"),
-    ("SMALLINT", "INT"),
-    ("NUMERIC", "DECIMAL(precision, scale)"),
-    ("BOOL", "BOOLEAN"),
+/// The names that other databases have for the same types. A custom type takes precedence.
+const SYNONYMS: [(&str, Type); 5] = [
+    ("TEXT", Type::String),
+    ("FLOAT", Type::Double),
+    ("REAL", Type::Double),
+    ("SMALLINT", Type::Integer),
+    ("BOOL", Type::Boolean),
 ];
+
+/// Type names whose meaning differs among databases, with their usual equivalents here.
+const FOREIGN: [(&str, &str); 2] = [("CHAR", "STRING"), ("LONG", "BIGINT")];
+
+/// The type of `CAST(x AS NUMERIC)`, as in BigQuery.
+const DEFAULT_NUMERIC: Type = Type::Decimal { precision: 38, scale: 9 };
 
 impl Cursor<'_, '_> {
     pub(super) fn data_type(&mut self) -> Result<Type> {
         self.type_at(0)
+    }
+
+    /// Parses the type of a CAST, where NUMERIC needs no precision.
+    pub(super) fn cast_type(&mut self) -> Result<Type> {
+        if *self.peek(1) != Token::LParen && self.take_synonym("NUMERIC") {
+            return Ok(DEFAULT_NUMERIC);
+        }
+        self.data_type()
+    }
+
+    fn take_synonym(&mut self, name: &str) -> bool {
+        !self.dialect.types.contains_key(name) && self.take(name)
     }
 
     fn type_at(&mut self, depth: usize) -> Result<Type> {
@@ -47,7 +62,11 @@ impl Cursor<'_, '_> {
             ));
         }
 
-        let ty = if let Some((name, ty)) = SIMPLE.iter().find(|(name, _)| self.take(name)) {
+        let ty = if self.take("DOUBLE PRECISION") {
+            Type::Double
+        } else if let Some((_, ty)) = SYNONYMS.iter().find(|(name, _)| self.take_synonym(name)) {
+            ty.clone()
+        } else if let Some((name, ty)) = SIMPLE.iter().find(|(name, _)| self.take(name)) {
             // Accept the type `VARCHAR(STRING)`, because DESCRIBE prints it that way.
             if *name == "VARCHAR" && self.take_token(&Token::LParen) {
                 self.expect("STRING").map_err(|error| Error {
@@ -57,8 +76,9 @@ impl Cursor<'_, '_> {
                 self.expect_token(&Token::RParen)?;
             }
             ty.clone()
-        } else if self.take("DECIMAL") {
+        } else if self.take("DECIMAL") || self.take_synonym("NUMERIC") {
             match self.parenthesized(Self::number::<u32>).as_deref() {
+                Ok(&[precision @ 1..=MAX_PRECISION]) => Type::Decimal { precision, scale: 0 },
                 Ok(&[precision @ 1..=MAX_PRECISION, scale]) if scale <= precision => {
                     Type::Decimal { precision, scale }
                 }

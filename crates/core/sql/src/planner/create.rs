@@ -8,6 +8,7 @@ use headwater_schema::{Schema, SchemaId};
 use headwater_topology::Part;
 
 use super::properties::{WithClause, of_part};
+use super::rebuild::with_rebuild_steps;
 use super::{NewTopic, Planner, Prepared, from};
 use crate::ast::{ColumnDefinition, Create, Name};
 use crate::catalog::{Change, PersistentQuery};
@@ -381,10 +382,10 @@ impl Planner<'_> {
         ];
 
         match changes.iter().find(|(_, is_changed)| *is_changed) {
-            Some((what, _)) => Err(Error::new(format!(
-                "OR REPLACE cannot change the {what} of {}. DROP it first.",
-                old.name
-            ))),
+            Some((what, _)) => {
+                let refusal = format!("OR REPLACE cannot change the {what} of {}.", old.name);
+                Err(with_rebuild_steps(Error::new(refusal), self.catalog, &old.name))
+            }
             None => Ok(()),
         }
     }

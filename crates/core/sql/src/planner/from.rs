@@ -1,4 +1,4 @@
-//! FROM and JOIN: the sources of a query, the columns that they bring into scope, and how their
+//! FROM: the sources of a query, the columns that they bring into scope, and how their
 //! rows are keyed.
 
 use std::collections::BTreeSet;
@@ -6,19 +6,18 @@ use std::collections::BTreeSet;
 use headwater_topology::Part;
 
 use super::create::to_columns;
+use super::join::join_key_name;
 use super::query::Mode;
-use super::{Planner, Select, using};
-use crate::ast::{self, Comparison, JoinKind, Query, Relation};
+use super::{Planner, Select, comma_join};
+use crate::ast::{Query, Relation};
 use crate::error::{Error, Result, suggestion_with};
-use crate::expr::analyze::Analyzer;
+use crate::expr::Expr;
 use crate::expr::scope::{Entry, Origin, PSEUDO_COLUMNS, Scope};
-use crate::expr::{Expr, Op};
 use crate::format::{Format, FormatSpec};
 use crate::limits::SAMPLE_RECORDS;
-use crate::plan::{Join, JoinMethod, KeyEncoding, Pipeline, Step};
+use crate::plan::{KeyEncoding, Pipeline, Step};
 use crate::record::infer;
 use crate::source::{ColumnRole, KeyWindow, Source, SourceKind};
-use crate::types::Type;
 
 /// A partly planned query: its pipeline so far, and the columns, keys and partitioning of the rows
 /// that the pipeline produces.
@@ -72,7 +71,7 @@ pub(super) fn own_encoding(source: &Source) -> Option<KeyEncoding> {
     })
 }
 
-fn internal_encoding(window: Option<KeyWindow>) -> KeyEncoding {
+pub(super) fn internal_encoding(window: Option<KeyWindow>) -> KeyEncoding {
     KeyEncoding { format: None, window }
 }
 
@@ -103,9 +102,8 @@ pub(super) fn table_pipeline(
 }
 
 impl Flow {
-    /// Starts planning the rows of one source. `offset` is the position of its columns in the
-    /// joined row.
-    fn new(source: &Source, alias: &str, offset: usize, is_joined: bool) -> Flow {
+    /// Starts planning the rows of one source.
+    fn new(source: &Source, alias: &str, is_joined: bool) -> Flow {
         let declared = source.row_columns().into_iter().enumerate().map(|(index, column)| {
             (
                 index,
@@ -137,7 +135,7 @@ impl Flow {
                 source: alias.to_owned(),
                 name: name.to_owned(),
                 origin,
-                expr: Expr::column(offset + index, label, ty.clone()),
+                expr: Expr::column(index, label, ty.clone()),
             }
         });
         let scope = Scope {
@@ -169,8 +167,16 @@ impl Flow {
         }
     }
 
+    /// Moves the columns to their place in a joined row, after `offset` others.
+    pub fn shift(&mut self, offset: usize) {
+        self.scope = self.scope.shifted(offset);
+        for key in &mut self.keys {
+            key.equal.iter_mut().chain(&mut key.names).for_each(|it| *it = it.shifted(offset));
+        }
+    }
+
     /// Materializes a source topic's records as a table, repartitioning them first if necessary.
-    fn materialize(&mut self, encoding: Option<KeyEncoding>) {
+    pub fn materialize(&mut self, encoding: Option<KeyEncoding>) {
         self.pipeline =
             table_pipeline(&self.pipeline.source, self.partitioned_by.clone(), encoding);
         if let Some(Step::Repartition { encoding, .. }) = self.pipeline.steps.first() {
@@ -203,50 +209,13 @@ impl Flow {
     }
 }
 
-/// The condition of a join.
-struct JoinPredicates {
-    /// The join's equality conditions, as pairs of a left-side and a right-side expression. Their
-    /// column positions refer to the joined row.
-    pairs: Vec<(Expr, Expr)>,
-    rest: Vec<Expr>,
-}
-
-impl JoinPredicates {
-    fn new(condition: &Expr, left_width: usize) -> JoinPredicates {
-        let side = |expr: &Expr| {
-            let columns = expr.columns();
-            columns
-                .first()
-                .map(|first| *first >= left_width)
-                .filter(|right| columns.iter().all(|it| (*it >= left_width) == *right))
-        };
-        let mut on = JoinPredicates { pairs: Vec::new(), rest: Vec::new() };
-        for part in condition.conjuncts() {
-            match (&part.op, &part.args[..]) {
-                (Op::Compare(Comparison::Equal), [a, b])
-                    if side(a).zip(side(b)).is_some_and(|(a, b)| a != b) =>
-                {
-                    on.pairs.push(if side(a) == Some(false) {
-                        (a.clone(), b.clone())
-                    } else {
-                        (b.clone(), a.clone())
-                    });
-                }
-                _ => on.rest.push(part.clone()),
-            }
-        }
-        on
-    }
-}
-
 impl Planner<'_> {
-    /// Plans the reading of one source or subquery in the FROM clause. Its columns start at index
-    /// `offset` in the joined row.
-    fn flow(&self, query: &Query, relation: &Relation, offset: usize, mode: Mode) -> Result<Flow> {
+    /// Plans the reading of one source or subquery in the FROM clause.
+    fn flow(&self, query: &Query, relation: &Relation, mode: Mode) -> Result<Flow> {
         let alias = &relation.alias.as_ref().unwrap_or(&relation.name).text;
         let Some(queries) = &relation.subquery else {
             let source = self.relation(relation, mode)?;
-            let mut flow = Flow::new(&source, alias, offset, !query.joins.is_empty());
+            let mut flow = Flow::new(&source, alias, !query.joins.is_empty());
             // `SELECT *` lists header columns in declaration order. A persistent query keeps them
             // last, because replacing it must not reorder its sink's columns.
             if mode != Mode::Persistent {
@@ -270,7 +239,7 @@ impl Planner<'_> {
         }
 
         let (source, branches) = self.subquery(alias, queries)?;
-        let mut flow = Flow::new(&source, alias, offset, !query.joins.is_empty());
+        let mut flow = Flow::new(&source, alias, !query.joins.is_empty());
         flow.scope.entries.retain(|entry| entry.origin == Origin::Value);
         flow.subqueries = vec![Some(branches)];
         Ok(flow)
@@ -282,15 +251,15 @@ impl Planner<'_> {
         mode: Mode,
         unhashed_topics: &BTreeSet<String>,
     ) -> Result<Flow> {
-        let relation = |relation: &Relation, offset| {
+        let relation = |relation: &Relation| {
             let mut flow = self
-                .flow(query, relation, offset, mode)
+                .flow(query, relation, mode)
                 .map_err(|error| error.or_at(relation.name.position))?;
             flow.partitioned_by.take_if(|_| unhashed_topics.contains(&flow.pipeline.source.topic));
             Ok::<_, Error>(flow)
         };
 
-        let mut flow = relation(&query.from, 0)?;
+        let mut flow = relation(&query.from)?;
         // A push query without a join, filter or aggregation does not need a table's old rows, so
         // it needs no state store.
         let is_passed_on = mode == Mode::Push
@@ -301,11 +270,25 @@ impl Planner<'_> {
             flow.materialize(None);
         }
 
+        comma_join::check_order(query)?;
+        let mut pending = Vec::new();
         for join in &query.joins {
-            let right = relation(&join.relation, flow.width)?;
-            self.join(&mut flow, right, join, mode)
+            pending.push((join, relation(&join.relation)?));
+        }
+        let written_order = [&flow].into_iter().chain(pending.iter().map(|(_, right)| right));
+        let written_order = written_order.flat_map(|it| it.scope.sources.clone()).collect();
+
+        // A source after a comma waits until WHERE connects it with one that is joined already.
+        let equalities: Vec<_> = query.filter.iter().flat_map(comma_join::equalities).collect();
+        while !pending.is_empty() {
+            let commas = pending.iter().take_while(|(join, _)| comma_join::is_comma_join(join));
+            let next = self.first_with_key(&equalities, &flow, commas.map(|(_, right)| right));
+            let (join, right) = pending.remove(next.unwrap_or(0));
+            self.join(&mut flow, right, join, &equalities, mode)
                 .map_err(|error| error.or_at(join.relation.name.position))?;
         }
+        flow.scope.sources = written_order;
+
         if let Some(key) =
             flow.scope.entries.iter().position(|entry| entry.origin == Origin::JoinKey)
         {
@@ -384,270 +367,4 @@ impl Planner<'_> {
             ..Source::undeclared(&topic.to_uppercase(), topic, columns)
         })
     }
-
-    fn join(&self, left: &mut Flow, mut right: Flow, join: &ast::Join, mode: Mode) -> Result<()> {
-        let alias = &right.scope.sources[0];
-        let topic = &right.pipeline.source.topic;
-        if mode != Mode::History && left.pipeline.all().any(|other| other.source.topic == *topic) {
-            return Err(Error::new(format!(
-                "A continuous query cannot read the topic {topic} twice. Copy it with CREATE \
-                 STREAM … AS."
-            )));
-        } else if left.scope.sources.contains(alias) {
-            return Err(Error::new(format!(
-                "Two sources have the name {alias}. Give one an alias."
-            )));
-        }
-
-        let (on, merged) = match &join.condition {
-            ast::JoinCondition::On(on) => (on.clone(), Vec::new()),
-            ast::JoinCondition::Using(names) => {
-                using::expand(names, join.kind, &left.scope, &right.scope)?
-            }
-        };
-
-        left.subqueries.append(&mut right.subqueries);
-        left.scope.has_inferred_columns |= right.scope.has_inferred_columns;
-        left.scope.sources.push(alias.clone());
-        left.scope.entries.append(&mut right.scope.entries);
-
-        let left_width = left.width;
-        let at_condition = |message: &str| Error::at(on.position, message);
-        let JoinPredicates { pairs, mut rest } = JoinPredicates::new(
-            &Analyzer::new(&left.scope, self.host).condition(&on, "ON")?,
-            left_width,
-        );
-        let (left_keys, joined_keys): (Vec<Expr>, Vec<Expr>) = pairs.into_iter().unzip();
-        let right_keys: Vec<Expr> = joined_keys
-            .iter()
-            .filter_map(|key| key.moved(|index| Some(index - left_width)))
-            .collect();
-
-        let method = if left_keys.is_empty() {
-            return Err(at_condition(
-                "ON needs an equality between the joined source and one before it, as in a.id = \
-                 b.id.",
-            ));
-        } else if mode == Mode::History {
-            left.keys.clear();
-            let condition = (rest.len() > 1)
-                .then(|| Expr::new(Op::And, Type::Boolean, std::mem::take(&mut rest)))
-                .or(rest.pop());
-            JoinMethod::InMemory { within: join.within, condition }
-        } else if left_keys.len() + rest.len() > 1 {
-            return Err(at_condition(
-                "A continuous query joins on one equality. Move the other conditions to WHERE.",
-            ));
-        } else {
-            self.check_types(&left.scope, &on)?;
-            let method =
-                self.align(left, &mut right, join, [&left_keys, &joined_keys, &right_keys], mode)?;
-            if method != JoinMethod::ForeignKey {
-                left.set_join_key(
-                    join.kind,
-                    [&left_keys[0], &joined_keys[0]],
-                    left_width + right.width,
-                );
-            }
-            method
-        };
-
-        left.scope.merged.extend(merged);
-        left.width += right.width + 1;
-        let join = Join {
-            kind: join.kind,
-            method,
-            right: right.pipeline,
-            left_width,
-            left_keys,
-            right_keys,
-        };
-        left.pipeline.steps.push(Step::Join(Box::new(join)));
-        Ok(())
-    }
-
-    /// Checks that both join keys have the same type. Different types serialize differently, so
-    /// equal keys would be in different partitions.
-    fn check_types(&self, scope: &Scope, on: &ast::Expr) -> Result<()> {
-        let mut analyzer = Analyzer::new(scope, self.host);
-        let (a, b) = (analyzer.expr(&on.args[0])?, analyzer.expr(&on.args[1])?);
-        if a.ty != b.ty {
-            return Err(Error::at(
-                on.position,
-                format!("{a} is {}, but {b} is {}. CAST one to the other's type.", a.ty, b.ty),
-            ));
-        } else if a.ty.contains(&|ty| matches!(ty, Type::Map(..))) {
-            return Err(Error::at(on.position, "A map cannot be the key of a join."));
-        }
-        Ok(())
-    }
-
-    /// Chooses the join method for a continuous query, and repartitions the inputs as needed to
-    /// co-partition them.
-    fn align(
-        &self,
-        left: &mut Flow,
-        right: &mut Flow,
-        join: &ast::Join,
-        [left_key, right_key, local_key]: [&[Expr]; 3],
-        mode: Mode,
-    ) -> Result<JoinMethod> {
-        let method = choose_method(left, right, join, [left_key, right_key])?;
-        let own = |flow: &Flow, key| flow.partitioned_by.clone().filter(|_| flow.is_keyed_by(key));
-        match method {
-            JoinMethod::Streams(_) => {
-                let encoding = own(left, left_key)
-                    .or(own(right, right_key))
-                    .unwrap_or(internal_encoding(left.window));
-                left.partition(
-                    left_key,
-                    left_key,
-                    &KeyEncoding { window: left.window, ..encoding.clone() },
-                );
-                right.partition(
-                    right_key,
-                    local_key,
-                    &KeyEncoding { window: right.window, ..encoding },
-                );
-            }
-            JoinMethod::StreamTable => {
-                if left.pipeline.emits_on_close() {
-                    self.host.warn(
-                        "The outer join of streams delays each record without a partner, so that \
-                         record gets the table's row of a later time. Join the table first."
-                            .to_owned(),
-                    );
-                }
-
-                right.materialize(None);
-                left.partition(
-                    left_key,
-                    left_key,
-                    right.partitioned_by.as_ref().expect("a table has an encoding"),
-                );
-            }
-            JoinMethod::Tables => right.materialize(left.partitioned_by.clone()),
-            _ => {
-                right.materialize(None);
-                return Ok(method);
-            }
-        }
-
-        let count =
-            |topic: &str| Ok::<_, Error>(self.topics.describe(topic)?.map(|it| it.partitions));
-        if let (Some(a), Some(b), Mode::Persistent) = (&left.fixed_by, &right.fixed_by, mode)
-            && let (Some(a_count), Some(b_count)) = (count(a)?, count(b)?)
-            && a_count != b_count
-        {
-            let problem = format!(
-                "The topic {a} has {a_count} partitions and {b} has {b_count}, but a join needs \
-                 the same number"
-            );
-            return Err(Error::new(format!(
-                "{problem}. Copy one with CREATE … WITH (PARTITIONS = {a_count}) AS SELECT."
-            )));
-        }
-
-        left.fixed_by = left.fixed_by.take().or(right.fixed_by.take());
-        Ok(method)
-    }
-}
-
-fn choose_method(
-    left: &Flow,
-    right: &Flow,
-    join: &ast::Join,
-    [left_key, right_key]: [&[Expr]; 2],
-) -> Result<JoinMethod> {
-    let name = &right.pipeline.source.name;
-    if left.window.map(|it| it == KeyWindow::Session)
-        != right.window.map(|it| it == KeyWindow::Session)
-    {
-        return Err(Error::new(
-            "Both sides of a join must have no windows, both sessions, or both windows of a fixed \
-             size.",
-        ));
-    } else if left.window.is_some() && !(left.is_keyed_by(left_key) && right.is_keyed_by(right_key))
-    {
-        return Err(Error::new("Windowed sources can be joined only on their keys."));
-    }
-
-    let is_first = left.pipeline.all().count() == 1;
-    let message = match (left.kind, right.kind, join.within, join.kind) {
-        (SourceKind::Stream, SourceKind::Stream, Some(within), _) => {
-            return Ok(JoinMethod::Streams(within));
-        }
-        (SourceKind::Stream, SourceKind::Stream, None, _) => {
-            "A join of two streams needs a window, as in WITHIN 1 HOUR.".to_owned()
-        }
-        (SourceKind::Table, SourceKind::Stream, ..) => {
-            format!("A table cannot be joined with a stream. Put {name} first.")
-        }
-        (_, _, Some(_), _) => "WITHIN applies only to a join of two streams.".to_owned(),
-        _ if !right.is_keyed_by(right_key) => {
-            format!(
-                "The table {name} can be joined only on its PRIMARY KEY, which must be one column."
-            )
-        }
-        (SourceKind::Stream, _, _, JoinKind::Inner | JoinKind::Left) => {
-            return Ok(JoinMethod::StreamTable);
-        }
-        (SourceKind::Stream, ..) => {
-            "A stream and a table can be joined only by INNER or LEFT JOIN.".to_owned()
-        }
-        _ if left.is_keyed_by(left_key) => return Ok(JoinMethod::Tables),
-        (_, _, _, JoinKind::Inner | JoinKind::Left) if is_first => {
-            return Ok(JoinMethod::ForeignKey);
-        }
-        _ => "Only the first join, if INNER or LEFT, can be on a column that is not the key or is \
-              NULL after an outer join."
-            .to_owned(),
-    };
-    Err(Error::new(message))
-}
-
-impl Flow {
-    /// Updates the key column after a join on the key. `index` is the position of the join key in
-    /// the joined row.
-    fn set_join_key(&mut self, kind: JoinKind, [left, right]: [&Expr; 2], index: usize) {
-        let KeyColumn { mut equal, mut names } = self.keys.remove(0);
-        let copy = Expr::column(index, "ROWKEY", left.ty.clone());
-        if matches!(kind, JoinKind::Right | JoinKind::Full) {
-            equal.clear();
-        }
-        equal.extend(matches!(kind, JoinKind::Inner | JoinKind::Right).then(|| right.clone()));
-        equal.push(copy.clone());
-        names.push(right.clone());
-        names.retain(|name| {
-            kind != JoinKind::Full
-                && self.scope.entry(name).is_some_and(|entry| entry.origin != Origin::JoinKey)
-        });
-        self.scope.entries.retain(|entry| entry.origin != Origin::JoinKey);
-        if names.is_empty() {
-            let entry = Entry {
-                source: String::new(),
-                name: String::new(),
-                origin: Origin::JoinKey,
-                expr: copy.clone(),
-            };
-            self.scope.entries.push(entry);
-            names.push(copy);
-        }
-        self.keys = vec![KeyColumn { equal, names }];
-    }
-}
-
-/// The name of a synthetic join key: ROWKEY, with a higher number appended if source columns have
-/// such names.
-fn join_key_name(scope: &Scope) -> String {
-    let number = |name: &str| {
-        if name == "ROWKEY" { Some(0) } else { name.strip_prefix("ROWKEY_")?.parse::<u32>().ok() }
-    };
-    let highest = scope
-        .entries
-        .iter()
-        .filter_map(|entry| number(&entry.name))
-        .max()
-        .filter(|_| scope.has_name("ROWKEY"));
-    highest.map_or("ROWKEY".to_owned(), |highest| format!("ROWKEY_{}", u64::from(highest) + 1))
 }

@@ -2,14 +2,17 @@
 //! the topics and the Schema Registry, and changes none of them.
 
 mod bounds;
+mod comma_join;
 mod create;
 mod from;
 mod insert;
+mod join;
 mod persistent;
 mod projection;
 mod properties;
 mod pushdown;
 mod query;
+mod rebuild;
 mod select;
 mod sink;
 mod undeclared;

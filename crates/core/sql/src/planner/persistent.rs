@@ -110,20 +110,20 @@ fn check_upgrade(old: &Pipeline, new: &Pipeline) -> Result<()> {
         {
             return Err(Error::new(format!(
                 "The state of the query has no place for the added column {}. OR REPLACE can \
-                 change only its WHERE and SELECT, and cannot use that column. DROP it first.",
+                 change only its WHERE and SELECT, and cannot use that column.",
                 added.name
             )));
         }
         let rule = "OR REPLACE cannot change the sources, joins, keys, windows or aggregates of a \
                     query, or a condition on one table of an inner join, because its state would \
                     not fit";
-        return Err(Error::new(format!("{rule}. DROP it first.")));
+        return Err(Error::new(format!("{rule}.")));
     }
 
     if filters_of_added_rows(old) != filters_of_added_rows(new) {
         return Err(Error::new(
             "OR REPLACE cannot change the WHERE of an aggregated table, because its groups have \
-             the rows of the old one. DROP it first.",
+             the rows of the old one.",
         ));
     }
 

@@ -9,6 +9,7 @@ use super::persistent::replacement;
 use super::projection::Item;
 use super::properties::{WithClause, of_part};
 use super::query::{self, Mode, QueryBody};
+use super::rebuild::with_rebuild_steps;
 use super::{Planner, Prepared};
 use crate::ast::{Create, Query};
 use crate::catalog::Change;
@@ -183,7 +184,8 @@ impl Planner<'_> {
         let plan = check_loop(Plan { pipeline, sink: Some(sink.clone()), options })?;
         let mut query = self.persistent_query(prefix, plan, Some(name), text);
         if let Some(old) = old {
-            query = replacement(old, query)?;
+            query = replacement(old, query)
+                .map_err(|refusal| with_rebuild_steps(refusal, self.catalog, name))?;
         }
 
         let message = format!("Created query with ID {}", query.id);

@@ -441,6 +441,11 @@ fn connect_envelopes() {
 }
 
 #[test]
+fn everyday_sql() {
+    check("everyday");
+}
+
+#[test]
 fn counted_warnings() {
     check("warnings");
 }

@@ -4,6 +4,7 @@
 mod collect;
 mod distinct;
 mod numeric;
+mod ordered;
 mod unbounded;
 
 use std::cmp::Ordering;
@@ -16,6 +17,7 @@ use crate::value::Value;
 use collect::{Attribute, ByOffset, Capacity, Collect, Histogram, TopK};
 use distinct::CountDistinct;
 use numeric::{Count, Extreme, Moments, Statistic, Sum};
+use ordered::{JoinedText, ValueOfExtreme};
 use unbounded::Percentile;
 
 pub(crate) use unbounded::without_limit;
@@ -168,6 +170,13 @@ pub(super) const ROWS: &[Function] = &[
         Body::Aggregate(|call| ordered(call).and_then(|()| boxed(Extreme(Ordering::Greater)))),
     ),
     Function::new(
+        "MAX_BY",
+        &["(x T, key K) T"],
+        "The value of the row with the largest key that is not NULL. Not for tables.",
+        ("MAX_BY(x * 10, -x)", "10"),
+        Body::Aggregate(|_| boxed(ValueOfExtreme(Ordering::Greater))),
+    ),
+    Function::new(
         "MEDIAN",
         &["(x DOUBLE) DOUBLE"],
         "PERCENTILE_CONT at 0.5. Only in history queries.",
@@ -180,6 +189,13 @@ pub(super) const ROWS: &[Function] = &[
         "The smallest value. Not for tables.",
         ("MIN(x)", "1"),
         Body::Aggregate(|call| ordered(call).and_then(|()| boxed(Extreme(Ordering::Less)))),
+    ),
+    Function::new(
+        "MIN_BY",
+        &["(x T, key K) T"],
+        "The value of the row with the smallest key that is not NULL. Not for tables.",
+        ("MIN_BY(x * 10, -x)", "30"),
+        Body::Aggregate(|_| boxed(ValueOfExtreme(Ordering::Less))),
     ),
     Function::new(
         "PERCENTILE_CONT",
@@ -209,6 +225,17 @@ pub(super) const ROWS: &[Function] = &[
         "The sample standard deviation of the values that are not NULL.",
         ("STDDEV_SAMPLE(x * 3)", "3.4641016151377544"),
         Body::Aggregate(|_| boxed(Moments(Statistic::Deviation))),
+    ),
+    Function::new(
+        "STRING_AGG",
+        &[
+            "(x STRING, separator STRING) STRING",
+            "(x STRING, separator STRING, key ANY, descending BOOLEAN) STRING",
+        ],
+        "Joins the values that are not NULL. The second form is written `STRING_AGG(x, separator \
+         ORDER BY key DESC)`. Only in history queries.",
+        ("STRING_AGG(CAST(x AS STRING), '-' ORDER BY x DESC)", "3-3-1"),
+        Body::Aggregate(|call| boxed(JoinedText::new(call)?)),
     ),
     Function::new(
         "SUM",

@@ -21,6 +21,9 @@ pub(super) const ROWS: &[Function] = &[
     Function::new("NORMALIZE_TIMESTAMP", &["(text STRING) STRING"], "A date with a time in one spelling, which sorts by time. Any other text is unchanged.",
         ("NORMALIZE_TIMESTAMP('2024-01-31 12:00+01:00')", "2024-01-31T11:00:00.000"), Plain(normalize)),
     Function::new("NOW", &["() TIMESTAMP"], "The current time.", ("NOW()", "1970-01-02T00:00:00.001"), Prepared(now)),
+    Function::new("TIMESTAMP_DIFFERENCE", &["(end TIMESTAMP, start TIMESTAMP) BIGINT"], "What `end - start` computes: the milliseconds from one timestamp to another.",
+        ("TIMESTAMP_DIFFERENCE(TIMESTAMP '2024-01-31 00:01', TIMESTAMP '2024-01-31')", "60000"),
+        Plain(|args| integer(args, 0).checked_sub(integer(args, 1)).map(Value::BigInt).ok_or_else(out_of_range))),
 ];
 
 fn now(call: &Call<'_>) -> Result<Bound, ValueError> {

@@ -38,6 +38,8 @@ pub(super) const ROWS: &[Function] = &[
         "The position of a part from 1, or 0. A negative start searches backward from the end.",
         ("INSTR('banana', 'an', -1, 2)", "2"), Plain(instr)).taking_nulls(),
     Function::new("LCASE", OF_TEXT, "The text in lower case.", ("LCASE('ÀB')", "àb"), Plain(|args| Ok(text(args, 0).to_lowercase().into()))),
+    Function::new("LEFT", &["(text STRING, count INT) STRING"], "The first characters. A negative count leaves out that many last ones.",
+        ("LEFT('hello', -2)", "hel"), Plain(|args| Ok(end(args, true)))),
     Function::new("LEN", &["(text STRING) INT", "(bytes BYTES) INT"], "The number of UTF-16 units, or of bytes.", ("LEN('né😀')", "4"), Plain(len)),
     Function::new("LPAD", PADDING, "Pads on the left up to a length. A longer value is cut at its end.", ("LPAD('7', 4, 'ab')", "aba7"), Plain(|args| pad(args, true))),
     Function::new("MASK", &["(text STRING) STRING", "(text STRING, upper STRING, lower STRING, digit STRING, other STRING) STRING"],
@@ -53,12 +55,19 @@ pub(super) const ROWS: &[Function] = &[
         ("MASK_RIGHT('Ab 12', 1)", "Ab 1n"), Plain(|args| mask(args, 2, |count, length| length - count..length))).taking_nulls(),
     Function::new("REPLACE", &["(text STRING, old STRING, new STRING) STRING"], "Replaces every occurrence of a part.",
         ("REPLACE('a-b-c', '-', '')", "abc"), Plain(replace)),
+    Function::new("RIGHT", &["(text STRING, count INT) STRING"], "The last characters. A negative count leaves out that many first ones.",
+        ("RIGHT('hello', 2)", "lo"), Plain(|args| Ok(end(args, false)))),
     Function::new("RPAD", PADDING, "Pads on the right up to a length. A longer value is cut at its end.", ("RPAD('7', 4, 'ab')", "7aba"), Plain(|args| pad(args, false))),
     Function::new("SPLIT", &["(text STRING, delimiter STRING) ARRAY<STRING>", "(bytes BYTES, delimiter BYTES) ARRAY<BYTES>"],
         "The parts between delimiters, empty ones included. An empty delimiter gives single characters or bytes.",
         ("SPLIT('a,,b', ',')", "[a, , b]"), Plain(split)),
+    Function::new("SPLIT_PART", &["(text STRING, delimiter STRING, position INT) STRING"],
+        "One of the parts between delimiters, counted from 1, or from -1 at the end. A missing part is empty.",
+        ("SPLIT_PART('ann@example', '@', 2)", "example"), Plain(split_part)),
     Function::new("SPLIT_TO_MAP", &["(text STRING, entry_delimiter STRING, key_delimiter STRING) MAP<STRING, STRING>"],
         "The keys and values of a text. An entry without a value is skipped.", ("SPLIT_TO_MAP('a=1;b;c=3', ';', '=')", "{a=1, c=3}"), Plain(split_to_map)),
+    Function::new("STARTS_WITH", &["(text STRING, prefix STRING) BOOLEAN"], "Whether a text begins with another.",
+        ("STARTS_WITH('hello', 'he')", "true"), Plain(|args| Ok(text(args, 0).starts_with(text(args, 1)).into()))),
     Function::new("SUBSTRING",
         &["(text STRING, start INT) STRING", "(text STRING, start INT, length INT) STRING", "(bytes BYTES, start INT) BYTES", "(bytes BYTES, start INT, length INT) BYTES"],
         "The part from a position, which counts from 1, or from the end if it is negative.", ("SUBSTRING('hello', -4, 3)", "ell"), Plain(substring)),
@@ -310,4 +319,25 @@ fn substring(args: &[Value]) -> Outcome {
             from_units(&units[range(units.len())])
         }
     })
+}
+
+/// LEFT or RIGHT. As in PostgreSQL, they count code points.
+fn end(args: &[Value], is_left: bool) -> Value {
+    let whole = text(args, 0);
+    let length = whole.chars().count() as i64;
+    let count = integer(args, 1);
+    let kept = if count < 0 { length + count } else { count }.clamp(0, length);
+    let skipped = if is_left { 0 } else { length - kept };
+    whole.chars().skip(skipped as usize).take(kept as usize).collect::<String>().into()
+}
+
+fn split_part(args: &[Value]) -> Outcome {
+    let (whole, delimiter) = (text(args, 0), text(args, 1));
+    let parts = || whole.splitn(if delimiter.is_empty() { 1 } else { usize::MAX }, delimiter);
+    let index = match integer(args, 2) {
+        0 => return Err(ValueError::argument("The position must not be zero.")),
+        position @ 1.. => position - 1,
+        position => parts().count() as i64 + position,
+    };
+    Ok(usize::try_from(index).ok().and_then(|index| parts().nth(index)).unwrap_or_default().into())
 }

@@ -1,0 +1,74 @@
+//! Explains how to make a change that OR REPLACE refuses.
+
+use std::collections::BTreeSet;
+
+use crate::catalog::Catalog;
+use crate::error::Error;
+use crate::parser::quoted;
+
+/// Appends to a refusal of OR REPLACE the statements that rebuild the stream or table `name`.
+pub(super) fn with_rebuild_steps(refusal: Error, catalog: &Catalog, name: &str) -> Error {
+    let mut removal = Removal { catalog, visited: BTreeSet::new(), steps: vec![], others: vec![] };
+    removal.remove(name);
+    let Removal { mut steps, mut others, .. } = removal;
+
+    others.retain(|other| other != name);
+    others.reverse();
+    let is_derived = catalog.materializer(name).is_some();
+    if is_derived || !others.is_empty() {
+        steps.push("SET 'auto.offset.reset' = 'earliest';".to_owned());
+    }
+
+    let mut message = format!(
+        "{} To rebuild {name}, run: {} Then run this statement again",
+        refusal.message,
+        steps.join(" ")
+    );
+    if !others.is_empty() {
+        let others = others.join(", ");
+        message +=
+            &format!(", and those of {others}, which SHOW QUERIES has until they are dropped");
+    }
+    message.push('.');
+    if is_derived || !others.is_empty() {
+        message += " The new results cover only the records that the source topics still have.";
+    }
+    Error { message, ..refusal }
+}
+
+/// Lists the statements that remove a stream or table, after all that depends on it.
+struct Removal<'a> {
+    catalog: &'a Catalog,
+    /// The streams, tables and query ids that have been reached.
+    visited: BTreeSet<&'a str>,
+    steps: Vec<String>,
+    /// The removed streams, tables and INSERT queries, in the order of the steps.
+    others: Vec<String>,
+}
+
+impl<'a> Removal<'a> {
+    fn remove(&mut self, name: &'a str) {
+        let catalog = self.catalog;
+        let Some(source) = catalog.source(name).filter(|_| self.visited.insert(name)) else {
+            return;
+        };
+
+        for query in catalog.readers(name).chain(catalog.writers(name)) {
+            match &query.owner {
+                Some(owner) => self.remove(owner),
+                None if self.visited.insert(&query.id) => {
+                    self.steps.push(format!("TERMINATE {};", query.id));
+                    self.others.push(query.id.clone());
+                }
+                None => {}
+            }
+        }
+
+        // The topic of a declared stream or table has the original records, so it must stay.
+        let is_derived = catalog.materializer(name).is_some_and(|query| query.plan.sink.is_some());
+        let kind = source.kind.to_string().to_uppercase();
+        let topic = if is_derived { " DELETE TOPIC" } else { "" };
+        self.steps.push(format!("DROP {kind} {}{topic};", quoted(name)));
+        self.others.push(name.to_owned());
+    }
+}
