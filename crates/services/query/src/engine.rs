@@ -23,6 +23,7 @@ use crate::schemas::Schemas;
 use crate::server::Server;
 use crate::spill::TemporaryFile;
 use crate::unusable::Diagnostics;
+use crate::warnings::{WarningCounts, with_count};
 
 pub(crate) fn random() -> u64 {
     RandomState::new().hash_one(())
@@ -60,6 +61,7 @@ pub(crate) struct QueryHost {
     pub error_count: AtomicU64,
     pub first_error: OnceLock<String>,
     pub skipped_records: Arc<AtomicU64>,
+    pub warning_counts: Arc<WarningCounts>,
 }
 
 impl QueryHost {
@@ -80,6 +82,7 @@ impl QueryHost {
             error_count: AtomicU64::new(0),
             first_error: OnceLock::new(),
             skipped_records: Arc::default(),
+            warning_counts: Arc::default(),
         })
     }
 
@@ -106,9 +109,17 @@ impl QueryHost {
             .any(|topic| self.server.processing_log.reaches(topic))
     }
 
+    /// The warnings of a query that is still running. Counted ones are reported again at its end.
+    pub(crate) fn warnings_so_far(&self) -> Vec<String> {
+        let mut warnings = std::mem::take(&mut lock(&self.diagnostics).warnings);
+        warnings.extend(self.warning_counts.messages());
+        warnings
+    }
+
     /// Returns and clears the query's warnings, including a summary of any record errors.
     pub(crate) fn take_warnings(&self) -> Vec<String> {
         let mut warnings = std::mem::take(&mut lock(&self.diagnostics).warnings);
+        warnings.extend(self.warning_counts.take());
         if let (count @ 1.., Some(first)) =
             (self.error_count.swap(0, Ordering::Relaxed), self.first_error.get())
         {
@@ -184,6 +195,11 @@ impl Host for QueryHost {
             .map(|schema| (id, schema.parsed().clone())))
     }
 
+    fn versions(&self, subject: &str) -> Result<Vec<Arc<WriterSchema>>, Error> {
+        let Ok(registry) = self.registry() else { return Ok(Vec::new()) };
+        self.schemas.versions(registry, subject, self.background.get())
+    }
+
     fn register_schema(&self, subject: &str, schema: &Schema) -> Result<i32, Error> {
         let text = SchemaText::new(schema.kind(), schema.canonical());
         let registered = block_on(self.registry()?.register(subject, &text, false));
@@ -239,6 +255,20 @@ impl Host for QueryHost {
         let warnings = &mut lock(&self.diagnostics).warnings;
         if warnings.len() < MAX_WARNINGS && !warnings.contains(&message) {
             warnings.push(message);
+        }
+    }
+
+    /// Counts a warning. A continuous query may have no client that sees it, so the processing log
+    /// gets the first occurrence, the tenth, the hundredth and so on.
+    fn count_warning(&self, message: &str) {
+        let count = self.warning_counts.add(message);
+        let is_logged = count == 10_u64.pow(count.ilog10())
+            && self.followed_topics.get().is_some()
+            && !self.follows_processing_log();
+        if is_logged {
+            let kind = ProcessingErrorKind::Processing;
+            let entry = ProcessingError { kind, message: with_count(message, count), topic: None };
+            self.server.processing_log.write(&self.query_id, &entry);
         }
     }
 

@@ -45,6 +45,7 @@ mod spill;
 mod statements;
 mod transient;
 mod unusable;
+mod warnings;
 
 use std::sync::Arc;
 

@@ -191,6 +191,7 @@ pub(super) async fn start(
     let built = tokio::task::block_in_place(|| query.plan.build(&group, &host.as_host(), limits))
         .map_err(QueryError::temporary)?;
     host.look_up_schemas_in_background();
+    server.persistent.update(application, |it| it.warning_counts = host.warning_counts.clone());
     host.followed_topics
         .get_or_init(|| query.plan.sources().iter().map(|it| it.topic.clone()).collect());
 

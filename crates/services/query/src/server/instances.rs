@@ -12,6 +12,7 @@ use headwater_streams::Running;
 use headwater_streams::topology::{Cause, UnusableRecord};
 
 use crate::mutex::lock;
+use crate::warnings::WarningCounts;
 
 /// How long a query's skipped records are reported as a problem after their committed count last
 /// grew. The count never decreases, so the warning would otherwise never clear.
@@ -38,6 +39,7 @@ pub(crate) struct Instance {
     pub error: Option<String>,
     unusable_records: BTreeMap<Cause, u64>,
     pub bad_records: BadRecordHistory,
+    pub warning_counts: Arc<WarningCounts>,
 }
 
 /// The Streams instances of this server's persistent queries, by application id. An entry exists
@@ -67,6 +69,7 @@ impl Instances {
     pub(crate) fn write_metrics(&self, text: &mut Text) {
         const SKIPPED: &str = "headwater_sql_query_skipped_records_total";
         const PROCESSED: &str = "headwater_sql_query_processed_records_total";
+        const WARNINGS: &str = "headwater_sql_query_warnings_total";
         const FAILED: &str = "headwater_sql_query_failed";
 
         let instances = lock(&self.0).clone();
@@ -90,6 +93,15 @@ impl Instances {
             for (cause, count) in &instance.unusable_records {
                 text.sample(SKIPPED, &[("query", query), ("cause", cause.name())], *count);
             }
+        }
+
+        text.family(
+            WARNINGS,
+            Kind::Counter,
+            "Values that a persistent query could not read, compute or write exactly on this server.",
+        );
+        for (query, instance) in &instances {
+            text.sample(WARNINGS, &[("query", query)], instance.warning_counts.total());
         }
 
         text.family(

@@ -211,6 +211,23 @@ async fn queries(call: &Call, state: &State, extended: bool) -> Result<Entity> {
     Ok(Entity::Queries { queries: all })
 }
 
+/// The warnings that the visible persistent queries have counted on this server. `is_chosen`
+/// selects among the queries.
+pub(super) async fn query_warnings(
+    call: &Call,
+    state: &State,
+    is_chosen: impl Fn(&PersistentQuery) -> bool,
+) -> Result<Vec<String>> {
+    let mut queries = visible_queries(state, &call.visible_topics(state).await?);
+    queries.retain(|query| is_chosen(query));
+    let warnings = queries.into_iter().flat_map(|query| {
+        let instance = call.server.persistent.get(&state.application(&query.id));
+        let messages = instance.map(|it| it.warning_counts.messages()).unwrap_or_default();
+        messages.into_iter().map(move |message| format!("{}: {message}", query.id))
+    });
+    Ok(warnings.collect())
+}
+
 /// Lists topics with each partition's replica count. Names that start with an underscore are
 /// included only with `all`.
 async fn topics(call: &Call, all: bool) -> Result<Vec<(String, Vec<usize>)>> {

@@ -46,6 +46,16 @@ impl Read {
         host: &QueryHost,
     ) -> Result<Read> {
         let source = &input.source;
+        for writer in state.catalog.writers(&source.name) {
+            let instance = call.server.persistent.get(&state.application(&writer.id));
+            if instance.is_some_and(|it| it.warning_counts.total() > 0) {
+                host.warn(format!(
+                    "A query that writes {} has warnings about its results. See SHOW QUERIES.",
+                    source.name
+                ));
+            }
+        }
+
         let query =
             state.catalog.materializer(&source.name).filter(|_| source.kind == SourceKind::Table);
         if let Some(table) = Table::of(call, state, &source.name)
@@ -309,7 +319,7 @@ impl Response<'_> {
         self.output.warn(if is_complete {
             self.host.take_warnings()
         } else {
-            std::mem::take(&mut lock(&self.host.diagnostics).warnings)
+            self.host.warnings_so_far()
         });
         self.output
             .header(&self.host.query_id, &self.select.columns, &self.select.key_columns, false)

@@ -14,3 +14,4 @@ mod support;
 mod tables;
 mod transient;
 mod unusable;
+mod warnings;

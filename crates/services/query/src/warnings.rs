@@ -1,0 +1,46 @@
+//! Counts the problems that distort a query's results without costing a record, such as an integer
+//! that wraps around or a column that a schema lacks.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+
+use crate::mutex::lock;
+
+/// The maximum number of distinct warnings of one query. Further ones are counted together.
+const MAX_MESSAGES: usize = 20;
+const OTHERS: &str = "There are further warnings.";
+
+#[derive(Default)]
+pub(crate) struct WarningCounts(Mutex<BTreeMap<String, u64>>);
+
+pub(crate) fn with_count(message: &str, count: u64) -> String {
+    format!("{message} Occurrences: {count}.")
+}
+
+impl WarningCounts {
+    /// Counts one occurrence, and returns the warning's new count.
+    pub(crate) fn add(&self, message: &str) -> u64 {
+        let mut counts = lock(&self.0);
+        if let Some(count) = counts.get_mut(message) {
+            *count += 1;
+            return *count;
+        }
+        let message = if counts.len() < MAX_MESSAGES { message } else { OTHERS };
+        *counts.entry(message.to_owned()).and_modify(|count| *count += 1).or_insert(1)
+    }
+
+    pub(crate) fn total(&self) -> u64 {
+        lock(&self.0).values().sum()
+    }
+
+    /// The warnings with their counts.
+    pub(crate) fn messages(&self) -> Vec<String> {
+        lock(&self.0).iter().map(|(message, count)| with_count(message, *count)).collect()
+    }
+
+    /// Returns the warnings with their counts, and starts counting again.
+    pub(crate) fn take(&self) -> Vec<String> {
+        let counts = std::mem::take(&mut *lock(&self.0));
+        counts.iter().map(|(message, count)| with_count(message, *count)).collect()
+    }
+}

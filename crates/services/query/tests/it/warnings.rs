@@ -1,0 +1,68 @@
+//! Tests where the warnings about distorted results are shown, and schema resolution with a real
+//! registry.
+
+use headwater_client::Record;
+use serde_json::json;
+
+use crate::support::*;
+
+#[test]
+fn an_overflow_in_a_persistent_query_is_counted_and_shown() {
+    let it = Fixture::start(&[("s", 1)]);
+    it.produce([1, i32::MAX, i32::MAX].map(|n| record("s", 0, json!({"n": n}))));
+    it.run(
+        "CREATE STREAM s (n INT) WITH (kafka_topic='s', value_format='JSON');
+         CREATE STREAM o AS SELECT n + 1 AS n FROM s;",
+    );
+    it.await_rows("SELECT COUNT(*) FROM o;", "[3]");
+
+    for statement in ["SHOW QUERIES;", "EXPLAIN CSAS_O_0;"] {
+        let warnings = it.run(statement)[0]["warnings"].to_string();
+        assert!(warnings.contains("CSAS_O_0: An integer overflows in (N + 1)"), "{warnings}");
+        assert!(warnings.contains("Occurrences: 2."), "{warnings}");
+    }
+    let selected = it.server.client().post("/sql/query", "SELECT * FROM o;").text();
+    assert!(selected.contains("A query that writes O has warnings"), "{selected}");
+    it.await_rows(
+        "SELECT message->recordProcessingError->errorMessage LIKE '%overflows%Occurrences: 1.' \
+         FROM KSQL_PROCESSING_LOG;",
+        "[true]",
+    );
+}
+
+#[test]
+fn a_history_query_warns_of_a_cast_that_does_not_round() {
+    let it = Fixture::start(&[]);
+    for (number, warns) in [("2.5", true), ("2.4", false), ("2.7E0", true), ("TRUNC(2.5)", false)] {
+        let response =
+            it.server.client().post("/sql/query", &format!("SELECT CAST({number} AS INT);"));
+        assert_eq!(response.text().contains("PostgreSQL would round"), warns, "{number}");
+    }
+}
+
+#[test]
+fn a_default_comes_from_the_versions_in_the_registry() {
+    let it = Fixture::start(&[("s", 1)]);
+    let register = |fields: serde_json::Value| {
+        let schema = json!({"type": "record", "name": "Order", "fields": fields}).to_string();
+        let body = json!({"schema": schema}).to_string();
+        let reply = it.server.client().send("POST", "/registry/subjects/s-value/versions", body);
+        reply.json()["id"].as_u64().expect("an id") as u8
+    };
+    let amount = json!({"name": "amount", "type": "int"});
+    let first = register(json!([amount]));
+    let second = register(json!([amount, {"name": "qty", "type": "int", "default": 1}]));
+
+    // An amount of 10, and then 3 times 10.
+    let values = [vec![0, 0, 0, 0, first, 20], vec![0, 0, 0, 0, second, 20, 6]];
+    it.produce(values.map(|value| Record::new("s", value)));
+    it.run(
+        "CREATE STREAM s (amount INT, qty INT, note STRING) WITH (kafka_topic='s', value_format='AVRO');
+         CREATE STREAM o AS SELECT amount * qty AS total FROM s;",
+    );
+    it.await_rows("SELECT total FROM o;", "[10] [30]");
+    assert_eq!(it.rows("SELECT SUM(amount * qty) FROM s;"), "[40]");
+
+    let missing = it.server.client().post("/sql/query", "SELECT note FROM s;").text();
+    assert!(missing.contains("no field for the column NOTE, which is NULL. Occurrences: 1."));
+}
