@@ -197,6 +197,10 @@ pub struct Query {
 }
 
 impl Query {
+    pub(crate) fn has_subquery(&self) -> bool {
+        self.relations().iter().any(|relation| relation.subquery.is_some())
+    }
+
     /// The relations in the query's FROM and JOIN clauses, including those of its subqueries.
     pub fn relations(&self) -> Vec<&Relation> {
         let own = [&self.from].into_iter().chain(self.joins.iter().map(|join| &join.relation));
@@ -295,7 +299,7 @@ pub enum Emit {
 }
 
 /// The direction of one expression of ORDER BY.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Direction {
     pub descending: bool,
     pub nulls_first: bool,
@@ -377,6 +381,12 @@ pub enum ExprKind {
     Interval {
         months: i64,
         milliseconds: i64,
+    },
+    /// `ROW_NUMBER() OVER (…)`, whose arguments are the expressions of PARTITION BY and then those
+    /// of ORDER BY.
+    RowNumber {
+        partition_count: usize,
+        order: Vec<Direction>,
     },
     /// A lambda with its parameter names. Its only argument is the body.
     Lambda(Vec<String>),

@@ -31,6 +31,7 @@ mod plan;
 mod planner;
 mod record;
 mod runtime;
+mod sortable;
 mod source;
 mod temporal;
 mod timestamp;

@@ -41,3 +41,5 @@ pub const MAX_EXPRESSION_BYTES: usize = 256 << 20;
 pub const MAX_KEY_BYTES: usize = 65_000;
 /// The number of records sampled to infer the columns of a JSON topic.
 pub const SAMPLE_RECORDS: usize = 200;
+/// The highest ROW_NUMBER that a continuous query can keep. One update can move that many rows.
+pub const MAX_ROW_NUMBER: u64 = 1_000;

@@ -5,6 +5,8 @@
 //! pseudo columns. Each plan step documents the columns that it outputs. The record key is passed
 //! alongside the row, which also has a copy of the key columns.
 
+mod rank;
+
 use std::collections::BTreeSet;
 use std::fmt;
 
@@ -16,6 +18,7 @@ use crate::format::FormatSpec;
 use crate::source::{KeyWindow, Source};
 use crate::temporal::DAY_MS;
 use crate::types::Field;
+pub(crate) use rank::Rank;
 
 /// The format version of stored catalog changes and their query plans. It is increased when a
 /// release starts writing entries that an earlier release could parse but would misinterpret.
@@ -95,6 +98,10 @@ pub(crate) enum Step {
     /// start and end.
     Aggregate(Box<Aggregate>),
     Project(Vec<Expr>),
+    /// ROW_NUMBER. Its output row is the input row and its number.
+    Rank(Rank),
+    /// Stores the table of a subquery again, partitioned by another encoding of its key.
+    RepartitionTable(KeyEncoding),
 }
 
 /// The serialization of a key in state stores and repartition topics. The hash of the serialized
@@ -173,7 +180,11 @@ impl Plan {
         self.pipeline.steps.iter().any(|step| {
             matches!(
                 step,
-                Step::ToTable | Step::ToFilteredTable(_) | Step::Join(_) | Step::Aggregate(_)
+                Step::ToTable
+                    | Step::ToFilteredTable(_)
+                    | Step::Join(_)
+                    | Step::Aggregate(_)
+                    | Step::Rank(_)
             )
         })
     }
@@ -214,6 +225,15 @@ impl Pipeline {
             Step::Aggregate(aggregate) => !aggregate.of_table,
             step => matches!(step, Step::Repartition { .. } | Step::Join(_)),
         })
+    }
+
+    /// The number of columns that the right input of a join has, which may be a subquery.
+    pub fn width(&self) -> usize {
+        let projected = self.steps.iter().rev().find_map(|step| match step {
+            Step::Project(columns) => Some(columns.len()),
+            _ => None,
+        });
+        projected.unwrap_or(self.used.len())
     }
 
     pub fn emits_on_close(&self) -> bool {
@@ -296,6 +316,8 @@ impl Pipeline {
                         joined(&aggregate.keys, ", ")
                     )?;
                 }
+                Step::Rank(rank) => writeln!(f, "{rank}")?,
+                Step::RepartitionTable(_) => writeln!(f, "Repartition the table by its key")?,
                 Step::Project(columns) => writeln!(f, "Select {}", joined(columns, ", "))?,
             }
         }

@@ -195,6 +195,12 @@ handle! {
 }
 
 impl<K: Data, V: Data> KeyValueStore<K, V> {
+    /// The handle of a store from [`Graph::key_value_store`](crate::graph::Graph::key_value_store),
+    /// whose formats must be those of `K` and `V`.
+    pub fn new(id: StoreId) -> Self {
+        KeyValueStore(id, PhantomData)
+    }
+
     /// The value of a key.
     pub fn get<A, B>(self, cx: &mut ProcessorContext<'_, '_, A, B>, key: &K) -> Result<Option<V>> {
         self.get_as_of(cx, key, i64::MAX)

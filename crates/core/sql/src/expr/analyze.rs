@@ -234,6 +234,13 @@ fn operator(kind: &ExprKind, mut args: Vec<Expr>) -> Result<Expr> {
         ExprKind::Array | ExprKind::Map | ExprKind::Struct(_) => {
             constructor(kind, args).and_then(|expr| expr.ty.check_size().map(|()| expr))
         }
+        ExprKind::RowNumber { partition_count, order } => {
+            let op = Op::RowNumber { partition_count: *partition_count, order: order.clone() };
+            match args[*partition_count..].iter().find(|key| key.ty.is_nested()) {
+                Some(key) => Err(Error::new(format!("Values of {} have no order.", key.ty))),
+                None => Ok(Expr::new(op, Type::BigInt, args)),
+            }
+        }
         ExprKind::Interval { .. } => Err(Error::new(
             "An INTERVAL can only be added to a date or timestamp, or subtracted from one.",
         )),

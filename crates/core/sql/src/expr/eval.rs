@@ -293,6 +293,7 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
         Op::Array => Kind::Array,
         Op::Map => Kind::Map,
         Op::Struct => Kind::Struct,
+        Op::RowNumber { .. } => return Err(Error::new("ROW_NUMBER is not allowed here.")),
         Op::Call(name) => {
             let function = builtins::find(name)
                 .ok_or_else(|| Error::new(format!("There is no function {name}.")))?;

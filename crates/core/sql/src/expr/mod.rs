@@ -13,7 +13,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::ast::{Arithmetic, Comparison, Literal};
+use crate::ast::{Arithmetic, Comparison, Direction, Literal};
 use crate::types::Type;
 
 /// A typed expression, with names resolved to column positions and all type conversions made
@@ -61,6 +61,12 @@ pub(crate) enum Op {
     Struct,
     /// A call of any kind of function. A lambda argument is represented by its body.
     Call(String),
+    /// ROW_NUMBER, with the arguments of [`ExprKind::RowNumber`](crate::ast::ExprKind::RowNumber).
+    /// The planner replaces it by a column.
+    RowNumber {
+        partition_count: usize,
+        order: Vec<Direction>,
+    },
 }
 
 impl Expr {
@@ -234,6 +240,7 @@ impl fmt::Display for Expr {
             Op::Cast => write!(f, "CAST({} AS {})", args[0], self.ty),
             Op::Array => write!(f, "ARRAY[{}]", joined(args, ", ")),
             Op::Map | Op::Struct => write!(f, "{}({})", self.ty.base_name(), joined(args, ", ")),
+            Op::RowNumber { .. } => f.write_str("ROW_NUMBER()"),
             Op::Call(name) if name == "COUNT" && args.is_empty() => f.write_str("COUNT(*)"),
             Op::Call(name) => write!(f, "{name}({})", joined(args, ", ")),
         }

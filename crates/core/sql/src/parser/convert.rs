@@ -199,6 +199,11 @@ fn extension<'a>(prefix: &Ident, value: &'a sql::Expr) -> Result<Parts<'a>> {
                 serde_json::from_str(&prefix.value).map_err(|_| unsupported())?;
             parts(ExprKind::Interval { months, milliseconds }, args)
         }
+        form::ROW_NUMBER => {
+            let (partition_count, order) =
+                serde_json::from_str(&prefix.value).map_err(|_| unsupported())?;
+            parts(ExprKind::RowNumber { partition_count, order }, args)
+        }
         form::CASE => parts(ExprKind::Case { has_operand: false }, args),
         form::ARRAY => parts(ExprKind::Array, args),
         form::MAP => parts(ExprKind::Map, args),

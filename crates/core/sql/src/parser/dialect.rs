@@ -54,6 +54,9 @@ pub(super) mod form {
     pub const STRUCT: char = 's';
     /// Marks a lambda, whose arguments are the parameters and then the body.
     pub const LAMBDA: char = '=';
+    /// Marks ROW_NUMBER. The prefix holds the number of PARTITION BY expressions and the directions
+    /// of ORDER BY as JSON.
+    pub const ROW_NUMBER: char = '#';
 }
 
 pub(super) fn node(form: char, prefix: impl Into<String>, span: Span, args: Vec<Expr>) -> Expr {
@@ -265,6 +268,7 @@ impl Cursor<'_, '_> {
                 self.expect_token(end).map(|()| cast_to(&ty, span, value))
             }
             "EXTRACT" => self.extract(span),
+            "ROW_NUMBER" => self.row_number(span),
             "SUBSTRING" => self.substring(span),
             "STRING_AGG" if !self.is("DISTINCT") => self.string_agg(span),
             "ROLLUP" | "CUBE" => Err(self.unsupported(&name)),

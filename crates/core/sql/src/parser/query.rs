@@ -254,12 +254,16 @@ impl Cursor<'_, '_> {
         if is_tuple == Some(true) { self.parenthesized(Self::expr) } else { self.list(Self::expr) }
     }
 
-    /// Parses one ORDER BY item. By default NULL sorts as the largest value, as in PostgreSQL.
     fn sort_key(&mut self) -> Result<(Expr, Direction)> {
-        let expr = self.expr()?;
+        Ok((self.expr()?, self.direction()?))
+    }
+
+    /// Parses the end of an ORDER BY item. By default NULL sorts as the largest value, as in
+    /// PostgreSQL.
+    pub(super) fn direction(&mut self) -> Result<Direction> {
         let descending = !self.take("ASC") && self.take("DESC");
         let nulls_first =
             self.clause("NULLS", |it| it.choose(&[("FIRST", true), ("LAST", false)]))?;
-        Ok((expr, Direction { descending, nulls_first: nulls_first.unwrap_or(descending) }))
+        Ok(Direction { descending, nulls_first: nulls_first.unwrap_or(descending) })
     }
 }

@@ -120,6 +120,23 @@ impl Cursor<'_, '_> {
         self.finish_call("STRING_AGG", span, args)
     }
 
+    /// Parses the rest of `ROW_NUMBER() OVER ([PARTITION BY …] ORDER BY …)`.
+    pub(super) fn row_number(&mut self, span: Span) -> Result<Expr> {
+        self.expect_token(&Token::RParen)?;
+        self.expect("OVER")?;
+        self.expect_token(&Token::LParen)?;
+        let partition = self.clause("PARTITION BY", |cursor| cursor.list(|it| it.subexpr(0)))?;
+        let partition = partition.unwrap_or_default();
+
+        self.expect("ORDER BY")?;
+        let sort_keys = self.list(|cursor| Ok((cursor.subexpr(0)?, cursor.direction()?)))?;
+        let (keys, order): (Vec<_>, Vec<_>) = sort_keys.into_iter().unzip();
+        self.expect_token(&Token::RParen)?;
+
+        let prefix = serde_json::to_string(&(partition.len(), order)).expect("directions are JSON");
+        Ok(node(form::ROW_NUMBER, prefix, span, partition.into_iter().chain(keys).collect()))
+    }
+
     /// Builds a function call, parsing any clauses after its argument list, such as WITHIN GROUP.
     pub(super) fn finish_call(
         &mut self,
@@ -153,7 +170,7 @@ impl Cursor<'_, '_> {
 
         let names_window = self.word(1).is_some_and(|word| !word.eq_ignore_ascii_case("FROM"));
         if self.is("OVER") && (*self.peek(1) == Token::LParen || names_window) {
-            return Err(self.unsupported("A window function with OVER"));
+            return Err(self.unsupported("A window function other than ROW_NUMBER"));
         }
 
         Ok(node(form::CALL, name, span, args))

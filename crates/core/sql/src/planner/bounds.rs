@@ -103,7 +103,7 @@ fn values(condition: &Expr, column: usize, host: &Arc<dyn Host>) -> Option<Vec<V
 }
 
 /// The range of values that an integer column can have in rows that satisfy a condition.
-fn range(condition: &Expr, column: usize, host: &Arc<dyn Host>) -> RangeInclusive<i64> {
+pub(super) fn range(condition: &Expr, column: usize, host: &Arc<dyn Host>) -> RangeInclusive<i64> {
     let is_column = |expr: &Expr| {
         let is_widened = expr.op == Op::Cast && expr.ty == Type::BigInt;
         if is_widened { &expr.args[0] } else { expr }.as_column() == Some(column)

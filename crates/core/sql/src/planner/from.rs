@@ -176,7 +176,12 @@ impl Flow {
     }
 
     /// Materializes a source topic's records as a table, repartitioning them first if necessary.
+    /// The result of a subquery is a table already.
     pub fn materialize(&mut self, encoding: Option<KeyEncoding>) {
+        if !self.pipeline.steps.is_empty() {
+            return encoding.into_iter().for_each(|encoding| self.repartition_table(encoding));
+        }
+
         self.pipeline =
             table_pipeline(&self.pipeline.source, self.partitioned_by.clone(), encoding);
         if let Some(Step::Repartition { encoding, .. }) = self.pipeline.steps.first() {
@@ -211,11 +216,18 @@ impl Flow {
 
 impl Planner<'_> {
     /// Plans the reading of one source or subquery in the FROM clause.
-    fn flow(&self, query: &Query, relation: &Relation, mode: Mode) -> Result<Flow> {
+    fn flow(
+        &self,
+        query: &Query,
+        relation: &Relation,
+        mode: Mode,
+        unhashed_topics: &BTreeSet<String>,
+    ) -> Result<Flow> {
         let alias = &relation.alias.as_ref().unwrap_or(&relation.name).text;
         let Some(queries) = &relation.subquery else {
             let source = self.relation(relation, mode)?;
             let mut flow = Flow::new(&source, alias, !query.joins.is_empty());
+            flow.partitioned_by.take_if(|_| unhashed_topics.contains(&source.topic));
             // `SELECT *` lists header columns in declaration order. A persistent query keeps them
             // last, because replacing it must not reorder its sink's columns.
             if mode != Mode::Persistent {
@@ -228,10 +240,8 @@ impl Planner<'_> {
         };
 
         if mode != Mode::History {
-            return Err(Error::new(
-                "A continuous query reads FROM streams and tables, without subqueries or UNION. \
-                 Create one for the inner query.",
-            ));
+            let is_joined = !query.joins.is_empty();
+            return self.nested_flow(queries, (alias, is_joined), mode, unhashed_topics);
         } else if query.window.is_some() || query.joins.iter().any(|join| join.within.is_some()) {
             return Err(Error::new(
                 "The rows of a subquery have no timestamp. Move WINDOW or WITHIN into it.",
@@ -250,19 +260,18 @@ impl Planner<'_> {
         query: &Query,
         mode: Mode,
         unhashed_topics: &BTreeSet<String>,
+        is_nested: bool,
     ) -> Result<Flow> {
         let relation = |relation: &Relation| {
-            let mut flow = self
-                .flow(query, relation, mode)
-                .map_err(|error| error.or_at(relation.name.position))?;
-            flow.partitioned_by.take_if(|_| unhashed_topics.contains(&flow.pipeline.source.topic));
-            Ok::<_, Error>(flow)
+            self.flow(query, relation, mode, unhashed_topics)
+                .map_err(|error| error.or_at(relation.name.position))
         };
 
         let mut flow = relation(&query.from)?;
         // A push query without a join, filter or aggregation does not need a table's old rows, so
         // it needs no state store.
         let is_passed_on = mode == Mode::Push
+            && !is_nested
             && query.joins.is_empty()
             && query.filter.is_none()
             && query.group_by.is_empty();

@@ -2,7 +2,7 @@
 
 use super::from::{Flow, KeyColumn, internal_encoding};
 use super::query::Mode;
-use super::{Planner, using};
+use super::{Planner, nested, using};
 use crate::ast::{self, Comparison, JoinCondition, JoinKind};
 use crate::error::{Error, Result};
 use crate::expr::analyze::Analyzer;
@@ -181,6 +181,8 @@ impl Planner<'_> {
         mode: Mode,
     ) -> Result<JoinMethod> {
         let method = choose_method(left, right, join, [left_key, right_key])?;
+        nested::check_joined(&right.pipeline, method == JoinMethod::StreamTable)?;
+
         let own = |flow: &Flow, key| flow.partitioned_by.clone().filter(|_| flow.is_keyed_by(key));
         match method {
             JoinMethod::Streams(_) => {

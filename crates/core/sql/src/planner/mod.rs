@@ -7,15 +7,18 @@ mod create;
 mod from;
 mod insert;
 mod join;
+mod nested;
 mod persistent;
 mod projection;
 mod properties;
 mod pushdown;
 mod query;
 mod rebuild;
+mod row_number;
 mod select;
 mod sink;
 mod undeclared;
+mod usage;
 mod using;
 
 use std::collections::BTreeMap;

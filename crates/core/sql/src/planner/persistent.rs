@@ -85,8 +85,22 @@ fn filters(steps: &[Step]) -> Vec<&Step> {
 /// subtract exactly the rows that were added to the aggregate.
 fn filters_of_added_rows(pipeline: &Pipeline) -> Vec<&Step> {
     let aggregate =
-        pipeline.steps.iter().position(|step| matches!(step, Step::Aggregate(it) if it.of_table));
+        pipeline.steps.iter().rposition(|step| matches!(step, Step::Aggregate(it) if it.of_table));
     filters(&pipeline.steps[..aggregate.unwrap_or(0)])
+}
+
+/// The steps up to the last projection whose rows are stored or repartitioned.
+fn steps_into_state(pipeline: &Pipeline) -> &[Step] {
+    let steps = &pipeline.steps;
+    let is_stateless = |step: &Step| {
+        matches!(
+            step,
+            Step::Filter(_) | Step::Explode(_) | Step::Project(_) | Step::PartitionBy { .. }
+        )
+    };
+    let last_stateful = steps.iter().rposition(|step| !is_stateless(step)).unwrap_or(0);
+    let projection = steps[..last_stateful].iter().rposition(|it| matches!(it, Step::Project(_)));
+    &steps[..projection.map_or(0, |index| index + 1)]
 }
 
 /// Checks that a new plan can replace a running query. The query keeps its offsets and state, so
@@ -118,6 +132,13 @@ fn check_upgrade(old: &Pipeline, new: &Pipeline) -> Result<()> {
                     query, or a condition on one table of an inner join, because its state would \
                     not fit";
         return Err(Error::new(format!("{rule}.")));
+    }
+
+    if steps_into_state(old) != steps_into_state(new) {
+        return Err(Error::new(
+            "OR REPLACE cannot change the rows that a subquery, MIN or MAX passes to a step with \
+             state, because that has the rows of the old query.",
+        ));
     }
 
     if filters_of_added_rows(old) != filters_of_added_rows(new) {

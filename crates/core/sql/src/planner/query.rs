@@ -4,9 +4,10 @@
 use std::collections::BTreeSet;
 
 use super::Planner;
-use super::from::{Flow, KeyColumn};
+use super::from::{Flow, KeyColumn, internal_encoding};
 use super::projection::{self, Item};
 use super::pushdown::push_down;
+use super::row_number::{check_limits, is_row_number};
 use crate::aggregation::Aggregation;
 use crate::ast::{self, Comparison, Direction, Emit, ExprKind, Literal, Query, WindowShape};
 use crate::builtins::{self, Body};
@@ -14,7 +15,7 @@ use crate::error::{Error, Position, Result};
 use crate::expr::analyze::Analyzer;
 use crate::expr::scope::{Entry, Origin, Scope, WINDOWEND, WINDOWSTART};
 use crate::expr::{Expr, Op};
-use crate::plan::{Aggregate, JoinMethod, KeyEncoding, Pipeline, Step};
+use crate::plan::{Aggregate, Pipeline, Step};
 use crate::source::{KeyWindow, SourceKind};
 use crate::types::Type;
 
@@ -66,10 +67,15 @@ fn is_table_function(expr: &Expr) -> bool {
     matches!(body(expr), Some(Body::Table(_)))
 }
 
+/// Whether an expression is computed by a step of its own.
+fn is_lifted(expr: &Expr) -> bool {
+    is_aggregate(expr) || is_table_function(expr) || is_row_number(expr)
+}
+
 /// Rejects an expression, such as an aggregate, that is allowed only in SELECT and HAVING.
 pub(crate) fn check_scalar(expr: Expr, place: &str) -> Result<Expr> {
     let is_bound = |expr: &Expr| expr.as_column().is_some_and(|index| index >= QUERY_WINDOW);
-    match expr.find(&|it| is_aggregate(it) || is_table_function(it) || is_bound(it)) {
+    match expr.find(&|it| is_lifted(it) || is_bound(it)) {
         Some(found) if is_aggregate(found) && place == "WHERE" => {
             Err(Error::new(format!("{found} cannot be used in WHERE. Use HAVING.")))
         }
@@ -87,14 +93,13 @@ fn check_arguments(call: &Expr) -> Result<()> {
 }
 
 fn check_outside_lambdas(expr: &Expr) -> Result<()> {
-    let has_lifted =
-        |lambda: &Expr| lambda.find(&|it| is_aggregate(it) || is_table_function(it)).is_some();
+    let has_lifted = |lambda: &Expr| lambda.find(&is_lifted).is_some();
     let is_wrong = |it: &Expr| {
         let first_lambda = 1 + usize::from(matches!(&it.op, Op::Call(name) if name == "REDUCE"));
         matches!(body(it), Some(Body::Lambda)) && it.args[first_lambda..].iter().any(has_lifted)
     };
     expr.find(&is_wrong).map_or(Ok(()), |_| {
-        Err(Error::new("A lambda cannot contain an aggregate or a table function."))
+        Err(Error::new("A lambda cannot contain an aggregate, a table function or ROW_NUMBER."))
     })
 }
 
@@ -155,9 +160,24 @@ impl Planner<'_> {
         mode: Mode,
         unhashed_topics: &BTreeSet<String>,
     ) -> Result<QueryBody> {
+        let shaped = self.shape_part(query, mode, unhashed_topics, false)?;
+        if mode != Mode::History {
+            check_limits(&shaped.flow.pipeline)?;
+        }
+        Ok(shaped)
+    }
+
+    /// Plans a whole query, or with `is_nested` the subquery of a continuous one.
+    pub(super) fn shape_part(
+        &self,
+        query: &Query,
+        mode: Mode,
+        unhashed_topics: &BTreeSet<String>,
+        is_nested: bool,
+    ) -> Result<QueryBody> {
         check_clauses(query, mode)?;
 
-        let mut flow = self.from(query, mode, unhashed_topics)?;
+        let mut flow = self.from(query, mode, unhashed_topics, is_nested)?;
         let input = flow.scope.clone();
         let scalar = |expr: &ast::Expr, place: &str| {
             let mut analyzer = Analyzer::new(&input, self.host);
@@ -170,10 +190,9 @@ impl Planner<'_> {
         };
 
         let filter = query.filter.as_ref().map(|filter| scalar(filter, "WHERE")).transpose()?;
-        if let Some(filter) = filter.as_ref().filter(|_| mode == Mode::Persistent) {
-            push_down(&mut flow.pipeline, filter);
+        if let Some(filter) = &filter {
+            self.filter(&mut flow, filter, query, mode);
         }
-        flow.pipeline.steps.extend(filter.clone().map(Step::Filter));
 
         let new_keys = query
             .partition_by
@@ -245,7 +264,18 @@ impl Planner<'_> {
                 shaped.partition_by(new_keys, &input, query.partition_by[0].position)?;
             }
         }
+        shaped.number_rows(mode)?;
         Ok(shaped)
+    }
+
+    /// Adds the step of WHERE, and applies the condition early where that saves state.
+    fn filter(&self, flow: &mut Flow, condition: &Expr, query: &Query, mode: Mode) {
+        if query.joins.is_empty() {
+            flow.limit_row_number(condition, self.host);
+        } else if mode == Mode::Persistent && !query.has_subquery() {
+            push_down(&mut flow.pipeline, condition);
+        }
+        flow.pipeline.steps.push(Step::Filter(condition.clone()));
     }
 
     fn aggregate(
@@ -257,6 +287,10 @@ impl Planner<'_> {
         mode: Mode,
     ) -> Result<()> {
         check_keys(&groups, "GROUP BY", mode)?;
+        if let Some(having) = having.as_ref().filter(|it| it.expr.find(&is_row_number).is_some()) {
+            return Err(Error::at(having.position, "ROW_NUMBER() cannot be used in HAVING."));
+        }
+
         let mut lifter = AggregateRewriter {
             keys: groups.into_iter().map(|key| key.expr).collect(),
             calls: Vec::new(),
@@ -279,7 +313,7 @@ impl Planner<'_> {
 
         let (AggregateRewriter { keys, calls, .. }, flow) = (lifter, &mut shaped.flow);
         let of_table = flow.kind == SourceKind::Table && mode != Mode::History;
-        let aggregate = Aggregate {
+        let mut aggregate = Aggregate {
             keys,
             calls,
             window: query.window,
@@ -293,7 +327,10 @@ impl Planner<'_> {
             )?;
         }
 
-        if mode != Mode::History && !of_table {
+        if of_table {
+            flow.pipeline.steps.extend(separate_arguments(&mut aggregate));
+            (flow.partitioned_by, flow.fixed_by) = (Some(internal_encoding(None)), None);
+        } else if mode != Mode::History {
             let own = flow
                 .partitioned_by
                 .clone()
@@ -301,7 +338,7 @@ impl Planner<'_> {
             flow.partition(
                 &aggregate.keys,
                 &aggregate.keys,
-                &own.unwrap_or(KeyEncoding { format: None, window: None }),
+                &own.unwrap_or(internal_encoding(None)),
             );
         }
 
@@ -322,6 +359,17 @@ impl Planner<'_> {
         flow.pipeline.steps.extend(having.map(|having| Step::Filter(having.expr)));
         Ok(())
     }
+}
+
+/// If the aggregation of a table has MIN or MAX, gives each argument a column of its own, which the
+/// runtime can replace. Returns the step that computes these columns.
+fn separate_arguments(aggregate: &mut Aggregate) -> Option<Step> {
+    aggregate.extremes().next()?;
+    let arguments = aggregate.calls.iter_mut().flat_map(|call| &mut call.args);
+    let columns = aggregate.keys.iter_mut().chain(arguments).enumerate().map(|(index, expr)| {
+        std::mem::replace(expr, Expr::column(index, expr.to_string(), expr.ty.clone()))
+    });
+    Some(Step::Project(columns.collect()))
 }
 
 fn check_keys(keys: &[Item], clause: &str, mode: Mode) -> Result<()> {
@@ -438,7 +486,7 @@ impl AggregateRewriter {
 }
 
 impl QueryBody {
-    fn outputs(&mut self) -> impl Iterator<Item = &mut Item> {
+    pub fn outputs(&mut self) -> impl Iterator<Item = &mut Item> {
         self.items.iter_mut().chain(self.order.iter_mut().map(|(item, _)| item))
     }
 
@@ -495,52 +543,6 @@ impl QueryBody {
 /// Adds the projection, and marks the columns of each source that any step reads.
 pub(super) fn finish(mut pipeline: Pipeline, columns: Vec<Expr>) -> Pipeline {
     pipeline.steps.push(Step::Project(columns));
-
-    let mut read = Vec::new();
-    for step in &pipeline.steps {
-        let exprs: Vec<&Expr> = match step {
-            Step::Filter(condition) => vec![condition],
-            Step::Explode(exprs) | Step::PartitionBy { keys: exprs, .. } | Step::Project(exprs) => {
-                exprs.iter().collect()
-            }
-            Step::Repartition { keys, .. } => keys.iter().flatten().collect(),
-            // These steps add no columns to those that the query must read: any condition that
-            // filters the table also appears in the later filter step.
-            Step::ToTable | Step::ToFilteredTable(_) => Vec::new(),
-            Step::Join(join) => {
-                read.extend(
-                    join.right_keys
-                        .iter()
-                        .flat_map(Expr::columns)
-                        .map(|index| index + join.left_width),
-                );
-                let condition = if let JoinMethod::InMemory { condition, .. } = &join.method {
-                    condition.as_ref()
-                } else {
-                    None
-                };
-                join.left_keys.iter().chain(condition).collect()
-            }
-            Step::Aggregate(aggregate) => aggregate.keys.iter().chain(&aggregate.calls).collect(),
-        };
-
-        read.extend(exprs.into_iter().flat_map(Expr::columns));
-        if matches!(step, Step::Aggregate(_)) {
-            break;
-        }
-    }
-
-    let mark = |used: &mut [bool], offset: usize| {
-        let own = offset..offset + used.len();
-        read.iter()
-            .filter(|index| own.contains(index))
-            .for_each(|index| used[index - offset] = true);
-    };
-    mark(&mut pipeline.used, 0);
-    for step in &mut pipeline.steps {
-        if let Step::Join(join) = step {
-            mark(&mut join.right.used, join.left_width);
-        }
-    }
+    super::usage::mark_used_columns(&mut pipeline);
     pipeline
 }

@@ -172,6 +172,8 @@ impl Planner<'_> {
             items.into_iter().chain(sort_keys).map(|item| item.expr).collect(),
         );
         flow.subqueries.rotate_left(1);
+        // After the subquery of a push query, WHERE does not read the columns of a source.
+        let source_filter = filter.filter(|_| mode == Mode::History || !query.has_subquery());
 
         Ok(Select {
             cache_bytes: 0,
@@ -184,7 +186,7 @@ impl Planner<'_> {
             is_push: mode == Mode::Push,
             is_table: flow.kind == SourceKind::Table,
             limit: query.limit,
-            inputs: self.inputs(&pipeline, &flow.subqueries, filter.as_ref()),
+            inputs: self.inputs(&pipeline, &flow.subqueries, source_filter.as_ref()),
             subqueries: flow.subqueries,
             pipeline,
             order,

@@ -121,7 +121,8 @@ impl RowReader {
             if path.any(row, &|value| any_element(value, &logical::is_implausible)) {
                 self.host.count_warning(&format!(
                     "The column {path} of the topic {topic} is after the year 9999. If its numbers \
-                     are not milliseconds, declare it BIGINT and convert it with FROM_UNIXTIME."
+                     are not milliseconds, declare it BIGINT and divide it, or set the connector's \
+                     time.precision.mode=connect."
                 ));
             }
         }

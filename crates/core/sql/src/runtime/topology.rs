@@ -4,6 +4,8 @@
 //! State stores and internal topics are numbered in the order of the query plan's steps, so a
 //! topology rebuilt from the same plan finds its existing state.
 
+mod sorted;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::Duration;
@@ -387,6 +389,12 @@ impl Builder {
             Step::ToFilteredTable(condition) => return self.table(&rows, Some(condition)),
             Step::Join(join) => return self.join(&rows, join),
             Step::Aggregate(aggregate) => return self.aggregate(&rows, aggregate),
+            Step::Rank(rank) => return self.rank(&rows, rank),
+            Step::RepartitionTable(encoding) => {
+                let updates = Rows::stream(self.updates(&rows), false);
+                let moved = self.repartition(&updates, None, encoding)?;
+                return self.table(&moved, None);
+            }
         };
 
         Ok(Rows::stream(flow, rows.is_windowed))
@@ -502,10 +510,11 @@ impl Builder {
     /// repartitioned inputs are put back into timestamp order.
     fn join_inputs(&mut self, left: &Rows, join: &Join) -> Result<[Flow; 2]> {
         let is_lookup = join.method == JoinMethod::StreamTable;
-        // In a stream-table join, defer the table's last step, which writes its state store, until
+        // In a stream-table join, defer the table's steps from the one that writes its store until
         // after both inputs are ordered by timestamp.
-        let (before, after) =
-            join.right.steps.split_at(join.right.steps.len() - usize::from(is_lookup));
+        let steps = &join.right.steps;
+        let deferred = steps.iter().position(|step| is_lookup && *step == Step::ToTable);
+        let (before, after) = steps.split_at(deferred.unwrap_or(steps.len()));
         let source = self.source(&join.right)?;
         let right = before.iter().try_fold(source, |rows, step| self.step(rows, step))?;
         if left.is_table {
@@ -533,7 +542,7 @@ impl Builder {
         let is_windowed = left.is_windowed;
         let [left, right] = self.join_inputs(left, join)?;
         let name = self.name("join");
-        let widths = [join.left_width, join.right.used.len()];
+        let widths = [join.left_width, join.right.width()];
         let is_swapped = join.kind == JoinKind::Right;
         let options = self.options(&name);
 
@@ -640,6 +649,7 @@ impl Builder {
                 format.clone(),
                 select,
             );
+            let regrouped = self.track_extremes(regrouped, aggregate, &name);
             let subtract = accumulator(&aggregation, |aggregation, states, row, _| {
                 aggregation.subtract(states, row)
             });

@@ -147,6 +147,8 @@ fn avro(name: &str, stored: Stored) -> Written {
     (Some(schema), [&[0, 0, 0, 0, 1, 2][..], &value, &[2], &value, &[0]].concat())
 }
 
+/// Unlike the converter, this gives a field the name of its logical type. Without it only numbers
+/// are read differently, as `warnings.txt` shows.
 fn protobuf(name: &str, stored: Stored) -> Written {
     let varint = |number: u64, value: i64| {
         let mut out = Vec::new();

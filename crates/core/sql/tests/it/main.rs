@@ -3,6 +3,7 @@
 mod formats;
 mod functions;
 mod logical_types;
+mod nested;
 mod scripts;
 mod seeded;
 mod spill;

@@ -446,6 +446,11 @@ fn everyday_sql() {
 }
 
 #[test]
+fn subqueries_and_row_numbers() {
+    check("nested");
+}
+
+#[test]
 fn counted_warnings() {
     check("warnings");
 }

@@ -46,7 +46,7 @@ pub struct Aggregation {
 
 /// A table whose rows have been grouped by another key.
 #[derive(Clone)]
-pub struct Regrouped(Flow);
+pub struct Regrouped(pub(super) Flow);
 
 /// The size, close delay and retention of an aggregation's windows.
 struct WindowTimes {

@@ -25,6 +25,7 @@
 
 mod aggregate;
 mod build;
+mod changes;
 mod join;
 mod join_links;
 mod partition;
@@ -35,6 +36,7 @@ mod watermark;
 use std::collections::BTreeMap;
 
 pub use aggregate::{Aggregation, Regrouped, Windowing};
+pub use changes::RowChange;
 pub use table::GlobalTableId;
 
 use crate::dataflow::{JoinLinks, Node, Operator, Source};

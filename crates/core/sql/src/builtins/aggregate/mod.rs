@@ -165,7 +165,7 @@ pub(super) const ROWS: &[Function] = &[
     Function::new(
         "MAX",
         &["(x T) T"],
-        "The largest value. Not for tables.",
+        "The largest value.",
         ("MAX(x)", "3"),
         Body::Aggregate(|call| ordered(call).and_then(|()| boxed(Extreme(Ordering::Greater)))),
     ),
@@ -186,7 +186,7 @@ pub(super) const ROWS: &[Function] = &[
     Function::new(
         "MIN",
         &["(x T) T"],
-        "The smallest value. Not for tables.",
+        "The smallest value.",
         ("MIN(x)", "1"),
         Body::Aggregate(|call| ordered(call).and_then(|()| boxed(Extreme(Ordering::Less)))),
     ),

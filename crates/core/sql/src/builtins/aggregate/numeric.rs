@@ -125,6 +125,17 @@ impl Aggregator for Extreme {
         self.merge(state, &args[0])
     }
 
+    fn can_subtract(&self) -> bool {
+        true
+    }
+
+    /// The state cannot tell the next extreme. So the aggregation of a table keeps all values in a
+    /// sorted store, and passes the extreme of the remaining ones as the argument.
+    fn subtract(&self, state: &mut Value, args: &[Value]) -> Result<(), ValueError> {
+        state.clone_from(&args[0]);
+        Ok(())
+    }
+
     fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
         if !other.is_null() && (state.is_null() || other.cmp(state) == self.0) {
             *state = other.clone();

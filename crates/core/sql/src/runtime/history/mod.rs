@@ -7,6 +7,7 @@
 mod groups;
 mod input;
 mod join;
+mod numbering;
 mod output;
 mod spill;
 mod table;
@@ -29,6 +30,7 @@ use groups::Groups;
 pub use input::{Decoded, InputDecoder};
 use input::{Item, Shared, StreamRow, TopicInput};
 use join::Lookup;
+use numbering::Numbering;
 use output::Output;
 use table::Table;
 
@@ -61,6 +63,7 @@ enum Stage {
     Explode(Vec<Program>),
     Join(Lookup),
     Aggregate(Groups),
+    Rank(Numbering),
     Project(Vec<Program>),
 }
 
@@ -169,7 +172,9 @@ impl History {
             Step::Join(join) => Lookup::new(join, host).map(Stage::Join),
             Step::Aggregate(aggregate) => Groups::new(aggregate, host).map(Stage::Aggregate),
             Step::Project(columns) => Program::all(columns, host).map(Stage::Project),
+            Step::Rank(rank) => Ok(Stage::Rank(Numbering::new(rank))),
             Step::PartitionBy { .. }
+            | Step::RepartitionTable(_)
             | Step::Repartition { .. }
             | Step::ToTable
             | Step::ToFilteredTable(_) => {
@@ -322,6 +327,10 @@ impl History {
                     self.output.memory.release(groups.bytes);
                     groups.finish().try_for_each(|row| pass(rest, &mut self.output, &row, 0))?;
                 }
+                Stage::Rank(numbering) => {
+                    let mut rows = numbering.finish(self.output.memory.clone());
+                    rows.try_for_each(|row| pass(rest, &mut self.output, &row, 0))?;
+                }
                 _ => {}
             }
             stages = rest;
@@ -353,6 +362,7 @@ fn pass(stages: &mut [Stage], output: &mut Output, row: &[Value], timestamp: i64
             lookup.join(row, timestamp, |row, timestamp| pass(rest, output, &row, timestamp))
         }
         Stage::Aggregate(groups) => output.memory.add(groups.add(row, timestamp)?),
+        Stage::Rank(numbering) => numbering.add(row, &output.memory),
         Stage::Project(columns) if rest.is_empty() => output.add(eval_all(columns, row)),
         Stage::Project(columns) => pass(rest, output, &eval_all(columns, row), timestamp),
     }

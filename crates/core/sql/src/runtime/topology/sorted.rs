@@ -1,0 +1,281 @@
+//! The steps that keep the rows of each group sorted in a store: ROW_NUMBER, and MIN and MAX of a
+//! table. When the first row leaves its group, the store has the next one.
+//!
+//! Each row is an entry of its own, so the size of a group affects neither memory nor the cost of
+//! an update.
+
+use std::sync::Arc;
+
+use headwater_topology::graph::{self, AnyFormat, Flow, Formats, Regrouped, RowChange};
+use headwater_topology::{Bytes, KeyValueStore, Processor, ProcessorContext, Record};
+
+use super::{Builder, Rows, with_formats};
+use crate::ast::Direction;
+use crate::error::Result;
+use crate::expr::Expr;
+use crate::format::internal::Internal;
+use crate::host::Host;
+use crate::limits::MAX_KEY_BYTES;
+use crate::plan::{Aggregate, Rank};
+use crate::sortable;
+use crate::types::Type;
+use crate::value::{Row, Value};
+
+type Outcome<T = ()> = Result<T, headwater_topology::Error>;
+/// An entry of a [`SortedStore`].
+type Entry = (Vec<u8>, Row);
+
+/// A store whose keys are a group's key followed by a sort key.
+#[derive(Clone)]
+struct SortedStore {
+    store: KeyValueStore<Vec<u8>, Row>,
+    host: Arc<dyn Host>,
+}
+
+impl SortedStore {
+    /// The first entries whose keys continue `prefix`.
+    fn first<K, V>(
+        &self,
+        cx: &mut ProcessorContext<'_, '_, K, V>,
+        prefix: &Vec<u8>,
+        count: usize,
+    ) -> Outcome<Vec<Entry>> {
+        self.store.range(cx, Some(prefix), Some(&sortable::end_of(prefix)), count)
+    }
+
+    /// Whether the store can have a key. Counts a warning if it cannot.
+    fn accepts(&self, key: &[u8]) -> bool {
+        if key.len() > MAX_KEY_BYTES {
+            self.host.count_warning(&format!(
+                "ROW_NUMBER, MIN or MAX leaves out a row whose group and sort values have more \
+                 than {MAX_KEY_BYTES} bytes."
+            ));
+        }
+        key.len() <= MAX_KEY_BYTES
+    }
+}
+
+fn row(value: Option<graph::Value>) -> Option<Row> {
+    value.map(graph::Value::take::<Row>)
+}
+
+/// Computes the first rows of each partition, and forwards the places whose row has changed.
+#[derive(Clone)]
+struct TopRows {
+    sorted: SortedStore,
+    rank: Rank,
+    limit: usize,
+    /// Whether the input is a stream. No row is then removed, so later ones need not be kept.
+    is_append_only: bool,
+}
+
+impl TopRows {
+    /// Applies a change to the store, and to `entries`, which are the partition's first ones.
+    fn apply(
+        &self,
+        cx: &mut ProcessorContext<'_, '_, Row, Row>,
+        prefix: &[u8],
+        [old, new]: [Option<Row>; 2],
+        entries: &mut Vec<Entry>,
+    ) -> Outcome {
+        let SortedStore { store, .. } = self.sorted;
+        let key_of = |row: &Row| self.rank.sort_key(prefix.to_vec(), row);
+        if let Some(key) = old.as_ref().map(key_of).filter(|key| key.len() <= MAX_KEY_BYTES) {
+            store.delete(cx, &key)?;
+            entries.retain(|(known, _)| *known != key);
+        }
+
+        let Some(row) = new else { return Ok(()) };
+        let mut key = key_of(&row);
+        if self.is_append_only {
+            // Several rows can come from one record. They are numbered in the order of their
+            // arrival.
+            let equal = entries.iter().filter(|(known, _)| known.starts_with(&key)).count();
+            key.extend((equal as u16).to_be_bytes());
+        }
+
+        let index = entries.partition_point(|(known, _)| *known < key);
+        if !(self.is_append_only && index >= self.limit) && self.sorted.accepts(&key) {
+            store.put(cx, &key, row.clone())?;
+            entries.insert(index, (key, row));
+        }
+        if self.is_append_only
+            && let Some((key, _)) = entries.get(self.limit)
+        {
+            store.delete(cx, key)?;
+        }
+        Ok(())
+    }
+}
+
+impl Processor<Row, RowChange> for TopRows {
+    type Key = Row;
+    type Value = Row;
+
+    fn process(
+        &mut self,
+        cx: &mut ProcessorContext<'_, '_, Row, Row>,
+        record: Record<Row, RowChange>,
+    ) -> Outcome {
+        let (Some(partition), Some(change)) = (record.key, record.value) else { return Ok(()) };
+        let prefix = sortable::prefix(&partition);
+        if !self.sorted.accepts(&prefix) {
+            return Ok(());
+        }
+
+        // One entry beyond the limit takes the place of a row that is removed.
+        let before = self.sorted.first(cx, &prefix, self.limit + 1)?;
+        let mut after = before.clone();
+        self.apply(cx, &prefix, [change.old, change.new].map(row), &mut after)?;
+
+        for index in 0..self.limit.min(before.len().max(after.len())) {
+            let row = after.get(index).map(|(_, row)| row);
+            if row == before.get(index).map(|(_, row)| row) {
+                continue;
+            }
+
+            let number = Value::BigInt(index as i64 + 1);
+            let mut key = if self.rank.is_global { Row::new() } else { partition.clone() };
+            key.extend(self.rank.has_number_in_key().then(|| number.clone()));
+            let value = row.map(|row| row.iter().cloned().chain([number]).collect());
+            cx.forward(Record {
+                key: Some(key),
+                value,
+                timestamp: record.timestamp,
+                headers: vec![],
+            })?;
+        }
+        Ok(())
+    }
+}
+
+/// Counts the values of each MIN and MAX of a group. In both rows of a change, it then replaces the
+/// function's argument by the group's new result.
+#[derive(Clone)]
+struct Extremes {
+    /// The entries have a value and its count.
+    sorted: SortedStore,
+    /// The position of each function's argument, and whether the function is MAX.
+    arguments: Vec<(usize, bool)>,
+}
+
+impl Extremes {
+    fn count(
+        &self,
+        cx: &mut ProcessorContext<'_, '_, Row, RowChange>,
+        key: &Vec<u8>,
+        value: &Value,
+        by: i64,
+    ) -> Outcome {
+        let store = self.sorted.store;
+        let count = store.get(cx, key)?.and_then(|entry| entry[1].as_i64()).unwrap_or(0) + by;
+        if count > 0 {
+            store.put(cx, key, vec![value.clone(), count.into()])
+        } else {
+            store.delete(cx, key)
+        }
+    }
+}
+
+impl Processor<Row, RowChange> for Extremes {
+    type Key = Row;
+    type Value = RowChange;
+
+    fn process(
+        &mut self,
+        cx: &mut ProcessorContext<'_, '_, Row, RowChange>,
+        mut record: Record<Row, RowChange>,
+    ) -> Outcome {
+        let (Some(group), Some(change)) = (&record.key, &mut record.value) else { return Ok(()) };
+        let mut rows = [&mut change.old, &mut change.new]
+            .map(|row| row.as_mut().map(graph::Value::get_mut::<Row>));
+
+        for &(position, descending) in &self.arguments {
+            let prefix =
+                sortable::prefix(&[&group[..], &[Value::Integer(position as i32)]].concat());
+            let values = rows.each_ref().map(|row| row.as_ref().map(|row| &row[position]));
+            let has_changed = values[0] != values[1];
+
+            for (value, by) in values.into_iter().zip([-1, 1]).filter(|_| has_changed) {
+                let Some(value) = value.filter(|value| !value.is_null()) else { continue };
+                let mut key = prefix.clone();
+                sortable::write(value, Direction { descending, nulls_first: false }, &mut key);
+                if self.sorted.accepts(&key) {
+                    self.count(cx, &key, value, by)?;
+                }
+            }
+
+            let first = self.sorted.first(cx, &prefix, 1)?.pop();
+            let extreme = first.map_or(Value::Null, |(_, mut entry)| entry.swap_remove(0));
+            rows.iter_mut().flatten().for_each(|row| row[position] = extreme.clone());
+        }
+        cx.forward(record)
+    }
+}
+
+impl Builder {
+    /// Runs a processor of changes on a sorted store of its own.
+    fn with_sorted_store<P: Processor<Row, RowChange> + Clone + Sync>(
+        &mut self,
+        changes: &Flow,
+        (name, changes_keys): (&str, bool),
+        processor: impl FnOnce(SortedStore) -> P,
+    ) -> Flow {
+        let options = self.options(&format!("{name}-sorted")).without_cache();
+        let formats = Formats { key: AnyFormat::new(Bytes), value: AnyFormat::new(Internal) };
+        let id = self.graph.key_value_store(options, formats);
+        let processor =
+            processor(SortedStore { store: KeyValueStore::new(id), host: self.host.clone() });
+        self.graph.process(changes, changes_keys, &[id], move || processor.clone())
+    }
+
+    pub(super) fn rank(&mut self, rows: &Rows, rank: &Rank) -> Result<Rows> {
+        let name = self.name("rank");
+        let changes = if rows.is_table {
+            let keys = (0..rank.partition_count).map(|index| Expr::column(index, "", Type::Null));
+            let key_of = self.key_of_table_row(&keys.collect::<Vec<_>>())?;
+            let select = Arc::new(move |_: &graph::Value, row: &graph::Value| {
+                Some((key_of(row)?, row.clone()))
+            });
+            let format = AnyFormat::new(Internal);
+            let regrouped =
+                self.graph.regroup(&rows.flow, &name, format.clone(), Some(format), select);
+            self.graph.changes(&regrouped)
+        } else {
+            self.graph.transform(&rows.flow, false, |mut record, out| {
+                let change = RowChange { old: None, new: record.value.take() };
+                record.value = Some(graph::Value::new(change));
+                out.emit(record)
+            })
+        };
+
+        let limit = rank.limit.expect("the planner has checked it") as usize;
+        let is_append_only = !rows.is_table;
+        let flow = self.with_sorted_store(&changes, (&name, rank.has_number_in_key()), |sorted| {
+            TopRows { sorted, rank: rank.clone(), limit, is_append_only }
+        });
+        let flow = with_formats(flow, Some(AnyFormat::new(Internal)));
+        self.table(&Rows::stream(flow, false), None)
+    }
+
+    /// Prepares the changes of a table for the MIN and MAX of its aggregation, if that has any.
+    pub(super) fn track_extremes(
+        &mut self,
+        regrouped: Regrouped,
+        aggregate: &Aggregate,
+        name: &str,
+    ) -> Regrouped {
+        let arguments = aggregate.extremes().map(|(argument, is_max)| {
+            (argument.as_column().expect("the planner projects the arguments"), is_max)
+        });
+        let arguments: Vec<_> = arguments.collect();
+        if arguments.is_empty() {
+            return regrouped;
+        }
+
+        let changes = self.graph.changes(&regrouped);
+        let changes = self
+            .with_sorted_store(&changes, (name, false), |sorted| Extremes { sorted, arguments });
+        self.graph.regrouped(&changes)
+    }
+}
