@@ -49,6 +49,11 @@ impl Topology {
         &self.0.written_topics
     }
 
+    /// The repartition topics. Each comes after the ones from which its records are derived.
+    pub fn repartition_topics(&self) -> &[String] {
+        &self.0.repartition_topics
+    }
+
     /// Plants bugs for this crate's tests. This method is not part of the supported API.
     #[doc(hidden)]
     #[must_use]

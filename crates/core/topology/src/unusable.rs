@@ -22,6 +22,8 @@ pub enum Cause {
     Misplaced,
     /// The record was deleted from its topic before it was read. Only its position is known.
     Deleted,
+    /// The key by which the record would be grouped or stored is null.
+    NullKey,
 }
 
 impl Cause {
@@ -34,6 +36,7 @@ impl Cause {
             Cause::Overflow => "overflow",
             Cause::Misplaced => "misplaced",
             Cause::Deleted => "deleted",
+            Cause::NullKey => "null_key",
         }
     }
 }

@@ -50,6 +50,8 @@ pub(crate) struct NodeState {
     /// For a join that buffers records in a state store: the timestamp that determines when, or
     /// from where, that store is next scanned.
     pub scan_time: Option<i64>,
+    /// For an outer join of streams: no record without a partner has an earlier timestamp.
+    pub unmatched_from: i64,
     pub buffer: SuppressBuffer,
     pub processor: Option<Box<dyn AnyProcessor>>,
 }
@@ -63,6 +65,7 @@ impl Default for NodeState {
             has_deferred_output: false,
             held: None,
             scan_time: None,
+            unmatched_from: 0,
             buffer,
             processor: None,
         }
@@ -88,6 +91,7 @@ pub(crate) struct TaskState {
     pub metadata_changed: bool,
     pub commit_requested: bool,
     pub dropped_records: u64,
+    pub late_records: u64,
     /// The records that operators could not use; `None` unless the runtime reports them.
     pub unusable: Option<Vec<UnusableRecord>>,
     /// The source position of the input record that is being processed.
@@ -95,6 +99,10 @@ pub(crate) struct TaskState {
     /// The task's current watermark. `Some` only if windows are closed by watermarks instead of by
     /// record timestamps.
     pub watermark: Option<i64>,
+    /// How far a timestamp may be ahead of the clock and still close windows; `None` for any.
+    pub max_ahead_ms: Option<i64>,
+    /// The time that closes windows in place of `stream_time` while that is too far ahead.
+    pub capped_time: Option<i64>,
     /// Whether join inputs are buffered for time alignment. Set only if the runtime will release
     /// the buffered records.
     pub aligns: bool,
@@ -138,7 +146,21 @@ impl Context<'_> {
     }
 
     pub fn provenance(&self, record: &AnyRecord) -> Provenance {
-        self.task.current.clone().unwrap_or_else(|| Provenance::of(record))
+        match self.task.current.clone() {
+            // A join's result can be later than the record that caused it.
+            Some(current) => Provenance { time: current.time.max(record.timestamp), ..current },
+            None => Provenance::of(record),
+        }
+    }
+
+    /// The latest time that may close windows.
+    pub fn time_limit(&self) -> i64 {
+        self.task.max_ahead_ms.map_or(i64::MAX, |ms| self.env.now_ms.saturating_add(ms))
+    }
+
+    /// Returns `time`, or the task's capped time if `time` is too far ahead of the clock.
+    fn capped(&self, time: i64) -> i64 {
+        if time <= self.time_limit() { time } else { self.task.capped_time.unwrap_or(-1) }
     }
 
     fn describe(&self, record: &AnyRecord, cause: Cause, reason: String) -> UnusableRecord {
@@ -169,6 +191,7 @@ impl Context<'_> {
 
     /// Reports a late record. `time` is the stream time that made it late.
     pub fn report_late(&mut self, record: &AnyRecord, time: i64) {
+        self.task.late_records += 1;
         let delay_ms = time - record.timestamp;
         self.report(record, Cause::Late, || {
             format!("It is {delay_ms} ms late, and its window has closed.")
@@ -212,6 +235,7 @@ impl Context<'_> {
     /// Returns an operator's stream time, after advancing it to `timestamp` unless the task uses
     /// watermarks.
     pub fn observe(&mut self, node: NodeId, timestamp: i64) -> i64 {
+        let timestamp = self.capped(timestamp);
         let state = &mut self.task.nodes[node.0];
         if self.task.watermark.is_none() {
             state.stream_time = state.stream_time.max(timestamp);
@@ -223,7 +247,7 @@ impl Context<'_> {
     /// whether the record is late for a window.
     pub fn observe_windowed(&mut self, node: NodeId, record: &AnyRecord) -> i64 {
         let source = self.task.current.as_ref().filter(|_| self.plan.uses_watermarks);
-        let time = source.map_or(record.timestamp, |it| it.time.max(record.timestamp));
+        let time = source.map_or(-1, |it| self.capped(it.time)).max(self.capped(record.timestamp));
         self.observe(node, time).max(time)
     }
 

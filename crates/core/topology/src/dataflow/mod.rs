@@ -18,6 +18,7 @@ pub(crate) use context::{AlignmentBuffer, Context, TaskState};
 pub(crate) use forwarded::{FORWARDED, JoinLinks};
 pub use plan::{InternalTopic, Subtopology, WatermarkKind, WatermarkSpec};
 pub(crate) use plan::{Plan, PlannedTopic};
+pub use provenance::SourcePosition;
 pub(crate) use provenance::{Original, Provenance};
 pub use punctuation::{Clock, Schedule};
 pub(crate) use source::{BOTH, NEW, OLD, Source};
@@ -79,6 +80,18 @@ pub(crate) trait Operator: Send + Sync {
     /// The kind of watermarks that the operator needs after a repartition, if any.
     fn watermark_kind(&self) -> Option<WatermarkKind> {
         None
+    }
+
+    /// Whether the operator emits some records only after its time has passed their timestamps, so
+    /// that the time of later operators must be held back.
+    fn delays_records(&self) -> bool {
+        false
+    }
+
+    /// The earliest timestamp among the records that the operator is delaying; `i64::MAX` if there
+    /// are none.
+    fn earliest_delayed(&self, _: &mut Context<'_>, _: &Node) -> Result<i64> {
+        Ok(i64::MAX)
     }
 
     /// Emits the results that are due at the operator's stream time, such as closed windows,

@@ -13,6 +13,8 @@ pub(crate) struct Plan {
     pub sources: Vec<Source>,
     pub topics: Vec<PlannedTopic>,
     pub written_topics: Vec<String>,
+    /// The repartition topics, each after those that feed it.
+    pub repartition_topics: Vec<String>,
     pub stores: Vec<StoreSpec>,
     pub global_stores: Vec<StoreSpec>,
     pub subtopologies: Vec<Subtopology>,
@@ -101,6 +103,9 @@ pub struct WatermarkSpec {
     pub kind: WatermarkKind,
     /// The source topics whose timestamps determine the watermark.
     pub source_topics: Vec<String>,
+    /// Those of the source topics that other applications write; see
+    /// [`Graph::follow_writers`](crate::graph::Graph::follow_writers).
+    pub followed_topics: Vec<String>,
     /// The repartition topics on the path from the source topics to this subtopology that other
     /// subtopologies consume, in topological order.
     pub intermediate_topics: Vec<String>,

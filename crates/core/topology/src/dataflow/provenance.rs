@@ -12,11 +12,25 @@ use crate::record::{AnyRecord, Origin, TopicId};
 
 #[derive(Clone)]
 pub(crate) struct Provenance {
-    /// The largest timestamp seen in the source partition, up to and including this record.
+    /// The largest timestamp seen in the source partition, up to and including this record. In a
+    /// followed topic it is the record's own timestamp.
     pub time: i64,
     pub origin: Origin,
     /// The source record's timestamp and bytes, kept only for dead letters.
     pub original: Option<Arc<Original>>,
+}
+
+/// A record's place in the order in which one task would read all source partitions: by time, and
+/// within a partition by offset.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct SourcePosition {
+    /// The time that the source partition had reached with this record.
+    pub time: i64,
+    /// The source partition.
+    pub partition: i32,
+    /// The offset in the source partition.
+    pub offset: i64,
 }
 
 pub(crate) struct Original {

@@ -27,6 +27,9 @@ pub(crate) struct Source {
     /// Whether each record value in the topic is prefixed with a [`Provenance`], which identifies
     /// the source record from before a repartition.
     pub has_provenance: bool,
+    /// Whether another application writes the topic. Its tasks run at different speeds, so a
+    /// partition's largest timestamp says nothing about the records that are still to come.
+    pub is_followed: bool,
     pub timestamp_reader: Option<TimestampReader>,
 }
 

@@ -40,12 +40,18 @@ impl Graph {
             return Err(BuildError { mistakes: self.mistakes });
         }
 
+        let repartition_topics = (topics.iter().zip(&self.topics))
+            .filter(|(_, draft)| matches!(draft.kind, TopicKind::Repartition { .. }))
+            .map(|(topic, _)| topic.name.clone())
+            .collect();
+
         Ok(Topology(Arc::new(Plan {
             application_id: self.application_id,
             nodes: self.nodes,
             sources: self.sources,
             topics,
             written_topics,
+            repartition_topics,
             stores: self.stores.into_iter().map(|store| store.spec).collect(),
             global_stores: self.global_stores,
             uses_watermarks: self.uses_watermarks,

@@ -38,7 +38,7 @@ pub use aggregate::{Aggregation, Regrouped, Windowing};
 pub use table::GlobalTableId;
 
 use crate::dataflow::{JoinLinks, Node, Operator, Source};
-pub use crate::dataflow::{RecordFn, TimestampExtractor, TimestampReader};
+pub use crate::dataflow::{RecordFn, SourcePosition, TimestampExtractor, TimestampReader};
 pub use crate::format::{AnyFormat, Formats, WindowedKeys};
 use crate::id::{NodeId, StoreId};
 use crate::operator::Sink;
@@ -172,6 +172,8 @@ pub struct Graph {
     copartitioned: Vec<(NodeId, NodeId)>,
     renames: BTreeMap<String, String>,
     uses_watermarks: bool,
+    /// Whether windows follow watermarks even if their records were not repartitioned.
+    always_uses_watermarks: bool,
     default_partitions: Option<i32>,
     mistakes: Vec<String>,
 }
@@ -319,6 +321,7 @@ fn new_spec(options: &Materialized, layout: Layout, formats: Formats) -> StoreSp
         windowed_keys: None,
         follows_watermarks: false,
         join_margin_ms: 0,
+        purges_changelog: options.purges_changelog && matches!(layout, Layout::Segmented(_)),
     }
 }
 

@@ -5,11 +5,7 @@ use std::collections::BTreeMap;
 use super::{Graph, TopicKind};
 use crate::dataflow::{InternalTopic, PlannedTopic, Subtopology};
 use crate::id::NodeId;
-use crate::store::Layout;
-
-/// How much longer the changelog topic of a window or versioned store retains records than the
-/// store itself, as in Kafka Streams.
-const ADDITIONAL_RETENTION_MS: i64 = 86_400_000;
+use crate::store::{CHANGELOG_MARGIN_MS, Layout};
 
 /// Disjoint sets of numbers. The smallest member represents a set.
 struct Sets(Vec<usize>);
@@ -159,7 +155,7 @@ impl Graph {
 
     fn changelog_topic(&self, store: usize) -> Option<InternalTopic> {
         let store = &self.stores[store];
-        let longer = |ms: i64| (ms + ADDITIONAL_RETENTION_MS).to_string();
+        let longer = |ms: i64| (ms + CHANGELOG_MARGIN_MS).to_string();
         let defaults = match store.spec.layout {
             Layout::KeyValue => vec![("cleanup.policy", "compact".to_owned())],
             Layout::Versioned { history_ms } => {
@@ -168,6 +164,10 @@ impl Graph {
                     ("min.compaction.lag.ms", longer(history_ms)),
                 ]
             }
+            Layout::Segmented(_) if store.spec.purges_changelog => vec![
+                ("cleanup.policy", "compact,delete".to_owned()),
+                ("retention.ms", "-1".to_owned()),
+            ],
             Layout::Segmented(layout) => vec![
                 ("cleanup.policy", "compact,delete".to_owned()),
                 ("retention.ms", longer(layout.retention_ms)),

@@ -51,6 +51,7 @@ impl Graph {
             extractor: None,
             changes,
             has_provenance: false,
+            is_followed: false,
             timestamp_reader: None,
         });
         node

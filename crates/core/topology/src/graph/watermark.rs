@@ -18,52 +18,111 @@ impl Graph {
         self.uses_watermarks = true;
     }
 
+    /// Makes all windows follow watermarks, also those whose records were not repartitioned. A
+    /// partition without new records then no longer keeps its windows open, but its next records
+    /// can be late. Implies [`Graph::use_watermarks`].
+    pub fn always_use_watermarks(&mut self) {
+        self.uses_watermarks = true;
+        self.always_uses_watermarks = true;
+    }
+
+    /// Declares that other applications write a topic that the graph already reads. Its records are
+    /// then treated like repartitioned ones: only a watermark makes them late, and joins reorder
+    /// them. The runtime derives that watermark from the progress of those applications.
+    ///
+    /// Call it before adding the operators that use the topic, and after
+    /// [`Graph::use_watermarks`].
+    pub fn follow_writers(&mut self, topic: &str) {
+        let topics = &self.topics;
+        match self.sources.iter_mut().find(|it| topics[it.topic.0 as usize].name == topic) {
+            Some(source) if self.uses_watermarks => source.is_followed = true,
+            _ => self.mistake(format!(
+                "The writers of \"{topic}\" can be followed only if it is read with watermarks."
+            )),
+        }
+    }
+
+    /// Whether a stream's records arrive in the order of their source partitions, because none was
+    /// repartitioned or written by a followed application.
+    pub fn is_in_source_order(&self, stream: &Flow) -> bool {
+        let (_, topics) = self.upstream([stream.node]);
+        topics.iter().all(|topic| self.is_user_topic(*topic) && !self.is_followed(*topic))
+    }
+
     /// Adds operators that deliver the two inputs of a join in the event-time order of their source
     /// partitions; on a tie, the first input goes first. `first_is_table` means that the first
     /// input updates a table and the second only looks up its rows.
     ///
-    /// The streams are returned unchanged if watermarks are disabled, or if neither stream was
-    /// repartitioned.
+    /// The streams are returned unchanged if watermarks are disabled, or if both are
+    /// [in source order](Graph::is_in_source_order).
     pub fn align(
         &mut self,
         streams: [&Flow; 2],
         first_is_table: bool,
         store: Materialized,
     ) -> [Flow; 2] {
-        let is_direct = streams.map(|it| {
-            self.upstream_topics([it.node]).iter().all(|topic| self.is_user_topic(*topic))
-        });
+        let is_direct = streams.map(|it| self.is_in_source_order(it));
         if !self.uses_watermarks || is_direct == [true; 2] {
             return streams.map(Flow::clone);
         }
 
-        let formats = streams.map(|it| self.formats(it, &format!("The store \"{}\"", store.name)));
-        let store = self.add_internal_store(store.internal(""), Layout::KeyValue, Formats::raw());
-        let nodes = [0, 1].map(|side| NodeId(self.next_node().0 + side));
+        let (_, first_topics) = self.upstream([streams[0].node]);
+        let first_is_followed = first_topics.iter().any(|topic| self.is_followed(*topic));
         let align = Arc::new(Align {
-            store,
-            nodes,
-            formats,
             first_is_direct_table: first_is_table && is_direct[0],
+            first_is_followed_table: first_is_table && first_is_followed,
+            ..self.new_alignment(&streams, &store)
         });
 
         self.copartitioned.push((streams[0].node, streams[1].node));
-        [0, 1].map(|side: u8| {
-            let stream = streams[usize::from(side)];
-            let node =
-                self.add("align", Role::Stream, &[stream.node], AlignSide(align.clone(), side));
-            self.nodes[node.0].other_stores.push(store);
-            stream.at(node)
-        })
+        [0, 1].map(|side| self.add_aligned(&align, side, streams[usize::from(side)]))
+    }
+
+    /// Like [`Graph::align`] for one stream. Unless `is_enabled` is set, records pass at once, and
+    /// only the store is added. A later start of the application can then enable the operator
+    /// without changing its topics.
+    pub fn restore_order(&mut self, stream: &Flow, is_enabled: bool, store: Materialized) -> Flow {
+        if !self.uses_watermarks || self.is_in_source_order(stream) {
+            return stream.clone();
+        }
+
+        let align = Arc::new(Align { is_enabled, ..self.new_alignment(&[stream], &store) });
+        self.add_aligned(&align, 0, stream)
+    }
+
+    /// Adds the store of an alignment. The nodes of `streams` must be added next, in their order.
+    fn new_alignment(&mut self, streams: &[&Flow], store: &Materialized) -> Align {
+        let user = format!("The store \"{}\"", store.name);
+        Align {
+            formats: streams.iter().map(|it| self.formats(it, &user)).collect(),
+            store: self.add_internal_store(store.internal(""), Layout::KeyValue, Formats::raw()),
+            nodes: (0..streams.len()).map(|side| NodeId(self.next_node().0 + side)).collect(),
+            is_enabled: true,
+            first_is_direct_table: false,
+            first_is_followed_table: false,
+        }
+    }
+
+    fn add_aligned(&mut self, align: &Arc<Align>, side: u8, stream: &Flow) -> Flow {
+        let node = self.add("align", Role::Stream, &[stream.node], AlignSide(align.clone(), side));
+        self.nodes[node.0].other_stores.push(align.store);
+        stream.at(node)
     }
 
     fn is_user_topic(&self, topic: TopicId) -> bool {
         self.topics[topic.0 as usize].kind == TopicKind::User
     }
 
-    /// Returns the topics whose records can reach `nodes`, ordered by id. A repartition topic comes
-    /// after the topics that feed it.
-    fn upstream_topics(&self, nodes: impl IntoIterator<Item = NodeId>) -> BTreeSet<TopicId> {
+    fn is_followed(&self, topic: TopicId) -> bool {
+        self.sources.iter().any(|source| source.topic == topic && source.is_followed)
+    }
+
+    /// Returns the nodes and topics whose records can reach `nodes`, including `nodes`. A
+    /// repartition topic comes after the topics that feed it.
+    fn upstream(
+        &self,
+        nodes: impl IntoIterator<Item = NodeId>,
+    ) -> (BTreeSet<NodeId>, BTreeSet<TopicId>) {
         let mut reached: BTreeSet<NodeId> = nodes.into_iter().collect();
         let mut topics = BTreeSet::new();
         // One reverse pass finds all upstream nodes, because a node precedes its children and the
@@ -78,7 +137,21 @@ impl Graph {
                     .extend(self.sources.iter().filter(|it| it.node == node.id).map(|it| it.topic));
             }
         }
-        topics
+        (reached, topics)
+    }
+
+    /// Whether a subtopology delays records that later pass through a window. Only watermarks can
+    /// hold that window's time back, and release the records of a partition that has become idle.
+    fn delays_windowed_records(&self, part: &Subtopology) -> bool {
+        let delays = |id: &NodeId| self.nodes[id.0].operator.delays_records();
+        let mut windows = (self.nodes.iter())
+            .filter(|node| node.operator.watermark_kind() == Some(WatermarkKind::Windows));
+
+        part.nodes.iter().any(delays)
+            && windows.any(|window| {
+                let (nodes, _) = self.upstream([window.id]);
+                nodes.iter().any(|id| *id != window.id && delays(id) && part.nodes.contains(id))
+            })
     }
 
     pub(super) fn resolve_watermarks(
@@ -99,11 +172,17 @@ impl Graph {
                     .nodes
                     .iter()
                     .filter(|node| self.nodes[node.0].operator.watermark_kind() == Some(kind));
-                let (sources, internal): (Vec<_>, Vec<_>) = self
-                    .upstream_topics(nodes.copied())
-                    .into_iter()
-                    .partition(|topic| self.is_user_topic(*topic));
-                if internal.is_empty() {
+                let (_, upstream) = self.upstream(nodes.copied());
+                let (sources, internal): (Vec<_>, Vec<_>) =
+                    upstream.into_iter().partition(|topic| self.is_user_topic(*topic));
+                let followed: Vec<_> =
+                    sources.iter().copied().filter(|topic| self.is_followed(*topic)).collect();
+
+                let is_mixed = !internal.is_empty() || !followed.is_empty();
+                let is_required = kind == WatermarkKind::Windows
+                    && !sources.is_empty()
+                    && (self.always_uses_watermarks || self.delays_windowed_records(part));
+                if !is_mixed && !is_required {
                     continue;
                 }
 
@@ -118,6 +197,7 @@ impl Graph {
                     subtopology,
                     kind,
                     source_topics: names(sources).collect(),
+                    followed_topics: names(followed).collect(),
                     intermediate_topics,
                 });
             }

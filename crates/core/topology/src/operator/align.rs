@@ -1,11 +1,15 @@
-//! Reorders the records of two repartitioned streams into the order in which a single task would
-//! have read them from their source partitions.
+//! Reorders the records of one or two streams into the order in which a single task would have read
+//! them from their source partitions.
 //!
 //! Records are buffered in a state store until a watermark releases them. The store key is the
 //! source partition's time (8 bytes), the join side (1) and a sequence number (8). Partition time
 //! never decreases, so each partition's records keep their order. The store value is the timestamp
 //! (8 bytes), the record key, the header count (4), the header names and values, and then the value
 //! as encoded for a repartition topic.
+//!
+//! In a followed topic each record has its own time, which can decrease. If that topic is a table,
+//! the store also maps [`KEY_INDEX`] and a record key to the store key of that key's last buffered
+//! update. The next update gets at least the same time, so that it cannot overtake that one.
 
 use std::sync::Arc;
 
@@ -16,6 +20,11 @@ use crate::id::{NodeId, StoreId};
 use crate::reader::{Reader, put_nullable};
 use crate::record::{AnyRecord, Header, Headers};
 use crate::store::{Layout, StoreKey};
+
+/// The first byte of the entries that index a table's keys. No time begins with it.
+const KEY_INDEX: u8 = 0x80;
+/// The end of the buffered records in the store.
+const RECORDS_END: &[u8] = &[0, KEY_INDEX];
 
 impl AlignmentBuffer {
     fn add(held: &mut Option<AlignmentBuffer>, (time, side, sequence): Position) {
@@ -38,10 +47,13 @@ type Position = (i64, u8, i64);
 
 pub(crate) struct Align {
     pub store: StoreId,
-    /// The operator nodes of the two join sides. The first keeps the [`AlignmentBuffer`] state of
-    /// both.
-    pub nodes: [NodeId; 2],
-    pub formats: [Formats; 2],
+    /// The operator node of each stream. The first keeps the [`AlignmentBuffer`] state of all.
+    pub nodes: Vec<NodeId>,
+    pub formats: Vec<Formats>,
+    /// Whether new records are buffered. Those of an earlier run are released in any case.
+    pub is_enabled: bool,
+    /// Whether the first input is a table from a followed topic.
+    pub first_is_followed_table: bool,
     /// Whether the first input of the join is a table that was not repartitioned. If so, the task
     /// reads the table's updates before any later stream record, so a stream record has to be
     /// buffered only while earlier table updates are still buffered.
@@ -53,25 +65,37 @@ pub(crate) struct AlignSide(pub Arc<Align>, pub u8);
 impl Operator for AlignSide {
     fn process(&self, cx: &mut Context<'_>, node: &Node, record: AnyRecord) -> Result<()> {
         let AlignSide(align, side) = self;
+        if !align.is_enabled || !cx.task.aligns {
+            return cx.forward(node, record);
+        }
+
         let provenance = cx.provenance(&record);
         let held = cx.node(align.nodes[0]).held;
         let is_next = *side == 1
             && align.first_is_direct_table
             && held.is_none_or(|it| it.earliest > provenance.time);
-        if is_next || !cx.task.aligns {
+        if is_next {
             return cx.forward(node, record);
         }
-        let position = (provenance.time, *side, held.map_or(0, |it| it.last_sequence + 1));
+
+        let mut position = (provenance.time, *side, held.map_or(0, |it| it.last_sequence + 1));
+        if let Some(index_key) = align.index_key(cx, *side, &record)? {
+            if let Some((time, ..)) = align.last_update(cx, &index_key)? {
+                position.0 = position.0.max(time);
+            }
+            align.put(cx, &index_key, Some(store_key(position).stored()))?;
+        }
+
         AlignmentBuffer::add(&mut cx.node(align.nodes[0]).held, position);
         let topic = &cx.plan.stores[align.store.0].topic;
         let value = encode(&align.formats[usize::from(*side)], topic, &record, &provenance)?;
-        align.put(cx, position, Some(&value))
+        align.put(cx, &store_key(position), Some(&value))
     }
 
     fn start(&self, cx: &mut Context<'_>, node: &Node) -> Result<()> {
         let AlignSide(align, 0) = self else { return Ok(()) };
         let mut held = None;
-        cx.store(align.store).scan(&[0], &[1], |key, _| {
+        cx.store(align.store).scan(&[0], RECORDS_END, |key, _| {
             AlignmentBuffer::add(&mut held, position_of(key)?);
             Ok(true)
         })?;
@@ -98,7 +122,7 @@ impl Operator for AlignSide {
         let mut due = Vec::new();
         let mut remaining = None;
         let from = store_key((held.earliest, held.first.0, held.first.1));
-        cx.store(align.store).scan(from.stored(), &[1], |key, value| {
+        cx.store(align.store).scan(from.stored(), RECORDS_END, |key, value| {
             let position @ (earliest, side, sequence) = position_of(key)?;
             if earliest <= time && due.len() < max_records {
                 due.push((position, value.to_vec()));
@@ -113,18 +137,44 @@ impl Operator for AlignSide {
             let side = usize::from(position.1);
             let (record, provenance) =
                 decode(&align.formats[side], &cx.plan.stores[align.store.0].topic, &value)?;
+            if let Some(index_key) = align.index_key(cx, position.1, &record)?
+                && align.last_update(cx, &index_key)? == Some(position)
+            {
+                align.put(cx, &index_key, None)?;
+            }
+
             cx.forward_from(provenance, cx.plan.node(align.nodes[side]), record)?;
-            align.put(cx, position, None)?;
+            align.put(cx, &store_key(position), None)?;
         }
         Ok(true)
     }
 }
 
 impl Align {
-    fn put(&self, cx: &mut Context<'_>, position: Position, value: Option<&[u8]>) -> Result<()> {
+    fn put(&self, cx: &mut Context<'_>, key: &StoreKey, value: Option<&[u8]>) -> Result<()> {
         let now_ms = cx.env.now_ms;
         let (state, output) = cx.store_and_output(self.store);
-        state.put_bytes(output, store_key(position).stored(), value, now_ms, Headers::default())
+        state.put_bytes(output, key.stored(), value, now_ms, Headers::default())
+    }
+
+    /// The key of a record's index entry; `None` if its side has no index.
+    fn index_key(
+        &self,
+        cx: &Context<'_>,
+        side: u8,
+        record: &AnyRecord,
+    ) -> Result<Option<StoreKey>> {
+        let is_indexed = side == 0 && self.first_is_followed_table;
+        let Some(key) = record.key.as_ref().filter(|_| is_indexed) else { return Ok(None) };
+
+        let topic = &cx.plan.stores[self.store.0].topic;
+        let key = self.formats[0].key.to_vec(Field::key(topic), key.as_any())?;
+        Ok(Some(StoreKey::of(Layout::KeyValue, &[&[KEY_INDEX], &key])))
+    }
+
+    fn last_update(&self, cx: &mut Context<'_>, index_key: &StoreKey) -> Result<Option<Position>> {
+        let stored = cx.store(self.store).get_bytes(index_key.stored())?;
+        stored.as_deref().map(position_of).transpose()
     }
 }
 

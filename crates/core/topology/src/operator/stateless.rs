@@ -1,6 +1,6 @@
 //! Sources, sinks and operators without state.
 
-use crate::dataflow::{Context, Node, Operator, RecordFn};
+use crate::dataflow::{Context, Node, Operator, Provenance, RecordFn, SourcePosition};
 use crate::error::Result;
 use crate::format::{AnyFormat, Field, Formats};
 use crate::output::{Destination, Pending, Route};
@@ -100,6 +100,13 @@ impl Emitter<'_, '_> {
             )));
         }
         self.cx.forward(self.node, record)
+    }
+
+    /// The position of the source record from which `record` derives. After a repartition it is
+    /// known only if the topology [uses watermarks](crate::graph::Graph::use_watermarks).
+    pub fn source_position(&self, record: &AnyRecord) -> SourcePosition {
+        let Provenance { time, origin, .. } = self.cx.provenance(record);
+        SourcePosition { time, partition: origin.partition, offset: origin.offset }
     }
 
     /// Drops a record and reports it as an [`UnusableRecord`](crate::UnusableRecord).

@@ -64,6 +64,25 @@ impl Operator for StreamJoinResult {
         Some(WatermarkKind::Windows)
     }
 
+    fn delays_records(&self) -> bool {
+        self.0.unmatched.is_some()
+    }
+
+    fn earliest_delayed(&self, cx: &mut Context<'_>, node: &Node) -> Result<i64> {
+        let Some(store) = self.0.unmatched else { return Ok(i64::MAX) };
+
+        // Start at the last known bound, so that an on-disk store need not step over tombstones.
+        let from = unmatched_key(cx.node(node.id).unmatched_from, Side::Right, &[]);
+        let mut earliest = i64::MAX;
+        cx.store(store).scan(from.stored(), &[1], |key, _| {
+            (earliest, ..) = split_unmatched_key(key)?;
+            Ok(false)
+        })?;
+
+        cx.node(node.id).unmatched_from = earliest;
+        Ok(earliest)
+    }
+
     fn emit_due(&self, cx: &mut Context<'_>, node: &Node) -> Result<()> {
         let StreamJoinResult(join) = self;
         let Some(store) = join.unmatched else { return Ok(()) };
@@ -110,7 +129,7 @@ impl StreamJoin {
         if record.value.is_some() {
             if !self.is_open(record.timestamp, side, stream_time) {
                 cx.report_late(record, stream_time);
-            } else if record.timestamp == stream_time && cx.task.watermark.is_none() {
+            } else if record.timestamp >= stream_time && cx.task.watermark.is_none() {
                 self.emit_unmatched(cx, side, record, stream_time)?;
             }
             self.join(cx, side, key, record, stream_time)?;
@@ -191,7 +210,9 @@ impl StreamJoin {
         key: &[u8],
         record: &AnyRecord,
     ) -> Result<()> {
-        let earliest = cx.node(self.result).scan_time.get_or_insert(record.timestamp);
+        let state = cx.node(self.result);
+        state.unmatched_from = state.unmatched_from.min(record.timestamp);
+        let earliest = state.scan_time.get_or_insert(record.timestamp);
         *earliest = record.timestamp.min(*earliest);
         let mut item = vec![side_byte(side)];
         if let Some(value) = &record.value {

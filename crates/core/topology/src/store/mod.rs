@@ -33,6 +33,10 @@ pub use spec::{Materialized, StoreKind, StoreSpec};
 pub(crate) use state::{Eviction, Put, State};
 pub use writer::Restorer;
 
+/// How much longer the changelog topic of a window or versioned store retains records than the
+/// store itself, as in Kafka Streams.
+pub(crate) const CHANGELOG_MARGIN_MS: i64 = 86_400_000;
+
 /// The direction of a scan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Order {

@@ -21,6 +21,7 @@ pub struct Materialized {
     pub(crate) logged: bool,
     pub(crate) retention_ms: Option<i64>,
     pub(crate) history_ms: Option<i64>,
+    pub(crate) purges_changelog: bool,
     pub(crate) changelog_configs: BTreeMap<String, String>,
 }
 
@@ -35,6 +36,7 @@ impl Materialized {
             logged: true,
             retention_ms: None,
             history_ms: None,
+            purges_changelog: false,
             changelog_configs: BTreeMap::new(),
         }
     }
@@ -70,6 +72,14 @@ impl Materialized {
     #[must_use]
     pub fn versioned(self, history: Duration) -> Self {
         Materialized { history_ms: Some(to_ms(history)), ..self }
+    }
+
+    /// For a store with windows: makes the application delete the changelog's records as the store
+    /// expires them. Otherwise the broker deletes them by its clock, and with them the state of
+    /// records whose timestamps are older than the retention.
+    #[must_use]
+    pub fn purge_changelog(self) -> Self {
+        Materialized { purges_changelog: true, ..self }
     }
 
     /// Sets a topic configuration of the changelog.
@@ -145,6 +155,8 @@ pub struct StoreSpec {
     /// How long a join of streams reads records past the retention. Its window includes both ends,
     /// so a record that is exactly one retention period old can still be matched.
     pub(crate) join_margin_ms: i64,
+    /// Whether the application deletes expired changelog records, instead of the broker.
+    pub(crate) purges_changelog: bool,
 }
 
 impl std::fmt::Debug for StoreSpec {

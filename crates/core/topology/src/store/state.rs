@@ -15,7 +15,7 @@ use super::cache::Cache;
 use super::layout::{INDEX, Layout, StoreKey, bound, split_value, time_at};
 use super::recent::{Item, RecentWindows};
 use super::writer::{WATERMARK_HEADER, Writer};
-use super::{Order, Store, StoreSpec, query, versioned};
+use super::{CHANGELOG_MARGIN_MS, Order, Store, StoreSpec, query, versioned};
 use crate::error::Result;
 use crate::output::Output;
 use crate::record::{AnyRecord, Headers, Row, Value};
@@ -109,6 +109,18 @@ impl State {
                 (WATERMARK_HEADER.to_owned(), Some(self.writer.watermark.to_be_bytes().to_vec()));
             self.watermark_headers = Some(vec![header].into());
         }
+    }
+
+    /// Measures the retention from `time` instead of from later windows in the store.
+    pub fn cap_expiry(&mut self, time: Option<i64>) {
+        if matches!(self.spec.layout, Layout::Segmented(_)) {
+            self.writer.watermark = time.unwrap_or(i64::MAX);
+        }
+    }
+
+    pub fn changelog_needed_from(&self) -> Option<i64> {
+        let time = self.writer.expired_before - CHANGELOG_MARGIN_MS;
+        (self.spec.purges_changelog && time > 0).then_some(time)
     }
 
     pub fn is_cached(&self) -> bool {

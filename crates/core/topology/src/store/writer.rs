@@ -18,7 +18,7 @@ pub(super) struct Writer {
     /// The task's watermark, which caps the time from which retention is measured.
     pub watermark: i64,
     /// The time before which expired entries have been removed from the store.
-    expired_before: i64,
+    pub expired_before: i64,
     scratch: Vec<u8>,
 }
 
@@ -132,6 +132,7 @@ pub struct Restorer {
     topic: String,
     /// How long windows are kept past the retention.
     margin_ms: i64,
+    follows_watermarks: bool,
     writer: Writer,
     key: StoreKey,
     value: Vec<u8>,
@@ -154,12 +155,21 @@ impl Restorer {
             layout,
             topic,
             margin_ms,
+            follows_watermarks: spec.follows_watermarks,
             writer: Writer {
                 watermark: if spec.follows_watermarks { -1 } else { i64::MAX },
                 ..Writer::new(layout)
             },
             key: StoreKey::default(),
             value: Vec::new(),
+        }
+    }
+
+    /// Keeps windows after `time` from expiring earlier ones, as
+    /// [`Task::cap_time_at_clock`](crate::Task::cap_time_at_clock) does.
+    pub fn cap_time(&mut self, time: i64) {
+        if !self.follows_watermarks && matches!(self.layout, Layout::Segmented(_)) {
+            self.writer.watermark = time;
         }
     }
 

@@ -147,8 +147,9 @@ impl Queue {
                 reason,
             }))),
             Ok(carried) => {
+                let partition_time = if source.is_followed { -1 } else { self.time };
                 let provenance = carried.unwrap_or_else(|| Provenance {
-                    time: self.time.max(record.timestamp),
+                    time: partition_time.max(record.timestamp),
                     origin,
                     original: self
                         .keeps_originals
@@ -203,6 +204,10 @@ impl Inputs {
         }
         queue.idle_until_ms = None;
         queue.push(record);
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.queues.iter().all(|queue| queue.len() == 0)
     }
 
     /// Takes the next record in timestamp order across the inputs, with its source, unless the task

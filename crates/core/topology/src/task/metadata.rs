@@ -19,6 +19,12 @@ pub(super) const WATERMARK: &str = "headwater:watermark";
 /// The offset metadata key for the timestamp of the earliest record that the task buffers to align
 /// join inputs by time.
 pub(super) const EARLIEST_HELD: &str = "headwater:held";
+/// The timestamp of the earliest record that waits for a partner in an outer join of streams.
+pub(super) const EARLIEST_DELAYED: &str = "headwater:delayed";
+/// The watermark of the operators after such a join, if it is earlier than [`WATERMARK`].
+pub(super) const DELAYED_WATERMARK: &str = "headwater:delayed-watermark";
+/// The time that closes windows while the task's stream time is ahead of the clock.
+pub(super) const CAPPED_TIME: &str = "headwater:capped";
 
 /// The decoded metadata of a committed offset.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -68,8 +74,18 @@ impl OffsetMetadata {
     /// Returns the upper limit for the event-time watermark of downstream tasks, which must not
     /// pass records that this task has read but not yet emitted.
     pub fn watermark_limit(&self, kind: WatermarkKind) -> i64 {
-        let held = self.operators.get(EARLIEST_HELD).map(|time| time.saturating_sub(1));
-        let own = self.operators.get(WATERMARK).copied().filter(|_| kind == WatermarkKind::Windows);
-        held.into_iter().chain(own).min().unwrap_or(i64::MAX)
+        let own = self.operators.get(WATERMARK).filter(|_| kind == WatermarkKind::Windows);
+        self.buffer_limit(kind).min(own.copied().unwrap_or(i64::MAX))
+    }
+
+    /// Like [`OffsetMetadata::watermark_limit`], but only for the records that the task buffers.
+    /// It suffices for a reader that gets no results of the task's windowed aggregations.
+    pub fn buffer_limit(&self, kind: WatermarkKind) -> i64 {
+        // Delayed records do not hold an alignment back, because it would then also hold the join's
+        // matches, even after the input has ended.
+        let delayed =
+            self.operators.get(EARLIEST_DELAYED).filter(|_| kind == WatermarkKind::Windows);
+        let earliest = self.operators.get(EARLIEST_HELD).into_iter().chain(delayed).min();
+        earliest.map_or(i64::MAX, |time| time.saturating_sub(1))
     }
 }

@@ -4,6 +4,7 @@
 //! [`Task::punctuate`], and producing [`Task::output`]. To commit it calls [`Task::flush`],
 //! produces the output, and commits [`Task::offsets`] and the stores.
 
+mod clock;
 mod input;
 mod metadata;
 mod watermark;
@@ -250,7 +251,7 @@ impl Task {
             )?;
             let Some((source, record, provenance)) = next else { return Ok(count) };
             self.processed_records += 1;
-            cx.task.stream_time = cx.task.stream_time.max(record.timestamp);
+            clock::advance(cx, record.timestamp, || self.inputs.is_empty());
             cx.forward_from(provenance, cx.plan.node(cx.plan.sources[source].node), record)?;
             cx.punctuate(Clock::StreamTime, cx.task.stream_time)?;
             cx.evict(self.config.cache_bytes)?;
@@ -291,15 +292,18 @@ impl Task {
         }
         cx.task.stores.iter_mut().try_for_each(State::expire)?;
         cx.evict(self.config.cache_bytes)?;
-        if self.state.aligns {
-            let held = self.earliest_held();
-            self.state.metadata.insert(metadata::EARLIEST_HELD.to_owned(), held);
-        }
-        Ok(())
+        self.note_capped_time();
+        self.note_buffered_records(env)
     }
 
     fn start(&mut self, env: Environment<'_>) -> Result<()> {
         if !std::mem::replace(&mut self.started, true) {
+            // The watermark of an earlier run would hold back downstream tasks forever.
+            if self.state.watermark.is_none() {
+                self.state.metadata.remove(metadata::WATERMARK);
+                self.state.metadata.remove(metadata::DELAYED_WATERMARK);
+            }
+
             let cx = &mut Context { plan: &self.topology.0, task: &mut self.state, env };
             // Start child operators first, so that a processor can forward records while it
             // initializes.
@@ -402,6 +406,18 @@ impl Task {
             cache_bytes: stores.iter().map(State::cache_bytes).sum(),
             stream_time: self.state.stream_time,
         }
+    }
+
+    /// How often a record arrived after its window had closed, since the task was created.
+    pub fn late_records(&self) -> u64 {
+        self.state.late_records
+    }
+
+    /// For a store with [`Materialized::purge_changelog`](crate::Materialized::purge_changelog):
+    /// the timestamp before which its changelog's records are no longer needed once the task has
+    /// committed. `index` is that of [`Task::store`].
+    pub fn changelog_needed_from(&self, index: usize) -> Option<i64> {
+        self.state.stores[index].changelog_needed_from()
     }
 
     /// Writes the updates in the record caches to the task's state stores, so that queries in tests

@@ -3,7 +3,7 @@
 //! runtime derives watermarks from the upstream tasks' commits instead.
 
 use super::Task;
-use super::metadata::WATERMARK;
+use super::metadata::{DELAYED_WATERMARK, EARLIEST_DELAYED, EARLIEST_HELD, WATERMARK};
 use crate::dataflow::{Context, Environment, WatermarkKind};
 use crate::error::Result;
 
@@ -31,9 +31,18 @@ impl Task {
         match kind {
             WatermarkKind::Alignment => self.state.aligns = true,
             WatermarkKind::Windows => {
-                let time = *self.state.metadata.entry(WATERMARK.to_owned()).or_insert(-1);
+                // A task that has run without watermarks must not reopen the windows that its
+                // stream time has closed.
+                let closed = self.take_capped_time().unwrap_or(self.state.stream_time);
+                let mut time = *self.state.metadata.entry(WATERMARK.to_owned()).or_insert(closed);
                 self.state.watermark = Some(time);
-                self.state.nodes.iter_mut().for_each(|node| node.stream_time = time);
+
+                for node in &self.nodes {
+                    self.state.nodes[node.0].stream_time = time;
+                    if self.topology.0.node(*node).operator.delays_records() {
+                        time = *self.state.metadata.get(DELAYED_WATERMARK).unwrap_or(&time);
+                    }
+                }
                 self.state.stores.iter_mut().for_each(|store| store.set_watermark(time));
             }
         }
@@ -104,6 +113,25 @@ impl Task {
         held.map(|it| it.earliest).min().unwrap_or(i64::MAX)
     }
 
+    /// Notes in the offset metadata which records the task has read but not yet emitted.
+    pub(super) fn note_buffered_records(&mut self, env: Environment<'_>) -> Result<()> {
+        if self.state.aligns {
+            let held = self.earliest_held();
+            self.state.metadata.insert(EARLIEST_HELD.to_owned(), held);
+        }
+
+        let cx = &mut Context { plan: &self.topology.0, task: &mut self.state, env };
+        let mut earliest = None;
+        for node in self.nodes.iter().map(|node| cx.plan.node(*node)) {
+            if cx.plan.uses_watermarks && node.operator.delays_records() {
+                let time = node.operator.earliest_delayed(cx, node)?;
+                earliest = Some(time.min(earliest.unwrap_or(time)));
+            }
+        }
+        cx.task.metadata.extend(earliest.map(|time| (EARLIEST_DELAYED.to_owned(), time)));
+        Ok(())
+    }
+
     fn close_windows(&mut self, env: Environment<'_>, time: i64) -> Result<()> {
         if self.state.watermark.is_none_or(|known| known >= time) {
             return Ok(());
@@ -111,14 +139,24 @@ impl Task {
         let cx = &mut Context { plan: &self.topology.0, task: &mut self.state, env };
         // Apply the watermark to parent nodes first, so that their children do not treat the
         // emitted records as late.
+        let mut node_time = time;
         for node in self.nodes.iter().map(|node| cx.plan.node(*node)) {
-            cx.node(node.id).stream_time = time;
+            let state = cx.node(node.id);
+            node_time = node_time.max(state.stream_time);
+            state.stream_time = node_time;
             node.operator.emit_due(cx, node)?;
             if let Some(store) = node.store {
                 cx.flush_cache(cx.task.store_indexes[store.0])?;
             }
+            node_time = node_time.min(node.operator.earliest_delayed(cx, node)?);
         }
-        cx.task.stores.iter_mut().for_each(|store| store.set_watermark(time));
+
+        if node_time < time {
+            cx.task.metadata.insert(DELAYED_WATERMARK.to_owned(), node_time);
+        } else {
+            cx.task.metadata.remove(DELAYED_WATERMARK);
+        }
+        cx.task.stores.iter_mut().for_each(|store| store.set_watermark(node_time));
         cx.task.watermark = Some(time);
         cx.task.metadata.insert(WATERMARK.to_owned(), time);
         cx.task.metadata_changed = true;
