@@ -15,6 +15,7 @@ use headwater_topology::{BadRecord, Topology, UnusableRecord};
 
 use crate::config::{BadRecords, Config, Connection, Listeners};
 use crate::error::{Error, ErrorKind, Result};
+use crate::machine::route::Upstream;
 use crate::pool::{Placement, Pool};
 use crate::running::Running;
 use crate::state::State;
@@ -39,6 +40,7 @@ impl Connect for Topology {
             properties: Properties::new(),
             connection,
             listeners: Listeners::default(),
+            upstream: Vec::new(),
         }
         .set("bootstrap.servers", bootstrap_servers)
     }
@@ -49,6 +51,7 @@ impl Connect for Topology {
             properties: Properties::new(),
             connection: Connection::Base(Box::new(base.clone())),
             listeners: Listeners::default(),
+            upstream: Vec::new(),
         }
     }
 }
@@ -62,6 +65,7 @@ pub struct Application {
     properties: Properties,
     connection: Connection,
     listeners: Listeners,
+    upstream: Vec<Upstream>,
 }
 
 /// An in-memory replacement for the state directory in simulations. It keeps the state stores and
@@ -179,6 +183,13 @@ impl Application {
         self
     }
 
+    /// Names the applications from whose progress the watermarks of followed topics are derived,
+    /// each after those that it follows itself.
+    #[doc(hidden)]
+    pub fn follow(self, upstream: Vec<Upstream>) -> Application {
+        Application { upstream, ..self }
+    }
+
     /// Serves the queries of other instances on this `host:port` (`query.listener`), and advertises
     /// it unless `application.server` is set. An address other than loopback needs `query.secret`.
     pub fn serve_queries(self, address: &str) -> Application {
@@ -194,7 +205,7 @@ impl Application {
     pub async fn start(self) -> Result<Running> {
         let config =
             Config::parse(self.topology.application_id(), self.properties, self.connection)?;
-        let config = Config { listeners: self.listeners, ..config };
+        let config = Config { listeners: self.listeners, upstream: self.upstream, ..config };
         let (started, has_started) = oneshot::channel();
         let threads = RealConfig { data_cores: config.threads + 1 };
         let main = move |runtime| run(runtime, self.topology, config, started);
@@ -214,7 +225,8 @@ impl Application {
         let config =
             Config::parse(self.topology.application_id(), self.properties, self.connection)?;
         let placement = Some(Placement::new(pool, config.threads));
-        let config = Config { listeners: self.listeners, placement, ..config };
+        let config =
+            Config { listeners: self.listeners, upstream: self.upstream, placement, ..config };
         let (started, has_started) = oneshot::channel();
         // Run on the pool's background core: opening and closing state stores blocks, and must not
         // delay other instances' heartbeats.
@@ -236,7 +248,7 @@ impl Application {
     ) -> Result<Running> {
         let config =
             Config::parse(self.topology.application_id(), self.properties, self.connection)?;
-        let config = Config { listeners: self.listeners, ..config };
+        let config = Config { listeners: self.listeners, upstream: self.upstream, ..config };
         let prepared =
             supervisor::prepare(runtime.clone(), self.topology, config, Some(state.0.clone()))
                 .await?;

@@ -13,6 +13,7 @@ use headwater_topology::{BadRecord, UnusableRecord};
 use crate::error::{Error, ErrorKind, Result};
 use crate::machine::assignment::Endpoint;
 use crate::machine::join::TopicDefaults;
+use crate::machine::route::Upstream;
 use crate::pool::Placement;
 
 const MAX_THREADS: usize = 1_024;
@@ -96,6 +97,9 @@ pub(crate) struct Config {
     pub(crate) hashed_topics: Vec<String>,
     pub(crate) checks_state: bool,
     pub(crate) watermark_idle_timeout: Duration,
+    /// How far a timestamp may be ahead of the clock and still close windows; `None` for any.
+    pub(crate) max_ahead_ms: Option<i64>,
+    pub(crate) upstream: Vec<Upstream>,
     pub(crate) topics: TopicDefaults,
     pub(crate) topology_epoch: i32,
     pub(crate) standby_replicas: Option<u16>,
@@ -242,6 +246,8 @@ impl Config {
                 })?
                 .unwrap_or(true),
             watermark_idle_timeout: unread.duration("watermark.idle.timeout.ms", 5_000)?,
+            max_ahead_ms: unread.at_least("watermark.max.ahead.ms", 0)?,
+            upstream: Vec::new(),
             topics: TopicDefaults {
                 replication_factor: unread.at_least("replication.factor", -1)?.unwrap_or(-1).max(0),
                 configs: unread.prefixed("topic."),

@@ -1,7 +1,10 @@
 //! Periodic work of an instance. Each function runs until it fails or is dropped.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
+use headwater_client::admin::{IsolationLevel, OffsetSpec};
+use headwater_client::{Admin, TopicPartition};
 use headwater_runtime::sync::lock;
 
 use crate::error::Result;
@@ -30,17 +33,21 @@ pub(crate) async fn count_partitions(instance: &Instance) -> Result<()> {
     }
 }
 
-/// Deletes the records of repartition topics that are before the committed offsets.
-pub(crate) async fn purge_repartition_topics(instance: &Instance) -> Result<()> {
+/// Deletes the records of repartition topics that are before the committed offsets, and the
+/// changelog records whose windows have expired.
+pub(crate) async fn purge_internal_topics(instance: &Instance) -> Result<()> {
     let admin = instance.shared_admin("purge")?;
+    let mut looked_up = BTreeMap::new();
     loop {
         instance.runtime.sleep(instance.config.purge_interval.max(MIN_INTERVAL)).await;
+        find_expired_changelog_records(instance, &admin, &mut looked_up).await;
+
         let offsets = lock(&instance.purgeable).clone();
         for (partition, outcome) in
             admin.delete_records(offsets.clone().into_iter().collect()).await
         {
             if let Err(error) = &outcome {
-                tracing::warn!(%partition, %error, "cannot purge a repartition topic");
+                tracing::warn!(%partition, %error, "cannot purge an internal topic");
             }
             let mut purgeable = lock(&instance.purgeable);
             if !outcome.is_err_and(|error| error.retriable())
@@ -48,6 +55,34 @@ pub(crate) async fn purge_repartition_topics(instance: &Instance) -> Result<()> 
             {
                 purgeable.remove(&partition);
             }
+        }
+    }
+}
+
+/// Marks the changelog records as purgeable that precede the first one that a store still needs.
+/// `looked_up` has the timestamps for which that was already done.
+async fn find_expired_changelog_records(
+    instance: &Instance,
+    admin: &Admin,
+    looked_up: &mut BTreeMap<TopicPartition, i64>,
+) {
+    let mut times = std::mem::take(&mut *lock(&instance.changelogs_needed_from));
+    times.retain(|partition, time| looked_up.get(partition) != Some(time));
+    if times.is_empty() {
+        return;
+    }
+
+    let requested = times.iter().map(|(it, time)| (it.clone(), OffsetSpec::Timestamp(*time)));
+    for (partition, listed) in
+        admin.list_offsets(requested.collect(), IsolationLevel::ReadCommitted).await
+    {
+        match listed {
+            Ok(listed) if listed.offset >= 0 => {
+                looked_up.insert(partition.clone(), times[&partition]);
+                lock(&instance.purgeable).insert(partition, listed.offset);
+            }
+            Ok(_) => {}
+            Err(error) => tracing::warn!(%partition, %error, "cannot find expired records"),
         }
     }
 }

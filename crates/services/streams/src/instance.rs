@@ -80,9 +80,12 @@ pub(crate) struct Instance {
     pub(crate) partition_counts: Mutex<BTreeMap<String, i32>>,
     /// The id of each input partition's topic at this instance's last commit.
     pub(crate) committed_topic_ids: Mutex<BTreeMap<TopicPartition, headwater_client::Uuid>>,
-    /// For each repartition topic partition that awaits purging, the committed offset below which
-    /// its records can be deleted.
+    /// For each partition of an internal topic that awaits purging, the offset below which its
+    /// records can be deleted.
     pub(crate) purgeable: Mutex<BTreeMap<TopicPartition, i64>>,
+    /// For each changelog partition that the application purges, the timestamp from which its
+    /// committed store still needs the records.
+    pub(crate) changelogs_needed_from: Mutex<BTreeMap<TopicPartition, i64>>,
     /// Idle connections to the query listeners of other instances.
     pub(crate) connections: Mutex<BTreeMap<Endpoint, Vec<Incoming>>>,
     metrics: Mutex<Metrics>,
@@ -134,6 +137,7 @@ impl Instance {
             partition_counts: Mutex::default(),
             committed_topic_ids: Mutex::default(),
             purgeable: Mutex::default(),
+            changelogs_needed_from: Mutex::default(),
             connections: Mutex::default(),
             metrics: Mutex::default(),
             failure: Mutex::default(),

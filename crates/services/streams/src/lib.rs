@@ -77,6 +77,8 @@ pub use error::{Error, ErrorKind, Result};
 pub use instance::Status;
 pub use machine::assignment::{Endpoint, TaskId};
 pub use machine::commit::unusable_records;
+#[doc(hidden)]
+pub use machine::route::Upstream;
 pub use metrics::{Metrics, TaskState, TaskStatus};
 pub use pool::Pool;
 pub use query::{Location, Query, StoreReader, TableReader, WindowedValue};

@@ -13,6 +13,8 @@ pub struct Metrics {
     pub processed_records: u64,
     /// Records that operators have dropped: late ones, and those without a key or value.
     pub dropped_records: u64,
+    /// How often a record has arrived after one of its windows had closed.
+    pub late_records: u64,
     /// Records that could not be deserialized.
     pub bad_records: u64,
     /// Records sent to sink, repartition, changelog and dead-letter topics.
@@ -72,6 +74,7 @@ impl Metrics {
                 self.processed_records,
             ),
             ("dropped_records", "Records dropped by operators.", self.dropped_records),
+            ("late_records", "Records that arrived after a window had closed.", self.late_records),
             ("bad_records", "Records that could not be deserialized.", self.bad_records),
             ("produced_records", "Records sent to any topic.", self.produced_records),
             (

@@ -91,6 +91,11 @@ impl RestoringStore {
             .sum()
     }
 
+    /// See [`Restorer::cap_time`].
+    pub(crate) fn cap_time(&mut self, time: i64) {
+        self.restorer.cap_time(time);
+    }
+
     /// Applies and commits records that have been fetched. Returns their number.
     pub(crate) fn poll(&mut self, consumer: &Consumer) -> Result<usize> {
         let mut count = 0;

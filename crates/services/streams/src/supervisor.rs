@@ -243,7 +243,7 @@ pub(crate) async fn run(Prepared { instance, listener }: Prepared) {
     let mut parts = vec![
         spawn_background(&instance, "streams-global-tables", global::run),
         spawn_background(&instance, "streams-partition-counts", housekeeping::count_partitions),
-        spawn_background(&instance, "streams-purge", housekeeping::purge_repartition_topics),
+        spawn_background(&instance, "streams-purge", housekeeping::purge_internal_topics),
         spawn_background(&instance, "streams-cleanup", housekeeping::clean_up_state),
     ];
 

@@ -4,3 +4,4 @@ pub(crate) mod assignment;
 pub(crate) mod commit;
 pub(crate) mod join;
 pub(crate) mod member;
+pub(crate) mod route;

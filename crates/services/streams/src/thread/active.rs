@@ -20,7 +20,7 @@ use super::unusable;
 use crate::config::BadRecords;
 use crate::error::{Error, ErrorKind, Result};
 use crate::instance::Instance;
-use crate::lookup::LogRanges;
+use crate::lookup::{self, LogRanges};
 use crate::machine::assignment::TaskId;
 use crate::machine::commit::CommitInfo;
 use crate::state::{BufferedStore, StoreStatus};
@@ -77,6 +77,7 @@ pub(super) struct ActiveTask {
     /// record, so it is read again after a restart.
     pub(super) failed_at: Option<Box<BadRecord>>,
     reported: TaskMetrics,
+    reported_late_records: u64,
 }
 
 /// Runs code that calls the user's functions, and converts a panic into an error. After an error
@@ -147,6 +148,9 @@ impl ActiveTask {
         };
         let inputs = inputs.into_iter().enumerate().map(input).collect();
 
+        if let Some(max_ahead_ms) = config.max_ahead_ms {
+            task.cap_time_at_clock(max_ahead_ms);
+        }
         for spec in
             instance.topology.watermarks().iter().filter(|spec| spec.subtopology == id.subtopology)
         {
@@ -163,6 +167,7 @@ impl ActiveTask {
             awaits_first_commit,
             unusable: Vec::new(),
             reported: task.metrics(),
+            reported_late_records: 0,
             task,
             inputs,
             store_count,
@@ -453,7 +458,40 @@ impl ActiveTask {
         metrics.cache_hits += current.cache_hits - reported.cache_hits;
         metrics.cache_misses += current.cache_misses - reported.cache_misses;
         drop(metrics);
+        self.report_late_records(instance);
         self.check_deliveries()
+    }
+
+    /// Counts the task's new late records. Unless the application has a handler for them, it also
+    /// logs their total whenever that has doubled.
+    fn report_late_records(&mut self, instance: &Instance) {
+        let total = self.task.late_records();
+        let new = total - std::mem::replace(&mut self.reported_late_records, total);
+        if new == 0 {
+            return;
+        }
+
+        let mut metrics = instance.metrics();
+        let before = metrics.late_records;
+        metrics.late_records += new;
+        let count = metrics.late_records;
+        drop(metrics);
+        if instance.config.listeners.unusable.is_some()
+            || before.checked_ilog2() == count.checked_ilog2()
+        {
+            return;
+        }
+
+        let has_watermarks =
+            instance.topology.watermarks().iter().any(|it| it.subtopology == self.id.subtopology);
+        let remedy = if !has_watermarks && self.inputs.iter().any(|input| input.is_repartition) {
+            "after a repartition, a backlog is late unless the topology has use_watermarks()"
+        } else {
+            "a longer grace period would admit them"
+        };
+        tracing::warn!(
+            task = %self.id, count, "records have arrived after their windows closed; {remedy}"
+        );
     }
 
     /// Fails if a write has failed, and advances the checkpoints past the changelog records that
@@ -546,6 +584,16 @@ impl ActiveTask {
         let committed = repartitions
             .filter_map(|input| Some((input.partition.clone(), input.committed.as_ref()?.offset)));
         lock(&instance.purgeable).extend(committed);
+
+        let stores = &instance.topology.subtopologies()[self.id.subtopology].stores;
+        for (index, store) in stores.iter().enumerate() {
+            if let Some(time) = self.task.changelog_needed_from(index)
+                && let Some(topic) = &instance.topology.stores()[*store].changelog
+            {
+                let partition = lookup::partition(topic, self.id.partition);
+                lock(&instance.changelogs_needed_from).insert(partition, time);
+            }
+        }
         Ok(())
     }
 }

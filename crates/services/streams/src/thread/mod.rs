@@ -9,6 +9,7 @@
 mod active;
 mod opening;
 mod output;
+mod probe;
 mod schema_wait;
 mod unusable;
 mod watermarks;

@@ -267,8 +267,15 @@ impl Opening {
         if self.lookup.is_none() && !self.waiting.is_empty() {
             self.start_lookup()?;
         }
-        let stores = self.restoring.iter_mut().flat_map(|task| &mut task.stores);
-        let count = stores.map(|store| store.poll(&self.consumer)).sum::<Result<usize>>()?;
+
+        let mut count = 0;
+        for store in self.restoring.iter_mut().flat_map(|task| &mut task.stores) {
+            if let Some(max_ahead_ms) = self.instance.config.max_ahead_ms {
+                store.cap_time(self.instance.runtime.wall_clock_ms().saturating_add(max_ahead_ms));
+            }
+            count += store.poll(&self.consumer)?;
+        }
+
         let is_ready = |task: &mut RestoringTask| {
             task.role == Role::Active && task.stores.iter().all(RestoringStore::is_restored)
         };

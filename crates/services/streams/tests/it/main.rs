@@ -13,3 +13,4 @@ mod registry;
 mod restart;
 mod simulation;
 mod support;
+mod windows;
