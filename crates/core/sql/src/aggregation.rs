@@ -136,6 +136,18 @@ impl Aggregation {
         row: &[Value],
         sequence: i64,
     ) -> Result<usize, AggregationError> {
+        self.add_at(states, row, sequence, None)
+    }
+
+    /// Like [`Aggregation::add`], with the position of the row's source record if rows do not arrive
+    /// in that order.
+    pub fn add_at(
+        &self,
+        states: &mut [Value],
+        row: &[Value],
+        sequence: i64,
+        position: Option<&Value>,
+    ) -> Result<usize, AggregationError> {
         let is_measured =
             self.max_state_bytes < usize::MAX && max_size(row) > MAX_UNMEASURED_ROW_BYTES;
         let before = is_measured.then(|| states.to_vec());
@@ -147,7 +159,11 @@ impl Aggregation {
         {
             call.with_args(row, |args| {
                 let before = length(state);
-                call.aggregator.add(state, args, sequence).map_err(|it| call.overflow(it))?;
+                match position {
+                    Some(position) => call.aggregator.add_at(state, args, sequence, position),
+                    None => call.aggregator.add(state, args, sequence),
+                }
+                .map_err(|it| call.overflow(it))?;
                 if length(state) > before {
                     grown += row_bytes(args);
                 }

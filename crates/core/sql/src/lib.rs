@@ -20,6 +20,8 @@ pub mod ast;
 mod builtins;
 mod cast;
 mod catalog;
+mod cautions;
+mod chain;
 mod error;
 mod expr;
 mod format;
@@ -42,6 +44,7 @@ use std::sync::Arc;
 
 pub use cast::cast;
 pub use catalog::{Catalog, Change, Command, PersistentQuery, TopicState};
+pub use chain::Links;
 pub use error::{Error, ErrorKind, Position, ValueError, ValueErrorKind, suggestion};
 pub use format::{
     Format, FormatSpec, JsonStyle, ProtobufNulls, TypeSurvey, WriterSchema, read_json, write_json,
@@ -50,7 +53,7 @@ pub use host::{
     Host, KeyPlacement, ProcessingError, ProcessingErrorKind, SpillFile, TopicInfo, Topics,
 };
 pub use parser::{KEYWORDS, is_complete, parse, split, substitute};
-pub use plan::{PLAN_VERSION, Plan};
+pub use plan::{PLAN_VERSION, Plan, Tuning};
 pub use planner::{
     Bounds, Input, Insert, NewTopic, PROCESSING_LOG, Planned, Planner, Prepared, Select,
     processing_log_source,

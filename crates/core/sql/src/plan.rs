@@ -11,15 +11,17 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::ast::{JoinKind, Window, Within};
-use crate::expr::{Expr, joined};
+use crate::expr::{Expr, Op, joined};
 use crate::format::FormatSpec;
-use crate::source::{KeyWindow, Source};
+use crate::source::{KeyWindow, Source, SourceKind};
 use crate::temporal::DAY_MS;
 use crate::types::Field;
 
 /// The format version of stored catalog changes and their query plans. It is increased when a
 /// release starts writing entries that an earlier release could parse but would misinterpret.
-pub const PLAN_VERSION: u32 = 1;
+///
+/// Version 2 is that of a command with a plan of format 3. All other commands still have version 1.
+pub const PLAN_VERSION: u32 = 2;
 
 /// The plan of a persistent query. `Display` explains it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -53,6 +55,26 @@ pub(crate) struct Options {
     /// The sink topic's RETENTION_MS. It also sets the window store's retention if the WINDOW
     /// clause has no RETENTION.
     pub retention_ms: Option<i64>,
+    /// Whether the plan has format 3. It then checks or corrects the partitioning of every table,
+    /// has stores that restore the source order after a repartition, and purges the changelogs of
+    /// its windows itself.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub source_order: bool,
+    /// The source topics that other queries wrote when this one was created. Their event time is
+    /// derived from those queries' progress.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub followed_topics: BTreeSet<String>,
+}
+
+/// The choices that can differ between two starts of a query, because its topics and stores do not
+/// depend on them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Tuning {
+    /// Whether a table is written with every version of each row, in the order of its sources.
+    /// See [`Links::keeps_versions`](crate::Links::keeps_versions).
+    pub keeps_versions: bool,
+    /// Whether the windows of an idle partition close even if the query has no repartition.
+    pub closes_idle_partitions: bool,
 }
 
 /// Part of a query plan: a source stream or table, and the sequence of operations, such as filters
@@ -142,7 +164,39 @@ pub(crate) struct Aggregate {
     pub of_table: bool,
 }
 
+impl Join {
+    /// Whether a record without a partner is emitted only when its window has closed.
+    pub fn delays_records(&self) -> bool {
+        self.kind != JoinKind::Inner
+            && matches!(self.method, JoinMethod::Streams(Within { grace_ms: Some(_), .. }))
+    }
+}
+
+impl Aggregate {
+    /// Whether one of the aggregate functions has one of these names.
+    pub fn calls_any(&self, names: &[&str]) -> bool {
+        let is_named =
+            |call: &Expr| matches!(&call.op, Op::Call(name) if names.contains(&name.as_str()));
+        self.calls.iter().any(is_named)
+    }
+
+    /// Whether a function selects values by the position of their source records.
+    pub fn selects_by_position(&self) -> bool {
+        self.calls_any(&["EARLIEST_BY_OFFSET", "LATEST_BY_OFFSET"])
+    }
+
+    /// Whether a function lists values in the order in which they arrive.
+    pub fn lists_by_arrival(&self) -> bool {
+        self.calls_any(&["COLLECT_LIST", "COLLECT_SET"])
+    }
+}
+
 impl Plan {
+    /// The lowest [`PLAN_VERSION`] that a server needs for this plan.
+    pub(crate) fn version(&self) -> u32 {
+        if self.options.source_order { 2 } else { 1 }
+    }
+
     /// Whether the query uses event-time watermarks; false if it was first created with plan
     /// format 1.
     pub fn uses_watermarks(&self) -> bool {
@@ -194,7 +248,7 @@ impl Plan {
         let hashes = self.pipeline.all().any(Pipeline::starts_with_repartition)
             || self.pipeline.steps.iter().any(is_foreign);
         self.pipeline
-            .keyed_sources()
+            .keyed_sources(self.options.source_order && self.sink.is_some())
             .filter(|_| self.options.watermarks || hashes)
             .map(|source| source.topic.as_str())
             .collect()
@@ -219,10 +273,7 @@ impl Pipeline {
     pub fn emits_on_close(&self) -> bool {
         self.steps.iter().any(|step| match step {
             Step::Aggregate(aggregate) => aggregate.emit_final,
-            Step::Join(join) => {
-                join.kind != JoinKind::Inner
-                    && matches!(join.method, JoinMethod::Streams(Within { grace_ms: Some(_), .. }))
-            }
+            Step::Join(join) => join.delays_records(),
             _ => false,
         })
     }
@@ -231,23 +282,39 @@ impl Pipeline {
         matches!(self.first_keyed_step(), Some(Step::Repartition { .. }))
     }
 
+    /// Whether a step of this pipeline or of a joined one repartitions rows by [`Step::Repartition`].
+    pub fn repartitions(&self) -> bool {
+        self.all().flat_map(|it| &it.steps).any(|step| matches!(step, Step::Repartition { .. }))
+    }
+
+    pub fn joins(&self) -> impl Iterator<Item = &Join> {
+        self.steps.iter().filter_map(|step| match step {
+            Step::Join(join) => Some(&**join),
+            _ => None,
+        })
+    }
+
+    pub fn aggregate(&self) -> Option<&Aggregate> {
+        self.steps.iter().find_map(|step| match step {
+            Step::Aggregate(aggregate) => Some(&**aggregate),
+            _ => None,
+        })
+    }
+
     /// The non-windowed sources that are joined or grouped without repartitioning, and so rely on
-    /// how their topics are partitioned.
-    pub fn keyed_sources(&self) -> impl Iterator<Item = &Source> {
-        let keyed = self
-            .all()
-            .filter(|it| self.first_keyed_step().is_some() && !it.starts_with_repartition());
+    /// how their topics are partitioned. With `includes_tables`, so does every other table, since
+    /// it would have a key once for each partition that has it.
+    pub fn keyed_sources(&self, includes_tables: bool) -> impl Iterator<Item = &Source> {
+        let is_keyed = self.first_keyed_step().is_some()
+            || includes_tables && self.source.kind == SourceKind::Table;
+        let keyed = self.all().filter(move |it| is_keyed && !it.starts_with_repartition());
         keyed.map(|it| &it.source).filter(|source| source.window.is_none())
     }
 
     /// Iterates over this pipeline and the right input of each of its joins. Right inputs contain
     /// no joins, so no recursion is needed.
     pub fn all(&self) -> impl Iterator<Item = &Pipeline> {
-        let joined = self
-            .steps
-            .iter()
-            .filter_map(|step| if let Step::Join(join) = step { Some(&join.right) } else { None });
-        [self].into_iter().chain(joined)
+        [self].into_iter().chain(self.joins().map(|join| &join.right))
     }
 
     pub fn explain(&self, f: &mut fmt::Formatter<'_>, indent: &str) -> fmt::Result {

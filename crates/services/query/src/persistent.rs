@@ -1,9 +1,11 @@
 //! Runs the persistent queries in the SQL catalog. Every server runs an instance of each query, and
 //! the query's streams group distributes the partitions among them.
 
+mod chain;
 mod creation;
 mod launch;
 pub(crate) mod offsets;
+pub(crate) mod warnings;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,6 +21,7 @@ use tokio::time::Instant;
 use crate::catalog::State;
 use crate::server::Server;
 use crate::session_timeout;
+use chain::Chain;
 pub(crate) use creation::{complete, guarantee, longer_topic_retention_ms};
 use launch::{QueryError, start};
 pub(crate) use offsets::commit_start_offsets;
@@ -82,6 +85,7 @@ pub(crate) async fn reconcile(
                     Arc::clone(&server),
                     application,
                     query.clone(),
+                    states.clone(),
                     stop.clone(),
                 ));
                 Supervised { query: query.clone(), stop, task, restarts: restarts(query) }
@@ -98,15 +102,24 @@ async fn supervise(
     server: Arc<Server>,
     application: String,
     query: PersistentQuery,
+    mut states: watch::Receiver<Arc<State>>,
     stop: CancellationToken,
 ) {
+    for caution in states.borrow().catalog.cautions(&query) {
+        tracing::warn!(query = query.id, "{caution}");
+    }
+
     stop.run_until_cancelled(session_timeout::shorten(&server, &application)).await;
     let mut delays =
         Delays::new(*BACKOFF.start(), *BACKOFF.end()).with_jitter(crate::engine::random());
 
     loop {
         let began = Instant::now();
-        let Err(error) = run(&server, &application, &query, &stop).await else { return };
+        let error = match run(&server, &application, &query, &mut states, &stop).await {
+            Ok(()) if stop.is_cancelled() => return,
+            Ok(()) => continue,
+            Err(error) => error,
+        };
 
         tracing::error!(
             query = query.id,
@@ -130,16 +143,18 @@ async fn supervise(
     }
 }
 
-/// Runs this server's instance of a persistent query until it fails or `stop` is cancelled.
+/// Runs this server's instance of a persistent query until it fails, `stop` is cancelled, or its
+/// [`Chain`] changes.
 async fn run(
     server: &Arc<Server>,
     application: &str,
     query: &PersistentQuery,
+    states: &mut watch::Receiver<Arc<State>>,
     stop: &CancellationToken,
 ) -> Result<(), QueryError> {
-    let Some(started) = stop.run_until_cancelled(start(server, application, query)).await else {
-        return Ok(());
-    };
+    let chain = Chain::of(&states.borrow_and_update(), query);
+    let starting = start(server, application, query, &chain);
+    let Some(started) = stop.run_until_cancelled(starting).await else { return Ok(()) };
     let (running, table) = started?;
     let running = Arc::new(running);
     server
@@ -150,11 +165,23 @@ async fn run(
         server.persistent.update(application, |it| it.error = None);
         running.until_stopped().await
     };
-    if let Some(outcome) = stop.run_until_cancelled(until_failed).await {
-        return Err(outcome
-            .err()
-            .map_or_else(|| QueryError::temporary("it has stopped"), QueryError::from));
+    let until_chain_changed = async {
+        // The catalog closes only when the server stops, which also cancels `stop`.
+        if states.wait_for(|state| Chain::of(state, query) != chain).await.is_err() {
+            stop.cancelled().await;
+        }
+    };
+    tokio::select! {
+        biased;
+        () = stop.cancelled() => {}
+        outcome = until_failed => {
+            return Err(outcome
+                .err()
+                .map_or_else(|| QueryError::temporary("it has stopped"), QueryError::from));
+        }
+        () = until_chain_changed => {}
     }
+
     if let Err(error) = running.close().await {
         tracing::warn!(query = query.id, %error, "a persistent query did not stop cleanly");
     }

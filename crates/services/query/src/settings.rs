@@ -1,7 +1,9 @@
 //! The SQL service's settings. A setting that also exists in ksqlDB has the same name, without the
 //! prefix `ksql.`.
 
-use headwater_host::definition::{Check, Definition, NULL, int, is, long, password, short, text};
+use headwater_host::definition::{
+    Check, Definition, NULL, boolean, int, is, long, password, short, text,
+};
 
 #[rustfmt::skip]
 pub(crate) const ROWS: &[Definition] = &[
@@ -18,13 +20,15 @@ pub(crate) const ROWS: &[Definition] = &[
     long("query.max.spill.bytes", is("4294967296")).at_least(0.0).doc("The temporary disk space for a table that does not fit into the memory of a history query."),
     short("streams.replication.factor", is("-1")).at_least(-1.0).doc("The replication factor of internal topics; -1 is the broker's default."),
     text("streams.auto.offset.reset", NULL).check(Check::OneOfAnyCase(&["earliest", "latest"])).doc("Where a new query starts to read a stream. By default latest."),
-    text("streams.processing.guarantee", NULL).check(Check::OneOfAnyCase(&["at_least_once", "exactly_once_v2"])).doc("The guarantee of persistent queries. By default exactly once for those with state."),
+    text("streams.processing.guarantee", NULL).check(Check::OneOfAnyCase(&["at_least_once", "exactly_once_v2"])).doc("The guarantee of persistent queries. By default exactly once."),
     int("streams.commit.interval.ms", NULL).at_least(0.0).doc("How often a persistent query commits. By default every second, or every 100 ms with exactly once."),
     long("streams.statestore.cache.max.bytes", is("10000000")).at_least(0.0).doc("The record cache of a persistent query."),
     int("streams.num.stream.threads", is("1")).between(1.0, 16.0).doc("How many of a server's threads one persistent query can use."),
     int("streams.num.standby.replicas", NULL).between(0.0, 2.0).doc("How many other servers keep a copy of a query's state."),
     long("streams.max.task.idle.ms", is("0")).at_least(-1.0).doc("How long a join waits for an input that has no records."),
     int("streams.watermark.idle.timeout.ms", NULL).at_least(0.0).doc("How long windows wait for a source partition without records."),
+    boolean("streams.watermark.idle.enable", is("false")).doc("Whether a persistent query without a repartition closes the windows of a partition without records by the time of the others."),
+    long("streams.watermark.max.ahead.ms", is("0")).at_least(0.0).doc("How far ahead of the clock a timestamp can close the windows of a persistent query."),
     int("streams.producer.max.request.size", is("8388608")).between(65536.0, 16777216.0).doc("The largest record of a persistent query, if its topic allows that."),
     text("streams.producer.compression.type", NULL).check(Check::OneOfAnyCase(&["none", "gzip", "snappy", "lz4", "zstd"])).doc("The compression of what a persistent query writes."),
     text("errors.policy", is("default")).check(Check::OneOfAnyCase(&["default", "fail", "skip"])).doc("What an unusable record does. By default an overflow fails the query, and the others are skipped."),

@@ -29,6 +29,8 @@ impl Policy {
     /// Applies the policy to a record that cannot be processed. `Break` fails the query.
     pub(crate) fn decide(self, cause: Cause) -> ControlFlow<()> {
         match (self, cause) {
+            // A NULL key is valid data, for which a continuous query has no row.
+            (_, Cause::NullKey) => ControlFlow::Continue(()),
             (Policy::Fail, _) | (Policy::FailOnOverflow, Cause::Overflow) => ControlFlow::Break(()),
             _ => ControlFlow::Continue(()),
         }

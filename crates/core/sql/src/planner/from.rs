@@ -511,7 +511,7 @@ impl Planner<'_> {
                 );
             }
             JoinMethod::StreamTable => {
-                if left.pipeline.emits_on_close() {
+                if mode == Mode::Push && left.pipeline.emits_on_close() {
                     self.host.warn(
                         "The outer join of streams delays each record without a partner, so that \
                          record gets the table's row of a later time. Join the table first."

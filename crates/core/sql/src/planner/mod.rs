@@ -24,7 +24,6 @@ use crate::ast::{Name, Statement};
 use crate::catalog::{Catalog, Change, Command};
 use crate::error::{Error, Result};
 use crate::host::{Host, Topics};
-use crate::plan::PLAN_VERSION;
 use crate::source::{Source, SourceKind};
 use crate::value::Row;
 
@@ -170,7 +169,8 @@ impl Planner<'_> {
     }
 
     fn prepare(&self, change: Change, message: impl Into<String>) -> Result<Prepared> {
-        let command = Command { version: PLAN_VERSION, change };
+        let mut command = Command { version: 1, change };
+        command.version = command.query().map_or(1, |query| query.plan.version());
         self.catalog.check(&command)?;
         let plan = command.query().map(|query| &query.plan);
         let reads = match &command.change {

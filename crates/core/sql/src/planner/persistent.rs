@@ -8,9 +8,9 @@ use super::query::{Mode, QueryBody};
 use crate::ast::Query;
 use crate::catalog::PersistentQuery;
 use crate::error::{Error, Result};
-use crate::host::KeyPlacement;
+use crate::host::{Host, KeyPlacement};
 use crate::plan::{Options, Pipeline, Step};
-use crate::source::Source;
+use crate::source::{Source, SourceKind};
 
 impl Planner<'_> {
     pub(super) fn new_options(&self, first_source: &Source) -> Result<Options> {
@@ -18,6 +18,7 @@ impl Planner<'_> {
         Ok(Options {
             watermarks: true,
             partitions: topic.map(|it| it.partitions),
+            source_order: true,
             ..Options::default()
         })
     }
@@ -33,14 +34,23 @@ impl Planner<'_> {
         loop {
             let shaped = self.shape(query, Mode::Persistent, &unhashed_topics)?;
             let before = unhashed_topics.len();
-            for source in shaped.flow.pipeline.keyed_sources() {
+            for source in shaped.flow.pipeline.keyed_sources(true) {
                 if examined.insert(source.topic.clone()) && !self.is_hashed(source)? {
                     unhashed_topics.insert(source.topic.clone());
                 }
             }
             if unhashed_topics.len() == before {
-                let options =
-                    Options { unhashed_topics, ..self.new_options(&shaped.flow.pipeline.source)? };
+                let pipeline = &shaped.flow.pipeline;
+                let sources = pipeline.all().map(|it| &it.source);
+                let followed_topics = sources
+                    .filter(|source| self.catalog.time_writers(source).next().is_some())
+                    .map(|source| source.topic.clone())
+                    .collect();
+                let options = Options {
+                    unhashed_topics,
+                    followed_topics,
+                    ..self.new_options(&pipeline.source)?
+                };
                 return Ok((shaped, options));
             }
         }
@@ -68,8 +78,21 @@ impl Planner<'_> {
 pub(super) fn replacement(
     old: &PersistentQuery,
     mut new: PersistentQuery,
+    host: &dyn Host,
 ) -> Result<PersistentQuery> {
     check_upgrade(&old.plan.pipeline, &new.plan.pipeline)?;
+    if let Some(sink) = new.plan.sink.as_ref().filter(|sink| sink.kind == SourceKind::Table)
+        && old.plan.pipeline.steps != new.plan.pipeline.steps
+    {
+        host.warn(format!(
+            "The topic {} keeps the rows of the old query until their keys are next updated, so \
+             its consumers and the queries that read {} can get other rows than a SELECT. To \
+             compute all rows again, DROP the table with DELETE TOPIC, and create it with \
+             'auto.offset.reset' = 'earliest'.",
+            sink.topic, sink.name
+        ));
+    }
+
     new.plan.options.has_replaced_filter |=
         filters(&old.plan.pipeline.steps) != filters(&new.plan.pipeline.steps);
     let mut properties = old.properties.clone();

@@ -183,7 +183,7 @@ impl Planner<'_> {
         let plan = check_loop(Plan { pipeline, sink: Some(sink.clone()), options })?;
         let mut query = self.persistent_query(prefix, plan, Some(name), text);
         if let Some(old) = old {
-            query = replacement(old, query)?;
+            query = replacement(old, query, &**self.host)?;
         }
 
         let message = format!("Created query with ID {}", query.id);

@@ -1,6 +1,7 @@
 //! Serializes the result rows of a persistent query into records for its sink topic.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use headwater_topology::graph::{AnyFormat, Formats};
 use headwater_topology::{
@@ -11,7 +12,7 @@ use super::source::is_null_key;
 use super::topology::TableStep;
 use crate::error::{Result, ValueError};
 use crate::format::internal::max_size;
-use crate::host::Host;
+use crate::host::{Host, ProcessingError, ProcessingErrorKind};
 use crate::limits::MAX_KEY_BYTES;
 use crate::record::RecordWriter;
 use crate::source::{KeyWindow, Source};
@@ -31,6 +32,8 @@ pub struct WriteLimits {
     pub max_ahead_ms: i64,
     /// Whether output records must have a key, because the sink topic is compacted.
     pub needs_key: bool,
+    /// The age by its timestamp at which the sink topic deletes a record, if it does.
+    pub retention_ms: Option<i64>,
 }
 
 impl WriteLimits {
@@ -39,6 +42,7 @@ impl WriteLimits {
         internal_bytes: usize::MAX,
         max_ahead_ms: i64::MAX,
         needs_key: false,
+        retention_ms: None,
     };
 
     pub(super) fn check_timestamp(
@@ -92,6 +96,44 @@ impl WriteLimits {
             Err(ValueError::limit(format!("Its row has more than {} bytes.", self.internal_bytes)))
         } else {
             Ok(())
+        }
+    }
+}
+
+/// Counts and reports the results that are older than the sink topic's retention when they are
+/// written, so that the broker deletes them at its next check.
+pub(super) struct ExpiredResults {
+    topic: String,
+    retention_ms: Option<i64>,
+    count: AtomicU64,
+}
+
+impl ExpiredResults {
+    pub fn new(topic: &str, limits: WriteLimits) -> ExpiredResults {
+        let retention_ms = limits.retention_ms;
+        ExpiredResults { topic: topic.to_owned(), retention_ms, count: AtomicU64::new(0) }
+    }
+
+    pub fn check(&self, timestamp: i64, host: &dyn Host) {
+        let Some(retention_ms) = self.retention_ms else { return };
+        if timestamp >= host.now_ms().saturating_sub(retention_ms) {
+            return;
+        }
+
+        let count = self.count.fetch_add(1, Ordering::Relaxed) + 1;
+        if count.is_power_of_two() {
+            let topic = &self.topic;
+            let message = format!(
+                "The query has written results whose timestamps are older than the retention of \
+                 the topic {topic}, {retention_ms} ms, so the broker will delete them. Raise the \
+                 topic's retention.ms, or create it with RETENTION_MS."
+            );
+            host.log(ProcessingError {
+                kind: ProcessingErrorKind::Processing,
+                message: format!("{message} Such results since the query started: {count}."),
+                topic: Some(topic.clone()),
+            });
+            host.warn(message);
         }
     }
 }

@@ -4,32 +4,30 @@
 //! State stores and internal topics are numbered in the order of the query plan's steps, so a
 //! topology rebuilt from the same plan finds its existing state.
 
+mod aggregate;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::Duration;
 
 use headwater_topology::graph::{
-    self, Accumulator, AnyFormat, AnyRecord, AnyTopic, Flow, Formats, Graph, Joiner, Refusal,
-    WindowedKeys, Windowing,
+    self, AnyFormat, AnyRecord, AnyTopic, Flow, Formats, Graph, Joiner,
 };
 use headwater_topology::{
-    Cause, FormatError, Materialized, Part, SessionWindows, TimeWindows, Topology, Window,
-    Windowed, Within, millis,
+    Cause, FormatError, Materialized, Part, Topology, Window, Windowed, Within, millis,
 };
 
 use super::explode;
-use super::sink::{SinkWriter, TableStore, WriteLimits};
+use super::sink::{ExpiredResults, SinkWriter, TableStore, WriteLimits};
 use super::source::{Envelope, RowBuilder, TopicFormat, is_null_key, key_format, split_key};
-use crate::aggregation::{Aggregation, AggregationError};
-use crate::ast::{self, JoinKind, WindowShape};
+use crate::aggregation::Aggregation;
+use crate::ast::{self, JoinKind};
 use crate::error::{Error, Result};
 use crate::expr::Expr;
 use crate::expr::eval::{self, Program, eval_all};
 use crate::format::internal::Internal;
 use crate::host::Host;
-use crate::plan::{
-    Aggregate, Join, JoinMethod, KeyEncoding, Options, Pipeline, Plan, Step, grace_ms, retention_ms,
-};
+use crate::plan::{Join, JoinMethod, KeyEncoding, Options, Pipeline, Plan, Step, Tuning};
 use crate::source::{ColumnRole, SourceKind};
 use crate::temporal::DAY_MS;
 use crate::timestamp::TimestampReader;
@@ -51,7 +49,35 @@ impl Plan {
         host: &Arc<dyn Host>,
         limits: WriteLimits,
     ) -> Result<Built> {
+        self.build_tuned(application_id, host, limits, Tuning::default())
+    }
+
+    /// The query's repartition topics, each after those that feed it.
+    pub fn repartition_topics(
+        &self,
+        application_id: &str,
+        host: &Arc<dyn Host>,
+    ) -> Result<Vec<String>> {
+        let mut builder =
+            Builder::new(application_id, host, self.options.clone(), WriteLimits::NONE);
+        builder.pipeline(&self.pipeline)?;
+        Ok(builder.graph.build()?.repartition_topics().to_vec())
+    }
+
+    /// Like [`Plan::build`], with other than the default [`Tuning`].
+    pub fn build_tuned(
+        &self,
+        application_id: &str,
+        host: &Arc<dyn Host>,
+        limits: WriteLimits,
+        tuning: Tuning,
+    ) -> Result<Built> {
         let mut builder = Builder::new(application_id, host, self.options.clone(), limits);
+        builder.tuning = tuning;
+        builder.delays_records = self.pipeline.joins().any(Join::delays_records);
+        if tuning.closes_idle_partitions && self.options.watermarks {
+            builder.graph.always_use_watermarks();
+        }
         builder.stores_timestamps = self.is_stateful();
         let rows = builder.pipeline(&self.pipeline)?;
         let target = self.sink.as_ref().unwrap_or(&self.pipeline.source);
@@ -62,6 +88,7 @@ impl Plan {
             let is_windowed = rows.is_windowed;
             let writer = sink.clone();
             let host = host.clone();
+            let expired = ExpiredResults::new(&target.topic, limits);
             let serialized = builder.graph.transform(&stream, false, move |mut record, out| {
                 let raw = writer.record(
                     split_key(record.key.as_ref(), is_windowed),
@@ -72,6 +99,7 @@ impl Plan {
                     .and_then(|raw| limits.check_result(raw, record.headers.as_slice(), &*host))
                 {
                     Ok(raw) => {
+                        expired.check(raw.timestamp, &*host);
                         record.key = raw.key.map(graph::Value::new);
                         record.value = raw.value.map(graph::Value::new);
                         record.timestamp = raw.timestamp;
@@ -137,22 +165,6 @@ fn complete_key(keys: &[Program], row: &[Value]) -> Option<graph::Value> {
     Some(eval_all(keys, row)).filter(|key| !key.iter().any(Value::is_null)).map(graph::Value::new)
 }
 
-/// Adds a row to the aggregate states or subtracts it, given the row and its offset.
-type Change = fn(&Aggregation, &mut Row, &Row, i64) -> Result<(), AggregationError>;
-
-fn accumulator(aggregation: &Arc<Aggregation>, change: Change) -> Accumulator {
-    let aggregation = aggregation.clone();
-    Arc::new(move |record, row, mut aggregate| {
-        if let Some((states, row)) = aggregate.as_mut().zip(row)
-            && let Err(AggregationError { cause, reason }) =
-                change(&aggregation, states.get_mut(), row.get(), record.offset())
-        {
-            return Some(graph::Value::new(Refusal { aggregate, cause, reason }));
-        }
-        aggregate
-    })
-}
-
 /// A query step that transforms a table's rows. A pull query reapplies it to the rows that it reads
 /// from the state store.
 pub(super) enum TableStep {
@@ -208,6 +220,9 @@ pub(super) struct Builder {
     names: usize,
     plan: Options,
     limits: WriteLimits,
+    tuning: Tuning,
+    /// Whether a join of this persistent query emits some records after newer ones.
+    delays_records: bool,
     /// Whether the query writes source timestamps to a state store, in which case they are checked
     /// against `limits`. The check also keeps a far-future timestamp from closing all windows.
     stores_timestamps: bool,
@@ -234,6 +249,8 @@ impl Builder {
             names: 0,
             plan,
             limits,
+            tuning: Tuning::default(),
+            delays_records: false,
             stores_timestamps: false,
         }
     }
@@ -267,11 +284,26 @@ impl Builder {
     }
 
     fn options(&self, name: &str) -> Materialized {
+        let mut options = Materialized::new(name);
         if self.local.is_some() {
-            Materialized::new(name).without_changelog()
-        } else {
-            Materialized::new(name)
+            options = options.without_changelog();
         }
+        if self.plan.source_order {
+            options = options.purge_changelog();
+        }
+        if self.tuning.keeps_versions {
+            options = options.without_cache();
+        }
+        options
+    }
+
+    /// See [`Graph::restore_order`]. Plans of earlier formats have no store for it.
+    fn restore_order(&mut self, flow: &Flow, is_enabled: bool) -> Flow {
+        if !self.plan.source_order {
+            return flow.clone();
+        }
+        let store = Materialized::new(format!("order-{}", self.names));
+        self.graph.restore_order(flow, is_enabled, store)
     }
 
     pub fn updates(&mut self, rows: &Rows) -> Flow {
@@ -279,8 +311,26 @@ impl Builder {
     }
 
     pub fn pipeline(&mut self, pipeline: &Pipeline) -> Result<Rows> {
-        let source = self.source(pipeline)?;
-        pipeline.steps.iter().try_fold(source, |rows, step| self.step(rows, step))
+        self.first_steps(pipeline, &pipeline.steps)
+    }
+
+    /// Reads a pipeline's source, and applies `steps`, with which the pipeline begins.
+    fn first_steps(&mut self, pipeline: &Pipeline, steps: &[Step]) -> Result<Rows> {
+        let mut rows = self.source(pipeline)?;
+        for (index, step) in steps.iter().enumerate() {
+            let next = steps.get(index + 1);
+            rows = self.step(rows, step, next)?;
+
+            // A key can be in two partitions of a table's topic, and its later row must win. A
+            // query that writes the topic puts each key into one.
+            if matches!(step, Step::Repartition { .. })
+                && matches!(next, Some(Step::ToTable | Step::ToFilteredTable(_)))
+                && !self.plan.followed_topics.contains(&pipeline.source.topic)
+            {
+                rows.flow = self.restore_order(&rows.flow, true);
+            }
+        }
+        Ok(rows)
     }
 
     fn source(&mut self, pipeline: &Pipeline) -> Result<Rows> {
@@ -308,6 +358,9 @@ impl Builder {
             time.and_then(|time| limits.check_timestamp(time, &*host)).map_err(FormatError::from)
         };
         let stream = self.graph.stream_with_timestamps(&topic, Arc::new(read_timestamp));
+        if self.plan.followed_topics.contains(&source.topic) {
+            self.graph.follow_writers(&source.topic);
+        }
 
         let builder = RowBuilder::new(pipeline);
         let local = self.local.clone();
@@ -333,13 +386,16 @@ impl Builder {
                 );
             }
             record.value = value;
-            if is_table && record.key.is_none() { Ok(()) } else { out.emit(record) }
+            if is_table && record.key.is_none() {
+                return out.refuse(&record, Cause::NullKey, "Its PRIMARY KEY is NULL.".to_owned());
+            }
+            out.emit(record)
         });
 
         Ok(Rows::stream(flow, is_windowed))
     }
 
-    fn step(&mut self, rows: Rows, step: &Step) -> Result<Rows> {
+    fn step(&mut self, rows: Rows, step: &Step, next: Option<&Step>) -> Result<Rows> {
         let host = &self.host;
         let flow = match step {
             Step::Filter(condition) if rows.is_table => {
@@ -381,7 +437,8 @@ impl Builder {
                 return self.partition_by(&rows, keys, from_key);
             }
             Step::Repartition { keys, encoding } => {
-                return self.repartition(&rows, keys.as_deref(), encoding);
+                let is_grouping = matches!(next, Some(Step::Aggregate(_)));
+                return self.repartition(&rows, keys.as_deref(), encoding, is_grouping);
             }
             Step::ToTable => return self.table(&rows, None),
             Step::ToFilteredTable(condition) => return self.table(&rows, Some(condition)),
@@ -476,6 +533,7 @@ impl Builder {
         rows: &Rows,
         keys: Option<&[Expr]>,
         KeyEncoding { format, window }: &KeyEncoding,
+        is_grouping: bool,
     ) -> Result<Rows> {
         let format = match format {
             Some((spec, columns)) => {
@@ -489,6 +547,13 @@ impl Builder {
                 let Some(row) = row(&record) else { return Ok(()) };
                 record.key = complete_key(&keys, row);
                 out.emit(record)
+            });
+        }
+        // The repartition would drop a record without a key before the aggregation can report it.
+        if is_grouping {
+            flow = self.graph.transform(&flow, false, |record, out| match record.key {
+                None if record.value.is_some() => aggregate::refuse_null_group(&record, out),
+                _ => out.emit(record),
             });
         }
         let flow = with_formats(self.storable(&flow, window.is_some()), Some(format));
@@ -506,8 +571,7 @@ impl Builder {
         // after both inputs are ordered by timestamp.
         let (before, after) =
             join.right.steps.split_at(join.right.steps.len() - usize::from(is_lookup));
-        let source = self.source(&join.right)?;
-        let right = before.iter().try_fold(source, |rows, step| self.step(rows, step))?;
+        let right = self.first_steps(&join.right, before)?;
         if left.is_table {
             return Ok([left.flow.clone(), right.flow]);
         }
@@ -523,10 +587,8 @@ impl Builder {
             );
         }
         let [flow, left] = flows;
-        Ok([
-            left,
-            after.iter().try_fold(Rows { flow, ..right }, |rows, step| self.step(rows, step))?.flow,
-        ])
+        let right = Rows { flow, ..right };
+        Ok([left, after.iter().try_fold(right, |rows, step| self.step(rows, step, None))?.flow])
     }
 
     fn join(&mut self, left: &Rows, join: &Join) -> Result<Rows> {
@@ -611,89 +673,5 @@ impl Builder {
                 .ok()
                 .map(|()| key)
         })
-    }
-
-    fn aggregate(&mut self, rows: &Rows, aggregate: &Aggregate) -> Result<Rows> {
-        // Reserve a sixteenth of the record size limit for the key and the field names.
-        let max_state_bytes = self.limits.sink_bytes.min(self.limits.internal_bytes) / 16 * 15;
-        let aggregation =
-            Arc::new(Aggregation::continuous(aggregate, &self.host, max_state_bytes)?);
-        let name = self.name("aggregate");
-
-        let add = accumulator(&aggregation, |it, states, row, offset| {
-            it.add(states, row, offset).map(drop)
-        });
-        let initial = aggregation.initial();
-        let format = Some(AnyFormat::new(Internal));
-        let mut store = self.options(&name);
-        let init = Arc::new(move || Some(graph::Value::new(initial.clone())));
-
-        let flow = if aggregate.of_table {
-            let key_of = self.key_of_table_row(&aggregate.keys)?;
-            let select = Arc::new(move |_: &graph::Value, row: &graph::Value| {
-                Some((key_of(row)?, row.clone()))
-            });
-            let regrouped = self.graph.regroup(
-                &rows.flow,
-                &name,
-                AnyFormat::new(Internal),
-                format.clone(),
-                select,
-            );
-            let subtract = accumulator(&aggregation, |aggregation, states, row, _| {
-                aggregation.subtract(states, row)
-            });
-            self.graph.aggregate_table(&regrouped, store, format, init, [add, subtract])
-        } else {
-            let input = self.storable(&rows.flow, false);
-            let input = self.graph.transform(&input, false, |record, out| {
-                let is_complete = record.value.is_some()
-                    && !split_key(record.key.as_ref(), false).0.iter().any(Value::is_null);
-                if is_complete { out.emit(record) } else { Ok(()) }
-            });
-
-            let mut windows = None;
-            if let Some(window) = &aggregate.window {
-                let length = duration(window.shape.length_ms());
-                let grace = duration(grace_ms(window, aggregate.emit_final));
-                let windowing = match window.shape {
-                    WindowShape::Tumbling { .. } => {
-                        Windowing::Fixed(TimeWindows::tumbling(length).grace(grace).into())
-                    }
-                    WindowShape::Hopping { advance_ms, .. } => Windowing::Fixed(
-                        TimeWindows::hopping(length, duration(advance_ms)).grace(grace).into(),
-                    ),
-                    WindowShape::Session { .. } => {
-                        let merge = accumulator(&aggregation, |aggregation, states, later, _| {
-                            aggregation.merge(states, later)
-                        });
-                        Windowing::Sessions(SessionWindows::with_gap(length).grace(grace), merge)
-                    }
-                };
-
-                let serves_queries =
-                    self.plan.watermarks && self.local.is_none() && !aggregate.emit_final;
-                let default_ms =
-                    serves_queries.then(|| self.plan.retention_ms.unwrap_or(retention_ms(window)));
-                let kept_ms = window.retention_ms.or(default_ms).unwrap_or(0);
-                store = store.retention(duration(kept_ms).max(length + grace));
-                windows = Some((windowing, WindowedKeys::of::<Row>()));
-            }
-
-            let inputs = vec![(input, add)];
-            let emit_on_close = aggregate.emit_final;
-            self.graph.aggregate(graph::Aggregation {
-                inputs,
-                init,
-                format,
-                store,
-                windows,
-                emit_on_close,
-            })
-        };
-
-        let mut table = Rows::table(flow, aggregate.window.is_some(), name);
-        table.store.take_if(|_| aggregate.emit_final);
-        Ok(self.table_step(table, TableStep::Results(aggregation)))
     }
 }

@@ -5,5 +5,6 @@ mod functions;
 mod scripts;
 mod seeded;
 mod spill;
+mod upgrade;
 mod world;
 mod yardstick;

@@ -434,3 +434,8 @@ fn errors() {
 fn stored_plans_of_version_1() {
     check("stored-plans-1");
 }
+
+#[test]
+fn stored_plans_of_version_3() {
+    check("stored-plans-3");
+}

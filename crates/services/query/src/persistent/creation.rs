@@ -21,11 +21,11 @@ const TRANSACTION_CHECK_TIMEOUT: Duration = Duration::from_secs(15);
 /// A query's processing guarantee: from its own property, else from the server's setting, else the
 /// one chosen at its creation.
 pub(crate) fn guarantee(server: &Server, query: &PersistentQuery) -> &'static str {
-    if explicit_exactly_once(server, query).unwrap_or(query.exactly_once) {
-        EXACTLY_ONCE
-    } else {
-        "at_least_once"
-    }
+    if is_exactly_once(server, query) { EXACTLY_ONCE } else { "at_least_once" }
+}
+
+pub(super) fn is_exactly_once(server: &Server, query: &PersistentQuery) -> bool {
+    explicit_exactly_once(server, query).unwrap_or(query.exactly_once)
 }
 
 fn explicit_exactly_once(server: &Server, query: &PersistentQuery) -> Option<bool> {
@@ -67,7 +67,7 @@ pub(crate) async fn complete(
     }
     query.exactly_once = match explicit_exactly_once(server, query) {
         Some(explicit) => explicit,
-        None => query.plan.is_stateful() && may_use_transactions(server, application, host).await?,
+        None => may_use_transactions(server, application, host).await?,
     };
     Ok(())
 }
@@ -127,7 +127,7 @@ async fn may_use_transactions(server: &Server, application: &str, host: &dyn Hos
         Err(_) => "no transaction coordinator has responded".to_owned(),
     };
     host.warn(format!(
-        "The query runs at least once, so a failure can count records twice. Transactions are not \
+        "The query runs at least once, so a failure can repeat records. Transactions are not \
          available: {reason}"
     ));
     Ok(false)

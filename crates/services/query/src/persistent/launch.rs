@@ -4,10 +4,11 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use headwater_client::ErrorCode;
-use headwater_sql::{Host as _, PersistentQuery, TableStore, WriteLimits};
+use headwater_sql::{Host as _, PersistentQuery, TableStore, Tuning, WriteLimits};
 use headwater_streams::topology::{Cause, UnusableRecord};
 use headwater_streams::{BadRecords, Connect as _, ErrorKind, Running};
 
+use super::chain::Chain;
 use super::{guarantee, offsets};
 use crate::engine::QueryHost;
 use crate::failure::Failure;
@@ -33,6 +34,7 @@ const DEFAULT_AHEAD_MS: i64 = 3_600_000;
 /// results.
 const RETENTION_IDLE_TIMEOUT_MS: u64 = 60_000;
 const TRANSACTION_MARGIN_MS: usize = 10_000;
+const IDLE_ENABLE: &str = "ksql.streams.watermark.idle.enable";
 
 /// Why a persistent query is not running on this server.
 pub(super) struct QueryError {
@@ -89,6 +91,10 @@ fn number(properties: &Properties, name: &str) -> Option<usize> {
     properties.get(&format!("{STREAMS}{name}"))?.parse().ok()
 }
 
+pub(super) fn closes_idle_partitions(properties: &Properties) -> bool {
+    properties.get(IDLE_ENABLE).is_some_and(|it| it == "true")
+}
+
 async fn write_limits(
     server: &Server,
     query: &PersistentQuery,
@@ -136,6 +142,11 @@ async fn write_limits(
             config("message.timestamp.after.max.ms").parse().unwrap_or(DEFAULT_AHEAD_MS)
         },
         needs_key: config("cleanup.policy").contains("compact"),
+        retention_ms: config("retention.ms").parse().ok().filter(|ms| {
+            *ms >= 0
+                && config("cleanup.policy").contains("delete")
+                && config("message.timestamp.type") != "LogAppendTime"
+        }),
     })
 }
 
@@ -161,8 +172,9 @@ fn settings(query: &PersistentQuery, properties: &Properties, limits: WriteLimit
     set("close.timeout.ms", &CLOSE_TIMEOUT_MS);
     for (name, value) in properties {
         // Do not pass `auto.offset.reset` on, because the start offsets were committed when the
-        // query was created.
-        if let Some(name) = name.strip_prefix(STREAMS).filter(|_| name != OFFSET_RESET) {
+        // query was created. `watermark.idle.enable` is part of the topology.
+        let is_own = [OFFSET_RESET, IDLE_ENABLE].contains(&name.as_str());
+        if let Some(name) = name.strip_prefix(STREAMS).filter(|_| !is_own) {
             set(name, value);
         }
     }
@@ -173,6 +185,7 @@ pub(super) async fn start(
     server: &Arc<Server>,
     application: &str,
     query: &PersistentQuery,
+    chain: &Chain,
 ) -> Result<(Running, Option<TableStore>), QueryError> {
     let context = &server.context;
     let group = server.name(application);
@@ -188,8 +201,16 @@ pub(super) async fn start(
     let limits = write_limits(server, query, &properties).await?;
 
     let host = QueryHost::new(server, &query.id, context.own_authorization());
-    let built = tokio::task::block_in_place(|| query.plan.build(&group, &host.as_host(), limits))
-        .map_err(QueryError::temporary)?;
+    let tuning = Tuning {
+        keeps_versions: chain.keeps_versions,
+        closes_idle_partitions: closes_idle_partitions(&properties),
+    };
+    let build = || {
+        let built = query.plan.build_tuned(&group, &host.as_host(), limits, tuning)?;
+        Ok::<_, headwater_sql::Error>((built, chain.upstream(server, &host.as_host())?))
+    };
+    let (built, upstream) = tokio::task::block_in_place(build).map_err(QueryError::temporary)?;
+    server.persistent.update(application, |it| it.host = Some(Arc::clone(&host)));
     host.look_up_schemas_in_background();
     host.followed_topics
         .get_or_init(|| query.plan.sources().iter().map(|it| it.topic.clone()).collect());
@@ -198,6 +219,7 @@ pub(super) async fn start(
         .topology
         .connect_with(&context.clients().config().map_err(Failure::from)?)
         .set_all(&settings(query, &properties, limits))
+        .follow(upstream)
         .set("processing.guarantee", guarantee(server, query))
         .set("application.server", context.advertised_address())
         .state_dir(context.state_directory().await.map_err(QueryError::temporary)?)

@@ -22,7 +22,7 @@ use crate::server::Server;
 /// `offsets.retention.minutes`.
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(15);
 
-async fn committed(
+pub(super) async fn committed(
     server: &Server,
     application: &str,
 ) -> Result<BTreeMap<TopicPartition, CommittedOffset>> {

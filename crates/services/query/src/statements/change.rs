@@ -134,6 +134,14 @@ impl Execution<'_> {
             }
 
             drop(turn);
+            if let Some(query) = prepared.command.query() {
+                let catalogs = [&state.catalog, &after];
+                for warning in
+                    persistent::warnings::of_statement(&self.call.server, catalogs, query)
+                {
+                    self.host.warn(warning);
+                }
+            }
             tracing::info!(
                 user = entry.user,
                 command = entry.command_id,

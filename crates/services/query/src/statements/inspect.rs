@@ -26,6 +26,8 @@ use crate::{persistent, properties};
 
 /// The total time that a listing of queries waits for the offsets from which their lag is computed.
 const LAG_TIMEOUT: Duration = Duration::from_secs(5);
+/// The same for the offsets from which the warnings about them are derived.
+const WARNINGS_TIMEOUT: Duration = Duration::from_secs(2);
 
 fn kind_name(kind: SourceKind) -> &'static str {
     if kind == SourceKind::Table { "TABLE" } else { "STREAM" }
@@ -125,6 +127,23 @@ pub(crate) async fn running_queries(call: &Call) -> Result<Vec<RunningQuery>> {
     let state = call.state().await?;
     let queries = visible_queries(&state, &call.visible_topics(&state).await?);
     Ok(with_lag(call, &state, &queries).await)
+}
+
+/// The warnings about the persistent query with this id, or about all that the caller may see.
+pub(super) async fn query_warnings(
+    call: &Call,
+    state: &State,
+    id: Option<&str>,
+) -> Result<Vec<String>> {
+    let visible = visible_queries(state, &call.visible_topics(state).await?);
+    let deadline = tokio::time::Instant::now() + WARNINGS_TIMEOUT;
+
+    let mut warnings = Vec::new();
+    for query in visible.iter().filter(|it| id.is_none_or(|id| it.id.eq_ignore_ascii_case(id))) {
+        let current = persistent::warnings::current(&call.server, state, query, &visible, deadline);
+        warnings.extend(current.await);
+    }
+    Ok(warnings)
 }
 
 fn query_summary(query: &PersistentQuery, running: &RunningQuery) -> QuerySummary {

@@ -254,6 +254,9 @@ impl Execution<'_> {
                 connectors::plugins(call).await?
             }
             Statement::Show { what, extended } => {
+                if *what == Listing::Queries {
+                    session.warnings.extend(inspect::query_warnings(call, state, None).await?);
+                }
                 inspect::show(call, state, session, *what, *extended).await?
             }
             Statement::Describe { name, extended } => {
@@ -263,7 +266,10 @@ impl Execution<'_> {
                 inspect::describe_all(call, state, *kind, *extended).await?
             }
             Statement::DescribeFunction(name) => functions::describe(name)?,
-            Statement::ExplainQuery(id) => inspect::explain_query(call, state, id).await?,
+            Statement::ExplainQuery(id) => {
+                session.warnings.extend(inspect::query_warnings(call, state, Some(id)).await?);
+                inspect::explain_query(call, state, id).await?
+            }
             Statement::Explain(statement) => {
                 inspect::explain(call, self.plan(state, statement).await?, self.text).await?
             }

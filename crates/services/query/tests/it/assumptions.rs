@@ -58,6 +58,25 @@ fn a_change_of_the_partitioner_stops_a_query_that_relies_on_it() {
 }
 
 #[test]
+fn a_table_whose_topic_has_grown_has_each_key_once() {
+    let it = Fixture::start(&[("u", 2)]);
+    let start = recent_ms();
+    let rows = |v: i64| {
+        let row = Record::new("u", json!({"v": v}).to_string()).with_timestamp(start + v);
+        (0..40).map(move |n| row.clone().with_key(format!("k{n}")))
+    };
+    it.produce(rows(1));
+    block_on(admin(&it.broker).create_partitions("u", 4)).unwrap();
+    it.produce(rows(2).zip(0..).map(|(row, n)| Record { partition: Some(n % 4), ..row }));
+
+    it.run(
+        "CREATE TABLE u (k STRING PRIMARY KEY, v INT) WITH (kafka_topic='u', value_format='JSON');
+         CREATE TABLE t AS SELECT v, COUNT(*) n FROM u GROUP BY v HAVING COUNT(*) > 0;",
+    );
+    it.await_rows("SELECT v, n FROM t;", "[2,40]");
+}
+
+#[test]
 fn added_partitions_are_read() {
     let it = Fixture::start(&[("s", 2)]);
     it.run(&format!("{STREAM} CREATE TABLE t AS SELECT v, COUNT(*) n FROM s GROUP BY v;"));

@@ -4,7 +4,9 @@
 
 mod assumptions;
 mod backlog;
+mod chains;
 mod connectors;
+mod event_time;
 mod persistent;
 mod rest;
 mod scans;

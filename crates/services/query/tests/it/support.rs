@@ -281,9 +281,25 @@ impl Fixture {
 
     /// Pauses all queries and waits until they have stopped.
     pub fn pause(&self) {
-        self.run("PAUSE ALL;");
+        self.stop("PAUSE ALL;", "headwater_sql_query_failed{");
+    }
+
+    /// Runs a statement that stops queries, and waits until no metric contains `text`.
+    pub fn stop(&self, statement: &str, text: &str) {
+        self.run(statement);
         let metrics = || self.server.client().send("GET", "/metrics", String::new()).text();
-        eventually(|| metrics().contains("headwater_sql_query_failed{"), false);
+        eventually(|| metrics().contains(text), false);
+    }
+
+    /// The warnings of SHOW QUERIES, as JSON.
+    pub fn warnings(&self) -> String {
+        self.run("SHOW QUERIES;")[0]["warnings"].to_string()
+    }
+
+    #[track_caller]
+    pub fn await_warning(&self, part: &str) {
+        let found = |all: String| if all.contains(part) { part.to_owned() } else { all };
+        eventually(|| found(self.warnings()), part);
     }
 }
 

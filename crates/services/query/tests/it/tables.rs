@@ -44,10 +44,11 @@ fn a_replacement_keeps_the_properties_and_deletes_rows_that_no_longer_match() {
     ));
     it.await_rows("SELECT v FROM topic_of_f;", "[10]");
     it.pause();
-    it.run(
+    let replaced = it.run(
         "ALTER TABLE a ADD COLUMN w INT; CREATE OR REPLACE TABLE f AS SELECT k, v FROM a WHERE v > 10;
          INSERT INTO a (k, v) VALUES ('x', 9); RESUME ALL;",
     );
+    assert!(replaced[1]["warnings"].to_string().contains("keeps the rows of the old query"));
     it.await_rows("SELECT v FROM topic_of_f;", "");
     assert_eq!(
         ["PLAIN", "F"].map(|sink| it.query(sink)["guarantee"].clone()),

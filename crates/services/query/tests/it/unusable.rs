@@ -38,6 +38,23 @@ fn records_that_the_broker_would_refuse_are_skipped_and_counted() {
 }
 
 #[test]
+fn null_keys_are_counted_and_fail_no_query() {
+    let it = Fixture::start(&[("s", 1)]);
+    it.produce([row("a", "", 0), record("s", 0, json!({"t": 0})).with_key("x")]);
+    it.run(&format!(
+        "SET 'ksql.errors.policy' = 'fail'; {STREAM}
+         CREATE TABLE t (id STRING PRIMARY KEY, k STRING) WITH (kafka_topic='s', value_format='JSON');
+         CREATE TABLE of_stream AS SELECT k, COUNT(*) FROM s GROUP BY k;
+         CREATE TABLE copy AS SELECT * FROM t;
+         CREATE TABLE of_table AS SELECT k, COUNT(*) FROM t GROUP BY k;"
+    ));
+    eventually(
+        || ["OF_STREAM", "COPY", "OF_TABLE"].map(|sink| it.query(sink)["skippedRecords"].clone()),
+        [1, 1, 2],
+    );
+}
+
+#[test]
 fn an_overflow_fails_until_the_query_is_told_to_skip() {
     let it = Fixture::start(&[("s", 1)]);
     it.produce([60, 60, 1].map(|p| record("s", 0, json!({"k": 1, "p": p, "big": i64::MAX}))));

@@ -143,7 +143,7 @@ impl Aggregator for Attribute {
 }
 
 /// The aggregate functions EARLIEST_BY_OFFSET and LATEST_BY_OFFSET. Their state is a flat list in
-/// which each value follows its sequence number.
+/// which each value follows its sequence number or the position of its source record.
 pub(super) struct ByOffset {
     latest: bool,
     /// The number of values to return as an array; `None` returns a single value.
@@ -164,6 +164,12 @@ impl ByOffset {
                 .ok_or_else(|| ValueError::argument("ignore_nulls must be TRUE or FALSE."))?,
         };
         Ok(ByOffset { latest, count, ignore_nulls })
+    }
+
+    /// An entry's sort key. A state that has both kinds began with sequence numbers, so those come
+    /// first.
+    fn order(entry: &[Value]) -> (Option<&[Value]>, Option<i64>) {
+        (entry[0].as_slice(), entry[0].as_i64())
     }
 
     fn trim(&self, entries: &mut Vec<Value>) {
@@ -189,10 +195,32 @@ impl Aggregator for ByOffset {
         Ok(())
     }
 
+    fn add_at(
+        &self,
+        state: &mut Value,
+        args: &[Value],
+        _: i64,
+        position: &Value,
+    ) -> Result<(), ValueError> {
+        if self.ignore_nulls && args[0].is_null() {
+            return Ok(());
+        }
+
+        let entry = [position.clone(), args[0].clone()];
+        let entries = items(state);
+        let earlier = entries
+            .chunks(2)
+            .rposition(|known| ByOffset::order(known) <= ByOffset::order(&entry))
+            .map_or(0, |index| index + 1);
+        entries.splice(2 * earlier..2 * earlier, entry);
+        self.trim(entries);
+        Ok(())
+    }
+
     fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
         let mut entries: Vec<&[Value]> =
             slice(state).chunks(2).chain(slice(other).chunks(2)).collect();
-        entries.sort_by_key(|entry| &entry[0]);
+        entries.sort_by_key(|entry| ByOffset::order(entry));
         *state = entries.concat().into();
         self.trim(items(state));
         Ok(())

@@ -30,6 +30,18 @@ pub trait Aggregator: Send + Sync {
     /// the state is unchanged.
     fn add(&self, state: &mut Value, args: &[Value], sequence: i64) -> Result<(), ValueError>;
 
+    /// Like [`Aggregator::add`] for rows that arrive in any order. `position` is a struct that
+    /// sorts them in the order of their source records.
+    fn add_at(
+        &self,
+        state: &mut Value,
+        args: &[Value],
+        sequence: i64,
+        _position: &Value,
+    ) -> Result<(), ValueError> {
+        self.add(state, args, sequence)
+    }
+
     /// Whether the aggregate's state has a bounded size, which a continuous query requires.
     fn is_bounded(&self) -> bool {
         true

@@ -1,0 +1,191 @@
+//! Builds the aggregation of a continuous query.
+
+use std::sync::Arc;
+
+use headwater_topology::graph::{
+    self, Accumulator, AnyFormat, AnyRecord, Emitter, Flow, Refusal, SourcePosition, WindowedKeys,
+    Windowing,
+};
+use headwater_topology::{Cause, Materialized, SessionWindows, TimeWindows};
+
+use super::{Builder, Rows, TableStep, complete_key, duration, row, with_formats};
+use crate::aggregation::{Aggregation, AggregationError};
+use crate::ast::{Window, WindowShape};
+use crate::error::Result;
+use crate::expr::eval::Program;
+use crate::format::internal::Internal;
+use crate::plan::{Aggregate, grace_ms, retention_ms};
+use crate::runtime::source::split_key;
+use crate::value::{Row, Value};
+
+/// Adds a row to the aggregate states or subtracts it, given the row and its offset.
+type Change = fn(&Aggregation, &mut Row, &Row, i64) -> Result<(), AggregationError>;
+
+fn accumulator(aggregation: &Arc<Aggregation>, change: Change) -> Accumulator {
+    let aggregation = aggregation.clone();
+    Arc::new(move |record, row, mut aggregate| {
+        if let Some((states, row)) = aggregate.as_mut().zip(row)
+            && let Err(AggregationError { cause, reason }) =
+                change(&aggregation, states.get_mut(), row.get(), record.offset())
+        {
+            return Some(graph::Value::new(Refusal { aggregate, cause, reason }));
+        }
+        aggregate
+    })
+}
+
+pub(super) fn refuse_null_group(
+    record: &AnyRecord,
+    out: &mut Emitter<'_, '_>,
+) -> Result<(), headwater_topology::Error> {
+    out.refuse(record, Cause::NullKey, "Its GROUP BY key is NULL.".to_owned())
+}
+
+impl Builder {
+    pub(super) fn aggregate(&mut self, rows: &Rows, aggregate: &Aggregate) -> Result<Rows> {
+        // Reserve a sixteenth of the record size limit for the key and the field names.
+        let max_state_bytes = self.limits.sink_bytes.min(self.limits.internal_bytes) / 16 * 15;
+        let aggregation =
+            Arc::new(Aggregation::continuous(aggregate, &self.host, max_state_bytes)?);
+        let name = self.name("aggregate");
+
+        let mut add = accumulator(&aggregation, |it, states, row, offset| {
+            it.add(states, row, offset).map(drop)
+        });
+        let initial = aggregation.initial();
+        let format = Some(AnyFormat::new(Internal));
+        let mut store = self.options(&name);
+        let init = Arc::new(move || Some(graph::Value::new(initial.clone())));
+
+        let flow = if aggregate.of_table {
+            let regrouped = self.regroup(rows, aggregate, &name)?;
+            let subtract = accumulator(&aggregation, |aggregation, states, row, _| {
+                aggregation.subtract(states, row)
+            });
+            self.graph.aggregate_table(&regrouped, store, format, init, [add, subtract])
+        } else {
+            let mut input = self.grouped_stream(rows, aggregate);
+            if aggregate.selects_by_position()
+                && self.plan.watermarks
+                && (self.delays_records || !self.graph.is_in_source_order(&input))
+            {
+                input = self.append_positions(&input);
+                add = accumulator(&aggregation, |it, states, row, offset| {
+                    it.add_at(states, row, offset, row.last()).map(drop)
+                });
+            }
+
+            let mut windows = None;
+            if let Some(window) = &aggregate.window {
+                store = self.with_retention(store, window, aggregate.emit_final);
+                let windowing = windowing(window, aggregate.emit_final, &aggregation);
+                windows = Some((windowing, WindowedKeys::of::<Row>()));
+            }
+
+            let inputs = vec![(input, add)];
+            let emit_on_close = aggregate.emit_final;
+            self.graph.aggregate(graph::Aggregation {
+                inputs,
+                init,
+                format,
+                store,
+                windows,
+                emit_on_close,
+            })
+        };
+
+        let mut table = Rows::table(flow, aggregate.window.is_some(), name);
+        table.store.take_if(|_| aggregate.emit_final);
+        Ok(self.table_step(table, TableStep::Results(aggregation)))
+    }
+
+    fn regroup(
+        &mut self,
+        rows: &Rows,
+        aggregate: &Aggregate,
+        name: &str,
+    ) -> Result<graph::Regrouped> {
+        // The key function also runs for the old row of an update, and cannot report a record. So
+        // a branch of its own counts the new rows that belong to no group.
+        let keys = Program::all(&aggregate.keys, &self.host)?;
+        let updates = self.updates(rows);
+        self.graph.transform(&updates, false, move |record, out| match row(&record) {
+            Some(row) if complete_key(&keys, row).is_none() => refuse_null_group(&record, out),
+            _ => Ok(()),
+        });
+
+        let key_of = self.key_of_table_row(&aggregate.keys)?;
+        let select =
+            Arc::new(move |_: &graph::Value, row: &graph::Value| Some((key_of(row)?, row.clone())));
+        let format = AnyFormat::new(Internal);
+        Ok(self.graph.regroup(&rows.flow, name, format.clone(), Some(format), select))
+    }
+
+    /// The records of a stream that belong to a group, in source order if the results need that.
+    fn grouped_stream(&mut self, rows: &Rows, aggregate: &Aggregate) -> Flow {
+        let input = self.storable(&rows.flow, false);
+        let input = self.graph.transform(&input, false, |record, out| {
+            let (key, _) = split_key(record.key.as_ref(), false);
+            match record.value {
+                None => Ok(()),
+                Some(_) if key.is_empty() || key.iter().any(Value::is_null) => {
+                    refuse_null_group(&record, out)
+                }
+                Some(_) => out.emit(record),
+            }
+        });
+
+        // A table without windows may later be joined with a stream, which needs its versions.
+        let input = with_formats(input, None);
+        if aggregate.lists_by_arrival() || aggregate.window.is_none() {
+            self.restore_order(&input, aggregate.lists_by_arrival() || self.tuning.keeps_versions)
+        } else {
+            input
+        }
+    }
+
+    /// Appends the position of its source record to each row.
+    fn append_positions(&mut self, input: &Flow) -> Flow {
+        self.graph.transform(input, false, |mut record, out| {
+            let SourcePosition { time, partition, offset, .. } = out.source_position(&record);
+            if let Some(row) = &mut record.value {
+                let position = Value::structure([time.into(), partition.into(), offset.into()]);
+                row.get_mut::<Row>().push(position);
+            }
+            out.emit(record)
+        })
+    }
+
+    fn with_retention(
+        &self,
+        store: Materialized,
+        window: &Window,
+        emit_final: bool,
+    ) -> Materialized {
+        let serves_queries = self.plan.watermarks && self.local.is_none() && !emit_final;
+        let default_ms =
+            serves_queries.then(|| self.plan.retention_ms.unwrap_or(retention_ms(window)));
+        let kept_ms = window.retention_ms.or(default_ms).unwrap_or(0);
+        let open_ms = window.shape.length_ms() + grace_ms(window, emit_final);
+        store.retention(duration(kept_ms.max(open_ms)))
+    }
+}
+
+fn windowing(window: &Window, emit_final: bool, aggregation: &Arc<Aggregation>) -> Windowing {
+    let length = duration(window.shape.length_ms());
+    let grace = duration(grace_ms(window, emit_final));
+    match window.shape {
+        WindowShape::Tumbling { .. } => {
+            Windowing::Fixed(TimeWindows::tumbling(length).grace(grace).into())
+        }
+        WindowShape::Hopping { advance_ms, .. } => {
+            Windowing::Fixed(TimeWindows::hopping(length, duration(advance_ms)).grace(grace).into())
+        }
+        WindowShape::Session { .. } => {
+            let merge = accumulator(aggregation, |aggregation, states, later, _| {
+                aggregation.merge(states, later)
+            });
+            Windowing::Sessions(SessionWindows::with_gap(length).grace(grace), merge)
+        }
+    }
+}

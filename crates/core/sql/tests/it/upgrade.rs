@@ -1,0 +1,69 @@
+//! Tests the state and the cautions of plans in the current and in the previous format.
+
+use headwater_sql::{Command, Planned, WriteLimits};
+
+use crate::world::World;
+
+/// Creates a query in plan format 2 or 3. Returns the names of its stores, and its cautions.
+fn create(select: &str, format: u32) -> (Vec<String>, String) {
+    let mut world = World::new();
+    for statement in [
+        "CREATE STREAM s (k INT KEY, g INT, t BIGINT) WITH (kafka_topic='s', format='JSON', \
+         partitions=2, timestamp='t');",
+        "CREATE TABLE a (k INT PRIMARY KEY, g INT) WITH (kafka_topic='a', format='JSON', \
+         partitions=2);",
+        "CREATE TABLE b (k INT PRIMARY KEY, g INT) WITH (kafka_topic='b', format='AVRO', \
+         partitions=2);",
+        "CREATE STREAM f AS SELECT * FROM s;",
+    ] {
+        world.execute(statement).expect(statement);
+    }
+
+    let Ok(Planned::Command(prepared)) = world.plan(&format!("CREATE TABLE x AS {select};")) else {
+        panic!("{select} is refused")
+    };
+    assert_eq!(prepared.command.version, 2, "release 0.2.0 must not run the plan");
+    let mut stored = serde_json::to_value(&prepared.command).expect("a command is JSON");
+    if format == 2 {
+        let options = stored["change"]["Create"]["query"]["plan"]["options"].as_object_mut();
+        let is_new = |name: &str| ["source_order", "followed_topics"].contains(&name);
+        options.expect("a plan has options").retain(|name, _| !is_new(name));
+    }
+
+    let command: Command = serde_json::from_value(stored).expect("a stored command");
+    let catalog = &mut world.catalog;
+    catalog.apply(&command).expect("a valid command");
+    let query = catalog.materializer("X").expect("just created");
+    let built = query.plan.build("app", &world.host, WriteLimits::NONE).expect("a valid plan");
+    let stores = built.topology.stores().iter().map(|store| store.name.clone());
+    (stores.collect(), catalog.cautions(query).join(" "))
+}
+
+#[test]
+fn a_plan_of_format_2_keeps_its_stores_and_names_its_faults() {
+    let window = "WINDOW TUMBLING (SIZE 1 MINUTE) GROUP BY k";
+    for (select, stores, added, fault) in [
+        ("SELECT k, COUNT(*) FROM s GROUP BY k", "aggregate-1", "", ""),
+        ("SELECT g, LATEST_BY_OFFSET(t) FROM s GROUP BY g", "aggregate-2", "order-2", "LATEST_BY"),
+        ("SELECT g, COLLECT_LIST(t) FROM s GROUP BY g", "aggregate-2", "order-2", "collected"),
+        ("SELECT * FROM a", "table-1", "", "has a row twice"),
+        ("SELECT * FROM b", "table-2", "order-1", ""),
+        (
+            "SELECT a.k, b.g FROM a JOIN b ON a.k = b.k",
+            "table-1 table-3 join-4",
+            "order-2",
+            "deleted rows",
+        ),
+        (&format!("SELECT k, COUNT(*) FROM s {window}"), "aggregate-1", "", "its changelog"),
+        (&format!("SELECT k, COUNT(*) FROM f {window}"), "aggregate-1", "", "does not follow"),
+    ] {
+        let (old_stores, old_cautions) = create(select, 2);
+        assert_eq!(old_stores.join(" "), stores, "{select}");
+        assert_eq!(old_cautions.is_empty(), fault.is_empty(), "{select}: {old_cautions}");
+        assert!(old_cautions.contains(fault), "{select}: {old_cautions}");
+
+        let (mut new_stores, new_cautions) = create(select, 3);
+        new_stores.retain(|name| !old_stores.contains(name));
+        assert_eq!((new_stores.join(" ").as_str(), new_cautions.as_str()), (added, ""), "{select}");
+    }
+}

@@ -1,0 +1,123 @@
+//! Warns of what a persistent query waits for, and of why its results can be wrong.
+
+use std::collections::BTreeMap;
+
+use headwater_sql::{Catalog, PersistentQuery};
+use headwater_streams::topology::OffsetMetadata;
+use tokio::time::{Instant, timeout_at};
+
+use super::creation::is_exactly_once;
+use super::launch::closes_idle_partitions;
+use super::offsets::committed;
+use crate::catalog::State;
+use crate::mutex::lock;
+use crate::properties;
+use crate::server::Server;
+
+/// The warnings that follow from a query's plan and from those of the queries that it reads.
+fn of_definition(server: &Server, catalog: &Catalog, query: &PersistentQuery) -> Vec<String> {
+    let mut warnings = catalog.cautions(query);
+    for source in query.plan.sources().into_iter().filter(|_| is_exactly_once(server, query)) {
+        if catalog.topic_writers(&source.topic).any(|writer| !is_exactly_once(server, writer)) {
+            warnings.push(format!(
+                "The query runs exactly once, but the query that writes {} runs at least once, so \
+                 a failure can repeat records. Run CREATE OR REPLACE for that one with \
+                 'processing.guarantee' = 'exactly_once_v2'.",
+                source.name
+            ));
+        }
+    }
+    warnings
+}
+
+/// The warnings for a statement that starts `query`, and so changes the catalog from `before` to
+/// `after`.
+pub(crate) fn of_statement(
+    server: &Server,
+    [before, after]: [&Catalog; 2],
+    query: &PersistentQuery,
+) -> Vec<String> {
+    let mut warnings = of_definition(server, after, query);
+    let Some(sink) = &query.plan.sink else { return warnings };
+
+    let mut readers = (before.queries())
+        .filter(|reader| reader.plan.sources().iter().any(|source| source.topic == sink.topic));
+    if readers.any(|reader| after.cautions(reader).len() > before.cautions(reader).len()) {
+        warnings.push(format!(
+            "An older query reads {}, and cannot follow the progress of this one. SHOW QUERIES \
+             has the remedy.",
+            sink.name
+        ));
+    }
+    warnings
+}
+
+/// The current warnings about a query, each beginning with its id. They name another query only if
+/// it is among the `visible` ones. Those that need committed offsets are left out after `deadline`.
+pub(crate) async fn current(
+    server: &Server,
+    state: &State,
+    query: &PersistentQuery,
+    visible: &[&PersistentQuery],
+    deadline: Instant,
+) -> Vec<String> {
+    let application = state.application(&query.id);
+    let mut warnings = Vec::new();
+
+    for writer in state.catalog.links(query).upstream.into_iter().filter(|_| !query.paused) {
+        let instance = server.persistent.get(&state.application(&writer.id));
+        let condition = match instance.and_then(|it| it.error) {
+            _ if writer.paused => "is paused",
+            Some(_) => "has failed",
+            None => continue,
+        };
+        let name = if visible.contains(&writer) { &writer.id } else { "an upstream query" };
+        warnings.push(format!(
+            "The query waits for {name}, which {condition}. Results that depend on that query's \
+             unprocessed records are held back until it is resumed or terminated."
+        ));
+    }
+
+    let awaited = awaited_partition(server, &application, query);
+    warnings.extend(timeout_at(deadline, awaited).await.ok().flatten());
+    if let Some(host) = server.persistent.get(&application).and_then(|it| it.host) {
+        warnings.extend(lock(&host.diagnostics).warnings.iter().cloned());
+    }
+
+    warnings.extend(of_definition(server, &state.catalog, query));
+    warnings.into_iter().map(|warning| format!("{}: {warning}", query.id)).collect()
+}
+
+/// Names the partition that is furthest behind, if it keeps windows open that the others have
+/// closed.
+async fn awaited_partition(
+    server: &Server,
+    application: &str,
+    query: &PersistentQuery,
+) -> Option<String> {
+    let wait_ms = query.plan.wait_within_partitions_ms()?;
+    if closes_idle_partitions(&properties::effective(server.context.settings(), &query.properties))
+    {
+        return None;
+    }
+
+    // The time of a task is the latest among its partitions of the joined topics.
+    let mut times = BTreeMap::new();
+    for (partition, offset) in committed(server, application).await.ok()? {
+        let time = OffsetMetadata::decode(&offset.metadata).map_or(-1, |it| it.partition_time);
+        let latest = times.entry(partition.partition).or_insert((time, partition.clone()));
+        if time > latest.0 {
+            *latest = (time, partition);
+        }
+    }
+
+    let (earliest, partition) = times.values().filter(|(time, _)| *time >= 0).min()?;
+    let behind_ms = times.values().max()?.0 - earliest;
+    (behind_ms > wait_ms).then(|| {
+        format!(
+            "The last windows of the partition {partition} wait for a later record in it. Its time \
+             is {behind_ms} ms behind another partition's. To close them by the time of the other \
+             partitions, SET 'watermark.idle.enable' = 'true' and run CREATE OR REPLACE."
+        )
+    })
+}
