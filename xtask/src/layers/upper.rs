@@ -506,6 +506,7 @@ pub(super) const ROWS: &[Row] = &[
         ours: &["streams"],
         others: &["serde", "serde_json", "tokio"],
     },
+    Row { folder: "crates/testing/pipelines", ours: &[], others: &[] },
     Row { folder: "crates/testing/released-api", ours: &[], others: &[] },
     // The load generator shares no code with the broker that it measures.
     Row { folder: "crates/testing/lean", ours: &[], others: &["lz4_flex", "rustix", "zstd"] },

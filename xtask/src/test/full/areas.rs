@@ -305,6 +305,17 @@ pub(super) const AREAS: &[Area] = &[
         },
     },
     Area {
+        name: "sql-pipelines",
+        what: "generated chains of SQL queries in the simulation, beside a batch evaluation",
+        build: &[CHECKED],
+        parts: Parts::Counted {
+            total: 20_000,
+            count: 1000,
+            run: "HEADWATER_FIRST_SEED=$from HEADWATER_SEEDS=$count xtask/cargo-checked test --test \
+                  it generated_pipelines",
+        },
+    },
+    Area {
         name: "streams-library",
         what: "instances of the Streams library while they and brokers of either kind are killed",
         build: &[RELEASE, CHECKED],

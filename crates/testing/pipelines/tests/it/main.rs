@@ -1,0 +1,48 @@
+//! Runs generated chains of up to four persistent SQL queries on the Streams library in the
+//! simulation, with backlogs, restarts, kills and varied caches and commit intervals.
+//!
+//! At rest, each query's topic and store must equal a batch evaluation of its definition, and it
+//! must have counted the records that it dropped. That evaluation knows no timing and no query
+//! boundaries, so neither can change a result.
+//!
+//! `HEADWATER_SEEDS` sets the number of cases, and `HEADWATER_FIRST_SEED` the first. A failure is
+//! shrunk with up to `HEADWATER_SHRINK_RUNS` further runs. With `HEADWATER_PLAN_FORMAT=2` the plans
+//! are those of release 0.2.0, whose faults the cases must find.
+
+#![allow(clippy::unwrap_used)]
+
+mod batch;
+mod case;
+mod check;
+mod cluster;
+mod coverage;
+mod generate;
+mod named;
+mod planning;
+mod shrink;
+
+use check::difference;
+use planning::PlanFormat;
+
+fn variable(name: &str, default: u64) -> u64 {
+    std::env::var(name).map_or(default, |text| text.parse().unwrap())
+}
+
+#[test]
+fn generated_pipelines_equal_their_batch_evaluation() {
+    let format = match variable("HEADWATER_PLAN_FORMAT", 3) {
+        1 => PlanFormat::First,
+        2 => PlanFormat::Second,
+        _ => PlanFormat::Current,
+    };
+
+    let first = variable("HEADWATER_FIRST_SEED", 0);
+    for seed in first..first + headwater_testkit::seed_count(3) {
+        let case = generate::case(seed);
+        if let Some(found) = difference(&case, format) {
+            let runs = variable("HEADWATER_SHRINK_RUNS", 80) as usize;
+            let (case, found) = shrink::shrink((case, found), runs, |it| difference(it, format));
+            panic!("seed {seed}: {found}\n{case}");
+        }
+    }
+}

@@ -1,0 +1,111 @@
+//! Small cases for faults that plans of earlier formats have. Each must be correct now, and must
+//! fail in that format, which shows that the checks detect the fault.
+
+use crate::case::{
+    Aggregate, Case, Column, Event, Function, Join, JoinKind, Partitioner, Query, Shape, Step,
+    Topic, Window, WindowShape, Within,
+};
+use crate::check::difference;
+use crate::generate::START_MS;
+use crate::planning::PlanFormat;
+
+/// A backlog of 24 records, which alternate between the topics and are scattered over three
+/// partitions. `tables` says which topics are tables.
+fn backlog(tables: &[bool], queries: Vec<Query>) -> Case {
+    let topic = |is_table: &bool| Topic {
+        is_table: *is_table,
+        key_format: "KAFKA",
+        value_format: "JSON",
+        partitioner: Partitioner::Scattered,
+    };
+    let event = |number: i64| Event {
+        topic: number as usize % tables.len(),
+        time: START_MS + number * 1_000,
+        key: Some(number % 3),
+        value: Some([Some(number % 5), Some(number)]),
+    };
+    let settings =
+        |query| Query { cache_bytes: 1 << 20, commit_interval_ms: 100, threads: 1, ..query };
+
+    Case {
+        seed: 1,
+        partitions: 3,
+        disorder_ms: 0,
+        topics: tables.iter().map(topic).collect(),
+        queries: queries.into_iter().map(settings).collect(),
+        schedule: (0..24).map(event).map(Step::Send).collect(),
+    }
+}
+
+fn aggregate(from: usize, function: Function, size_ms: Option<i64>) -> Query {
+    let window = size_ms.map(|size_ms| Window {
+        shape: WindowShape::Tumbling { size_ms },
+        grace_ms: 0,
+        emit_final: false,
+    });
+    let shape = Shape::Aggregate(Aggregate { key: Column::K, function, window, min_rows: 1 });
+    Query { from, shape, ..Query::default() }
+}
+
+#[track_caller]
+fn is_corrected_since(format: PlanFormat, case: &Case) {
+    assert_eq!(difference(case, PlanFormat::Current), None);
+    let fault = difference(case, format);
+    assert!(fault.as_ref().is_some_and(|it| it.contains(" lacks ")), "{fault:?}");
+}
+
+#[test]
+fn latest_by_offset_follows_the_source_order() {
+    let case = backlog(&[false], vec![aggregate(0, Function::Latest, None)]);
+    is_corrected_since(PlanFormat::First, &case);
+}
+
+#[test]
+fn a_stream_joins_each_version_of_a_derived_table() {
+    let join = Join { right: 2, kind: JoinKind::Inner, on: [Column::K; 2], within: None };
+    let queries = vec![
+        aggregate(0, Function::Latest, None),
+        Query { from: 1, joins: vec![join], ..Query::default() },
+    ];
+    is_corrected_since(PlanFormat::Second, &backlog(&[false, false], queries));
+}
+
+#[test]
+fn a_derived_table_keeps_the_order_of_updates_whose_timestamps_decrease() {
+    let join = Join { right: 2, kind: JoinKind::Inner, on: [Column::K; 2], within: None };
+    let queries = vec![Query::default(), Query { from: 1, joins: vec![join], ..Query::default() }];
+    let event = |(topic, second): (usize, i64)| {
+        let value = Some([None, Some(second)]);
+        Step::Send(Event { topic, time: START_MS + second * 1_000, key: Some(0), value })
+    };
+
+    let mut case = backlog(&[true, false], queries);
+    case.topics[0].partitioner = Partitioner::Murmur2;
+    case.schedule = [(0, 5), (0, 2), (1, 9)].map(event).into();
+    assert_eq!(difference(&case, PlanFormat::Current), None);
+}
+
+#[test]
+fn a_window_behind_a_filter_counts_a_backlog() {
+    let filter = Query { filter: Some(0), ..Query::default() };
+    let queries = vec![filter, aggregate(1, Function::Count, Some(2_000))];
+    is_corrected_since(PlanFormat::Second, &backlog(&[false], queries));
+}
+
+#[test]
+fn a_table_has_the_last_row_of_a_key_that_is_in_several_partitions() {
+    let case = backlog(&[true], vec![aggregate(0, Function::Sum, None)]);
+    is_corrected_since(PlanFormat::Second, &case);
+}
+
+#[test]
+fn a_window_waits_for_the_records_that_an_outer_join_delays() {
+    let within = Some(Within { before_ms: 0, after_ms: 1_000, grace_ms: Some(20_000) });
+    let join = Join { right: 1, kind: JoinKind::Left, on: [Column::K, Column::G], within };
+    let query = Query { joins: vec![join], ..aggregate(0, Function::Count, Some(2_000)) };
+
+    // Pause within the input, so that a watermark passes the first windows.
+    let mut case = backlog(&[false, false], vec![query]);
+    case.schedule.splice(16..16, [Step::Start(0), Step::WaitMs(3_000)]);
+    assert_eq!(difference(&case, PlanFormat::Current), None);
+}
