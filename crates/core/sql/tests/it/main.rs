@@ -7,5 +7,6 @@ mod nested;
 mod scripts;
 mod seeded;
 mod spill;
+mod upgrade;
 mod world;
 mod yardstick;

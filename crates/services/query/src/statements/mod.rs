@@ -255,7 +255,7 @@ impl Execution<'_> {
             }
             Statement::Show { what, extended } => {
                 if *what == Listing::Queries {
-                    session.warnings.extend(inspect::query_warnings(call, state, |_| true).await?);
+                    session.warnings.extend(inspect::query_warnings(call, state, None).await?);
                 }
                 inspect::show(call, state, session, *what, *extended).await?
             }
@@ -267,9 +267,7 @@ impl Execution<'_> {
             }
             Statement::DescribeFunction(name) => functions::describe(name)?,
             Statement::ExplainQuery(id) => {
-                let warnings =
-                    inspect::query_warnings(call, state, |it| it.id.eq_ignore_ascii_case(id));
-                session.warnings.extend(warnings.await?);
+                session.warnings.extend(inspect::query_warnings(call, state, Some(id)).await?);
                 inspect::explain_query(call, state, id).await?
             }
             Statement::Explain(statement) => {

@@ -233,13 +233,7 @@ impl Builder {
         let name = self.name("rank");
         let changes = if rows.is_table {
             let keys = (0..rank.partition_count).map(|index| Expr::column(index, "", Type::Null));
-            let key_of = self.key_of_table_row(&keys.collect::<Vec<_>>())?;
-            let select = Arc::new(move |_: &graph::Value, row: &graph::Value| {
-                Some((key_of(row)?, row.clone()))
-            });
-            let format = AnyFormat::new(Internal);
-            let regrouped =
-                self.graph.regroup(&rows.flow, &name, format.clone(), Some(format), select);
+            let regrouped = self.regroup(rows, &keys.collect::<Vec<_>>(), &name)?;
             self.graph.changes(&regrouped)
         } else {
             self.graph.transform(&rows.flow, false, |mut record, out| {
