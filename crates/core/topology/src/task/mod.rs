@@ -83,6 +83,8 @@ pub struct Task {
     /// Store indexes in the order in which their caches are flushed: upstream stores first.
     flush_order: Vec<usize>,
     watermarks: VecDeque<Watermark>,
+    /// The latest watermark for windows whose offsets the task has reached.
+    reached_watermark: i64,
     started: bool,
     worked: bool,
     processed_records: u64,
@@ -155,6 +157,7 @@ impl Task {
             state,
             flush_order,
             watermarks: VecDeque::new(),
+            reached_watermark: -1,
             started: false,
             worked: false,
             processed_records: 0,

@@ -52,7 +52,7 @@ impl Task {
     /// there is none.
     pub fn last_watermark(&self) -> i64 {
         let pending = self.watermarks.iter().filter(|it| it.kind == WatermarkKind::Windows);
-        pending.map(|it| it.time).chain(self.state.watermark).max().unwrap_or(-1)
+        pending.map(|it| it.time).chain(self.state.watermark).fold(self.reached_watermark, i64::max)
     }
 
     /// Returns the watermark needed to release all records that are buffered to put a join's inputs
@@ -93,7 +93,7 @@ impl Task {
         let Watermark { kind, time, .. } = self.watermarks[0];
         self.worked = true;
         if kind == WatermarkKind::Windows {
-            self.close_windows(env, time.min(self.earliest_held().saturating_sub(1)))?;
+            self.reached_watermark = self.reached_watermark.max(time);
         } else {
             let cx = &mut Context { plan: &self.topology.0, task: &mut self.state, env };
             for node in self.nodes.iter().map(|node| cx.plan.node(*node)) {
@@ -103,7 +103,10 @@ impl Task {
             }
         }
         self.watermarks.pop_front();
-        Ok(())
+
+        // Buffered records keep windows open. Those close when the records are released, because
+        // no further watermark comes if the input has ended.
+        self.close_windows(env, self.reached_watermark.min(self.earliest_held().saturating_sub(1)))
     }
 
     /// The earliest timestamp among the records that are buffered to put a join's inputs in time

@@ -8,3 +8,4 @@ mod processors;
 mod script;
 mod stores;
 mod task;
+mod watermarks;
