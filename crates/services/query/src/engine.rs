@@ -48,7 +48,7 @@ pub(crate) fn registry_access(
 /// The environment that the SQL engine uses for one statement or query.
 pub(crate) struct QueryHost {
     server: Arc<Server>,
-    pub diagnostics: Mutex<Diagnostics>,
+    pub diagnostics: Arc<Mutex<Diagnostics>>,
     pub query_id: String,
     authorization: Option<HeaderValue>,
     registry: OnceLock<Result<RegistryClient, Error>>,
@@ -70,7 +70,7 @@ impl QueryHost {
     ) -> Arc<QueryHost> {
         Arc::new(QueryHost {
             server: Arc::clone(server),
-            diagnostics: Mutex::default(),
+            diagnostics: Arc::default(),
             query_id: query_id.to_owned(),
             authorization,
             registry: OnceLock::new(),

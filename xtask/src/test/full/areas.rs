@@ -1,5 +1,7 @@
 //! The areas of `./test --full`. A new area is a row.
 
+mod streams;
+
 use super::{Area, Parts};
 
 const RELEASE: &str = "cargo build --quiet --release -p headwater -p headwater-lean -p \
@@ -304,36 +306,9 @@ pub(super) const AREAS: &[Area] = &[
                   headwater differential",
         },
     },
-    Area {
-        name: "sql-pipelines",
-        what: "generated chains of SQL queries in the simulation, beside a batch evaluation",
-        build: &[CHECKED],
-        parts: Parts::Counted {
-            total: 20_000,
-            count: 1000,
-            run: "HEADWATER_FIRST_SEED=$from HEADWATER_SEEDS=$count xtask/cargo-checked test --test \
-                  it generated_pipelines",
-        },
-    },
-    Area {
-        name: "streams-library",
-        what: "instances of the Streams library while they and brokers of either kind are killed",
-        build: &[RELEASE, CHECKED],
-        parts: Parts::Named {
-            names: &["headwater", "apache"],
-            run: "ROUNDS=18 conformance/services/streams/run $part",
-        },
-    },
-    Area {
-        name: "streams-simulation",
-        what: "the same in the simulation, 100 seeds for each guarantee",
-        build: &[CHECKED],
-        parts: Parts::Named {
-            names: &["exactly_once", "at_least_once"],
-            run: "HEADWATER_SEEDS=100 xtask/cargo-checked nextest --test it -E \
-                  'package(headwater-streams)' simulation::$part",
-        },
-    },
+    streams::SQL_PIPELINES,
+    streams::LIBRARY,
+    streams::SIMULATION,
     Area {
         name: "console",
         what: "the console in Chromium: a million records and 10,000 topics, the pipeline under a \

@@ -210,7 +210,7 @@ pub(super) async fn start(
         Ok::<_, headwater_sql::Error>((built, chain.upstream(server, &host.as_host())?))
     };
     let (built, upstream) = tokio::task::block_in_place(build).map_err(QueryError::temporary)?;
-    server.persistent.update(application, |it| it.host = Some(Arc::clone(&host)));
+    server.persistent.update(application, |it| it.diagnostics = Arc::clone(&host.diagnostics));
     host.look_up_schemas_in_background();
     host.followed_topics
         .get_or_init(|| query.plan.sources().iter().map(|it| it.topic.clone()).collect());

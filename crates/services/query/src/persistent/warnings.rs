@@ -80,8 +80,8 @@ pub(crate) async fn current(
 
     let awaited = awaited_partition(server, &application, query);
     warnings.extend(timeout_at(deadline, awaited).await.ok().flatten());
-    if let Some(host) = server.persistent.get(&application).and_then(|it| it.host) {
-        warnings.extend(lock(&host.diagnostics).warnings.iter().cloned());
+    if let Some(instance) = server.persistent.get(&application) {
+        warnings.extend(lock(&instance.diagnostics).warnings.iter().cloned());
     }
 
     warnings.extend(of_definition(server, &state.catalog, query));

@@ -11,8 +11,8 @@ use headwater_sql::TableStore;
 use headwater_streams::Running;
 use headwater_streams::topology::{Cause, UnusableRecord};
 
-use crate::engine::QueryHost;
 use crate::mutex::lock;
+use crate::unusable::Diagnostics;
 
 /// How long a query's skipped records are reported as a problem after their committed count last
 /// grew. The count never decreases, so the warning would otherwise never clear.
@@ -35,8 +35,8 @@ pub(crate) struct BadRecordHistory {
 pub(crate) struct Instance {
     pub running: Option<Arc<Running>>,
     pub table: Option<TableStore>,
-    /// The host of the query's last start, which collects its warnings.
-    pub host: Option<Arc<QueryHost>>,
+    /// The warnings since the query's last start.
+    pub diagnostics: Arc<Mutex<Diagnostics>>,
     /// The query's last error, kept until it runs again.
     pub error: Option<String>,
     unusable_records: BTreeMap<Cause, u64>,

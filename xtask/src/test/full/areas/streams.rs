@@ -1,0 +1,36 @@
+//! The areas that run the Streams library, and SQL plans on it.
+
+use super::{Area, CHECKED, Parts, RELEASE};
+
+pub(super) const SQL_PIPELINES: Area = Area {
+    name: "sql-pipelines",
+    what: "generated chains of SQL queries in the simulation, beside a batch evaluation",
+    build: &[CHECKED],
+    parts: Parts::Counted {
+        total: 20_000,
+        count: 1000,
+        run: "HEADWATER_FIRST_SEED=$from HEADWATER_SEEDS=$count xtask/cargo-checked test --test \
+              it generated_pipelines",
+    },
+};
+
+pub(super) const LIBRARY: Area = Area {
+    name: "streams-library",
+    what: "instances of the Streams library while they and brokers of either kind are killed",
+    build: &[RELEASE, CHECKED],
+    parts: Parts::Named {
+        names: &["headwater", "apache"],
+        run: "ROUNDS=18 conformance/services/streams/run $part",
+    },
+};
+
+pub(super) const SIMULATION: Area = Area {
+    name: "streams-simulation",
+    what: "the same in the simulation, 100 seeds for each guarantee",
+    build: &[CHECKED],
+    parts: Parts::Named {
+        names: &["exactly_once", "at_least_once"],
+        run: "HEADWATER_SEEDS=100 xtask/cargo-checked nextest --test it -E \
+              'package(headwater-streams)' simulation::$part",
+    },
+};
