@@ -24,11 +24,11 @@ async fn a_changelog_is_purged_by_stream_time_and_late_records_are_counted() {
     let running = application.set("repartition.purge.interval.ms", 100).start().await.unwrap();
     eventually(1, async || running.metrics().late_records).await;
 
-    // The store's oldest segment begins at day 15, and the changelog keeps one more day.
+    // A cached store keeps two more segments, from day 12 on, and its changelog one more day.
     let first_day = async || {
         let asked = vec![(partition("app-daily-changelog", 0), OffsetSpec::Earliest)];
         let listed = cluster.admin().list_offsets(asked).await;
         listed.unwrap()[0].1.as_ref().unwrap().offset
     };
-    eventually(14, first_day).await;
+    eventually(11, first_day).await;
 }
