@@ -44,7 +44,7 @@ pub fn difference(case: &Case, format: PlanFormat) -> Option<String> {
         if quiet >= QUIET_IF_CORRECT {
             let difference = compare(case, &planning, &cluster);
             if difference.is_none() || quiet >= QUIET_IF_WRONG {
-                return difference;
+                return difference.map(|it| it + &cluster.progress());
             }
             cluster.sim.run_for(QUIET_IF_WRONG - quiet);
         }

@@ -14,7 +14,7 @@ use headwater_client::{
 use headwater_runtime::sim::{Node, Sim};
 use headwater_sim::server::{Phase, Roles, Server, Shape};
 use headwater_sql::{PersistentQuery, TableStore, Tuning, WriteLimits};
-use headwater_streams::topology::{Cause, RawRecord, UnusableRecord};
+use headwater_streams::topology::{Cause, OffsetMetadata, RawRecord, UnusableRecord};
 use headwater_streams::{
     Application, Connect as _, Running, SimulatedState, Status, Upstream, unusable_records,
 };
@@ -260,6 +260,19 @@ impl Cluster {
             }
         }
         Some(all)
+    }
+
+    /// The times and watermarks that the queries have committed, which explain a missing result.
+    pub fn progress(&self) -> String {
+        let mut text = String::new();
+        for (index, query) in self.queries.iter().enumerate() {
+            for (input, committed) in query.inputs.iter().zip(self.committed(index)) {
+                let mut metadata = committed.and_then(|it| OffsetMetadata::decode(&it.metadata));
+                metadata.iter_mut().for_each(|it| it.extension.clear());
+                text += &format!("\n{} in {input}: {metadata:?}", query.group);
+            }
+        }
+        text
     }
 
     pub fn skipped_records(&self, index: usize) -> usize {
