@@ -200,9 +200,14 @@ impl Plan {
         let mut waits =
             delayed_joins.chain(window.map(|it| it.shape.length_ms() + it.grace_ms.unwrap_or(0)));
 
-        // With a second window, a repartition or a followed topic, watermarks close the windows.
+        // With a second window, or a stream that is repartitioned or followed, watermarks close the
+        // windows. A joined table has no influence on them.
         let (wait_ms, None) = (waits.next()?, waits.next()) else { return None };
-        let has_watermarks = pipeline.repartitions() || !self.options.followed_topics.is_empty();
+        let mut streams = pipeline.all().filter(|it| it.source.kind == SourceKind::Stream);
+        let has_watermarks = streams.any(|stream| {
+            self.options.followed_topics.contains(&stream.source.topic)
+                || stream.steps.iter().any(|step| matches!(step, Step::Repartition { .. }))
+        });
         (self.emits_on_close() && !has_watermarks).then_some(wait_ms)
     }
 }
