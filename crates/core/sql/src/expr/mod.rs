@@ -4,6 +4,7 @@
 pub(crate) mod analyze;
 mod calls;
 mod coerce;
+mod differences;
 pub(crate) mod eval;
 mod operators;
 pub(crate) mod scope;
@@ -12,7 +13,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::ast::{Arithmetic, Comparison, Literal};
+use crate::ast::{Arithmetic, Comparison, Direction, Literal};
 use crate::types::Type;
 
 /// A typed expression, with names resolved to column positions and all type conversions made
@@ -60,6 +61,12 @@ pub(crate) enum Op {
     Struct,
     /// A call of any kind of function. A lambda argument is represented by its body.
     Call(String),
+    /// ROW_NUMBER, with the arguments of [`ExprKind::RowNumber`](crate::ast::ExprKind::RowNumber).
+    /// The planner replaces it by a column.
+    RowNumber {
+        partition_count: usize,
+        order: Vec<Direction>,
+    },
 }
 
 impl Expr {
@@ -123,6 +130,11 @@ impl Expr {
             _ => Ok(None),
         };
         self.rewrite(&mut replace).ok()
+    }
+
+    /// A copy of the expression for a row that has `offset` more columns at its start.
+    pub fn shifted(&self, offset: usize) -> Expr {
+        self.moved(|index| Some(index + offset)).expect("every column has a position")
     }
 
     /// Splits the expression into the operands of its top-level ANDs. Any other expression is
@@ -228,6 +240,7 @@ impl fmt::Display for Expr {
             Op::Cast => write!(f, "CAST({} AS {})", args[0], self.ty),
             Op::Array => write!(f, "ARRAY[{}]", joined(args, ", ")),
             Op::Map | Op::Struct => write!(f, "{}({})", self.ty.base_name(), joined(args, ", ")),
+            Op::RowNumber { .. } => f.write_str("ROW_NUMBER()"),
             Op::Call(name) if name == "COUNT" && args.is_empty() => f.write_str("COUNT(*)"),
             Op::Call(name) => write!(f, "{name}({})", joined(args, ", ")),
         }

@@ -14,6 +14,8 @@ use crate::{cast, temporal};
 /// excluded values with NULL.
 const FILTERABLE: &[&str] = &[
     "AVG",
+    "BOOL_AND",
+    "BOOL_OR",
     "CORRELATION",
     "COUNT",
     "COUNT_DISTINCT",
@@ -25,6 +27,7 @@ const FILTERABLE: &[&str] = &[
     "PERCENTILE_DISC",
     "STDDEV_SAMP",
     "STDDEV_SAMPLE",
+    "STRING_AGG",
     "SUM",
     "TOPK",
     "TOPKDISTINCT",
@@ -95,6 +98,45 @@ impl Cursor<'_, '_> {
         self.expect_token(&Token::RParen).map(|()| node(form::CALL, "DATE_PART", span, args))
     }
 
+    /// Parses the rest of a SUBSTRING call, which may be `SUBSTRING(text FROM start FOR length)`.
+    pub(super) fn substring(&mut self, span: Span) -> Result<Expr> {
+        let mut args = self.list(|cursor| cursor.subexpr(0))?;
+        if args.len() == 1 && self.take("FROM") {
+            args.push(self.subexpr(0)?);
+            args.extend(self.clause("FOR", |cursor| cursor.subexpr(0))?);
+        }
+        self.expect_token(&Token::RParen)?;
+        self.finish_call("SUBSTRING", span, args)
+    }
+
+    /// Parses the rest of `STRING_AGG(text, separator [ORDER BY key [ASC | DESC]])`.
+    pub(super) fn string_agg(&mut self, span: Span) -> Result<Expr> {
+        let mut args = self.list(|cursor| cursor.subexpr(0))?;
+        if let Some(key) = self.clause("ORDER BY", |cursor| cursor.subexpr(0))? {
+            let is_descending = !self.take("ASC") && self.take("DESC");
+            args.extend([key, Expr::Value(Value::Boolean(is_descending).with_span(span))]);
+        }
+        self.expect_token(&Token::RParen)?;
+        self.finish_call("STRING_AGG", span, args)
+    }
+
+    /// Parses the rest of `ROW_NUMBER() OVER ([PARTITION BY …] ORDER BY …)`.
+    pub(super) fn row_number(&mut self, span: Span) -> Result<Expr> {
+        self.expect_token(&Token::RParen)?;
+        self.expect("OVER")?;
+        self.expect_token(&Token::LParen)?;
+        let partition = self.clause("PARTITION BY", |cursor| cursor.list(|it| it.subexpr(0)))?;
+        let partition = partition.unwrap_or_default();
+
+        self.expect("ORDER BY")?;
+        let sort_keys = self.list(|cursor| Ok((cursor.subexpr(0)?, cursor.direction()?)))?;
+        let (keys, order): (Vec<_>, Vec<_>) = sort_keys.into_iter().unzip();
+        self.expect_token(&Token::RParen)?;
+
+        let prefix = serde_json::to_string(&(partition.len(), order)).expect("directions are JSON");
+        Ok(node(form::ROW_NUMBER, prefix, span, partition.into_iter().chain(keys).collect()))
+    }
+
     /// Builds a function call, parsing any clauses after its argument list, such as WITHIN GROUP.
     pub(super) fn finish_call(
         &mut self,
@@ -128,7 +170,7 @@ impl Cursor<'_, '_> {
 
         let names_window = self.word(1).is_some_and(|word| !word.eq_ignore_ascii_case("FROM"));
         if self.is("OVER") && (*self.peek(1) == Token::LParen || names_window) {
-            return Err(self.unsupported("A window function with OVER"));
+            return Err(self.unsupported("A window function other than ROW_NUMBER"));
         }
 
         Ok(node(form::CALL, name, span, args))

@@ -8,9 +8,9 @@ use super::query::{Mode, QueryBody};
 use crate::ast::Query;
 use crate::catalog::PersistentQuery;
 use crate::error::{Error, Result};
-use crate::host::KeyPlacement;
+use crate::host::{Host, KeyPlacement};
 use crate::plan::{Options, Pipeline, Step};
-use crate::source::Source;
+use crate::source::{Source, SourceKind};
 
 impl Planner<'_> {
     pub(super) fn new_options(&self, first_source: &Source) -> Result<Options> {
@@ -18,6 +18,7 @@ impl Planner<'_> {
         Ok(Options {
             watermarks: true,
             partitions: topic.map(|it| it.partitions),
+            source_order: true,
             ..Options::default()
         })
     }
@@ -33,14 +34,23 @@ impl Planner<'_> {
         loop {
             let shaped = self.shape(query, Mode::Persistent, &unhashed_topics)?;
             let before = unhashed_topics.len();
-            for source in shaped.flow.pipeline.keyed_sources() {
+            for source in shaped.flow.pipeline.keyed_sources(true) {
                 if examined.insert(source.topic.clone()) && !self.is_hashed(source)? {
                     unhashed_topics.insert(source.topic.clone());
                 }
             }
             if unhashed_topics.len() == before {
-                let options =
-                    Options { unhashed_topics, ..self.new_options(&shaped.flow.pipeline.source)? };
+                let pipeline = &shaped.flow.pipeline;
+                let sources = pipeline.all().map(|it| &it.source);
+                let followed_topics = sources
+                    .filter(|source| self.catalog.time_writers(source).next().is_some())
+                    .map(|source| source.topic.clone())
+                    .collect();
+                let options = Options {
+                    unhashed_topics,
+                    followed_topics,
+                    ..self.new_options(&pipeline.source)?
+                };
                 return Ok((shaped, options));
             }
         }
@@ -68,8 +78,21 @@ impl Planner<'_> {
 pub(super) fn replacement(
     old: &PersistentQuery,
     mut new: PersistentQuery,
+    host: &dyn Host,
 ) -> Result<PersistentQuery> {
     check_upgrade(&old.plan.pipeline, &new.plan.pipeline)?;
+    if let Some(sink) = new.plan.sink.as_ref().filter(|sink| sink.kind == SourceKind::Table)
+        && old.plan.pipeline.steps != new.plan.pipeline.steps
+    {
+        host.warn(format!(
+            "The topic {} keeps the rows of the old query until their keys are next updated, so \
+             its consumers and the queries that read {} can get other rows than a SELECT. To \
+             compute all rows again, DROP the table with DELETE TOPIC, and create it with \
+             'auto.offset.reset' = 'earliest'.",
+            sink.topic, sink.name
+        ));
+    }
+
     new.plan.options.has_replaced_filter |=
         filters(&old.plan.pipeline.steps) != filters(&new.plan.pipeline.steps);
     let mut properties = old.properties.clone();
@@ -85,8 +108,22 @@ fn filters(steps: &[Step]) -> Vec<&Step> {
 /// subtract exactly the rows that were added to the aggregate.
 fn filters_of_added_rows(pipeline: &Pipeline) -> Vec<&Step> {
     let aggregate =
-        pipeline.steps.iter().position(|step| matches!(step, Step::Aggregate(it) if it.of_table));
+        pipeline.steps.iter().rposition(|step| matches!(step, Step::Aggregate(it) if it.of_table));
     filters(&pipeline.steps[..aggregate.unwrap_or(0)])
+}
+
+/// The steps up to the last projection whose rows are stored or repartitioned.
+fn steps_into_state(pipeline: &Pipeline) -> &[Step] {
+    let steps = &pipeline.steps;
+    let is_stateless = |step: &Step| {
+        matches!(
+            step,
+            Step::Filter(_) | Step::Explode(_) | Step::Project(_) | Step::PartitionBy { .. }
+        )
+    };
+    let last_stateful = steps.iter().rposition(|step| !is_stateless(step)).unwrap_or(0);
+    let projection = steps[..last_stateful].iter().rposition(|it| matches!(it, Step::Project(_)));
+    &steps[..projection.map_or(0, |index| index + 1)]
 }
 
 /// Checks that a new plan can replace a running query. The query keeps its offsets and state, so
@@ -110,20 +147,27 @@ fn check_upgrade(old: &Pipeline, new: &Pipeline) -> Result<()> {
         {
             return Err(Error::new(format!(
                 "The state of the query has no place for the added column {}. OR REPLACE can \
-                 change only its WHERE and SELECT, and cannot use that column. DROP it first.",
+                 change only its WHERE and SELECT, and cannot use that column.",
                 added.name
             )));
         }
         let rule = "OR REPLACE cannot change the sources, joins, keys, windows or aggregates of a \
                     query, or a condition on one table of an inner join, because its state would \
                     not fit";
-        return Err(Error::new(format!("{rule}. DROP it first.")));
+        return Err(Error::new(format!("{rule}.")));
+    }
+
+    if steps_into_state(old) != steps_into_state(new) {
+        return Err(Error::new(
+            "OR REPLACE cannot change the rows that a subquery, MIN or MAX passes to a step with \
+             state, because that has the rows of the old query.",
+        ));
     }
 
     if filters_of_added_rows(old) != filters_of_added_rows(new) {
         return Err(Error::new(
             "OR REPLACE cannot change the WHERE of an aggregated table, because its groups have \
-             the rows of the old one. DROP it first.",
+             the rows of the old one.",
         ));
     }
 

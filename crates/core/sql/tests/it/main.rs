@@ -2,8 +2,11 @@
 
 mod formats;
 mod functions;
+mod logical_types;
+mod nested;
 mod scripts;
 mod seeded;
 mod spill;
+mod upgrade;
 mod world;
 mod yardstick;

@@ -4,6 +4,7 @@
 mod collect;
 mod distinct;
 mod numeric;
+mod ordered;
 mod unbounded;
 
 use std::cmp::Ordering;
@@ -13,9 +14,10 @@ use super::{Body, Call, Function};
 use crate::error::ValueError;
 use crate::types::{Field, Type};
 use crate::value::Value;
-use collect::{Attribute, ByOffset, Collect, Histogram, MAX_VALUES, TopK};
+use collect::{Attribute, ByOffset, Capacity, Collect, Histogram, TopK};
 use distinct::CountDistinct;
 use numeric::{Count, Extreme, Moments, Statistic, Sum};
+use ordered::{JoinedText, ValueOfExtreme};
 use unbounded::Percentile;
 
 pub(crate) use unbounded::without_limit;
@@ -29,6 +31,18 @@ pub trait Aggregator: Send + Sync {
     /// Adds a row to the aggregate. `sequence` increases with the rows of a group. After an error
     /// the state is unchanged.
     fn add(&self, state: &mut Value, args: &[Value], sequence: i64) -> Result<(), ValueError>;
+
+    /// Like [`Aggregator::add`] for rows that arrive in any order. `position` is a struct that
+    /// sorts them in the order of their source records.
+    fn add_at(
+        &self,
+        state: &mut Value,
+        args: &[Value],
+        sequence: i64,
+        _position: &Value,
+    ) -> Result<(), ValueError> {
+        self.add(state, args, sequence)
+    }
 
     /// Whether the aggregate's state has a bounded size, which a continuous query requires.
     fn is_bounded(&self) -> bool {
@@ -86,7 +100,7 @@ pub(super) const ROWS: &[Function] = &[
         &["(x T) T"],
         "The value if all rows of the group have the same one, otherwise NULL.",
         ("ATTR(x IS NULL OR x > 0)", "true"),
-        Body::Aggregate(|_| boxed(Attribute)),
+        Body::Aggregate(|call| boxed(Attribute(Capacity::limited(call, "ATTR")))),
     ),
     Function::new(
         "AVG",
@@ -100,7 +114,9 @@ pub(super) const ROWS: &[Function] = &[
         &["(x T) ARRAY<T>"],
         "The values in their order; in a continuous query the first 1,000.",
         ("COLLECT_LIST(x)", "[3, 1, 3, null]"),
-        Body::Aggregate(|_| boxed(Collect { max_values: MAX_VALUES, distinct: false })),
+        Body::Aggregate(|call| {
+            boxed(Collect { capacity: Capacity::limited(call, "COLLECT_LIST"), distinct: false })
+        }),
     ),
     Function::new(
         "COLLECT_SET",
@@ -108,7 +124,9 @@ pub(super) const ROWS: &[Function] = &[
         "The distinct values in their order; in a continuous query the first 1,000. Not for \
          tables.",
         ("COLLECT_SET(x)", "[3, 1, null]"),
-        Body::Aggregate(|_| boxed(Collect { max_values: MAX_VALUES, distinct: true })),
+        Body::Aggregate(|call| {
+            boxed(Collect { capacity: Capacity::limited(call, "COLLECT_SET"), distinct: true })
+        }),
     ),
     Function::new(
         "CORRELATION",
@@ -146,7 +164,7 @@ pub(super) const ROWS: &[Function] = &[
         &["(x STRING) MAP<STRING, BIGINT>"],
         "How often each value occurs; in a continuous query each of the first 1,000.",
         ("HISTOGRAM(CAST(x AS STRING))", "{1=1, 3=2}"),
-        Body::Aggregate(|_| boxed(Histogram(MAX_VALUES))),
+        Body::Aggregate(|call| boxed(Histogram(Capacity::limited(call, "HISTOGRAM")))),
     ),
     Function::new(
         "LATEST_BY_OFFSET",
@@ -159,9 +177,16 @@ pub(super) const ROWS: &[Function] = &[
     Function::new(
         "MAX",
         &["(x T) T"],
-        "The largest value. Not for tables.",
+        "The largest value.",
         ("MAX(x)", "3"),
         Body::Aggregate(|call| ordered(call).and_then(|()| boxed(Extreme(Ordering::Greater)))),
+    ),
+    Function::new(
+        "MAX_BY",
+        &["(x T, key K) T"],
+        "The value of the row with the largest key that is not NULL. Not for tables.",
+        ("MAX_BY(x * 10, -x)", "10"),
+        Body::Aggregate(|_| boxed(ValueOfExtreme(Ordering::Greater))),
     ),
     Function::new(
         "MEDIAN",
@@ -173,9 +198,16 @@ pub(super) const ROWS: &[Function] = &[
     Function::new(
         "MIN",
         &["(x T) T"],
-        "The smallest value. Not for tables.",
+        "The smallest value.",
         ("MIN(x)", "1"),
         Body::Aggregate(|call| ordered(call).and_then(|()| boxed(Extreme(Ordering::Less)))),
+    ),
+    Function::new(
+        "MIN_BY",
+        &["(x T, key K) T"],
+        "The value of the row with the smallest key that is not NULL. Not for tables.",
+        ("MIN_BY(x * 10, -x)", "30"),
+        Body::Aggregate(|_| boxed(ValueOfExtreme(Ordering::Less))),
     ),
     Function::new(
         "PERCENTILE_CONT",
@@ -205,6 +237,17 @@ pub(super) const ROWS: &[Function] = &[
         "The sample standard deviation of the values that are not NULL.",
         ("STDDEV_SAMPLE(x * 3)", "3.4641016151377544"),
         Body::Aggregate(|_| boxed(Moments(Statistic::Deviation))),
+    ),
+    Function::new(
+        "STRING_AGG",
+        &[
+            "(x STRING, separator STRING) STRING",
+            "(x STRING, separator STRING, key ANY, descending BOOLEAN) STRING",
+        ],
+        "Joins the values that are not NULL. The second form is written `STRING_AGG(x, separator \
+         ORDER BY key DESC)`. Only in history queries.",
+        ("STRING_AGG(CAST(x AS STRING), '-' ORDER BY x DESC)", "3-3-1"),
+        Body::Aggregate(|call| boxed(JoinedText::new(call)?)),
     ),
     Function::new(
         "SUM",
