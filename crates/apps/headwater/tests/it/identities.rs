@@ -67,15 +67,17 @@ fn r6_sequences_wrap_after_the_maximum() {
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
     let producer = client.new_producer();
+    let first = client.new_producer();
+    assert_eq!(send(&mut client, first, 0, 0, 1), (ErrorCode::None, 0));
     assert_eq!(
         send(&mut client, producer, 0, i32::MAX - 1, 2),
-        (ErrorCode::None, 0),
-        "unknown producers begin anywhere"
+        (ErrorCode::None, 1),
+        "unknown producers begin anywhere in a log that has had a record"
     );
-    assert_eq!(send(&mut client, producer, 0, 0, 1), (ErrorCode::None, 2));
+    assert_eq!(send(&mut client, producer, 0, 0, 1), (ErrorCode::None, 3));
     assert_eq!(
         send(&mut client, producer, 0, i32::MAX - 1, 2),
-        (ErrorCode::None, 0),
+        (ErrorCode::None, 1),
         "a duplicate"
     );
 }
