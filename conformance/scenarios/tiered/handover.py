@@ -19,7 +19,7 @@ class Handover:
         self.node = cluster.add(1, "apache", BOTH, [*broker_settings(1), *directory_store(self.root), ZSTD, "broker.session.timeout.ms=60000"])
 
     def keys(self) -> list[str]:
-        return [f"{directory}/{name}" for directory, _, names in os.walk(self.root) for name in names]
+        return [f"{directory}/{name}" for directory, _, names in os.walk(self.root) for name in names if not name.startswith(".headwater-")]
 
     def begin(self) -> None:
         self.cluster.start(self.node)

@@ -23,7 +23,8 @@ class Scenario:
         self.large, self.small = Topic(cluster, "large", segment_bytes=6 << 20), Topic(cluster, "small", ahead_ms=-60_000)
 
     def objects(self) -> dict[str, str]:
-        return self.store.objects(BUCKET)
+        """The objects, without the brokers' markers."""
+        return {key: etag for key, etag in self.store.objects(BUCKET).items() if "/.headwater-" not in key}
 
     def begin(self) -> None:
         self.store.request("PUT", BUCKET)

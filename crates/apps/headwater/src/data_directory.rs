@@ -18,6 +18,9 @@ pub const LIBRDKAFKA_FILE: &str = "librdkafka.conf";
 pub const AUTHORITY_FILE: &str = "authority.pem";
 /// The name of the file that holds the token with which metrics scrapers authenticate.
 pub const METRICS_TOKEN_FILE: &str = "metrics.token";
+/// The properties file that has the location of `start --tiered-storage`, and its one key.
+pub const TIERED_FILE: &str = ".headwater_tiered";
+pub const TIERED_LOCATION: &str = "location";
 
 /// The given directory, or the default under the user's XDG data directory.
 pub fn choose(given: Option<&Path>) -> Result<PathBuf, Failure> {

@@ -11,12 +11,14 @@
 //!   leader epochs match the replica's.
 //! - A segment is deleted only if no offset from the log start offset on needs it, or if tiering
 //!   was disabled.
+//! - A segment is deleted only by a node whose data directory is the current one (`claim`).
 //! - Offsets without a segment are skipped only if the metadata records their deletion.
 //!
 //! The remote log metadata records use Apache Kafka's format, and the stored objects (`layout`) use
 //! the format of Aiven's tiered storage plugin. The crate `remote` does the I/O.
 
 mod catalog;
+pub mod claim;
 pub mod layout;
 pub mod policy;
 pub mod records;

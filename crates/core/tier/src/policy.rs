@@ -1,6 +1,7 @@
 //! The tiered storage policies: which local segments to upload, which records have passed
 //! retention, and which remote segments to delete.
 
+use std::cmp::Reverse;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -113,4 +114,19 @@ impl Cleanup<'_> {
             }
         }
     }
+}
+
+/// The remote segments after which an only replica that has lost the end of its log may continue,
+/// best first: those that end after `log_end`, by leader epoch and end offset.
+#[must_use]
+pub fn later_segments(
+    segments: &PartitionSegments,
+    log_end: Offset,
+    leader_epoch: LeaderEpoch,
+) -> Vec<&Arc<RemoteSegment>> {
+    let is_later =
+        |it: &&Arc<RemoteSegment>| it.offsets.end > log_end && it.last_epoch() <= leader_epoch;
+    let mut later = Vec::from_iter(segments.finished().filter(is_later));
+    later.sort_by_key(|it| Reverse((it.last_epoch(), it.offsets.end, it.started_ms)));
+    later
 }

@@ -37,19 +37,36 @@ pub struct RemoteLog {
 
 impl RemoteLog {
     /// Builds a partition's remote log from the fully uploaded segments that match the given offset
-    /// range and leader epoch history.
+    /// range and leader epoch history. Where segments overlap, the latest upload serves the
+    /// offsets, because it may replace a damaged one.
     #[must_use]
     pub fn new(segments: &PartitionSegments, log: &Range<Offset>, epochs: &[EpochEntry]) -> Self {
-        let mut spans = Vec::new();
-        let mut next = log.start;
-        for segment in segments.finished() {
-            let start = segment.offsets.start.max(next);
+        let mut uploads = Vec::from_iter(segments.finished());
+        uploads.sort_by_key(|it| (it.started_ms, Reverse(it.offsets.start)));
+
+        let mut remote = Self::default();
+        for segment in uploads {
+            let start = segment.offsets.start.max(log.start);
             if let Some(end) = segment.common_end(epochs, log.end).filter(|end| *end > start) {
-                spans.push(Span { offsets: start..end, segment: Arc::clone(segment) });
-                next = end;
+                remote.overlay(Span { offsets: start..end, segment: Arc::clone(segment) });
             }
         }
-        Self { spans }
+        remote
+    }
+
+    /// Adds a span, which replaces the parts of other spans that it overlaps.
+    fn overlay(&mut self, span: Span) {
+        let Range { start, end } = span.offsets;
+        let first = self.spans.partition_point(|it| it.offsets.end <= start);
+        let after = self.spans.partition_point(|it| it.offsets.start < end);
+        let part = |it: &Span, offsets: Range<Offset>| {
+            (!offsets.is_empty()).then(|| Span { offsets, segment: Arc::clone(&it.segment) })
+        };
+
+        let overlapped = &self.spans[first..after];
+        let head = overlapped.first().and_then(|it| part(it, it.offsets.start..start));
+        let tail = overlapped.last().and_then(|it| part(it, end..it.offsets.end));
+        self.spans.splice(first..after, [head, Some(span), tail].into_iter().flatten());
     }
 
     /// Returns the remote log's offset ranges that end after `offset`, each with the remote segment

@@ -3,7 +3,14 @@
 use std::ops::Range;
 
 use headwater_base::{LeaderEpoch, NodeId, Offset, TopicIdPartition, Uuid};
+use headwater_log::SegmentIndexes;
 use headwater_log::checkpoint::EpochEntry;
+
+/// The bits of a UUID that hold its version.
+const VERSION_BITS: u128 = 0xF << 76;
+/// Version 8 marks a segment id whose last 32 bits are the checksum of the segment's indexes. The
+/// random ids of Apache Kafka and of release 0.2.0 have version 4.
+const WITH_CHECKSUM: u128 = 0x8 << 76;
 
 /// The life cycle of a remote segment, in order and with Kafka's codes. A failed copy skips
 /// `CopyFinished`.
@@ -26,7 +33,7 @@ impl SegmentState {
 /// The immutable metadata of one upload (`RemoteLogSegmentMetadata`).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RemoteSegment {
-    /// A random id that is part of the object names, so that two leaders never write the same
+    /// A random id that is part of the object names, so that two brokers never write the same
     /// object.
     pub id: Uuid,
     pub topic: String,
@@ -46,6 +53,20 @@ pub struct RemoteSegment {
 }
 
 impl RemoteSegment {
+    /// Builds the id of a new segment from a random UUID and the checksum of its indexes. Neither
+    /// Kafka's metadata nor the manifest of Aiven's plugin has a field for that checksum.
+    #[must_use]
+    pub fn id_for(random: Uuid, indexes: &SegmentIndexes) -> Uuid {
+        let kept = random.0 & !VERSION_BITS & !u128::from(u32::MAX);
+        Uuid(kept | WITH_CHECKSUM | u128::from(indexes.checksum()))
+    }
+
+    /// Whether `indexes` have the checksum in the segment's id; true if it has none.
+    #[must_use]
+    pub fn matches_indexes(&self, indexes: &SegmentIndexes) -> bool {
+        self.id.0 & VERSION_BITS != WITH_CHECKSUM || self.id.0 as u32 == indexes.checksum()
+    }
+
     /// The leader epoch of the segment's last record.
     #[must_use]
     pub fn last_epoch(&self) -> LeaderEpoch {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use headwater_client::{Admin, Runtime, TopicPartition};
 use headwater_health::unknown::{PROBE_TIMEOUT, Unknown, hidden_topics, probed_view};
 use headwater_health::words::{nodes, things};
-use headwater_health::{IntegrityReport, PartitionRange, View};
+use headwater_health::{IntegrityReport, PartitionRange, TierReport, View};
 
 use crate::error::{Error, Result};
 use crate::inventory::{TopicSettings, add_unlisted_topics, log_directories};
@@ -59,7 +59,7 @@ impl fmt::Display for Breakage {
 }
 
 /// The result of checking whether a node can be stopped safely. It can if `breakages`,
-/// `last_copies` and `unknown` are all empty.
+/// `last_copies`, `last_store_access` and `unknown` are all empty.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Verdict {
@@ -67,6 +67,9 @@ pub struct Verdict {
     /// The offset ranges that only this node can read, because the other in-sync replicas have not
     /// yet repaired their damaged copies.
     pub last_copies: Vec<PartitionRange>,
+    /// The tiered partitions whose remote records only this node can read, because the other
+    /// in-sync replicas cannot use the object store.
+    pub last_store_access: Vec<TopicPartition>,
     /// The information that the check could not obtain. If there is any, stopping the node may
     /// break more than is reported.
     pub unknown: Vec<Unknown>,
@@ -122,11 +125,17 @@ impl Verdict {
         responding.retain(|id| !silent.contains(id));
         let last_copies =
             IntegrityReport::of(admin, &responding, &[]).await?.readable_only_on(&view, node);
-        Ok(Self { breakages, last_copies, unknown: Unknown::list(silent, hidden), unreplicated })
+        let last_store_access =
+            TierReport::of(admin, &responding).await?.readable_only_on(&view, node);
+        let unknown = Unknown::list(silent, hidden);
+        Ok(Self { breakages, last_copies, last_store_access, unknown, unreplicated })
     }
 
     pub fn can_stop(&self) -> bool {
-        self.breakages.is_empty() && self.last_copies.is_empty() && self.unknown.is_empty()
+        self.breakages.is_empty()
+            && self.last_copies.is_empty()
+            && self.last_store_access.is_empty()
+            && self.unknown.is_empty()
     }
 
     /// The reasons why stopping the node is unsafe, as one message each.
@@ -136,7 +145,15 @@ impl Verdict {
         let last_copy = self.last_copies.first().map(|range| {
             format!("The other in-sync replicas are damaged, and need this node to repair {range}.")
         });
-        self.breakages.iter().map(Breakage::to_string).chain(last_copy).chain(unknown).collect()
+        let store = self.last_store_access.first().map(|example| {
+            format!(
+                "The remote records of {}, such as {example}, would be unreadable: the other \
+                 in-sync replicas cannot use the object store.",
+                things(self.last_store_access.len() as u64, "partition")
+            )
+        });
+        let breakages = self.breakages.iter().map(Breakage::to_string);
+        breakages.chain(last_copy).chain(store).chain(unknown).collect()
     }
 }
 

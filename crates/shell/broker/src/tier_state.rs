@@ -7,8 +7,10 @@ use crate::broker::Broker;
 
 /// The names of the kinds of tiered storage problems, as they appear in metric labels and in the
 /// broker's tiered storage report.
-pub(crate) const PROBLEM_KINDS: [&str; 6] =
-    ["copy", "delete", "read", "retention", "gap", "disabled"];
+pub(crate) const PROBLEM_KINDS: [&str; 8] =
+    ["copy", "delete", "read", "retention", "gap", "disabled", STORE_PROBLEM, "owner"];
+/// The kind of problem of a replica whose broker cannot reach the store, or has the wrong one.
+pub(crate) const STORE_PROBLEM: &str = "store";
 /// The maximum length of an error message in a replica's tiered storage status. Object store errors
 /// can contain a whole HTTP response.
 const MAX_CAUSE_CHARS: usize = 400;
@@ -45,6 +47,8 @@ impl TierState {
 fn kind(activity: Activity, error: &RemoteError) -> &'static str {
     match activity {
         _ if matches!(error, RemoteError::Gap(_)) => "gap",
+        Activity::StoreCheck if matches!(error, RemoteError::NotOwner(_)) => "owner",
+        Activity::StoreCheck => STORE_PROBLEM,
         Activity::Copy => "copy",
         Activity::Delete => "delete",
         Activity::Read => "read",

@@ -45,7 +45,7 @@ pub struct TierSizes {
 #[derive(Clone, Debug, Default)]
 pub struct TierProblem {
     /// The kind of tiered storage problem: `copy`, `delete`, `read`, `retention`, `gap`,
-    /// `disabled`, or one added by a later release.
+    /// `disabled`, `store`, `owner`, or one added by a later release.
     pub kind: String,
     pub replicas: u64,
     /// The ids of the brokers that have this tiered storage problem; empty if the problem was read
@@ -66,6 +66,8 @@ impl TierProblem {
             "retention" => "the retention of remote logs fails",
             "gap" => "remote segments are missing",
             "disabled" => "tiered storage is not enabled",
+            "store" => "the object store is unavailable or the wrong one",
+            "owner" => "a copied or rolled-back data directory deletes no remote segments",
             _ => "tiered storage fails",
         };
         let place = if self.brokers.is_empty() {
@@ -173,6 +175,27 @@ impl TierReport {
         })
     }
 
+    /// The partitions whose remote records only `node` can read: the brokers of their other in-sync
+    /// replicas cannot use the object store.
+    pub fn readable_only_on(&self, view: &View, node: i32) -> Vec<TopicPartition> {
+        let lacks_store = |broker: &i32| {
+            let mut problems = self.problems.iter();
+            problems
+                .any(|it| matches!(&*it.kind, "store" | "disabled") && it.brokers.contains(broker))
+        };
+        let has_remote_records = |name: &TopicPartition| {
+            let replica = self.replicas.get(&(name.clone(), node));
+            replica.is_some_and(|it| it.sizes.remote_bytes.is_some_and(|bytes| bytes > 0))
+        };
+
+        let needing = view.partitions.iter().filter(|it| {
+            let mut others = it.isr.iter().filter(|id| **id != node);
+            it.isr.len() > 1 && it.isr.contains(&node) && others.all(lacks_store)
+        });
+        let needing = needing.filter(|it| !lacks_store(&node) && has_remote_records(&it.name));
+        needing.map(|it| it.name.clone()).collect()
+    }
+
     /// Returns a health finding with the number of replicas whose remote log size is unknown, if
     /// there are any.
     pub fn unknown(&self) -> Option<Unknown> {
@@ -220,6 +243,17 @@ mod tests {
             Some(TierSizes { local_bytes: 15, ..TierSizes::default() })
         );
         assert!(report.unknown().is_some());
+    }
+
+    #[test]
+    fn a_node_is_needed_if_no_other_in_sync_replica_can_use_the_store() {
+        let view = View::sample("vvv", &[&[1, 2, 3]]);
+        let mut report = TierReport::default();
+        (1..=3).for_each(|broker| report.add(broker, &[section(REMOTE, 0, 500)]));
+        for (failing, needed) in [(3, 0), (2, 1), (1, 0)] {
+            report.add(failing, &[section(&format!("{PROBLEM}store:timed out"), 0, 0)]);
+            assert_eq!(report.readable_only_on(&view, 1).len(), needed, "node {failing}");
+        }
     }
 
     #[test]

@@ -3,7 +3,6 @@
 use std::future::poll_fn;
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::Poll;
 
 use headwater_base::config::remote::RemoteLogValues;
@@ -15,15 +14,13 @@ use headwater_storage::throttle::Throttle;
 
 use crate::error::RemoteError;
 use crate::metadata::{Metadata, MetadataTopic};
+use crate::standing::Ownership;
 use crate::store::{ObjectStore, StoreError, StoreFuture};
 
 const COPY_THREADS: usize = 2;
 const READ_THREADS: usize = 4;
 const THREAD_QUEUE: usize = 1024;
 const CONCURRENT_CONFIRMATIONS: u64 = 8;
-/// The object key that is read to check that the object store responds. The object is never written
-/// and need not exist.
-const PROBE_KEY: &str = "headwater-probe";
 
 /// Tiered storage counters, accumulated since the broker started.
 #[derive(Default)]
@@ -47,21 +44,19 @@ pub(crate) struct Context {
     pub(crate) runtime: Runtime,
     pub(crate) storage: Arc<Storage>,
     pub(crate) metadata: Metadata,
+    pub(crate) ownership: Ownership,
     /// The I/O threads that read local segments for upload to remote storage. Downloads use
     /// separate threads, so that they do not wait for these long reads.
     pub(crate) copy_threads: IoPool,
     pub(crate) read_threads: IoPool,
     /// Limits the concurrent uploads and deletions, and so the memory of the uploads' buffers.
     pub(crate) transfers: Permits,
-    /// Limits the number of concurrent object store requests that confirm that an uploaded segment
-    /// exists.
+    /// Limits the number of remote segments that are verified at once, and so their memory.
     pub(crate) confirmations: Permits,
     pub(crate) copy_throttle: Throttle,
     pub(crate) counters: Counters,
     pub(crate) warnings: LineLimit,
     store: Arc<dyn ObjectStore>,
-    /// Whether any request to the store has succeeded since the broker started.
-    has_responded: AtomicBool,
 }
 
 impl Context {
@@ -70,10 +65,12 @@ impl Context {
         store: Arc<dyn ObjectStore>,
         topic: Box<dyn MetadataTopic>,
     ) -> io::Result<Self> {
+        tracing::info!(?store, "tiered storage is enabled");
         let runtime = storage.runtime.clone();
         let read_threads = runtime.io_pool("remote-read", READ_THREADS, THREAD_QUEUE)?;
         Ok(Self {
             metadata: Metadata::new(runtime.clone(), read_threads.clone(), topic),
+            ownership: Ownership::new(),
             copy_threads: runtime.io_pool("remote-copy", COPY_THREADS, THREAD_QUEUE)?,
             read_threads,
             transfers: Permits::new(storage.config().remote_log().concurrent_copies),
@@ -84,7 +81,6 @@ impl Context {
             runtime,
             storage,
             store,
-            has_responded: AtomicBool::new(false),
         })
     }
 
@@ -99,21 +95,14 @@ impl Context {
         send: impl FnOnce(&dyn ObjectStore) -> StoreFuture<T>,
     ) -> Result<T, RemoteError> {
         let response = self.response(exempt(|| send(&*self.store))).await;
-        self.has_responded
-            .fetch_or(matches!(response, Ok(_) | Err(StoreError::NotFound)), Ordering::Relaxed);
         response.map_err(|cause| RemoteError::Store { key: key.to_owned(), cause })
     }
 
-    /// Sends a test read to the object store unless it has already responded once, so that a wrong
-    /// bucket or wrong credentials are reported before the first segment upload.
-    pub(crate) async fn check_store(&self) -> Result<(), RemoteError> {
-        if self.has_responded.load(Ordering::Relaxed) {
-            return Ok(());
-        }
-        let _permit = self.confirmations.acquire(1).await;
-        match self.request(PROBE_KEY, |store| store.get(PROBE_KEY, None)).await {
-            Ok(_) | Err(RemoteError::Store { cause: StoreError::NotFound, .. }) => Ok(()),
-            Err(error) => Err(error),
+    /// Downloads a whole object; `None` if it does not exist.
+    pub(crate) async fn find(&self, key: &str) -> Result<Option<Vec<u8>>, RemoteError> {
+        match self.request(key, |store| store.get(key, None)).await {
+            Err(RemoteError::Store { cause: StoreError::NotFound, .. }) => Ok(None),
+            found => found.map(Some),
         }
     }
 

@@ -19,7 +19,6 @@ use headwater_tier::{RemoteLog, RemoteSegment};
 use crate::context::Context;
 use crate::error::RemoteError;
 use crate::segments::{get_indexes, invalid};
-use crate::store::StoreError;
 
 /// The offset and leader epoch lookups that a follower of a tiered partition sends to its leader.
 pub trait LeaderLog {
@@ -71,10 +70,7 @@ pub(crate) async fn find_prefix(
                     return Ok(prefix);
                 }
             }
-            Err(
-                error @ (RemoteError::Invalid { .. }
-                | RemoteError::Store { cause: StoreError::NotFound, .. }),
-            ) => failure = error,
+            Err(error) if error.is_damage() => failure = error,
             Err(error) => return Err(error),
         }
     }
@@ -82,7 +78,7 @@ pub(crate) async fn find_prefix(
     Err(failure)
 }
 
-async fn download_prefix(
+pub(crate) async fn download_prefix(
     context: &Context,
     segment: &Arc<RemoteSegment>,
     log_start: Offset,

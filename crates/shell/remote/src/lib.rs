@@ -3,8 +3,8 @@
 //!
 //! ```text
 //! copy    COPY_SEGMENT_STARTED committed → log, indexes, manifest → read back → COPY_SEGMENT_FINISHED committed
-//!           → each replica reads that record and finds the manifest → local retention may delete its segment
-//! delete  log start offset advances → DELETE_SEGMENT_STARTED → objects → DELETE_SEGMENT_FINISHED
+//! retain  local retention expires a segment → its copy is verified → it is deleted, or else uploaded again
+//! delete  log start offset advances → the node owns the store → DELETE_SEGMENT_STARTED → objects → DELETE_SEGMENT_FINISHED
 //! read    offset below the local log → cached window: respond; else start its download, and wake the fetch afterwards
 //! ```
 //!
@@ -13,7 +13,9 @@
 //!   has a time limit.
 //! - A failed remote read is a retriable error, never OFFSET_OUT_OF_RANGE, which would make a
 //!   consumer skip.
-//! - Objects never change, so the store needs no conditional writes, and the broker never lists it.
+//! - A local segment is deleted only right after its copy was found in the store.
+//! - The objects of segments never change, so the store needs no conditional writes, and the broker
+//!   never lists it.
 //!
 //! Tiered storage tasks run on the control core, with checksums and disk reads on this crate's own
 //! threads. The broker provides access to the metadata topic ([`MetadataTopic`]), and the
@@ -23,11 +25,14 @@ mod context;
 mod error;
 mod follower;
 mod metadata;
+mod ownership;
 mod read;
 mod replica;
 mod segments;
+mod standing;
 pub mod store;
 mod tasks;
+mod verify;
 
 use std::collections::BTreeMap;
 use std::io;

@@ -1,6 +1,7 @@
 //! The tiered storage state of one local replica: its remote log, its copy lag, and the operations
 //! that currently fail.
 
+use std::ops::Range;
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
@@ -19,7 +20,7 @@ use crate::error::RemoteError;
 const METADATA_GRACE: Duration = Duration::from_secs(15);
 
 /// The tiered storage operations whose failures are tracked separately: retention, copying,
-/// deletion and reads.
+/// deletion, reads, and the check of the store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Activity {
     /// The tiered storage activity of reading the remote log metadata topic and applying the
@@ -28,6 +29,8 @@ pub enum Activity {
     Copy,
     Delete,
     Read,
+    /// Checking that the store responds, that it is the cluster's, and that this node owns it.
+    StoreCheck,
 }
 
 /// The state of a replica's remote log, as of its last retention check.
@@ -52,9 +55,6 @@ pub(crate) struct Tiers {
     pub(crate) segments: Arc<PartitionSegments>,
     /// The first local offset that is not in remote storage.
     pub(crate) tiered_end: Offset,
-    /// The offset below which this broker has confirmed that its local records have copies in its
-    /// own configured object store.
-    pub(crate) confirmed_end: Offset,
 }
 
 /// The delayed Fetch requests to wake when tiered storage makes progress. The references are weak,
@@ -83,11 +83,13 @@ struct State {
     /// The replica's view of its remote segments, with the local log's [truncation
     /// counter](LogView::generation) at the time that the view was built.
     remote: Option<(u64, Arc<RemoteLog>)>,
-    confirmed_end: Offset,
+    /// The local start offset that the last retention check allowed, with the log's truncation
+    /// counter.
+    expired_to: Option<(u64, Offset)>,
     waiters: Waiters,
     status: ReplicaStatus,
     /// Since when each [`Activity`] has been failing.
-    failing_since: [Option<Tick>; 4],
+    failing_since: [Option<Tick>; 5],
     /// The offset at which a read from remote storage last failed. The failure is reported until
     /// that offset is read successfully or deleted.
     unreadable: Option<Offset>,
@@ -132,19 +134,28 @@ impl Replica {
         let remote = Arc::new(RemoteLog::new(&segments, &local.offsets, local.epochs.entries()));
         let tiered_end = remote.covered_end(local.local_start);
         let mut state = lock(&self.state);
-        state.confirmed_end = state.confirmed_end.clamp(local.local_start, tiered_end);
         state.status.tiered_end = Some(tiered_end);
         state.status.remote_bytes = remote.bytes_from(Offset::ZERO);
         state.status.remote_segments = remote.spans_from(Offset::ZERO).len() as u64;
         state.remote = Some((local.generation, Arc::clone(&remote)));
         state.waiters.wake();
-        Ok(Tiers { local, remote, segments, tiered_end, confirmed_end: state.confirmed_end })
+        Ok(Tiers { local, remote, segments, tiered_end })
     }
 
-    /// Lets local retention delete the records below `offset`.
-    pub(crate) fn confirm(&self, offset: Offset) {
-        lock(&self.state).confirmed_end = offset;
-        self.retention_due.notify_one();
+    /// Records the local start offset that local retention allows for the log `local`, if it is
+    /// above the current one.
+    pub(crate) fn set_expired_to(&self, local: &LogView, offset: Option<Offset>) {
+        lock(&self.state).expired_to = offset.map(|offset| (local.generation, offset));
+        if offset.is_some() {
+            self.transfer_due.notify_one();
+        }
+    }
+
+    /// The local offsets that local retention has expired, and for which a copy is listed.
+    pub(crate) fn expired(&self, tiers: &Tiers) -> Range<Offset> {
+        let Tiers { local, tiered_end, .. } = tiers;
+        let planned = lock(&self.state).expired_to.filter(|(known, _)| *known == local.generation);
+        local.local_start..planned.map_or(local.local_start, |(_, end)| end.min(*tiered_end))
     }
 
     pub(crate) fn view(&self) -> Result<LogView, RemoteError> {
@@ -190,9 +201,7 @@ impl Replica {
             *since = None;
             return;
         };
-        if now.since(*since.get_or_insert(now)) < METADATA_GRACE
-            && matches!(*error, RemoteError::Metadata(_))
-        {
+        if now.since(*since.get_or_insert(now)) < METADATA_GRACE && error.is_of_metadata() {
             return;
         }
         if let Some(unlogged) = context.warnings.admit(now) {

@@ -5,6 +5,7 @@ use std::fmt::Display;
 use std::io;
 use std::ops::Range;
 use std::sync::Arc;
+use std::time::Duration;
 
 use headwater_base::planted;
 use headwater_log::{ExportedSegment, LogError, LogSlice, SegmentIndexes};
@@ -54,7 +55,7 @@ pub(crate) async fn get_indexes(
         let manifest = Manifest::parse(&manifest)
             .map_err(|error| invalid(&segment, ObjectKind::Manifest, &error))?;
         let indexes = manifest
-            .decode_indexes(&indexes)
+            .decode_indexes(&segment, &indexes)
             .map_err(|error| invalid(&segment, ObjectKind::Indexes, &error))?;
         Ok((manifest, indexes))
     };
@@ -83,6 +84,7 @@ pub(crate) async fn delete(
 ) -> Result<(), RemoteError> {
     context.counters.delete_requests.add_shared(1);
     let deleted = async {
+        context.ownership.check(context, Duration::ZERO).await?.require_owner()?;
         if state < SegmentState::DeleteStarted {
             commit_state(context, segment, SegmentState::DeleteStarted).await?;
         }

@@ -17,6 +17,9 @@ use headwater_log::dir::Checkpoint;
 use headwater_log::disk::Disk;
 use headwater_runtime::sync::lock;
 
+use crate::exact_starts;
+use crate::run::Run;
+
 /// A log's offsets for the checkpoint files, at a clean shutdown or a periodic checkpoint.
 #[derive(Clone, Copy, Debug)]
 pub struct Stopped {
@@ -196,6 +199,24 @@ impl Checkpoints {
         result
     }
 
+    /// Checkpoints the log start offsets of all `partitions` of the directory, and marks that
+    /// checkpoint as [exact](crate::exact_starts) for the broker's start `run`.
+    pub(crate) fn write_exact_starts<L: CheckpointedLog>(
+        &self,
+        disk: &dyn Disk,
+        partitions: &[Arc<L>],
+        run: Run,
+    ) -> Result<(), LogError> {
+        let mut written = self.written();
+        let here = partitions.iter().filter(|it| it.is_in(self));
+        let starts =
+            here.filter_map(|it| Some((it.name().clone(), it.standing()?.log_start_offset)));
+        let mut wanted = written.log_starts.clone();
+        wanted.extend(starts.filter(|(_, start)| *start > Offset::ZERO));
+        put(Checkpoint::LogStartOffset, disk, &mut written.log_starts, wanted)?;
+        exact_starts::mark(disk, run)
+    }
+
     /// A partition's checkpointed recovery point, which a startup after a kill would use.
     #[must_use]
     pub fn recovery_point(&self, partition: &TopicPartition) -> Offset {
@@ -340,7 +361,10 @@ fn put(
     wanted: OffsetsByPartition,
 ) -> Result<(), LogError> {
     if *written != wanted {
-        file.write(disk, &wanted)?;
+        if let Err(error) = file.write(disk, &wanted) {
+            // The caller may delete segments without their checkpoint.
+            return exact_starts::unmark(disk).and(Err(error));
+        }
         *written = wanted;
     }
     Ok(())
@@ -352,6 +376,20 @@ mod tests {
     use headwater_log::MemDisk;
 
     use super::*;
+
+    #[test]
+    fn the_log_starts_are_not_exact_after_a_checkpoint_that_had_no_space() {
+        const NONE: &[Arc<crate::partition::Partition>] = &[];
+        let (disk, checkpoints, run) = (MemDisk::new(), Checkpoints::default(), Run::default());
+        checkpoints.write_exact_starts(&disk, NONE, run).expect("written");
+        assert!(exact_starts::are_marked(&disk, run));
+
+        disk.set_capacity(disk.used());
+        let name = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) };
+        let error = checkpoints.put_start(&disk, &name, Offset(5)).expect_err("no space");
+        disk.power_loss(1);
+        assert!(error.is_no_space() && !exact_starts::are_marked(&disk, run));
+    }
 
     #[test]
     fn a_checkpoint_entry_stays_until_it_is_explicitly_removed() {

@@ -91,6 +91,8 @@ pub struct RecoveryHints {
     pub recovery_point: Offset,
     /// First offset that was not deleted.
     pub log_start_offset: Offset,
+    /// Whether the checkpoint has an entry for `log_start_offset`.
+    pub has_log_start: bool,
     /// Records below this offset were committed. Matters only if other nodes have replicas.
     pub high_watermark: Offset,
 }
@@ -112,10 +114,9 @@ impl RecoveryHints {
             topic_id,
             clean_shutdown: self.clean,
             power_lost: self.power_lost,
-            gapless: false,
             recovery_point: self.recovery_point,
             log_start_offset: self.log_start_offset,
-            now_ms,
+            ..OpenContext::clean(now_ms)
         }
     }
 }
@@ -513,6 +514,7 @@ impl Directory {
             own: self.own,
             recovery_point: of(&self.recovery_points),
             log_start_offset: of(&self.log_starts),
+            has_log_start: self.log_starts.contains_key(partition),
             high_watermark: of(&self.high_watermarks),
         }
     }

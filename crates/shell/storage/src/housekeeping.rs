@@ -109,6 +109,10 @@ async fn checkpoints(storage: Arc<Storage>, interval: Duration) {
         directory.background.run(move || checkpoint(&storage, &shared)).await;
     };
     let online = |directory: &&Arc<LogDirectory>| directory.failure().is_none();
+    for directory in storage.data.all().filter(online) {
+        let (storage, shared) = (Arc::clone(&storage), Arc::clone(directory));
+        directory.background.run(move || checkpoint_exact_starts(&storage, &shared)).await;
+    }
     for directory in storage.data.recovered().filter(online) {
         of(directory).await;
     }
@@ -139,7 +143,21 @@ pub(crate) fn checkpoint(storage: &Storage, directory: &Arc<LogDirectory>) {
         if directory.unopened() == 0 { own_logs::mark(&*directory.disk) } else { Ok(()) }
     });
     if let Err(error) = written {
-        directory.checkpoint_failed(&error, "a checkpoint");
+        return directory.checkpoint_failed(&error, "a checkpoint");
+    }
+    checkpoint_exact_starts(storage, directory);
+}
+
+/// Marks the directory's log start offsets as exact, unless a log could not be opened.
+fn checkpoint_exact_starts(storage: &Storage, directory: &Arc<LogDirectory>) {
+    if directory.unopened() > 0 {
+        return;
+    }
+    let partitions = partitions_in(storage, directory);
+    let written =
+        directory.checkpoints.write_exact_starts(&*directory.disk, &partitions, storage.run());
+    if let Err(error) = written {
+        directory.checkpoint_failed(&error, "a checkpoint of the log starts");
     }
 }
 

@@ -24,6 +24,7 @@ pub mod checkpoints;
 pub mod cleaner;
 pub mod committer;
 pub mod data;
+mod exact_starts;
 mod folders;
 pub mod housekeeping;
 mod incarnation_mark;
@@ -35,8 +36,10 @@ pub mod partition;
 pub mod replicas;
 mod request_error;
 mod room;
+mod run;
 mod scrub;
 mod stop;
+pub mod store_claim;
 pub mod strays;
 pub mod throttle;
 

@@ -48,6 +48,8 @@ pub struct IntegrityCounters {
     pub repairs: Counter,
     /// Truncations below a follower's high watermark.
     pub committed_truncations: Counter,
+    /// Times that a follower of a compacted topic may have missed tombstones.
+    pub late_replicas: Counter,
 }
 
 /// A log directory in service.
@@ -73,7 +75,7 @@ pub struct LogDirectory {
     pub impaired: Notify,
     replicas: AtomicUsize,
     unrecovered: Mutex<BTreeSet<TopicPartition>>,
-    room: DiskReserve,
+    pub(crate) room: DiskReserve,
     /// Signals that the directory's disk has become full.
     filled: watch::Sender<()>,
     /// Rate limit for log messages about rejected requests.

@@ -1,8 +1,8 @@
 //! The disk reserve: free space in a log directory's file system that records may not use.
 //!
 //! When a disk fills up, record appends are rejected first. The reserve leaves space for the
-//! metadata log, indexes, checkpoints and deletions, so an administrator can delete data, after
-//! which appends resume automatically. Querying the free space takes about a microsecond, and is
+//! metadata log, indexes, checkpoints, deletions and the remote log metadata, so that data can be
+//! deleted or moved to remote storage, after which appends resume automatically. Querying the free space takes about a microsecond, and is
 //! done only once for many appends while plenty is left.
 //!
 //! After a batch is rejected for lack of space, the log directory counts as full until it has room
@@ -40,6 +40,8 @@ pub struct DiskReserve {
     full: AtomicBool,
     /// The largest batch that was refused since the directory last had space; 0 if none was.
     refused_bytes: AtomicU64,
+    /// Whether an append that may use the reserve has failed for lack of space.
+    is_used_up: AtomicBool,
 }
 
 impl DiskReserve {
@@ -52,6 +54,7 @@ impl DiskReserve {
             left: AtomicI64::new(0),
             full: AtomicBool::new(false),
             refused_bytes: AtomicU64::new(0),
+            is_used_up: AtomicBool::new(false),
         }
     }
 
@@ -88,6 +91,16 @@ impl DiskReserve {
         self.refused_bytes.load(Ordering::Relaxed) > 0
     }
 
+    /// Records that even an append that may use the reserve has failed for lack of space.
+    pub fn used_up(&self) {
+        self.is_used_up.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether [`DiskReserve::used_up`] was called, and no space has been freed since.
+    pub fn is_used_up(&self) -> bool {
+        self.is_full() && self.is_used_up.load(Ordering::Relaxed)
+    }
+
     /// Whether the disk's free space, not counting the reserved space, is below the threshold at
     /// which a full disk accepts writes again.
     pub fn is_low(&self, disk: &dyn Disk) -> bool {
@@ -102,16 +115,15 @@ impl DiskReserve {
 
     /// Stops treating the disk as full if it has space again.
     pub fn recover(&self, disk: &dyn Disk, path: &str) {
+        if self.is_used_up() && can_allocate(MIN_PROBE_BYTES, disk) {
+            self.is_used_up.store(false, Ordering::Relaxed);
+        }
+
         let refused = self.refused_bytes.load(Ordering::Relaxed);
         if !self.has_margin_after(refused, disk) {
             return;
         }
-        let probed = disk
-            .open(PROBE_FILE, OpenMode::Create)
-            .and_then(|file| file.allocate(refused.max(MIN_PROBE_BYTES)));
-        // Ignore a failure to delete the probe file; the next free space test reuses it.
-        let _ = disk.remove_file(PROBE_FILE);
-        if probed.is_ok() {
+        if can_allocate(refused.max(MIN_PROBE_BYTES), disk) {
             self.refused_bytes.store(0, Ordering::Relaxed);
             if self.full.swap(false, Ordering::Relaxed) {
                 tracing::warn!(dir = %path, "free space is back: records are accepted again");
@@ -144,6 +156,13 @@ impl DiskReserve {
             _ => {}
         }
     }
+}
+
+fn can_allocate(bytes: u64, disk: &dyn Disk) -> bool {
+    let probed = disk.open(PROBE_FILE, OpenMode::Create).and_then(|file| file.allocate(bytes));
+    // Ignore a failure to delete the probe file; the next free space test reuses it.
+    let _ = disk.remove_file(PROBE_FILE);
+    probed.is_ok()
 }
 
 #[cfg(test)]
@@ -232,6 +251,19 @@ mod tests {
         room.refused(100);
         room.recover(&disk, "d");
         assert!(room.is_full());
+    }
+
+    #[test]
+    fn a_reserve_that_was_used_up_is_usable_again_before_the_disk_recovers() {
+        let disk = Sized(MemDisk::new(), AtomicU64::new(1 << 20), AtomicU64::new(0));
+        let room = DiskReserve::new(None);
+        room.used_up();
+        room.refused(100);
+        for (capacity, is_used_up) in [(1_000, true), (1 << 20, false)] {
+            disk.0.set_capacity(capacity);
+            room.recover(&disk, "d");
+            assert_eq!((room.is_used_up(), room.is_full()), (is_used_up, true));
+        }
     }
 
     #[test]

@@ -14,6 +14,7 @@ const IN_ROOT: &[&str] = &[
     ".headwater_boot",
     ".headwater_incarnation",
     ".headwater_run",
+    ".headwater_starts",
     ".headwater_controller_port",
 ];
 /// The metadata log's directory, which the simulation skips when it injects file damage.

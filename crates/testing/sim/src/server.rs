@@ -233,7 +233,7 @@ impl Server {
             disturb(runtime, broker)
         };
         self.sim.start(self.node, move |runtime| async move {
-            let object_store = store.map(|store| store.client(&runtime));
+            let object_store = store.map(|store| store.client(&runtime, config.node_id.0));
             let options = StartOptions { object_store, ..StartOptions::default() };
             let ended = run_node(&runtime, config, options, &phase, disturb).await;
             *phase.borrow_mut() = ended;

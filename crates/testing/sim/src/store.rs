@@ -74,6 +74,8 @@ struct State {
     one_in: u64,
     /// Only requests for keys with this ending get faults.
     suffix: &'static str,
+    /// The nodes whose requests all fail.
+    cut_off: Vec<i32>,
     injected: u64,
     late: Vec<(Tick, LateRequest)>,
 }
@@ -97,6 +99,7 @@ impl SimStore {
             faults: Vec::new(),
             one_in: 1,
             suffix: "",
+            cut_off: Vec::new(),
             injected: 0,
             late: Vec::new(),
         };
@@ -107,6 +110,11 @@ impl SimStore {
     pub fn inject(&self, faults: &[StoreFault], one_in: u64, suffix: &'static str) {
         let mut state = lock(&self.state);
         (state.faults, state.one_in, state.suffix) = (faults.to_vec(), one_in, suffix);
+    }
+
+    /// Makes all later requests of these nodes fail, and no longer those of any other node.
+    pub fn cut_off(&self, nodes: &[i32]) {
+        lock(&self.state).cut_off = nodes.to_vec();
     }
 
     /// Stops injecting faults. Pending late requests still take effect.
@@ -130,8 +138,8 @@ impl SimStore {
     }
 
     /// Creates a client through which one simulated process accesses this object store.
-    pub(crate) fn client(&self, runtime: &Runtime) -> Arc<dyn ObjectStore> {
-        Arc::new(StoreClient { store: self.clone(), runtime: runtime.clone() })
+    pub(crate) fn client(&self, runtime: &Runtime, node: i32) -> Arc<dyn ObjectStore> {
+        Arc::new(StoreClient { store: self.clone(), runtime: runtime.clone(), node })
     }
 }
 
@@ -139,6 +147,7 @@ impl SimStore {
 struct StoreClient {
     store: SimStore,
     runtime: Runtime,
+    node: i32,
 }
 
 impl fmt::Debug for StoreClient {
@@ -158,7 +167,11 @@ fn panic_silently() -> ! {
 
 impl StoreClient {
     fn next_fault(&self, key: &str) -> (Option<StoreFault>, Random) {
-        let State { random, faults, one_in, suffix, injected, .. } = &mut *lock(&self.store.state);
+        let State { random, faults, one_in, suffix, injected, cut_off, .. } =
+            &mut *lock(&self.store.state);
+        if cut_off.contains(&self.node) {
+            return (Some(StoreFault::Error), Random::new(random.next_u64()));
+        }
         let is_faulty = !faults.is_empty() && key.ends_with(*suffix) && random.chance(*one_in);
         *injected += u64::from(is_faulty);
         (is_faulty.then(|| random.pick(faults)), Random::new(random.next_u64()))
@@ -184,7 +197,7 @@ impl StoreClient {
             body[(bit / 8) as usize] ^= 1 << (bit % 8);
         }
 
-        let (Self { store, runtime }, key) = (self.clone(), key.to_owned());
+        let (Self { store, runtime, .. }, key) = (self.clone(), key.to_owned());
         let apply = move |bucket: &mut Bucket| apply(bucket, key, body);
         let mut delay = move |most_ms| Duration::from_millis(random.between(1, most_ms));
         let most_ms = if fault == Some(StoreFault::Slow) { SLOW_MS } else { HEALTHY_MS };

@@ -3,7 +3,9 @@
 
 use std::path::Path;
 
-use crate::data_directory::{AUTHORITY_FILE, LIBRDKAFKA_FILE};
+use headwater_base::properties;
+
+use crate::data_directory::{AUTHORITY_FILE, LIBRDKAFKA_FILE, TIERED_FILE, TIERED_LOCATION};
 use crate::nodes::Running;
 use crate::remote::Endpoint;
 
@@ -18,8 +20,9 @@ pub fn text(node: &Running, is_new_cluster: bool, program: &str, ending: &str) -
     let metrics = node.metrics.as_deref().map(|it| Endpoint::parse(it).url());
     let services =
         node.services.as_ref().map(|url| format!("  console     {url}\n")).unwrap_or_default();
+    let store = tiered_location(node).map(|it| format!("  tiered to   {it}\n")).unwrap_or_default();
     let text = format!(
-        "Headwater {} is ready.\n\n  listens on  {}\n  data in     {}\n  metrics at  {}\n\
+        "Headwater {} is ready.\n\n  listens on  {}\n  data in     {}\n{store}  metrics at  {}\n\
          {services}  cluster id  {}\n",
         env!("CARGO_PKG_VERSION"),
         node.listeners.join(", "),
@@ -33,6 +36,13 @@ pub fn text(node: &Running, is_new_cluster: bool, program: &str, ending: &str) -
         ""
     };
     text + origin + &next_steps(node, program, ending)
+}
+
+/// The object store that `headwater start` has stored in the node's data directory.
+fn tiered_location(node: &Running) -> Option<String> {
+    let directory = node.data.first().filter(|_| node.command == "start")?;
+    let bytes = std::fs::read(Path::new(directory).join(TIERED_FILE)).ok()?;
+    properties::read(&bytes).ok()?.remove(TIERED_LOCATION)
 }
 
 /// Builds the banner that is printed when a multi-node cluster is ready, with each node's address

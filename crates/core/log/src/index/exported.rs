@@ -30,6 +30,16 @@ fn entries<E: Entry>(bytes: &[u8]) -> impl Iterator<Item = E> {
 }
 
 impl SegmentIndexes {
+    /// A CRC-32C of the CRC-32Cs of all five parts. It is stored with a remote segment.
+    #[must_use]
+    pub fn checksum(&self) -> u32 {
+        let Self { offsets, times, producer_snapshot, leader_epochs, transactions } = self;
+        let parts = [offsets, times, producer_snapshot, leader_epochs, transactions];
+        headwater_records::crc32c(
+            parts.map(|part| headwater_records::crc32c(part).to_be_bytes()).as_flattened(),
+        )
+    }
+
     /// The last offset and the byte position of each indexed batch of the segment at `base`.
     pub fn positions(&self, base: Offset) -> impl Iterator<Item = (Offset, u64)> {
         entries(&self.offsets).map(move |it: OffsetEntry| {

@@ -95,13 +95,35 @@ impl Log {
     /// # Errors
     /// I/O errors and damage.
     pub fn export(&self, from: Offset, upper: Offset) -> Result<Option<ExportedSegment>, LogError> {
-        let Some(slice) = self.slice_from(from, u64::MAX, Verification::None)? else {
+        self.export_below(from..self.log_end_offset, upper)
+    }
+
+    /// Like [`Log::export`], but ends at the batch boundary `upper` if the segment ends later.
+    ///
+    /// # Errors
+    /// I/O errors and damage.
+    pub fn export_part(
+        &self,
+        from: Offset,
+        upper: Offset,
+    ) -> Result<Option<ExportedSegment>, LogError> {
+        self.export_below(from..upper.min(self.log_end_offset), upper)
+    }
+
+    fn export_below(
+        &self,
+        offsets: Range<Offset>,
+        upper: Offset,
+    ) -> Result<Option<ExportedSegment>, LogError> {
+        let from = offsets.start;
+        let Some(slice) = self.slice_of(offsets.clone(), u64::MAX, Verification::None)? else {
             return Ok(None);
         };
 
         let index = self.segment_for(slice.segment_base_offset);
         let segment = &self.segments[index];
-        let end = self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base());
+        let end =
+            self.segments.get(index + 1).map_or(offsets.end, |next| next.base().min(offsets.end));
         if let Some(damage) = segment.integrity(from).damage {
             return Err(LogError::Damaged(Box::new(damage)));
         }
@@ -114,11 +136,11 @@ impl Log {
             start,
             self.config.index_interval_bytes.min(MAX_INDEX_INTERVAL_BYTES),
         );
-        let checksums = self.verify_batches(from, &slice, &mut builder)?;
+        let checksums = self.verify_batches(from..offsets.end, &slice, &mut builder)?;
         let (mut indexes, max_timestamp) = builder.finish();
 
         let aborted = segment.aborted()?.map_or_else(|| self.rebuild_aborted(index), Ok)?;
-        for entry in aborted.iter().filter(|entry| entry.last_offset >= start) {
+        for entry in aborted.iter().filter(|entry| (start..end).contains(&entry.last_offset)) {
             transaction::encode(entry, &mut indexes.transactions);
         }
         indexes.producer_snapshot = self.load_producers(end, i64::MIN)?.snapshot();
@@ -144,13 +166,13 @@ impl Log {
         }))
     }
 
-    fn slice_from(
+    fn slice_of(
         &self,
-        from: Offset,
+        offsets: Range<Offset>,
         max_bytes: u64,
         verification: Verification,
     ) -> Result<Option<LogSlice>, LogError> {
-        match self.plan_read(from, self.log_end_offset) {
+        match self.plan_read(offsets.start, offsets.end) {
             Ok(Some(plan)) => {
                 Ok(plan.verifying(verification).resolve(max_bytes, true, ReadMode::MayWait)?.slice)
             }
@@ -163,7 +185,7 @@ impl Log {
     /// length and CRC-32C of each chunk.
     fn verify_batches(
         &self,
-        mut from: Offset,
+        mut offsets: Range<Offset>,
         whole: &LogSlice,
         builder: &mut IndexBuilder,
     ) -> Result<Vec<(u64, u32)>, LogError> {
@@ -173,7 +195,7 @@ impl Log {
         let mut position = whole.position;
 
         while position < whole.position + whole.len {
-            let step = self.slice_from(from, STEP_BYTES, Verification::Full)?;
+            let step = self.slice_of(offsets.clone(), STEP_BYTES, Verification::Full)?;
             let step = step.filter(|it| it.position == position).ok_or_else(changed)?;
 
             bytes.resize(step.len as usize, 0);
@@ -188,7 +210,7 @@ impl Log {
                 // used to verify the uploaded object.
                 let batch = batch.ok().filter(|it| it.verify_crc().is_ok()).ok_or_else(changed)?;
                 builder.add(batch.header());
-                from = batch.header().next_offset();
+                offsets.start = batch.header().next_offset();
             }
 
             checksums.push((step.len, crc32c(&bytes)));

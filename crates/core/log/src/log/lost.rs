@@ -96,6 +96,23 @@ impl Log {
         segment.set_missing(missing)
     }
 
+    /// Appends an abort marker for each open transaction, because the records that followed them
+    /// are lost with their markers. The partition must have no other replica.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn abort_open_transactions(&mut self, now_ms: i64) -> Result<(), LogError> {
+        for (_, id) in Vec::from_iter(self.producers.open_transactions()) {
+            let Some(producer) = self.producers.get(id) else { continue };
+            let marker =
+                TransactionMarker { commit: false, coordinator_epoch: producer.coordinator_epoch };
+            let epoch = self.latest_epoch().unwrap_or(LeaderEpoch(0));
+            let batch = marker.batch(self.log_end_offset, epoch, (id, producer.epoch), now_ms);
+            self.append_own_batch(&batch, now_ms)?;
+        }
+        Ok(())
+    }
+
     fn abort_marker(
         &self,
         offset: Offset,
@@ -169,10 +186,14 @@ impl Log {
     fn append_empty_batch(&mut self, now_ms: i64) -> Result<(), LogError> {
         let offsets = self.log_end_offset..self.log_end_offset + 1;
         let batch = empty_batch_for(offsets, self.latest_epoch().unwrap_or(LeaderEpoch(0)), now_ms);
-        match self.append_as_follower(&batch, now_ms) {
+        self.append_own_batch(&batch, now_ms)
+    }
+
+    fn append_own_batch(&mut self, batch: &[u8], now_ms: i64) -> Result<(), LogError> {
+        match self.append_as_follower(batch, now_ms) {
             Ok(_) => Ok(()),
             Err(AppendError::Log(error)) => Err(error),
-            Err(error) => unreachable!("an empty batch at the log end was rejected: {error}"),
+            Err(error) => unreachable!("a batch at the log end was rejected: {error}"),
         }
     }
 }

@@ -6,12 +6,15 @@
 //! Apache Kafka can open it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::Arc;
 
 use headwater_base::Offset;
+use headwater_records::batches;
 
 use super::Log;
 use super::open::{OpenContext, RecoveryReport};
+use super::prefix::base_for_missing;
 use crate::checkpoint::format_epochs;
 use crate::disk::{OpenMode, replace_whole};
 use crate::error::LogError;
@@ -63,18 +66,16 @@ impl Log {
     ) -> Result<Inventory, LogError> {
         let listed = self.manifest.load()?;
         report.lost_manifest = listed.is_none();
-        let mut inventory =
-            Inventory { listed: listed.unwrap_or_default(), changed: BTreeMap::new() };
+        let listed = match listed.filter(|listed| !listed.is_empty()) {
+            Some(listed) => listed,
+            None => self.list_gaps(found, context)?,
+        };
+        let mut inventory = Inventory { listed, changed: BTreeMap::new() };
 
         let bases: BTreeSet<Offset> =
             found.iter().chain(inventory.listed.keys()).copied().collect();
         for base in &bases {
-            let segment = Segment::new(
-                self.disk.clone(),
-                self.dir.clone(),
-                *base,
-                self.config.index_interval_bytes,
-            );
+            let segment = self.new_segment(*base);
             let is_deleted = found.binary_search(base).is_err();
             let is_last = bases.last() == Some(base);
             let has_changed = match inventory.listed.get(base).map(|entry| entry.size) {
@@ -113,6 +114,93 @@ impl Log {
             self.manifest.segments_changed();
         }
         Ok(inventory)
+    }
+
+    /// Starts a new manifest for a log without one, with the segments that the checkpoints prove to
+    /// be incomplete. Returns its entries.
+    fn list_gaps(&self, found: &[Offset], context: &OpenContext) -> Result<Entries, LogError> {
+        let mut gaps = Entries::new();
+        if !context.is_start_exact || !self.config.has_manifest {
+            return Ok(gaps);
+        }
+
+        // A clean shutdown writes the manifest of every log with several segments.
+        let is_lost = context.clean_shutdown && found.len() > 1;
+        let may_have_prefix = self.is_tiered() || (context.was_tiered && !is_lost);
+        let start = context.log_start_offset;
+        if !may_have_prefix
+            && found.first().is_some_and(|first| start < context.recovery_point.min(*first))
+        {
+            gaps.insert(base_for_missing(start), Entry::new(Size::Incomplete));
+        }
+
+        if is_lost && !context.is_compacted {
+            for (base, next) in found.iter().zip(&found[1..]) {
+                // Other damage is found when the segment is read.
+                let end = self.new_segment(*base).next_offset();
+                if *next > self.compacted_to && end.is_ok_and(|end| end < *next) {
+                    gaps.insert(*base, Entry::new(Size::Incomplete));
+                }
+            }
+        }
+
+        if !gaps.is_empty() {
+            self.manifest.update(|entries| entries.clone_from(&gaps))?;
+        }
+        Ok(gaps)
+    }
+
+    fn new_segment(&self, base: Offset) -> Segment {
+        Segment::new(self.disk.clone(), self.dir.clone(), base, self.config.index_interval_bytes)
+    }
+
+    /// Splits a range of missing offsets that contains `offset` into two segments there.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn split_missing(&mut self, offset: Offset) -> Result<(), LogError> {
+        let index = self.segment_for(offset);
+        let missing = self.segments.get(index).and_then(|segment| segment.missing());
+        let is_inside = |range: &Range<Offset>| {
+            range.start.max(self.log_start_offset) < offset && offset < range.end
+        };
+        let Some(missing) = missing.filter(is_inside) else { return Ok(()) };
+
+        self.insert_missing(index + 1, offset..missing.end)?;
+        self.segments[index].set_missing(missing.start..offset)
+    }
+
+    /// Splits a range of missing offsets after the `fetched` batches, if its segment has reached
+    /// `max_bytes` or half of its possible offsets. The range may stand for many lost segments.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn split_for_repair(&mut self, fetched: &[u8], max_bytes: u64) -> Result<(), LogError> {
+        let valid = batches(fetched).map_while(|it| it.ok().filter(|it| it.verify_crc().is_ok()));
+        let Some(end) = valid.last().map(|batch| batch.next_offset()) else { return Ok(()) };
+        let Some(segment) = self.segments.get(self.segment_for(end)) else { return Ok(()) };
+        if segment.size()? >= max_bytes || end - segment.base() > i64::from(i32::MAX / 2) {
+            self.split_missing(end)?;
+        }
+        Ok(())
+    }
+
+    /// Durably adds a segment at position `index`, all of whose `offsets` are missing.
+    pub(super) fn insert_missing(
+        &mut self,
+        index: usize,
+        offsets: Range<Offset>,
+    ) -> Result<(), LogError> {
+        self.check_poison()?;
+        let segment = self.new_segment(offsets.start);
+        self.manifest
+            .update(|entries| entries.extend([(offsets.start, Entry::new(Size::Incomplete))]))?;
+        self.create_empty_file(&segment)?;
+
+        segment.set_missing(offsets)?;
+        Arc::make_mut(&mut self.segments).insert(index, Arc::new(segment));
+        self.may_be_damaged = true;
+        Ok(())
     }
 
     pub(super) fn create_empty_file(&self, segment: &Segment) -> Result<(), LogError> {

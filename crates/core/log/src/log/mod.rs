@@ -10,6 +10,7 @@ mod inspect;
 mod lost;
 mod missing;
 mod open;
+mod prefix;
 mod producers;
 mod read;
 mod removal;
@@ -63,6 +64,9 @@ pub struct Log {
     manifest: Arc<Manifest>,
     log_start_offset: Offset,
     log_end_offset: Offset,
+    /// Whether the log starts before its first segment although tiering is disabled; see
+    /// `prefix.rs`.
+    keeps_prefix: bool,
     /// When the active segment was created or opened, in milliseconds.
     active_since_ms: i64,
     epochs: LeaderEpochs,
@@ -120,12 +124,10 @@ impl Log {
         &self.config
     }
 
-    /// Replaces the settings. They apply from the next append. If they disable tiering, the log
-    /// starts at its first local record.
+    /// Replaces the settings. They apply from the next append. They never move the log start
+    /// offset, even if they disable tiering; see [`Log::has_stale_prefix`].
     pub fn set_config(&mut self, config: LogConfig) {
-        if config.local_retention.is_none() && self.has_remote_prefix() {
-            self.set_log_start_offset(self.local_start_offset());
-        }
+        self.keeps_prefix = config.local_retention.is_none() && self.has_remote_prefix();
         self.config = config;
     }
 

@@ -42,6 +42,13 @@ pub struct OpenContext {
     pub recovery_point: Offset,
     /// The log start offset from `log-start-offset-checkpoint`; 0 if it has no entry.
     pub log_start_offset: Offset,
+    /// Whether no segment at or after `log_start_offset` was deleted on purpose. If that is not
+    /// known, the log starts at its first segment, as in Apache Kafka.
+    pub is_start_exact: bool,
+    /// Whether tiering may have been disabled since the log was last open.
+    pub was_tiered: bool,
+    /// Whether the topic is compacted, so that another broker may have left gaps between segments.
+    pub is_compacted: bool,
     /// Wall clock in milliseconds.
     pub now_ms: i64,
 }
@@ -57,6 +64,9 @@ impl OpenContext {
             gapless: false,
             recovery_point: Offset::ZERO,
             log_start_offset: Offset::ZERO,
+            is_start_exact: false,
+            was_tiered: false,
+            is_compacted: false,
             now_ms,
         }
     }
@@ -213,6 +223,7 @@ impl Log {
             segments: Arc::default(),
             log_start_offset: Offset::ZERO,
             log_end_offset: Offset::ZERO,
+            keeps_prefix: false,
             active_since_ms: now_ms,
             epochs: LeaderEpochs::default(),
             epochs_wait: false,
@@ -249,11 +260,10 @@ impl Log {
         log.load_topic_id(&swept, context.topic_id)?;
         log.set_aside = aside::find(log.disk.as_ref(), &log.dir, swept.names(), context.now_ms)?;
 
-        let inventory = log.load_segments(&swept.bases, context, &mut report)?;
-        let first = log.segment_bases().next().filter(|_| !log.is_tiered()).unwrap_or_default();
-        log.log_start_offset = context.log_start_offset.max(first);
-
         log.load_compacted()?;
+        let inventory = log.load_segments(&swept.bases, context, &mut report)?;
+        log.adopt_start(context);
+
         let trusted = log.load_epochs(&swept, context, &mut report)?;
         log.find_end(context, trusted, inventory.synced_to(), &mut report)?;
         log.apply_inventory(&inventory, context)?;

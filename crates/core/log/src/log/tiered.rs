@@ -8,19 +8,17 @@
 //! The local start offset is not stored: it is the base offset of the first segment.
 
 use std::ops::Range;
-use std::sync::Arc;
 
 use headwater_base::Offset;
+use headwater_records::BatchHeader;
 
 use super::{Log, Removal};
 use crate::checkpoint::{EpochEntry, format_epochs};
-use crate::disk::replace_whole;
+use crate::disk::{ReadMode, replace_whole};
 use crate::epochs::LeaderEpochs;
 use crate::error::LogError;
 use crate::names::{FileKind, LEADER_EPOCH_CHECKPOINT, file_name};
 use crate::producer::ProducerState;
-use crate::segment::Segment;
-use crate::segment::expected::{Entry, Size};
 
 /// The state that a replica needs to start its local log after the records that are in remote
 /// storage: their offset range, leader epochs and producer state.
@@ -45,7 +43,7 @@ impl Log {
     /// The first offset that can be read from disk.
     #[must_use]
     pub fn local_start_offset(&self) -> Offset {
-        let first = self.segments.first().filter(|_| self.is_tiered());
+        let first = self.segments.first().filter(|_| self.is_tiered() || self.keeps_prefix);
         first.map_or(self.log_start_offset, |first| first.base().max(self.log_start_offset))
     }
 
@@ -107,18 +105,45 @@ impl Log {
         }
     }
 
-    /// Rolls the active segment if local retention has passed for it, so that the last records of
-    /// an idle log are copied too.
+    /// Whether local retention has passed for the records of the active segment.
     ///
     /// # Errors
     /// I/O errors.
-    pub fn roll_for_local_retention(&mut self, now_ms: i64) -> Result<(), LogError> {
+    pub fn is_active_segment_expired(&self, now_ms: i64) -> Result<bool, LogError> {
         let (Some(limits), Some(active)) = (self.config.local_retention, self.active()) else {
-            return Ok(());
+            return Ok(false);
         };
-        let is_due =
-            active.size()? > 0 && limits.ms >= 0 && active.local_age_ms(now_ms)? > limits.ms;
-        if is_due { self.roll(now_ms) } else { Ok(()) }
+        Ok(active.size()? > 0 && limits.ms >= 0 && active.local_age_ms(now_ms)? > limits.ms)
+    }
+
+    /// Rolls the active segment, so that it can be copied, if it has been open for `min_open_ms`.
+    /// Without that limit, records with old timestamps would get a remote segment for each batch.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn roll_if_open_for(&mut self, min_open_ms: i64, now_ms: i64) -> Result<(), LogError> {
+        // A negative age means that the clock was set back.
+        let is_recent = (0..min_open_ms).contains(&now_ms.saturating_sub(self.active_since_ms));
+        if is_recent || self.segments.is_empty() { Ok(()) } else { self.roll(now_ms) }
+    }
+
+    /// The local start offset if all segments that end at or below `offset` were deleted.
+    #[must_use]
+    pub fn local_start_without(&self, offset: Offset) -> Offset {
+        let kept = self.segments.get(self.segment_for(offset));
+        kept.map_or(Offset::ZERO, |kept| kept.base()).max(self.local_start_offset())
+    }
+
+    /// The header of the batch that contains `offset`; `None` if the log has no such intact batch.
+    ///
+    /// # Errors
+    /// I/O errors and new damage.
+    pub fn batch_at(&self, offset: Offset) -> Result<Option<BatchHeader>, LogError> {
+        let segment = self.segments.get(self.segment_for(offset));
+        let Some(segment) = segment.filter(|it| it.damage().is_empty()) else { return Ok(None) };
+        let found = segment
+            .with_temporary_handles(|| segment.locate(offset, u64::MAX, ReadMode::MayWait))?;
+        Ok(found.map(|batch| batch.header).filter(|header| header.base_offset <= offset))
     }
 
     /// The local start offset that local retention allows, if all records below `tiered_end` are in
@@ -160,34 +185,5 @@ impl Log {
             count @ 1.. if self.is_tiered() => self.delete_local_segments(count, now_ms),
             _ => Ok(Removal::default()),
         }
-    }
-
-    /// Splits a range of offsets that are missing from the local log into two segments at
-    /// `tiered_end`, the end offset of the remote log, so that the part with a remote copy can be
-    /// deleted. Does nothing unless such a range contains `tiered_end`.
-    ///
-    /// # Errors
-    /// I/O errors.
-    pub fn split_missing(&mut self, tiered_end: Offset) -> Result<(), LogError> {
-        let index = self.segment_for(tiered_end);
-        let missing = self.segments.get(index).and_then(|segment| segment.missing());
-        let is_inside = |range: &Range<Offset>| {
-            range.start.max(self.log_start_offset) < tiered_end && tiered_end < range.end
-        };
-        let Some(missing) = missing.filter(is_inside) else { return Ok(()) };
-        self.check_poison()?;
-        let rest = Segment::new(
-            self.disk.clone(),
-            self.dir.clone(),
-            tiered_end,
-            self.config.index_interval_bytes,
-        );
-        self.manifest
-            .update(|entries| entries.extend([(tiered_end, Entry::new(Size::Incomplete))]))?;
-        self.create_empty_file(&rest)?;
-        rest.set_missing(tiered_end..missing.end)?;
-        self.segments[index].set_missing(missing.start..tiered_end)?;
-        Arc::make_mut(&mut self.segments).insert(index + 1, Arc::new(rest));
-        Ok(())
     }
 }

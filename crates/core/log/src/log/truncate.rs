@@ -205,7 +205,8 @@ impl Log {
         aside: Option<AsideKind>,
         now_ms: i64,
     ) -> Result<(), LogError> {
-        let start = if self.is_tiered() { offset.min(self.log_start_offset) } else { offset };
+        let keeps_start = self.is_tiered() || self.has_stale_prefix();
+        let start = if keeps_start { offset.min(self.log_start_offset) } else { offset };
         self.restart_at(start, aside, now_ms)
     }
 

@@ -44,6 +44,9 @@ const LEAST_HEADROOM: u64 = 32 << 10;
 const LEAST_RESERVED: u64 = 1 << 20;
 /// Limits preallocation: a log reserves at most the free disk space divided by this number.
 const SHARES: u64 = 1024;
+/// A log writes at most the free disk space divided by this number as zeros, so that zeros do not
+/// use up the space that a full disk needs for deletions.
+const ZERO_SHARES: u64 = 64;
 const PAGE: u64 = 4 << 10;
 static ZEROS: [u8; 16 << 10] = [0; 16 << 10];
 
@@ -71,7 +74,11 @@ impl Segment {
 
         let made = match ahead.zeros {
             0 => self.reserve(file, state, end, ahead),
-            _ => state.write_zeros(file, position, end, ahead),
+            _ => self.disk.space().and_then(|space| {
+                let most = space.map_or(u64::MAX, |space| space.free / ZERO_SHARES);
+                let zeros = ahead.zeros.min(most);
+                state.write_zeros(file, position, end, Preallocation { zeros, ..ahead })
+            }),
         };
         if made.is_ok() {
             return Ok(());

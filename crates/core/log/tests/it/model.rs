@@ -260,7 +260,7 @@ impl World {
             recovery_point: Offset(self.model.recovery_point),
             log_start_offset: Offset(self.model.log_start_checkpoint),
             topic_id: Some(headwater_base::Uuid(77)),
-            now_ms: NOW,
+            ..OpenContext::clean(NOW)
         };
         let (log, report) = open(&self.disk, self.config.clone(), context);
         self.log = log;

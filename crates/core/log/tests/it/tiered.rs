@@ -141,13 +141,51 @@ fn local_retention_expires_only_copied_segments() {
 }
 
 #[test]
-fn an_idle_log_rolls_once_when_local_retention_has_passed() {
+fn an_idle_log_rolls_once_when_local_retention_has_passed_and_it_was_open_long_enough() {
     let mut log = filled(&MemDisk::new());
     log.set_config(retaining(61, -1));
-    for (elapsed_ms, segments) in [(100, 4), (101, 5), (9000, 5)] {
-        log.roll_for_local_retention(NOW + elapsed_ms).unwrap();
+    let is_expired =
+        |log: &Log, elapsed_ms| log.is_active_segment_expired(NOW + elapsed_ms).unwrap();
+    assert_eq!([100, 101].map(|elapsed_ms| is_expired(&log, elapsed_ms)), [false, true]);
+    for (elapsed_ms, segments) in [(499, 4), (500, 5), (9000, 5)] {
+        log.roll_if_open_for(500, NOW + elapsed_ms).unwrap();
         assert_eq!(log.segment_count(), segments);
     }
+    assert!(!is_expired(&log, 9000));
+}
+
+#[test]
+fn an_urgent_export_ends_inside_a_segment() {
+    let log = filled(&MemDisk::new());
+    let exported = log.sealed().export_part(Offset(10), Offset(16)).unwrap().unwrap();
+    assert_eq!(exported.offsets, Offset(10)..Offset(16));
+    assert_eq!(exported.slice.len, 3 * records(2).bytes().len() as u64);
+    let producers = snapshot::decode(&exported.indexes.producer_snapshot).unwrap();
+    assert_eq!(producers[0].1.last_sequence(), 15);
+}
+
+#[test]
+fn a_stale_prefix_is_repaired_in_segments_of_limited_size() {
+    let disk = MemDisk::new();
+    let mut log = with_remote_prefix(&disk);
+    let plain = LogConfig { local_retention: None, ..config() };
+    log.set_config(plain.clone());
+    // The log start offset is inside the first batch.
+    log.increase_log_start_offset(Offset(1)).unwrap();
+    log.mark_stale_prefix_missing().unwrap();
+
+    let all = read_all(&filled(&MemDisk::new()));
+    let size = records(2).bytes().len();
+    for (index, fetched) in all[..10 * size].chunks(2 * size).enumerate() {
+        log.split_for_repair(fetched, 2 * size as u64).unwrap();
+        let repair = log.plan_repair(Offset((4 * index as i64).max(1))).unwrap();
+        repair.run(fetched, &mut |change| change(&mut log)).unwrap();
+    }
+    log.close().unwrap();
+
+    let (log, _) = open(&disk, plain, OpenContext::clean(NOW));
+    assert_eq!(Vec::from_iter(log.segment_bases().map(|it| it.0)), [0, 8, 16, 20, 30]);
+    assert_eq!((log.damage(), read_all(&log)), (Vec::new(), all));
 }
 
 #[test]
@@ -157,7 +195,7 @@ fn local_deletion_waits_for_a_checkpoint() {
 }
 
 #[test]
-fn the_remote_prefix_stays_in_the_log_until_tiering_is_disabled() {
+fn the_remote_prefix_stays_in_the_log_until_a_leader_drops_it() {
     let disk = MemDisk::new();
     with_remote_prefix(&disk).close().unwrap();
     let expiring = LogConfig { retention_bytes: 0, ..config() };
@@ -167,6 +205,8 @@ fn the_remote_prefix_stays_in_the_log_until_tiering_is_disabled() {
     assert!(matches!(log.read(Offset(19), 1, true, END), Err(ReadError::OffsetOutOfRange { .. })));
     assert_eq!(log.deletable_segments(END, NOW).unwrap(), None);
     log.set_config(LogConfig { local_retention: None, ..expiring });
+    assert_eq!((bounds(&log), log.has_stale_prefix()), ([0, 20, 40], true));
+    log.drop_stale_prefix();
     assert_eq!(bounds(&log), [20, 20, 40]);
     assert!(log.deletable_segments(END, NOW).unwrap().is_some());
 }

@@ -155,8 +155,12 @@ impl Manifest {
     /// indexes, producer snapshot and leader epochs.
     ///
     /// # Errors
-    /// The object has the wrong size.
-    pub fn decode_indexes(&self, object: &[u8]) -> Result<SegmentIndexes, LayoutError> {
+    /// The object has the wrong size or checksum.
+    pub fn decode_indexes(
+        &self,
+        segment: &RemoteSegment,
+        object: &[u8],
+    ) -> Result<SegmentIndexes, LayoutError> {
         if object.len() as u64 != self.indexes_bytes() {
             return Err(LayoutError::Size);
         }
@@ -164,7 +168,9 @@ impl Manifest {
             .indexes
             .each_ref()
             .map(|range| object[range.start as usize..range.end as usize].to_vec());
-        Ok(SegmentIndexes { offsets, times, producer_snapshot, leader_epochs, transactions })
+        let indexes =
+            SegmentIndexes { offsets, times, producer_snapshot, leader_epochs, transactions };
+        if segment.matches_indexes(&indexes) { Ok(indexes) } else { Err(LayoutError::Checksum) }
     }
 
     /// The range of the log object that contains this range of the segment; empty for an empty

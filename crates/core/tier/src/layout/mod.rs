@@ -55,6 +55,8 @@ pub enum LayoutError {
     OutOfRange,
     #[error("its size differs from the size in the manifest")]
     Size,
+    #[error("its checksum is wrong")]
+    Checksum,
     #[error("its compressed chunk {0} is damaged")]
     Chunk(usize),
 }

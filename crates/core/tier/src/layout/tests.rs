@@ -63,15 +63,16 @@ fn keys_and_manifests_have_the_plugins_format() {
         object_key(&segment, ObjectKind::Manifest),
         "orders-lZ6vvmajTWKDBUTV6SQAtQ/42/00000000000000000007-adh9f8BMS4anaUnD8KWfWg.rsm-manifest"
     );
-    let indexes = Manifest::parse(MANIFEST.as_bytes()).unwrap().decode_indexes(b"tppe").unwrap();
+    let indexes =
+        Manifest::parse(MANIFEST.as_bytes()).unwrap().decode_indexes(&segment, b"tppe").unwrap();
     assert_eq!(indexes.producer_snapshot, b"pp");
     assert_eq!(String::from_utf8(encode_objects(&segment, &indexes).manifest).unwrap(), MANIFEST);
 
     let indexes = SegmentIndexes { transactions: b"aborts".to_vec(), ..indexes };
     let objects = encode_objects(&segment, &indexes);
     let manifest = Manifest::parse(&objects.manifest).unwrap();
-    assert_eq!(manifest.decode_indexes(&objects.indexes), Ok(indexes));
-    assert_eq!(manifest.decode_indexes(b"tppe"), Err(LayoutError::Size));
+    assert_eq!(manifest.decode_indexes(&segment, &objects.indexes), Ok(indexes));
+    assert_eq!(manifest.decode_indexes(&segment, b"tppe"), Err(LayoutError::Size));
     assert!(described_segment(&objects.manifest).unwrap().has_aborts);
 }
 

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use headwater_base::Offset;
 use headwater_testkit::{Random, seeds};
-use headwater_tier::{RemoteLog, corrected_epochs, earlier_epochs};
+use headwater_tier::{RemoteLog, RemoteSegment, corrected_epochs, earlier_epochs};
 
 use crate::support::*;
 
@@ -122,4 +122,15 @@ fn a_leader_change_in_a_missing_local_segment_is_restored_from_its_remote_copy()
     assert_eq!(corrected(&[(0, 4), (3, 20)]), epochs(&[(3, 14), (1, 12), (0, 10)]));
     assert!(corrected(&[(0, 4), (1, 12), (3, 14)]).is_empty());
     assert!(corrected(&[(0, 4), (4, 20)]).is_empty(), "epoch 4 may follow an unclean election");
+}
+
+#[test]
+fn the_latest_upload_serves_an_offset() {
+    let uploads = [(1, 0..30, 500), (2, 10..20, 501), (3, 18..24, 502), (4, 5..28, 499)];
+    let segments = finished(&uploads.map(|(id, range, started_ms)| RemoteSegment {
+        started_ms,
+        ..segment(id, range.clone(), &[(0, range.start)])
+    }));
+    let log = RemoteLog::new(&segments, &offsets(2..40), &epochs(&[(0, 2)]));
+    assert_eq!(spans(&log), [(1, 2..10), (2, 10..18), (3, 18..24), (1, 24..30)]);
 }

@@ -61,8 +61,36 @@ fn growth<'a>(facts: &Facts, name: &'a TopicPartition) -> Option<Growth<'a>> {
     Some(Growth { topic: &name.topic, bytes_per_day, limit: (steady - bytes as f64).max(0.0) })
 }
 
+/// Reports a disk on which the segments that wait for their copy to remote storage take more space
+/// than is left. No retention setting helps there.
+fn waiting_for_copies(facts: &Facts, broker: i32, directory: &LogDirectory) -> Option<Finding> {
+    let replicas = directory.replicas.keys();
+    let replicas = replicas.filter_map(|name| facts.tiers.replicas.get(&(name.clone(), broker)));
+    let lag: u64 = replicas.filter_map(|it| it.sizes.copy_lag_bytes).sum();
+    let usable = directory.usable_bytes.filter(|usable| lag > *usable)?;
+
+    Some(Finding {
+        check: "disk-full",
+        title: format!("The disk of broker {broker} is filling with segments that are not copied"),
+        evidence: format!(
+            "{} has {} free, and {} wait for their copy to remote storage.",
+            directory.path,
+            size(usable as f64),
+            size(lag as f64)
+        ),
+        advice: "Check the object store and remote.log.manager.copy.max.bytes.per.second. The \
+                 broker frees the space as it copies the segments, even if the disk is full."
+            .to_owned(),
+        command: None,
+    })
+}
+
 fn filling_disk(facts: &Facts, broker: i32, directory: &LogDirectory) -> Option<Finding> {
     let usable = directory.usable_bytes? as f64;
+    if let Some(finding) = waiting_for_copies(facts, broker, directory) {
+        return Some(finding);
+    }
+
     let replicas: Vec<_> =
         directory.replicas.keys().filter_map(|name| growth(facts, name)).collect();
     let is_full = |days: f64| replicas.iter().map(|it| it.after(days)).sum::<f64>() > usable;

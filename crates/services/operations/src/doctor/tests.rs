@@ -323,6 +323,17 @@ fn only_local_retention_counts_for_the_disk_of_a_tiered_topic() {
 }
 
 #[test]
+fn a_disk_that_fills_with_uncopied_segments_gets_no_advice_to_delete() {
+    let mut facts = healthy_facts();
+    tier(&mut facts);
+    let replica = facts.tiers.replicas.entry((partition("t", 0), 1)).or_default();
+    replica.sizes.copy_lag_bytes = Some(u64::MAX);
+    let findings = examine(&facts);
+    let [finding] = findings.as_slice() else { panic!("{findings:?}") };
+    assert_eq!((finding.check, &finding.command), ("disk-full", &None));
+}
+
+#[test]
 fn a_tiered_topic_that_inherits_compaction_is_reported() {
     let mut facts = healthy_facts();
     let settings = facts.settings.entry("t".to_owned()).or_default();

@@ -25,7 +25,16 @@ pub(super) fn problems(facts: &Facts) -> Vec<Finding> {
             }
             "copy" => {
                 "Check the object store and the brokers' credentials. Segments stay on disk until \
-                 they are copied."
+                 they are copied, and a full disk empties itself afterwards."
+            }
+            "store" => {
+                "Check that all brokers have the same location, that it is mounted, and their \
+                 credentials. If the store's objects are gone for good, `headwater tiered adopt \
+                 LOCATION` lets the brokers upload what they still have."
+            }
+            "owner" => {
+                "If this cluster is a rehearsal, nothing is needed. If it replaces the one that \
+                 used the store before, run `headwater tiered adopt LOCATION`."
             }
             _ => "Check the object store and the brokers' credentials.",
         };

@@ -60,6 +60,9 @@ pub(super) fn spawn(broker: &Arc<Broker>, config: &NodeConfig) -> Vec<TaskHandle
         tasks.push(
             runtime.spawn_local("tiered storage", Arc::clone(remote).run(broker.quorum.images())),
         );
+        tasks.push(
+            runtime.spawn_local("store handover", replication::store_handover::run(shared())),
+        );
     }
     tasks.extend(broker.storage.spawn_tasks(config));
 

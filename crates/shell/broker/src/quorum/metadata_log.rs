@@ -98,14 +98,10 @@ impl MetadataLog {
     ) -> Result<Self, QuorumError> {
         let context = OpenContext {
             topic_id: Some(Uuid::METADATA_TOPIC),
-            clean_shutdown: false,
-            power_lost,
             // Reject offset gaps: the metadata log is never compacted, and replaying across a gap
             // would produce wrong metadata.
             gapless: true,
-            recovery_point: Offset::ZERO,
-            log_start_offset: Offset::ZERO,
-            now_ms,
+            ..OpenContext::unclean(Offset::ZERO, power_lost, now_ms)
         };
         let (log, report) = Log::open(disk, METADATA_DIR, config, &context)?;
         for line in report.lines() {

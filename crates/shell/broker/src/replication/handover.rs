@@ -81,10 +81,31 @@ async fn hand_over_impaired(broker: &Broker, directory: &Arc<LogDirectory>) -> b
         }
     }
 
-    if leaving.is_empty() {
-        return is_impaired;
+    if !leaving.is_empty() {
+        hand_over(broker, directory, leaving).await;
     }
+    is_impaired
+}
 
+/// Makes one attempt to give up the leadership of a log directory's `partitions` for a cause that
+/// only the caller knows.
+pub(super) async fn resign(
+    broker: &Broker,
+    directory: &LogDirectory,
+    partitions: impl Iterator<Item = &Arc<Partition>>,
+    impairment: Impairment,
+) {
+    let leaving = partitions.filter(|it| leave_request(broker, it).is_some()).filter_map(|it| {
+        let log_end_offset = it.begin_handover(impairment)?;
+        Some(ImpairedReplica { partition: Arc::clone(it), impairment, log_end_offset })
+    });
+    let leaving = Vec::from_iter(leaving);
+    if !leaving.is_empty() {
+        hand_over(broker, directory, leaving).await;
+    }
+}
+
+async fn hand_over(broker: &Broker, directory: &LogDirectory, leaving: Vec<ImpairedReplica>) {
     let deadline = broker.runtime.now() + DRAIN_TIMEOUT;
     let is_drained = |it: &ImpairedReplica| it.partition.is_replicated_to(it.log_end_offset);
     while !leaving.iter().all(is_drained) && broker.runtime.now() < deadline {
@@ -119,8 +140,6 @@ async fn hand_over_impaired(broker: &Broker, directory: &Arc<LogDirectory>) -> b
             HandoverOutcome::Retry => {}
         }
     }
-
-    true
 }
 
 /// Builds the AlterPartition entry that removes this broker from a partition's ISR. `None` unless

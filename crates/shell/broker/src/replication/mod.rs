@@ -19,6 +19,7 @@ mod leader_endpoint;
 mod partition_change;
 mod remote_restart;
 mod replica_fetcher;
+pub(crate) mod store_handover;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

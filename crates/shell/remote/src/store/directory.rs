@@ -22,6 +22,13 @@ const QUEUE: usize = 4;
 /// deletion can remove the new, still empty parent directory.
 const CREATE_ATTEMPTS: usize = 8;
 const TEMPORARY_SUFFIX: &str = ".part";
+/// The longest file name of common file systems, in bytes.
+const MAX_NAME_BYTES: usize = 255;
+/// The place at which a longer directory name is split in two. It follows the longest topic name,
+/// so that listing by a topic's name still works.
+const FOLD_AT: usize = 250;
+/// The end of the first part of a split name. No topic name has a `+`.
+const FOLD: &str = "+/";
 
 /// Stores each object as the file `ROOT/PREFIXKEY`, like the `FileSystemStorage` of Aiven's plugin.
 pub struct DirectoryStore {
@@ -60,7 +67,7 @@ impl DirectoryStore {
         let runtime = self.runtime.clone();
         let threads = self.threads.clone();
         let root = self.root.clone();
-        let path = format!("{}{key}", self.prefix);
+        let path = format!("{}{}", self.prefix, fold(key));
         let work = move || {
             if path.starts_with('/') || path.split('/').any(|name| name == "..") {
                 return Err(StoreError::OutsideDirectory { path });
@@ -178,13 +185,22 @@ impl ObjectStore for DirectoryStore {
                 if is_dir {
                     pending.extend(entries(disk, &name)?);
                 } else if let Some(file) = if_found(disk.open(&name, OpenMode::Existing))? {
-                    objects.push((name[key_start..].to_owned(), file.len()?));
+                    objects.push((name[key_start..].replacen(FOLD, "", 1), file.len()?));
                 }
             }
             objects.reverse();
             Ok(objects)
         };
         self.run(prefix, Box::new(list))
+    }
+}
+
+/// The path of a key. A topic's name and id may together be too long for one directory.
+fn fold(key: &str) -> String {
+    let is_too_long = key.find('/').is_some_and(|length| length > MAX_NAME_BYTES);
+    match key.split_at_checked(FOLD_AT).filter(|_| is_too_long) {
+        Some((first, rest)) => format!("{first}{FOLD}{rest}"),
+        None => key.to_owned(),
     }
 }
 

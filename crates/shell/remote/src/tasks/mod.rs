@@ -1,13 +1,18 @@
 //! Runs the background tasks of each tiered replica. The `retention` task never waits for the
 //! object store, so it keeps running during an object store outage.
 
+mod copy;
+mod local_retention;
+mod remote_end;
 mod retention;
 mod sweeper;
 mod transfer;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::future::poll_fn;
 use std::sync::{Arc, Mutex};
+use std::task::Poll;
 use std::time::Duration;
 
 use headwater_base::backoff::Delays;
@@ -26,6 +31,8 @@ use sweeper::Sweeper;
 const FIRST_RETRY: Duration = Duration::from_millis(200);
 /// The minimum time between two scans of the broker's partitions.
 const SCAN_PAUSE: Duration = Duration::from_millis(100);
+/// The time between two runs of the tasks of a replica whose disk is full.
+const FULL_DISK_PAUSE: Duration = Duration::from_secs(1);
 /// The number of remote log manager task intervals after which an unfinished segment upload is
 /// considered abandoned.
 const ABANDONED_AFTER_INTERVALS: u32 = 20;
@@ -73,7 +80,27 @@ pub(crate) async fn run(
             }
         }
     };
-    select2(reader.run(), select2(follow, sweeper.run())).await;
+    let tasks = select2(follow, hurry_full_disks(context, replicas));
+    select2(reader.run(), select2(tasks, sweeper.run())).await;
+}
+
+/// Wakes the tasks of the replicas whose disk is full, so that they do not wait for their interval.
+async fn hurry_full_disks(context: &Context, replicas: &Replicas) {
+    loop {
+        let mut filled: Vec<_> =
+            context.storage.data.all().map(|directory| Box::pin(directory.filled())).collect();
+        poll_fn(|task| {
+            let is_full = filled.iter_mut().any(|it| it.as_mut().poll(task).is_ready());
+            if is_full { Poll::Ready(()) } else { Poll::Pending }
+        })
+        .await;
+
+        for replica in lock(replicas).values().filter(|it| it.partition.directory().is_full()) {
+            replica.retention_due.notify_one();
+            replica.transfer_due.notify_one();
+        }
+        context.runtime.sleep(FULL_DISK_PAUSE).await;
+    }
 }
 
 /// Stops the tasks of replicas that have left the broker, and wakes those whose role or settings

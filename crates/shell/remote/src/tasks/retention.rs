@@ -1,11 +1,11 @@
-//! Applies total and local retention to a tiered replica, without waiting for remote storage.
+//! Applies total retention to a tiered replica and plans its local retention, without waiting for
+//! remote storage.
 
 use std::sync::Arc;
 
 use headwater_base::config::remote::Limits;
 use headwater_log::{LogError, Uncopied};
-use headwater_storage::housekeeping::remove_later;
-use headwater_storage::partition::Retired;
+use headwater_storage::partition::RollIntervals;
 use headwater_tier::policy;
 
 use super::Schedule;
@@ -34,28 +34,30 @@ async fn check(context: &Context, replica: &Arc<Replica>) -> Result<(), RemoteEr
     }
     let tiers =
         replica.refresh(context, context.values().task_interval / SHARED_READ_DIVISOR).await?;
-    if tiers.confirmed_end < tiers.tiered_end {
-        replica.transfer_due.notify_one();
-    }
     let remote = Arc::clone(&tiers.remote);
     let local_start = tiers.local.local_start;
     let (shared, now_ms) = (Arc::clone(replica), context.runtime.wall_clock_ms());
-    if let Some(retired) = replica
-        .partition
-        .directory()
-        .background
-        .run(move || retain(&shared, &tiers, now_ms))
-        .await?
-    {
-        remove_later(&context.runtime, retired);
-    }
+    let millis = |ms| i64::try_from(ms).unwrap_or(i64::MAX);
+    let intervals = RollIntervals {
+        task_ms: millis(context.values().task_interval.as_millis()),
+        retention_check_ms: millis(
+            context.storage.config().log_retention_check_interval_ms().into(),
+        ),
+    };
+    let retain = move || retain(&shared, &tiers, intervals, now_ms);
+    replica.partition.directory().background.run(retain).await?;
+
     let log_start = replica.view()?.offsets.start;
     remote.first_gap(log_start..local_start).map_or(Ok(()), |gap| Err(RemoteError::Gap(gap)))
 }
 
-fn retain(replica: &Replica, tiers: &Tiers, now_ms: i64) -> Result<Option<Retired>, LogError> {
-    let (Tiers { local, remote, segments, tiered_end, confirmed_end }, partition) =
-        (tiers, &replica.partition);
+fn retain(
+    replica: &Replica,
+    tiers: &Tiers,
+    intervals: RollIntervals,
+    now_ms: i64,
+) -> Result<(), LogError> {
+    let (Tiers { local, remote, segments, tiered_end }, partition) = (tiers, &replica.partition);
     let uncopied = partition.uncopied(*tiered_end, now_ms)?;
     replica.set_uncopied(if partition.settings().tier.is_copy_disabled {
         Uncopied::default()
@@ -76,5 +78,8 @@ fn retain(replica: &Replica, tiers: &Tiers, now_ms: i64) -> Result<Option<Retire
         );
     }
     partition.expire_remote_records(local, start)?;
-    partition.retain_locally(local, *tiered_end, *confirmed_end, now_ms)
+
+    let expired_to = partition.plan_local_retention(local, *tiered_end, intervals, now_ms)?;
+    replica.set_expired_to(local, expired_to);
+    Ok(())
 }

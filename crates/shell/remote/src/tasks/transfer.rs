@@ -1,56 +1,36 @@
-//! Uploads and deletes remote segments on a partition's leader. Every replica also verifies that
-//! the uploaded segments exist in its configured object store.
+//! A replica's requests to the object store, in rounds. Every replica checks the store and deletes
+//! its copied local segments. The leader also uploads and deletes remote segments.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_base::{LeaderEpoch, Offset, Uuid};
-use headwater_log::{ExportedSegment, SegmentIndexes};
-use headwater_records::crc32c;
+use headwater_base::{LeaderEpoch, Offset};
+use headwater_runtime::Tick;
 use headwater_storage::partition::LogView;
-use headwater_tier::layout::ObjectKind;
+use headwater_tier::RemoteSegment;
 use headwater_tier::policy::{self, Cleanup};
-use headwater_tier::{RemoteSegment, SegmentState, records};
 
-use super::{Schedule, abandoned_before_ms};
+use super::copy::{Copier, Reason};
+use super::local_retention::LocalRetention;
+use super::{Schedule, abandoned_before_ms, remote_end};
 use crate::context::Context;
 use crate::error::RemoteError;
 use crate::replica::{Activity, Replica, Tiers};
-use crate::segments::{self, Upload};
+use crate::segments;
 
 /// The maximum number of remote segments deleted between two uploads. Otherwise a large deletion
 /// could delay uploads until the local disk is full.
 const DELETIONS_PER_ROUND: usize = 16;
-/// After a failed segment upload, the upload task pauses for this multiple of the time that it took
-/// to read the segment.
-const COOLDOWN_FACTOR: u32 = 10;
-
-/// A failed upload of a segment to remote storage. Retries reuse its segment id, so that a remote
-/// storage outage adds no metadata records.
-struct UnfinishedCopy {
-    segment: RemoteSegment,
-    /// The [generation](LogView::generation) of the log that the segment was read from.
-    generation: u64,
-    /// The checksums of the segment's indexes in the failed upload. A retry must upload identical
-    /// bytes, because a delayed write from the failed attempt may overwrite its objects.
-    index_checksums: [u32; 5],
-    /// The objects are verified and are not written again, because COPY_SEGMENT_FINISHED may
-    /// already be committed.
-    is_verified: bool,
-}
-
-fn index_checksums(source: &ExportedSegment) -> [u32; 5] {
-    let SegmentIndexes { offsets, times, producer_snapshot, leader_epochs, transactions } =
-        &source.indexes;
-    [offsets, times, producer_snapshot, leader_epochs, transactions].map(|index| crc32c(index))
-}
 
 struct Transfers<'a> {
     context: &'a Context,
     replica: &'a Replica,
-    unfinished: Option<UnfinishedCopy>,
-    /// The additional pause after a failed copy, which limits the disk reads of its retries.
-    cooldown: Duration,
+    copier: Copier<'a>,
+    local_retention: LocalRetention<'a>,
+    /// The end of the copied records in the last round.
+    tiered_end: Offset,
+    /// Since when this leader has had too few in-sync replicas.
+    under_min_isr_since: Option<Tick>,
     /// The leader epoch and wall-clock time at which this replica saw that tiering was disabled.
     /// Segments uploaded after that are not deleted, because tiering may have been enabled again
     /// under a new leader.
@@ -61,8 +41,10 @@ pub(super) async fn run(context: Arc<Context>, replica: Arc<Replica>) {
     let mut transfers = Transfers {
         context: &context,
         replica: &replica,
-        unfinished: None,
-        cooldown: Duration::ZERO,
+        copier: Copier::new(&context, &replica),
+        local_retention: LocalRetention::new(&context, &replica),
+        tiered_end: Offset::ZERO,
+        under_min_isr_since: None,
         disabled_since: None,
     };
     let mut schedule = Schedule::new(&context);
@@ -76,8 +58,11 @@ pub(super) async fn run(context: Arc<Context>, replica: Arc<Replica>) {
             has_failed |= outcome.is_err();
             replica.report(&context, activity, outcome.err().map(Arc::new));
         }
-        if !transfers.cooldown.is_zero() {
-            context.runtime.sleep(std::mem::take(&mut transfers.cooldown)).await;
+
+        let cooldown =
+            transfers.copier.take_cooldown() + transfers.local_retention.copier.take_cooldown();
+        if !cooldown.is_zero() {
+            context.runtime.sleep(cooldown).await;
         }
         if !has_progressed {
             schedule.pause(has_failed, &replica.transfer_due).await;
@@ -86,44 +71,70 @@ pub(super) async fn run(context: Arc<Context>, replica: Arc<Replica>) {
 }
 
 impl Transfers<'_> {
-    /// If this replica leads, deletes some remote segments and uploads one local segment. Returns
-    /// one result for the deletion and one for the upload, each true if there was work to do.
+    /// Applies local retention. If this replica leads, also deletes some remote segments and uploads
+    /// one local segment. Returns one result for the deletion and one for the copies, each true if
+    /// there was work to do.
     async fn round(&mut self) -> [Result<bool, RemoteError>; 2] {
-        let max_age = if self.replica.partition.leads() {
+        let (context, replica) = (self.context, self.replica);
+        let max_age = if replica.partition.leads() || self.local_retention.has_found_damage() {
             Duration::ZERO
         } else {
-            self.context.values().task_interval
+            context.values().task_interval
         };
-        let tiers = match self.replica.refresh(self.context, max_age).await {
+        let tiers = match replica.refresh(context, max_age).await {
             Ok(tiers) => tiers,
             Err(error) => return [Ok(false), Err(error)],
         };
-        let confirmed = self.confirm(&tiers).await;
-        if tiers.local.leader_epoch.is_none() {
-            self.unfinished = None;
-            return [Ok(false), confirmed.map(|()| false)];
+        if std::mem::replace(&mut self.tiered_end, tiers.tiered_end) != tiers.tiered_end {
+            replica.retention_due.notify_one();
         }
+
+        if replica.partition.awaits_remote_log() {
+            return [Ok(false), remote_end::adopt(context, replica, &tiers).await.map(|()| false)];
+        }
+
+        let checked = self.check_store(&tiers).await;
+        let retained = self.local_retention.apply(&tiers, &self.copier).await;
+        let retained = retained.and_then(|has_copied| checked.map(|()| has_copied));
+        if tiers.local.leader_epoch.is_none() {
+            self.copier.forget_unfinished();
+            self.under_min_isr_since = None;
+            return [Ok(false), retained];
+        }
+
         let deleted = self.delete(&tiers).await;
         let copied = self.copy(&tiers).await;
-        [deleted, if matches!(copied, Ok(false)) { confirmed.map(|()| false) } else { copied }]
+        [deleted, if matches!(copied, Ok(false)) { retained } else { copied }]
     }
 
-    /// Confirms that this broker can read the remote copies of its local segments, by downloading
-    /// their manifests. Otherwise a broker with a wrong remote storage location, or with a
-    /// directory that is not shared, would delete local records that it cannot read afterwards.
-    async fn confirm(&self, tiers: &Tiers) -> Result<(), RemoteError> {
-        let is_enabled = self.replica.partition.settings().tier.is_enabled;
-        for span in tiers
-            .remote
-            .spans_from(tiers.confirmed_end)
-            .iter()
-            .take_while(|it| is_enabled && it.offsets.end <= tiers.tiered_end)
-        {
-            let _permit = self.context.confirmations.acquire(1).await;
-            segments::get(self.context, &span.segment, ObjectKind::Manifest, None).await?;
-            self.replica.confirm(span.offsets.end);
+    /// Checks that this broker can read the store, and that it is the one with the partition's
+    /// latest segment, so that a wrong location is reported before a consumer needs the store.
+    /// Fails if no segment can be copied for that reason.
+    async fn check_store(&self, tiers: &Tiers) -> Result<(), RemoteError> {
+        let (context, replica) = (self.context, self.replica);
+        if !replica.partition.settings().tier.is_enabled {
+            return Ok(());
         }
-        self.context.check_store().await
+
+        let checked = async {
+            let standing = context.ownership.check(context, context.values().task_interval).await?;
+            if let Some(latest) = tiers.remote.spans_from(Offset::ZERO).last() {
+                let broker = latest.segment.broker;
+                context.ownership.check_shared(context, &tiers.segments, broker).await?;
+            }
+            Ok(standing)
+        };
+        match checked.await.map_err(Arc::new) {
+            Ok(standing) => {
+                let problem = standing.require_owner().err().map(Arc::new);
+                replica.report(context, Activity::StoreCheck, problem);
+                Ok(())
+            }
+            Err(error) => {
+                replica.report(context, Activity::StoreCheck, Some(Arc::clone(&error)));
+                Err(RemoteError::Shared(error))
+            }
+        }
     }
 
     fn still_leads(&self, local: &LogView) -> bool {
@@ -177,141 +188,55 @@ impl Transfers<'_> {
         refusal.filter(|_| !has_deleted).map_or(Ok(has_deleted), Err)
     }
 
-    fn may_copy(&self, local: &LogView) -> bool {
-        let settings = self.replica.partition.settings().tier;
-        settings.is_enabled && !settings.is_copy_disabled && self.still_leads(local)
+    /// Whether this leader's disk is full, or its followers' disks may be: they have left the ISR
+    /// for a whole interval. They can return only after their segments were copied, and no
+    /// transaction can end until then.
+    fn needs_space(&mut self, local: &LogView) -> bool {
+        let now = self.context.runtime.now();
+        let since = self.under_min_isr_since.unwrap_or(now);
+        self.under_min_isr_since = local.is_under_min_isr.then_some(since);
+        local.is_disk_full
+            || (local.is_under_min_isr && now.since(since) >= self.context.values().task_interval)
     }
 
-    /// Returns the offset at which the next segment upload to remote storage starts; `None` if no
-    /// upload is due.
-    async fn next_copy(&self, tiers: &Tiers) -> Result<Option<Offset>, RemoteError> {
+    /// Uploads the next local segment if that is due, and returns whether it did.
+    async fn copy(&mut self, tiers: &Tiers) -> Result<bool, RemoteError> {
+        let needs_space = self.needs_space(&tiers.local);
+        if !self.copier.may_copy() || !self.still_leads(&tiers.local) {
+            return Ok(false);
+        }
+
         let partition = Arc::clone(&self.replica.partition);
-        let local = tiers.local.clone();
-        let tiered_end = tiers.tiered_end;
-        let remote_only = local.offsets.start..local.local_start;
-        let is_urgent = policy::lacks_restart_point(
+        let (local, tiered_end) = (tiers.local.clone(), tiers.tiered_end);
+        let lacks_restart_point = policy::lacks_restart_point(
             &tiers.segments,
-            remote_only,
+            local.offsets.start..local.local_start,
             local.offsets.end,
             local.epochs.entries(),
         );
         let (threads, now_ms) =
             (partition.directory().background.clone(), self.context.runtime.wall_clock_ms());
-        let decide = move || {
+        let decide = move || -> Result<Option<Offset>, RemoteError> {
             let uncopied = partition.uncopied(tiered_end, now_ms)?;
-            if is_urgent && uncopied.segments == 0 {
+            if lacks_restart_point && uncopied.segments == 0 {
                 partition.roll_for_copy(&local, now_ms)?;
                 return Ok(Some(local.local_start));
             }
-            let is_due = is_urgent
-                || policy::is_copy_due(
-                    &uncopied,
-                    local.last_stable,
-                    partition.settings().tier.copy_lag,
-                );
+
+            let is_urgent = needs_space && tiered_end < local.high_watermark;
+            // This happens only once, because the high watermark stays while the ISR is too small.
+            if is_urgent && local.is_under_min_isr && uncopied.segments == 0 {
+                partition.roll_for_copy(&local, now_ms)?;
+            }
+            let lag = partition.settings().tier.copy_lag;
+            let is_due = lacks_restart_point
+                || is_urgent
+                || policy::is_copy_due(&uncopied, local.last_stable, lag);
             Ok(is_due.then_some(tiered_end))
         };
-        threads.run(decide).await
-    }
 
-    async fn copy(&mut self, tiers: &Tiers) -> Result<bool, RemoteError> {
-        let context = self.context;
-        if !self.may_copy(&tiers.local) {
-            return Ok(false);
-        }
-        let Some(from) = self.next_copy(tiers).await? else { return Ok(false) };
-
-        let _permit = context.transfers.acquire(1).await;
-        if let Some(failed) = self.unfinished.as_ref().filter(|it| !it.is_verified) {
-            // Abort the failed multipart upload first, so that the segment is not read from disk
-            // again if the store is still down.
-            segments::abort_upload(context, &failed.segment).await.inspect_err(|_| {
-                context.counters.copy_requests.add_shared(1);
-                context.counters.copy_errors.add_shared(1);
-            })?;
-        }
-
-        let partition = Arc::clone(&self.replica.partition);
-        let local = tiers.local.clone();
-        let started = context.runtime.now();
-        let Some(source) = context.copy_threads.run(move || partition.export(&local, from)).await?
-        else {
-            return Ok(false);
-        };
-        let export_time = context.runtime.now().since(started);
-        if source.epochs.is_empty() {
-            return Err(RemoteError::NoLeaderEpoch(from));
-        }
-
-        let retried = self.unfinished.take().filter(|it| {
-            (it.generation, &it.segment.offsets, it.segment.bytes)
-                == (tiers.local.generation, &source.offsets, source.slice.len)
-                && (it.is_verified || it.index_checksums == index_checksums(&source))
-                && tiers.segments.state_of(it.segment.id) == Some(SegmentState::CopyStarted)
-        });
-        let is_retry = retried.is_some();
-        let mut copy = retried.unwrap_or_else(|| self.new_copy(&source, &tiers.local));
-
-        context.counters.copy_requests.add_shared(1);
-        if let Err(error) = self.attempt(&mut copy, &source, &tiers.local, is_retry).await {
-            context
-                .counters
-                .copy_errors
-                .add_shared(u64::from(!matches!(error, RemoteError::Outdated)));
-            self.unfinished = Some(copy);
-            self.cooldown =
-                export_time.min(context.values().task_interval).saturating_mul(COOLDOWN_FACTOR);
-            return Err(error);
-        }
-
-        tracing::info!(partition = %self.replica.partition.name, start_offset = %source.offsets.start, end_offset = %source.offsets.end,
-            bytes = source.slice.len, segment = %copy.segment.id, "copied a segment to remote storage");
-        Ok(true)
-    }
-
-    fn new_copy(&self, source: &ExportedSegment, local: &LogView) -> UnfinishedCopy {
-        let runtime = &self.context.runtime;
-        let partition = &self.replica.partition;
-        let segment = RemoteSegment {
-            id: Uuid::from_random(runtime.random_u64(), runtime.random_u64()),
-            topic: partition.name.topic.clone(),
-            partition: partition.id,
-            offsets: source.offsets.clone(),
-            bytes: source.slice.len,
-            max_timestamp: source.max_timestamp,
-            epochs: source.epochs.clone(),
-            has_aborts: !source.indexes.transactions.is_empty(),
-            broker: self.context.storage.config().node_id,
-            started_ms: runtime.wall_clock_ms(),
-        };
-        UnfinishedCopy {
-            segment,
-            generation: local.generation,
-            index_checksums: index_checksums(source),
-            is_verified: false,
-        }
-    }
-
-    async fn attempt(
-        &self,
-        copy: &mut UnfinishedCopy,
-        source: &ExportedSegment,
-        local: &LogView,
-        is_retry: bool,
-    ) -> Result<(), RemoteError> {
-        let context = self.context;
-        let segment = &copy.segment;
-        if !self.may_copy(local) {
-            return Err(RemoteError::Outdated);
-        }
-        if !is_retry {
-            context.metadata.append(segment.partition, &records::copy_started(segment)).await?;
-        }
-        if !copy.is_verified {
-            Upload { context, segment, source, is_wanted: &|| self.may_copy(local) }.run().await?;
-            context.counters.copy_bytes.add_shared(segment.bytes);
-            copy.is_verified = true;
-        }
-        segments::commit_state(context, segment, SegmentState::CopyFinished).await
+        let Some(from) = threads.run(decide).await? else { return Ok(false) };
+        let reason = if needs_space { Reason::NeedsSpace } else { Reason::Due };
+        self.copier.copy(tiers, from, reason).await
     }
 }

@@ -483,7 +483,7 @@ impl Partition {
         {
             return (Err(Refused::code(ErrorCode::NotLeaderOrFollower)), Wakes::default());
         }
-        if !self.directory().take_room(batch.len() as u64) {
+        if !self.take_room(batch.len() as u64) {
             return (Err(Refused::code(ErrorCode::KafkaStorageError)), Wakes::default());
         }
 
@@ -602,7 +602,7 @@ impl Partition {
             }
             AppendError::Log(failure) => {
                 if failure.is_no_space() {
-                    self.directory().out_of_space(bytes as u64);
+                    self.note_no_space(bytes as u64);
                 }
                 if !failure.is_passing() {
                     self.directory().fail(&format!("{name}: an append failed: {failure}"));

@@ -116,6 +116,7 @@ impl Partition {
         let most = self.log_config().segment_bytes as usize;
         let pieces = split_into_appends(fetched, epoch, most).map_err(FollowError::Corrupt)?;
         let bytes: u64 = pieces.iter().map(|piece| piece.len() as u64).sum();
+        self.check_for_missed_tombstones(from, fetched, now_ms);
 
         let (outcome, wakes) = {
             self.check_not_moving()?;
@@ -127,7 +128,7 @@ impl Partition {
             if state.log.log_end_offset() != from {
                 return Err(FollowError::Outdated);
             }
-            if bytes > 0 && !self.directory().take_room(bytes) {
+            if bytes > 0 && !self.take_room(bytes) {
                 return Err(FollowError::NoSpace);
             }
 
@@ -139,6 +140,9 @@ impl Partition {
             };
             let outcome = pieces.into_iter().try_for_each(appended);
             state.leader = Some(leader);
+            if state.log.log_end_offset() >= leader.high_watermark {
+                state.complete_at_ms = Some(now_ms);
+            }
             planted!(
                 self.settings.load().planted,
                 FollowerCommitsAlone,
@@ -151,7 +155,7 @@ impl Partition {
         wakes.wake();
         outcome.map_err(|error| match error {
             AppendError::Log(error) if error.is_no_space() => {
-                self.directory().out_of_space(bytes);
+                self.note_no_space(bytes);
                 FollowError::NoSpace
             }
             AppendError::Log(error) => self.disk_failed("an append", error),

@@ -5,6 +5,7 @@
 //! |---|---|---|
 //! | the disk is full | leaves | leaves, and rejoins by fetching when there is space |
 //! | the log is damaged | leaves, and rejoins as a follower (`rejoin.rs`) | stays, and repairs the range |
+//! | the object store is unusable | leaves if a follower can use it, and rejoins as a follower | stays |
 //!
 //! A follower with a damaged log keeps fetching the first offset of each damaged range. If all
 //! in-sync followers fetch the ranges that the leader also lacks, the leader knows that
@@ -12,7 +13,7 @@
 
 use headwater_base::backoff::Backoff;
 use headwater_base::error_code::ErrorCode;
-use headwater_base::{LeaderEpoch, NodeId, Offset, planted};
+use headwater_base::{LeaderEpoch, NodeId, Offset};
 
 use super::{Partition, Role, State};
 
@@ -43,6 +44,8 @@ pub enum Impairment {
     DiskFull,
     /// The replica is the leader, and its log has damaged records that it cannot serve.
     Damaged,
+    /// The replica is the leader, and cannot read its remote records although a follower can.
+    StoreUnreadable,
 }
 
 /// The result of a request to leave the ISR.
@@ -147,12 +150,6 @@ impl Handover {
 }
 
 impl Partition {
-    /// Whether the replica has to stay out of the ISR for lack of disk space.
-    pub(super) fn is_out_of_space(&self) -> bool {
-        planted!(self.settings.load().planted, FullDiskStaysInIsr, return false);
-        self.directory.load().is_full()
-    }
-
     /// Returns the reason why this replica should leave the ISR or give up leadership, if any: a
     /// full disk or a damaged log.
     #[must_use]
@@ -172,7 +169,7 @@ impl Partition {
         let (mut state, now_ms) = (self.state(), self.now_ms());
         let led = if let Role::Leader { epoch, .. } = state.role { Some(epoch) } else { None };
         let is_due = match impairment {
-            Impairment::DiskFull => true,
+            Impairment::DiskFull | Impairment::StoreUnreadable => true,
             Impairment::Damaged => {
                 now_ms >= state.handover.not_before_ms && state.may_have_repair_source(now_ms)
             }

@@ -7,7 +7,7 @@ use headwater_base::TopicPartition;
 use headwater_base::error_code::ErrorCode;
 use headwater_log::{LogConfig, LogError};
 
-use super::{Partition, PartitionSettings};
+use super::{Partition, PartitionSettings, Role};
 use crate::checkpoints::{CheckpointedLog, Checkpoints, Stopped};
 
 impl Partition {
@@ -18,6 +18,10 @@ impl Partition {
         let terms = settings.compaction_settings();
         let mut state = self.state();
         state.log.set_config(settings.log_config());
+        state.awaits_remote_log &= settings.tier.is_enabled;
+        if matches!(state.role, Role::Leader { .. }) {
+            state.log.drop_stale_prefix();
+        }
         if let Some(leading) = &mut state.leading {
             leading.configure(&settings);
         }

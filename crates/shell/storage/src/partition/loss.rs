@@ -32,7 +32,8 @@ impl Partition {
     pub fn skip_missing(self: &Arc<Self>, now_ms: i64) {
         let (_reshaping, _syncing) = (self.reshaping(), self.syncing());
         let mut state = self.state();
-        let awaits_remote_log = state.log.is_tiered() && state.tiered_end.is_none();
+        let awaits_remote_log =
+            state.awaits_remote_log || (state.log.is_tiered() && state.tiered_end.is_none());
         if state.check_open(self).is_err() || !state.must_skip_missing() || awaits_remote_log {
             return;
         }

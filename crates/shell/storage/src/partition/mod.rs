@@ -25,13 +25,16 @@ mod moving;
 mod read;
 mod refetch;
 mod rejoin;
+mod remote_end;
 mod retention;
 mod role;
 pub mod sample;
 mod settings;
+mod space;
 mod sync;
 pub mod table;
 mod tiered;
+mod tombstones;
 mod transactions;
 mod waiters;
 
@@ -62,7 +65,7 @@ pub use refetch::{Purpose, Refetch};
 pub use retention::Retired;
 pub use role::Role;
 pub use settings::{CompactionSettings, PartitionSettings};
-pub use tiered::LogView;
+pub use tiered::{LogView, RollIntervals};
 pub use transactions::{TransactionalBatch, Verification};
 pub use waiters::{Committed, ParkedFetch, Waiter, Wakes};
 
@@ -116,6 +119,9 @@ struct State {
     /// All local records below this offset are also in remote storage; `None` until the remote log
     /// metadata has been read.
     tiered_end: Option<Offset>,
+    /// Whether the partition serves nothing until its log was compared with its remote log; see
+    /// `remote_end.rs`.
+    awaits_remote_log: bool,
     high_watermark: Offset,
     /// The leader's offsets, while this replica is a follower.
     leader: Option<LeaderOffsets>,
@@ -127,6 +133,8 @@ struct State {
     sync: SyncState,
     /// The append time of the oldest unsynced record, in wall-clock milliseconds.
     unflushed_since_ms: Option<i64>,
+    /// When this follower last had all committed records, in wall-clock milliseconds.
+    complete_at_ms: Option<i64>,
     waiters: Waiters,
     /// Transactions that may begin in this partition once the coordinator has verified them.
     verifications: Verifications,
@@ -195,6 +203,7 @@ impl Partition {
             cuts: 0,
             truncated_to: None,
             tiered_end: None,
+            awaits_remote_log: false,
             high_watermark,
             leader,
             leading: None,
@@ -202,6 +211,7 @@ impl Partition {
             is_stopping: false,
             sync: SyncState::Clean,
             unflushed_since_ms: None,
+            complete_at_ms: None,
             waiters: Waiters::default(),
             verifications: Verifications::default(),
             reconciliation: Reconciliation::default(),

@@ -20,6 +20,9 @@ const RETRY_MS: u64 = 5_000;
 /// The pause between two fetches that repair a damaged log. It allows a normal fetch in between,
 /// which keeps the follower in the ISR.
 const CONTINUE_MS: u64 = 50;
+/// The size after which the repair of a missing range continues in a new segment. It is half of the
+/// size that a segment's index can address.
+const MAX_REPAIRED_BYTES: u64 = 1 << 30;
 
 /// Why a follower fetches below its log end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -78,6 +81,15 @@ impl Reconciliation {
 }
 
 impl State {
+    /// Plans the repair at offset `from` with the batches that the leader has returned for it.
+    fn plan_repair(&mut self, from: Offset, fetched: &[u8]) -> Result<Option<Repair>, LogError> {
+        if from == self.log.log_start_offset() && !fetched.is_empty() {
+            self.log.mark_stale_prefix_missing()?;
+        }
+        self.log.split_for_repair(fetched, MAX_REPAIRED_BYTES)?;
+        Ok(self.log.plan_repair(from))
+    }
+
     /// The offset at which the repair of each damaged range starts.
     pub(super) fn repair_offsets(&self) -> Vec<Offset> {
         self.log
@@ -103,6 +115,10 @@ impl Partition {
         }
         match state.reconciliation.proof(epoch)? {
             Proof::Probe => Some(below(Purpose::Probe, state.log.log_end_offset() + -1)),
+            // Ask the leader for the records that this replica had only in remote storage.
+            Proof::Proven if state.log.has_stale_prefix() => {
+                is_due().then(|| below(Purpose::Repair, log_start_offset))
+            }
             // Repair damaged ranges from the leader only once this log is known to be a prefix of
             // the leader's.
             Proof::Proven => {
@@ -222,11 +238,13 @@ impl Partition {
     ) -> Result<(), FollowError> {
         let (_reshaping, _syncing) = (self.reshaping(), self.syncing());
         self.check_not_moving()?;
-        let repair = {
-            let state = self.state();
+        let planned = {
+            let mut state = self.state();
             state.check_follows(self, epoch)?;
-            state.log.plan_repair(from).ok_or(FollowError::Outdated)?
+            state.plan_repair(from, fetched)
         };
+        let planned = planned.map_err(|error| self.disk_failed("a repair", error))?;
+        let repair = planned.ok_or(FollowError::Outdated)?;
 
         let repaired = self.run_repair(&repair, fetched);
         match repaired.map_err(|error| self.disk_failed("a repair", error))? {

@@ -53,12 +53,10 @@ impl Partition {
             };
 
             self.log_deletions(reason, &deletable, left);
-            // Checkpoint the log start offset now: tiering may be enabled before the log is
-            // reopened, and a tiered log reads that offset only from the checkpoint. Continue after
-            // a failure, so that retention still frees space.
-            if self.settings.load().tier.is_available
-                && let Err(error) = self.checkpoint_log_start()
-            {
+            // Checkpoint the log start offset first, or the files would count as lost after a
+            // crash. Continue after a failure, so that retention still frees a full disk; see
+            // `exact_starts.rs`.
+            if let Err(error) = self.checkpoint_log_start() {
                 directory.checkpoint_failed(&error, "a checkpoint of the log starts");
             }
 

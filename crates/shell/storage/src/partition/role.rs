@@ -84,6 +84,7 @@ impl Partition {
             }
             Role::Offline { .. } => Wakes::default(),
             _ if leads => {
+                state.log.drop_stale_prefix();
                 state.log.assign_epoch(epoch);
                 let is_damaged = !state.log.damage().is_empty();
                 state.handover.elected(self.now_ms(), is_damaged, registration.isr.len());
@@ -111,6 +112,7 @@ impl Partition {
                 });
                 let is_alone = registration.replicas.iter().all(|replica| *replica == node);
                 (state.leader, state.leading) = ((!is_alone).then_some(known), None);
+                state.awaits_remote_log &= !registration.has_leader();
 
                 planted!(
                     settings.planted,
@@ -180,7 +182,9 @@ impl State {
     ) -> Result<(LeaderEpoch, Offset), ErrorCode> {
         self.check_open(partition)?;
         match self.role {
-            Role::Leader { epoch, epoch_start } => Ok((epoch, epoch_start)),
+            Role::Leader { epoch, epoch_start } if !self.awaits_remote_log => {
+                Ok((epoch, epoch_start))
+            }
             _ => Err(ErrorCode::NotLeaderOrFollower),
         }
     }

@@ -13,8 +13,10 @@ use headwater_log::epochs::LeaderEpochs;
 use headwater_log::{
     AbortedTransaction, BatchSearch, ExportedSegment, LogError, LogPrefix, Uncopied,
 };
+use headwater_records::BatchHeader;
 
-use super::{FetchBound, FollowError, Partition, Retired, Role, State};
+use super::leader::LeaderState;
+use super::{FetchBound, FollowError, Partition, Retired, Role, State, Wakes};
 
 /// The offsets and leader epochs of a replica's log at one moment.
 #[derive(Clone, Debug)]
@@ -27,6 +29,11 @@ pub struct LogView {
     pub remote_read_end: Offset,
     /// The last stable offset.
     pub last_stable: Offset,
+    pub high_watermark: Offset,
+    /// Whether the replica's disk is full.
+    pub is_disk_full: bool,
+    /// Whether this replica leads, and too few replicas are in sync to commit records.
+    pub is_under_min_isr: bool,
     /// The log's leader epochs, including those of remote records.
     pub epochs: LeaderEpochs,
     /// The current leader epoch, if this replica is the leader.
@@ -35,7 +42,58 @@ pub struct LogView {
     pub generation: u64,
 }
 
+/// The node's intervals, which limit how often tiered storage rolls a partition's active segment.
+#[derive(Clone, Copy, Debug)]
+pub struct RollIntervals {
+    /// `remote.log.manager.task.interval.ms`.
+    pub task_ms: i64,
+    /// `log.retention.check.interval.ms`.
+    pub retention_check_ms: i64,
+}
+
 impl State {
+    /// Rolls the active segment if local retention has passed for it, so that the last records of
+    /// an idle log are copied too. As in Apache Kafka, that happens once in a retention check
+    /// interval, unless the local retention is shorter.
+    fn roll_if_expired(
+        &mut self,
+        intervals: RollIntervals,
+        local_retention_ms: i64,
+        now_ms: i64,
+    ) -> Result<(), LogError> {
+        if !self.log.is_active_segment_expired(now_ms)? {
+            return Ok(());
+        }
+        let min_open_ms = intervals.retention_check_ms.min(local_retention_ms);
+        self.log.roll_if_open_for(min_open_ms.max(intervals.task_ms), now_ms)
+    }
+
+    /// Advances a follower's high watermark to `tiered_end`, because only committed records are
+    /// copied. A follower with a full disk does not learn it from fetches.
+    fn commit_copied(&mut self, tiered_end: Offset) -> Wakes {
+        let Some(leader) = &mut self.leader else { return Wakes::default() };
+        leader.high_watermark = leader.high_watermark.max(tiered_end);
+        self.advance_to(self.log.durable_offset())
+    }
+
+    fn retained_from(
+        &mut self,
+        view: &LogView,
+        tiered_end: Offset,
+        now_ms: i64,
+    ) -> Result<Option<Offset>, LogError> {
+        // The copied part of a missing range can be deleted, so that it is read from its copy.
+        if self.is_only_replica() && !self.awaits_remote_log {
+            self.log.split_missing(tiered_end)?;
+        }
+        let start = if view.is_disk_full {
+            self.log.local_start_without(tiered_end.min(self.high_watermark))
+        } else {
+            self.log.retained_from(tiered_end.min(view.last_stable), now_ms)?
+        };
+        Ok(Some(start).filter(|start| *start > self.log.local_start_offset()))
+    }
+
     /// The offset below which reads go to remote storage. For consumers that includes damaged
     /// segments that may have a remote copy.
     pub(super) fn remote_read_end(&self, bound: FetchBound) -> Offset {
@@ -49,7 +107,7 @@ impl State {
         damage.map_or(local_start, |damage| damage.offsets.end.min(tiered_end).max(local_start))
     }
 
-    fn matches(&self, partition: &Partition, view: &LogView) -> bool {
+    pub(super) fn matches(&self, partition: &Partition, view: &LogView) -> bool {
         self.cuts == view.generation && self.check_open(partition).is_ok()
     }
 }
@@ -64,6 +122,9 @@ impl Partition {
             local_start: state.log.local_start_offset(),
             remote_read_end: state.remote_read_end(FetchBound::HighWatermark),
             last_stable: state.log.last_stable_offset(state.high_watermark),
+            high_watermark: state.high_watermark,
+            is_disk_full: self.is_out_of_space(),
+            is_under_min_isr: state.leading.as_ref().is_some_and(LeaderState::is_under_min_isr),
             epochs: state.log.epochs().clone(),
             leader_epoch: if let Role::Leader { epoch, .. } = state.role {
                 Some(epoch)
@@ -130,24 +191,25 @@ impl Partition {
         directory.checkpoints.write_starts(&*directory.disk, [Arc::clone(self)])
     }
 
-    /// Applies local retention to a tiered partition whose records below `tiered_end` are all in
-    /// remote storage. Only segments below `deletable_end` may be deleted. If the disk is full, all
-    /// of those are deleted regardless of the retention limits.
+    /// Deletes the local segments that end at or below `offset`. The caller must just have verified
+    /// their copies in remote storage.
     ///
     /// # Errors
     /// I/O errors.
-    pub fn retain_locally(
+    pub fn delete_copied(
         self: &Arc<Self>,
         view: &LogView,
-        tiered_end: Offset,
-        deletable_end: Offset,
+        offset: Offset,
         now_ms: i64,
     ) -> Result<Option<Retired>, LogError> {
         let _reshaping = self.reshaping();
-        let Some(start) =
-            self.inspected(self.plan_local_retention(view, tiered_end, deletable_end, now_ms))?
-        else {
-            return Ok(None);
+        let start = {
+            let state = self.state();
+            let start = state.log.local_start_without(offset);
+            if !state.matches(self, view) || start <= state.log.local_start_offset() {
+                return Ok(None);
+            }
+            start
         };
 
         if self.state().log.recovery_point() < start {
@@ -176,29 +238,49 @@ impl Partition {
         Ok(Some(Retired { directory, removal, delay: self.delete_delay() }))
     }
 
-    /// The new local start offset, if local retention advances it.
-    fn plan_local_retention(
+    /// Returns the local start offset that local retention allows, if it is above the current one
+    /// and the records below `tiered_end` are all in remote storage. A full disk keeps no copied
+    /// segment. Rolls the active segment if its records should leave the disk too.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn plan_local_retention(
         &self,
         view: &LogView,
         tiered_end: Offset,
-        deletable_end: Offset,
+        intervals: RollIntervals,
         now_ms: i64,
     ) -> Result<Option<Offset>, LogError> {
-        let is_full = self.is_out_of_space();
+        let (_reshaping, settings) = (self.reshaping(), self.settings());
         let mut state = self.state();
         if !state.matches(self, view) || !state.log.is_tiered() {
             return Ok(None);
         }
         state.tiered_end = Some(tiered_end);
-        if !is_full && !self.settings.load().tier.is_copy_disabled {
-            state.log.roll_for_local_retention(now_ms)?;
-        }
-        if state.is_only_replica() {
-            state.log.split_missing(tiered_end)?;
-        }
-        let limit = deletable_end.min(view.last_stable);
-        let start = if is_full { limit } else { state.log.retained_from(limit, now_ms)? };
-        Ok(Some(start).filter(|start| *start > state.log.local_start_offset()))
+
+        let wakes =
+            if view.is_disk_full { state.commit_copied(tiered_end) } else { Wakes::default() };
+        let rolled = match () {
+            () if settings.tier.is_copy_disabled => Ok(()),
+            () if view.is_disk_full => state.log.roll_if_open_for(intervals.task_ms, now_ms),
+            () => state.roll_if_expired(intervals, settings.tier.local_retention.ms, now_ms),
+        };
+        // A disk that has no space for a new segment must still delete the old ones.
+        let start = rolled
+            .or_else(|error| if error.is_passing() { Ok(()) } else { Err(error) })
+            .and_then(|()| state.retained_from(view, tiered_end, now_ms));
+        drop(state);
+        wakes.wake();
+        self.inspected(start)
+    }
+
+    /// The header of the batch that contains `offset`, if a closed segment has it intact.
+    ///
+    /// # Errors
+    /// I/O errors and new damage.
+    pub fn batch_at(&self, offset: Offset) -> Result<Option<BatchHeader>, LogError> {
+        let sealed = self.state().log.sealed();
+        self.inspected(sealed.batch_at(offset))
     }
 
     /// Describes the local segments that are not yet copied to remote storage: those with records
@@ -223,7 +305,8 @@ impl Partition {
 
     /// Prepares the closed segment that contains offset `from` for upload by verifying and indexing
     /// it, without blocking appends. Returns `None` if the segment extends past the last stable
-    /// offset.
+    /// offset. An urgent upload does not wait for open transactions, and ends at the high watermark
+    /// if the segment ends later.
     ///
     /// # Errors
     /// I/O errors and damage.
@@ -231,9 +314,14 @@ impl Partition {
         &self,
         view: &LogView,
         from: Offset,
+        is_urgent: bool,
     ) -> Result<Option<ExportedSegment>, LogError> {
         let sealed = self.state().log.sealed();
-        let exported = sealed.export(from, view.last_stable);
+        let exported = if is_urgent {
+            sealed.export_part(from, view.high_watermark)
+        } else {
+            sealed.export(from, view.last_stable)
+        };
         let is_current = self.state().matches(self, view);
         match exported {
             _ if !is_current => Ok(None),

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use headwater_base::Offset;
 use headwater_base::config::remote::{METADATA_TOPIC, is_system_topic};
 use headwater_metadata::{Changes, ConfigResource, Image, ResourceType};
 
@@ -20,6 +21,7 @@ impl Replicas {
             names.extend(image.topics.iter().map(|topic| Arc::clone(&topic.name)));
         }
         let mut reshaped = Vec::new();
+        let mut switched = Vec::new();
         for name in names {
             let Some(topic) = self.storage.partitions.topic(&name) else { continue };
             let settings = self.settings(&name, image);
@@ -27,11 +29,29 @@ impl Replicas {
             if !settings.acks_on_disk() && partitions.clone().next().is_some() {
                 self.storage.enter_memory_mode().await;
             }
+            let is_tiered = settings.tier.is_enabled;
+            switched.extend(
+                partitions.clone().filter(|it| it.settings().tier.is_enabled != is_tiered).cloned(),
+            );
             reshaped.extend(partitions.filter(|it| it.configure(settings.clone())).cloned());
         }
         if !reshaped.is_empty() {
             let wait = move || reshaped.iter().for_each(|partition| drop(partition.reshaping()));
             self.storage.data.any().background.run(wait).await;
+        }
+
+        // Disabling tiering moves log start offsets without deleting a file, and a tiered log reads
+        // its start only from the checkpoint.
+        for directory in self.storage.data.all().filter(|_| !switched.is_empty()) {
+            let (shared, switched) = (Arc::clone(directory), switched.clone());
+            let write = move || {
+                let moved = switched.into_iter().filter(|it| it.extent().0 > Offset::ZERO);
+                let here = moved.filter(|it| Arc::ptr_eq(&it.directory(), &shared));
+                if let Err(error) = shared.checkpoints.write_starts(&*shared.disk, here) {
+                    shared.checkpoint_failed(&error, "a checkpoint of the log starts");
+                }
+            };
+            directory.background.run(write).await;
         }
     }
 

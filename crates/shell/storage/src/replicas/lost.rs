@@ -9,6 +9,7 @@
 //! | after a crash, no file of the active segment | yes |
 //! | a log directory that was rolled back (`rollback.rs`) | yes |
 //! | a closed segment that is missing or too short | no: that range is damaged, and is repaired in place |
+//! | a first segment that starts after an exact checkpoint (`exact_starts.rs`) | no: likewise |
 //! | a replicated log that cannot be opened because it is corrupt | yes; its files stay until another replica leads |
 //!
 //! Before it is unfenced, the broker reports each replica that has lost records to the controller,
@@ -24,9 +25,10 @@ use headwater_metadata::Image;
 use headwater_metadata::directory::is_reserved;
 use headwater_runtime::sync::lock;
 
-use super::rollback::{Run, is_rolled_back};
-use crate::Storage;
+use super::rollback::is_rolled_back;
 use crate::incarnation_mark::IncarnationMark;
+use crate::run::Run;
+use crate::{Storage, exact_starts, store_claim};
 
 /// The data losses that were detected at startup.
 #[derive(Debug, Default)]
@@ -45,6 +47,8 @@ pub(crate) struct Losses {
     /// A counter that increases with each broker start, used to detect log directories restored
     /// from an old copy; see `rollback.rs`.
     run: Run,
+    /// The ids of the log directories whose checkpoints of log start offsets were exact at startup.
+    exact_starts: BTreeSet<Uuid>,
 }
 
 /// The state of a broker's logs, which it reports to the controller at registration.
@@ -96,8 +100,16 @@ impl Storage {
             return;
         }
         let registration = image.cluster.broker(config.node_id);
+        let last_run = registration.and_then(|it| Run::of_incarnation(it.incarnation_id));
         let mut rolled_back = BTreeSet::new();
         for (directory, clean_epoch) in self.data.with_clean_epochs() {
+            let disk = &*directory.disk;
+            if last_run.is_some_and(|run| {
+                Run::read(disk) == Some(run) && exact_starts::are_marked(disk, run)
+            }) {
+                lock(&self.losses).exact_starts.insert(directory.id);
+            }
+
             if registration.is_some_and(|it| is_rolled_back(directory, clean_epoch, it)) {
                 tracing::error!(
                     dir = %directory.path,
@@ -107,6 +119,9 @@ impl Storage {
                 // Record on disk that the directory was restored from an old copy, because startup
                 // removes the clean shutdown marker, which may be the only evidence.
                 Run::ROLLED_BACK.store(directory);
+                if config.remote_log().is_enabled && Arc::ptr_eq(directory, &self.data.metadata) {
+                    store_claim::release(directory);
+                }
                 rolled_back.insert(directory.id);
             }
         }
@@ -115,6 +130,15 @@ impl Storage {
 
     pub(super) fn is_rolled_back(&self, directory: Uuid) -> bool {
         lock(&self.losses).rolled_back.as_ref().is_some_and(|ids| ids.contains(&directory))
+    }
+
+    pub(super) fn had_exact_starts(&self, directory: Uuid) -> bool {
+        lock(&self.losses).exact_starts.contains(&directory)
+    }
+
+    /// The number of this start of the broker.
+    pub(crate) fn run(&self) -> Run {
+        lock(&self.losses).run
     }
 
     /// Increments the counter of broker starts, and stores it in each log directory that was not

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use headwater_base::config::remote::METADATA_TOPIC;
 use headwater_base::{NodeId, Offset, TopicIdPartition, TopicPartition, Uuid};
 use headwater_log::{Log, LogError, OpenContext, RecoveryReport, dir, names};
 use headwater_metadata::directory::{self, is_reserved};
@@ -35,6 +36,9 @@ struct Opening {
     is_electable: bool,
     /// Whether to compare the log with its checkpoints to detect lost records (`lost.rs`).
     is_checked: bool,
+    /// Whether this is the only replica of a partition that may have had remote segments before the
+    /// broker started.
+    may_have_remote_log: bool,
 }
 
 impl Opening {
@@ -70,6 +74,9 @@ impl Replicas {
         let node = self.node_id();
         let is_registered = self.is_registered(image);
         let checks_for_losses = self.storage.checks_for_losses();
+        let has_remote_logs = checks_for_losses
+            && config.remote_log().is_enabled
+            && image.topics.by_name(METADATA_TOPIC).is_some();
 
         let mut openings = Vec::new();
         for topic in topics.iter().filter_map(|id| image.topics.by_id(*id)) {
@@ -122,6 +129,8 @@ impl Replicas {
                 // Never discard a log before the broker has registered, because until then its
                 // metadata may not show the replica's latest role before the restart.
                 let is_replaceable = is_registered && is_replaceable(state, node);
+                let may_have_remote_log =
+                    has_remote_logs && !is_replicated && settings.tier.is_enabled;
                 openings.push(Opening {
                     name,
                     id,
@@ -132,6 +141,7 @@ impl Replicas {
                     is_replaceable,
                     is_electable: is_electable(state, node),
                     is_checked,
+                    may_have_remote_log,
                 });
             }
         }
@@ -195,7 +205,9 @@ fn open(
     now_ms: i64,
 ) -> Option<(TopicIdPartition, Arc<Partition>)> {
     let opened = open_log(storage, &opening, now_ms);
-    let Opening { name, id, directory, known, settings, is_replicated, .. } = opening;
+    let Opening {
+        name, id, directory, known, settings, is_replicated, may_have_remote_log, ..
+    } = opening;
     directory.note_opening(&name, opened.is_ok());
 
     match opened {
@@ -218,11 +230,17 @@ fn open(
                 );
             }
 
+            let may_lack_end = end == log.log_start_offset()
+                || log.damage().last().is_some_and(|it| it.offsets.end == end)
+                || storage.is_rolled_back(directory.id);
             let partition = if is_replicated {
                 Partition::replicated(name, id, directory, log, settings, known.high_watermark)
             } else {
                 Partition::new(name, id, directory, log, settings)
             };
+            if may_have_remote_log && may_lack_end {
+                partition.await_remote_log();
+            }
             Some((id, partition))
         }
         Err(error) => {
@@ -260,7 +278,13 @@ fn open_log(
     // A follower that kept the records after a lost write would fetch from their end, and never
     // fill the gap.
     let gapless = known.own && (is_replicated || !settings.topic.cleanup_compact);
-    let context = OpenContext { gapless, ..known.context(Some(id.topic_id), now_ms) };
+    let context = OpenContext {
+        gapless,
+        is_start_exact: known.has_log_start && storage.had_exact_starts(directory.id),
+        was_tiered: settings.tier.deletes_on_disable,
+        is_compacted: settings.topic.cleanup_compact,
+        ..known.context(Some(id.topic_id), now_ms)
+    };
 
     let folder = name.to_string();
     // Also check the disk for the partition's directory. An attempt to open the log in an earlier

@@ -11,6 +11,7 @@ use headwater_client::{Admin, Producer, Record};
 use headwater_controller::features::ELIGIBLE_LEADER_REPLICAS;
 use headwater_log::dir;
 use headwater_log::disk::{Disk, OpenMode, read_whole, replace_whole};
+use headwater_log::names::MANIFEST;
 use headwater_metadata::Partition;
 use headwater_sim::server::{Phase, Roles, Server, Shape};
 
@@ -519,6 +520,45 @@ fn replicas_with_missing_segments_repair_each_other() {
     planted.delete_segment(3, "many", 0);
     planted.start(&[1, 2, 3]);
     planted.three.until(|_| planted.replica(1, "many").extent().0 > Offset(0));
+}
+
+#[test]
+fn a_segment_that_is_lost_with_the_manifest_is_repaired() {
+    for (replicas, index) in [(&[3, 2, 1][..], 0), (&[3, 2, 1][..], 1), (&[3][..], 0)] {
+        let cluster = with_segments(replicas, PlantedBug::Nothing);
+        cluster.stop_in_order();
+        cluster.delete_segment(3, "many", index);
+        cluster.node(3).disks()[0].remove_file(&format!("many-0/{MANIFEST}")).unwrap();
+        cluster.start(&[1, 2, 3]);
+
+        if let [only] = replicas {
+            assert_eq!(cluster.replica(*only, "many").damage()[0].offsets.start, Offset(0));
+            cluster.write("many");
+        } else {
+            cluster
+                .three
+                .until(|_| (1..=3).all(|id| cluster.stored_records(id, "many") == RECORDS));
+        }
+        assert!(replicas.iter().all(|id| cluster.replica(*id, "many").extent().0 == Offset(0)));
+    }
+}
+
+/// Apache Kafka and earlier releases delete segments without a checkpoint.
+#[test]
+fn the_first_segment_is_the_start_of_a_directory_that_another_program_used() {
+    let cluster = with_segments(&[3], PlantedBug::Nothing);
+    cluster.stop(3);
+    cluster.delete_segment(3, "many", 0);
+    let disk = &cluster.node(3).disks()[0];
+    disk.remove_file(&format!("many-0/{MANIFEST}")).unwrap();
+    replace_whole(disk, ".headwater_run", b"version=0\nrun=2\n").unwrap();
+
+    for _ in 0..2 {
+        cluster.start(&[3]);
+        let replica = cluster.replica(3, "many");
+        assert!(replica.extent().0 > Offset(0) && replica.damage().is_empty());
+        cluster.three.sim.run_for(Duration::from_millis(200));
+    }
 }
 
 #[test]

@@ -6,12 +6,10 @@ use std::path::Path;
 use headwater_base::properties;
 
 use super::files::{self, PUBLIC};
+use crate::data_directory::{TIERED_FILE as FILE, TIERED_LOCATION as LOCATION};
 use crate::failure::Failure;
 use crate::object_store::{LocationError, settings_for};
 use crate::settings;
-
-const FILE: &str = ".headwater_tiered";
-const LOCATION: &str = "location";
 
 /// Returns the tiered storage location that is stored in the data directory, or `requested` if none
 /// is stored. Fails if both exist and differ.

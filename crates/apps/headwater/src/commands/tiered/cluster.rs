@@ -27,6 +27,7 @@ pub struct Cluster<'a> {
     admin: &'a Admin,
     log_starts: BTreeMap<TopicPartition, i64>,
     local_starts: BTreeMap<TopicPartition, i64>,
+    log_ends: BTreeMap<TopicPartition, i64>,
 }
 
 pub fn partition_name(topic: &str, index: i32) -> TopicPartition {
@@ -35,14 +36,20 @@ pub fn partition_name(topic: &str, index: i32) -> TopicPartition {
 
 impl<'a> Cluster<'a> {
     pub fn new(runtime: &'a Runtime, admin: &'a Admin, topic: Option<&'a str>) -> Self {
-        let metadata = RemoteMetadata::new(runtime, admin);
-        let log_starts = BTreeMap::new();
-        let local_starts = BTreeMap::new();
-        Self { runtime, topic, metadata, topics: Vec::new(), admin, log_starts, local_starts }
+        Self {
+            runtime,
+            topic,
+            metadata: RemoteMetadata::new(runtime, admin),
+            topics: Vec::new(),
+            admin,
+            log_starts: BTreeMap::new(),
+            local_starts: BTreeMap::new(),
+            log_ends: BTreeMap::new(),
+        }
     }
 
-    /// Reads the local start offsets, then the remote log metadata, then the log start offsets.
-    /// Brokers record a copy before the local start offset advances, and a deletion after the log
+    /// Reads the local start offsets, then the remote log metadata, then the log start and end
+    /// offsets. Brokers record a copy before the local start offset advances, and a deletion after the log
     /// start offset has advanced, so in this order the metadata has all segments between the two
     /// offsets.
     pub fn refresh(&mut self) -> LocalBoxFuture<'_, Result<(), Failure>> {
@@ -50,6 +57,7 @@ impl<'a> Cluster<'a> {
             self.local_starts = self.read_offsets(OffsetSpec::EarliestLocal).await?;
             self.metadata.refresh().await?;
             self.log_starts = self.read_offsets(OffsetSpec::Earliest).await?;
+            self.log_ends = self.read_offsets(OffsetSpec::Latest).await?;
             Ok(())
         })
     }
@@ -122,6 +130,11 @@ impl<'a> Cluster<'a> {
     /// leader's first local offset. `None` without a leader.
     pub fn remote_only(&self, name: &TopicPartition) -> Option<Range<i64>> {
         Some(*self.log_starts.get(name)?..*self.local_starts.get(name)?)
+    }
+
+    /// The offset after the partition's committed records; `None` without a leader.
+    pub fn log_end(&self, name: &TopicPartition) -> Option<i64> {
+        self.log_ends.get(name).copied()
     }
 
     /// Removes from an object store listing every object whose segment is in the remote log

@@ -1,6 +1,7 @@
 //! `headwater tiered`: compares the object store of tiered storage with the cluster's metadata, and
 //! repairs the metadata.
 
+mod adopt;
 mod cluster;
 mod objects;
 mod repair;
@@ -59,6 +60,15 @@ enum Action {
         #[arg(long)]
         execute: bool,
     },
+    /// Show which data directories last used the store; --execute gives it to this cluster, after a
+    /// rollback, a move to a copied directory, or the loss of all objects.
+    Adopt {
+        #[command(flatten)]
+        store: StoreOption,
+        /// Release the store's markers. Without it nothing is changed.
+        #[arg(long)]
+        execute: bool,
+    },
 }
 
 #[derive(Debug, clap::Args)]
@@ -90,6 +100,10 @@ pub fn run(arguments: &TieredArguments) -> Result<ExitCode, Failure> {
             Action::Sweep { execute } => repair::sweep(&mut cluster, *execute, &mut reporter).await,
             Action::Rebuild { store, execute } => {
                 repair::rebuild(&mut cluster, &store.open(&runtime)?, *execute, &mut reporter).await
+            }
+            Action::Adopt { store, execute } => {
+                let objects = store.open(&runtime)?;
+                adopt::run(&admin, &mut cluster, &objects, *execute, &mut reporter).await
             }
         }
     })?;

@@ -6,6 +6,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
+use headwater_remote::store::StoreFuture;
 use headwater_remote::{ObjectStore, StoreError};
 use headwater_runtime::Runtime;
 use headwater_tier::RemoteSegment;
@@ -68,9 +69,24 @@ impl Objects {
         Ok(listing)
     }
 
+    async fn response<T>(&self, request: StoreFuture<T>) -> Result<T, StoreError> {
+        self.runtime.timeout(REQUEST_TIMEOUT, request).await.unwrap_or(Err(StoreError::TimedOut))
+    }
+
+    /// Downloads an object; `None` if it does not exist.
+    pub async fn find(&self, key: &str) -> Result<Option<Vec<u8>>, Failure> {
+        match self.response(self.store.get(key, None)).await {
+            Err(StoreError::NotFound) => Ok(None),
+            found => found.map(Some).map_err(|error| Failure::about(key, error)),
+        }
+    }
+
+    pub async fn put(&self, key: &str, bytes: Vec<u8>) -> Result<(), Failure> {
+        self.response(self.store.put(key, bytes)).await.map_err(|error| Failure::about(key, error))
+    }
+
     pub async fn get(&self, key: &str, range: Option<Range<u64>>) -> Result<Vec<u8>, Problem> {
-        let response = self.runtime.timeout(REQUEST_TIMEOUT, self.store.get(key, range)).await;
-        response.unwrap_or(Err(StoreError::TimedOut)).map_err(|error| match error {
+        self.response(self.store.get(key, range)).await.map_err(|error| match error {
             StoreError::NotFound => Problem::missing(key),
             error => Problem::new("unreadable_object", &key, &error),
         })
@@ -110,7 +126,7 @@ impl Objects {
             return Ok(());
         }
 
-        let indexes = manifest.decode_indexes(&self.get(&indexes_key, None).await?);
+        let indexes = manifest.decode_indexes(segment, &self.get(&indexes_key, None).await?);
         let indexes = indexes.map_err(|error| Problem::damaged(&indexes_key, &error))?;
         let index = WindowIndex::new(segment, &indexes, WINDOW_BYTES)
             .map_err(|error| Problem::damaged(&indexes_key, &error))?;

@@ -1,11 +1,13 @@
 //! The repair commands `headwater tiered sweep` and `headwater tiered rebuild`. Both only append to
 //! the remote log metadata topic, and are safe to repeat.
 
-use headwater_base::NodeId;
+use std::ops::Range;
+
+use headwater_base::{NodeId, Offset};
 use headwater_health::words::{size, things};
 use headwater_operations::Observer;
 use headwater_tier::layout::{ObjectKind, described_segment, object_key};
-use headwater_tier::{RemoteSegment, SegmentState, records};
+use headwater_tier::{RemoteLog, RemoteSegment, SegmentState, records};
 use serde_json::{Value, json};
 
 use super::cluster::{Cluster, partition_name};
@@ -78,10 +80,16 @@ pub async fn rebuild(
 
     let mut added = 0_u64;
     let mut skipped = 0_u64;
+    let mut unneeded = 0_u64;
     let mut problems = Vec::new();
     for key in unknown.keys().filter(|key| key.ends_with(ObjectKind::Manifest.suffix())) {
         match read_segment(objects, key, &unknown).await {
-            Ok(segment) if cluster.has_topic_of(&segment) => {
+            Ok(segment) if !cluster.has_topic_of(&segment) => skipped += 1,
+            Ok(segment) if !is_needed(cluster, &segment) => {
+                observer.say(&format!("{key}: the partition has no gap at its offsets."));
+                unneeded += 1;
+            }
+            Ok(segment) => {
                 let name = partition_name(&segment.topic, segment.partition.partition.0);
                 observer.say(&format!(
                     "{name}: offsets {} to {}",
@@ -104,7 +112,6 @@ pub async fn rebuild(
                 }
                 added += 1;
             }
-            Ok(_) => skipped += 1,
             Err(problem) => {
                 observer.say(&problem.to_string());
                 problems.push(problem.to_json());
@@ -118,6 +125,14 @@ pub async fn rebuild(
             things(skipped, "segment")
         ));
     }
+    if unneeded > 0 {
+        observer.say(&format!(
+            "Skipped {} whose offsets the partition has elsewhere, has not reached, or cannot report \
+             without a leader. They may hold other records, from before a rollback or from a copy of \
+             this cluster. Delete their objects if nobody needs those.",
+            things(unneeded, "segment")
+        ));
+    }
     observer.say(&match (added, execute) {
         (0, _) => "There is no segment to add.".to_owned(),
         (_, true) => format!("Added {} to the metadata.", things(added, "segment")),
@@ -129,7 +144,23 @@ pub async fn rebuild(
         }
     });
 
-    Ok(json!({"segments": added, "skipped": skipped, "problems": problems, "executed": execute}))
+    Ok(
+        json!({"segments": added, "skipped": skipped + unneeded, "problems": problems, "executed": execute}),
+    )
+}
+
+/// Whether an unlisted segment fills a gap in the offsets that are only in remote storage, or has
+/// expired, so that the brokers delete it. Any other segment may have different records than the
+/// partition has or will get, even in the same leader epoch.
+fn is_needed(cluster: &Cluster<'_>, segment: &RemoteSegment) -> bool {
+    let name = partition_name(&segment.topic, segment.partition.partition.0);
+    let Some(remote_only) = cluster.remote_only(&name) else { return false };
+    let Range { start, end } = segment.offsets;
+    let wanted = start.max(Offset(remote_only.start))..end.min(Offset(remote_only.end));
+
+    let listed = cluster.metadata.catalog.partition(segment.partition);
+    let copies = RemoteLog::new(&listed, &segment.offsets, &segment.epochs);
+    end.0 <= remote_only.start || copies.first_gap(wanted).is_some()
 }
 
 /// Reads a remote segment's metadata from its manifest object. Fails if the manifest is unreadable

@@ -5,10 +5,10 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_base::TopicIdPartition;
+use headwater_base::{Offset, TopicIdPartition};
 use headwater_health::words::{size, things};
 use headwater_operations::Observer;
-use headwater_tier::{RemoteSegment, SegmentState};
+use headwater_tier::{RemoteLog, RemoteSegment, SegmentState};
 use serde_json::{Value, json};
 
 use super::cluster::{Cluster, partition_name};
@@ -50,6 +50,7 @@ pub async fn run(
     for (segment, problem) in failed {
         if cluster.metadata.catalog.partition(segment.partition).state_of(segment.id)
             == Some(SegmentState::CopyFinished)
+            && !is_replaced(cluster, segment)
         {
             problems.push(problem);
         }
@@ -79,6 +80,18 @@ pub async fn run(
     ));
     let problems: Vec<_> = problems.iter().map(Problem::to_json).collect();
     Ok(json!({"segments": segments.len(), "bytes": bytes, "deep": deep, "problems": problems}))
+}
+
+/// Whether later uploads serve all of a segment's offsets that have not expired.
+fn is_replaced(cluster: &Cluster<'_>, segment: &RemoteSegment) -> bool {
+    let name = partition_name(&segment.topic, segment.partition.partition.0);
+    let Some(remote_only) = cluster.remote_only(&name) else { return false };
+    let offsets = segment.offsets.start.max(Offset(remote_only.start))..segment.offsets.end;
+
+    let listed = cluster.metadata.catalog.partition(segment.partition);
+    let remote = RemoteLog::new(&listed, &offsets, &segment.epochs);
+    let spans = remote.spans_from(offsets.start);
+    !spans.is_empty() && spans.iter().all(|span| span.segment.id != segment.id)
 }
 
 async fn check_segments<'a>(
@@ -153,6 +166,15 @@ fn check_partitions(cluster: &Cluster<'_>) -> Vec<(TopicIdPartition, Problem)> {
                 problems.push((id, Problem::new("gap", &name, &message)));
             }
             next = next.max(end);
+        }
+
+        if let Some(end) = cluster.log_end(&name).filter(|end| *end < next) {
+            let message = format!(
+                "its log ends at offset {end}, so no replica serves the remote segments with the \
+                 offsets up to {}",
+                next - 1
+            );
+            problems.push((id, Problem::new("unserved_segments", &name, &message)));
         }
     }
 

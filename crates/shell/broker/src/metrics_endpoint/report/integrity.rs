@@ -13,7 +13,7 @@ const MAX_SAMPLES: usize = 100;
 
 type Row = (&'static str, &'static str, fn(&IntegrityCounters) -> &Counter);
 
-const COUNTERS: [Row; 6] = [
+const COUNTERS: [Row; 7] = [
     ("scrubbed_bytes", "Bytes that the scrub has verified.", |it| &it.scrubbed_bytes),
     ("scrub_passes", "Complete passes of the scrub.", |it| &it.scrub_passes),
     ("scrub_errors", "Segments that the scrub could not read.", |it| &it.scrub_errors),
@@ -24,6 +24,7 @@ const COUNTERS: [Row; 6] = [
     ("committed_truncations", "Truncations below a follower's high watermark.", |it| {
         &it.committed_truncations
     }),
+    ("late_replicas", "Times that a follower may have missed tombstones.", |it| &it.late_replicas),
 ];
 
 /// Writes the log integrity metrics.

@@ -175,7 +175,7 @@ fn verify(
         bucket.objects.get(&object_key(segment, kind)).ok_or(SegmentDamage::MissingObject(kind))
     };
     let manifest = Manifest::parse(object(ObjectKind::Manifest)?)?;
-    let indexes = manifest.decode_indexes(object(ObjectKind::Indexes)?)?;
+    let indexes = manifest.decode_indexes(segment, object(ObjectKind::Indexes)?)?;
     parse_epochs(&indexes.leader_epochs).map_err(|_| SegmentDamage::LeaderEpochs)?;
     snapshot::decode(&indexes.producer_snapshot).map_err(|_| SegmentDamage::ProducerSnapshot)?;
     let mut next = segment.offsets.start;

@@ -73,19 +73,13 @@ fn disabling_copies_keeps_all_objects() {
     tiered.assert_reads(TOPIC, 0..75);
 }
 
-fn delete_topic(tiered: &Tiered) {
-    tiered.administer(async |admin| {
-        admin.delete_topics(&[TOPIC.to_owned()]).await.unwrap().remove(0).1.unwrap()
-    });
-}
-
 #[test]
 fn topic_deletion_spares_other_topics_and_a_new_topic_of_the_same_name() {
     let tiered = Tiered::filled(&[2, 3]);
     tiered.create_tiered("other", &[2, 3]);
     tiered.produce("other", FILLED);
     tiered.three.store.inject(&[StoreFault::Error], 1, "");
-    delete_topic(&tiered);
+    tiered.delete_topic();
     tiered.create_tiered(TOPIC, &[1]);
     tiered.three.until(|_| tiered.client(TOPIC).address == tiered.node(1).address());
     tiered.produce(TOPIC, 100..115);
@@ -99,7 +93,7 @@ fn topic_deletion_spares_other_topics_and_a_new_topic_of_the_same_name() {
 fn a_topic_that_is_deleted_while_its_replicas_are_down_loses_its_objects() {
     let tiered = Tiered::filled(&[3]);
     tiered.stop(3);
-    delete_topic(&tiered);
+    tiered.delete_topic();
     tiered.start(&[3]);
     tiered.await_segments(TOPIC, &[]);
 }

@@ -72,6 +72,11 @@ pub fn numbers(records: &Records) -> Vec<(i64, i64)> {
 impl Tiered {
     /// Starts the nodes and creates the empty topic. Node 1 is the only voter.
     pub fn new(replicas: &[i32], directories: usize) -> Self {
+        Self::with_settings(replicas, directories, &[])
+    }
+
+    /// Like [`Tiered::new`], with node settings that replace or extend the fixture's.
+    pub fn with_settings(replicas: &[i32], directories: usize, extra: &[(&str, &str)]) -> Self {
         let features = BTreeMap::from([("share.version".to_owned(), 1)]);
         let roles =
             Roles { voters: vec![1], brokers: vec![1, 2, 3], static_voters: false, features };
@@ -88,7 +93,11 @@ impl Tiered {
             ("offsets.topic.num.partitions", "1"),
             ("share.coordinator.state.topic.num.partitions", "1"),
         ];
-        let overrides = settings.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
+        let overrides = settings
+            .iter()
+            .chain(extra)
+            .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
+            .collect();
         let shape = Shape { cores: 1, directories, overrides, transaction_version: 0 };
         let three = ThreeNodes::with_roles(1, PlantedBug::Nothing, &roles, |_| shape.clone());
         let tiered = Self {
@@ -104,6 +113,29 @@ impl Tiered {
         tiered.produce(TOPIC, FILLED);
         tiered.await_local_start(replicas, 50);
         tiered
+    }
+
+    /// Returns a topic whose five closed segments are in both tiers.
+    pub fn in_both_tiers(replicas: &[i32]) -> Self {
+        let tiered = Self::new(replicas, 1);
+        tiered.set(&[("local.retention.bytes", "-2")]);
+        tiered.produce(TOPIC, FILLED);
+        tiered.await_segments(TOPIC, &[0, 10, 20, 30, 40]);
+        tiered.three.sim.run_for(3 * TASK_INTERVAL);
+        tiered
+    }
+
+    /// Whether a node reports a tiered storage problem of the topic that contains `text`.
+    pub fn reports(&self, node: i32, text: &str) -> bool {
+        let broker = self.node(node).broker().unwrap();
+        let status = broker.remote.as_ref().unwrap().status(&self.replica(node, TOPIC));
+        status.is_some_and(|it| it.problems.iter().any(|it| it.1.to_string().contains(text)))
+    }
+
+    pub fn delete_topic(&self) {
+        self.administer(async |admin| {
+            admin.delete_topics(&[TOPIC.to_owned()]).await.unwrap().remove(0).1.unwrap()
+        });
     }
 
     pub fn create_tiered(&self, name: &str, replicas: &[i32]) {
@@ -266,6 +298,30 @@ impl Tiered {
         let response: FetchResponse = self.send(wanted[0].0, 12, request);
         let partitions = response.responses.iter().flat_map(|topic| &topic.partitions);
         partitions.map(|it| (ErrorCode::from_code(it.error_code), numbers(&it.records))).collect()
+    }
+
+    /// Fetches `offset` as a `read_committed` consumer, and returns the first offsets of the
+    /// aborted transactions in the response.
+    pub fn aborted_at(&self, offset: i64) -> Vec<i64> {
+        self.retry(|| {
+            let partitions = vec![fetch::FetchPartition {
+                fetch_offset: offset,
+                partition_max_bytes: 1,
+                ..Default::default()
+            }];
+            let topics = vec![fetch::FetchTopic {
+                topic: TOPIC.to_owned(),
+                partitions,
+                ..Default::default()
+            }];
+            let request = fetch::FetchRequest { topics, isolation_level: 1, ..Default::default() };
+
+            let response: FetchResponse = self.send(TOPIC, 12, request);
+            let found = &response.responses[0].partitions[0];
+            let has_records = matches!(&found.records, Records::Bytes(bytes) if !bytes.is_empty());
+            let aborted = found.aborted_transactions.iter().flatten().map(|it| it.first_offset);
+            (ErrorCode::from_code(found.error_code), has_records.then(|| aborted.collect()))
+        })
     }
 
     /// Repeats an attempt until it has a result. Its errors must be retriable.

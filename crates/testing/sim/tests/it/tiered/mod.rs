@@ -2,8 +2,12 @@
 
 mod deletion;
 mod fixture;
+mod full_disks;
+mod log_starts;
+mod lost_objects;
 mod reads;
 mod replicas;
+mod rollbacks;
 mod seeds;
 mod shares;
 mod uploads;

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use headwater_base::ErrorCode;
+use headwater_operations::stop_check::Verdict;
 use headwater_sim::store::StoreFault;
 
 use super::fixture::{BATCH_BYTES, FILLED, TASK_INTERVAL, Tiered};
@@ -107,4 +108,27 @@ fn a_pausing_consumer_of_more_partitions_than_fit_the_cache_downloads_its_record
         tiered.node(2).broker().unwrap().remote.as_ref().unwrap().counters().fetch_bytes.get();
     let delivered = 40 * 10 * BATCH_BYTES as u64;
     assert!((delivered..delivered * 11 / 10).contains(&downloaded), "{downloaded} for {delivered}");
+}
+
+#[test]
+fn a_leader_without_the_store_hands_over_only_to_a_replica_that_has_it() {
+    let tiered = Tiered::filled(&[2, 3, 1]);
+    let leader = || tiered.partition(TOPIC).map(|it| (it.leader.0, it.leader_epoch));
+    let before = leader();
+    tiered.three.store.cut_off(&[1, 2, 3]);
+    tiered.three.sim.run_for(10 * TASK_INTERVAL);
+    assert_eq!(leader(), before);
+
+    tiered.three.store.cut_off(&[2, 3]);
+    tiered.three.until(|_| leader().is_some_and(|(id, _)| id == 1));
+    tiered.records_with(TOPIC, &[1, 2, 3]);
+    tiered.assert_reads(TOPIC, FILLED);
+
+    let runtime = tiered.three.clients.clone();
+    tiered.administer(async move |admin| {
+        for (node, needed) in [(1, 1), (2, 0)] {
+            let verdict = Verdict::of(&runtime, admin, node, false).await.unwrap();
+            assert_eq!(verdict.last_store_access.len(), needed, "node {node}");
+        }
+    });
 }

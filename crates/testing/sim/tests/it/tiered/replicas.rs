@@ -4,8 +4,9 @@ use headwater_base::{ErrorCode, ProducerEpoch, ProducerId};
 use headwater_log::dir::remove_folder;
 use headwater_log::disk::Disk;
 use headwater_records::BatchOptions;
+use headwater_sim::store::StoreFault;
 
-use super::fixture::{FILLED, Tiered, partition};
+use super::fixture::{FILLED, TASK_INTERVAL, Tiered, partition};
 use crate::three::TOPIC;
 
 const DIRECTORY: &str = "t-0";
@@ -133,6 +134,56 @@ fn a_sole_replica_that_lost_its_directory_serves_the_records_of_all_leader_epoch
     tiered.three.until(|_| !tiered.replica(3, TOPIC).must_skip_missing());
     tiered.produce(TOPIC, [100]);
     assert_eq!(tiered.fetch(&[(TOPIC, 80)])[0].1, [(86, 100)]);
+}
+
+#[test]
+fn a_sole_replica_with_a_new_disk_continues_after_its_remote_log() {
+    let tiered = Tiered::filled(&[3]);
+    tiered.delete_records(10);
+    tiered.await_segments(TOPIC, &[10, 20, 30, 40]);
+    tiered.stop(3);
+    tiered.node(3).replace_disks(&tiered.roles, 1);
+
+    // The partition accepts no record at offset 0 while it cannot read the store, even after
+    // another restart.
+    tiered.three.store.inject(&[StoreFault::Error], 1, "");
+    for _ in 0..2 {
+        tiered.start(&[3]);
+        tiered.three.sim.run_for(5 * TASK_INTERVAL);
+        let refused = tiered.try_produce(TOPIC, 99, 100, BatchOptions::default());
+        assert_eq!(refused.0, ErrorCode::NotLeaderOrFollower);
+    }
+
+    tiered.three.store.heal();
+    tiered.await_local_start(&[3], 50);
+    tiered.produce(TOPIC, 100..115);
+    tiered.node(3).power_loss();
+    tiered.start(&[3]);
+    tiered.await_local_start(&[3], 60);
+    tiered.assert_reads(TOPIC, (10..50).chain(100..115));
+    tiered.delete_records(50);
+    tiered.await_segments(TOPIC, &[50]);
+}
+
+#[test]
+fn a_sole_replica_that_was_rolled_back_continues_after_its_remote_log() {
+    let tiered = Tiered::filled(&[3]);
+    tiered.stop(3);
+    let copy = tiered.node(3).disks()[0].fork();
+    tiered.start(&[3]);
+    tiered.produce(TOPIC, 55..85);
+    tiered.await_local_start(&[3], 80);
+    tiered.stop(3);
+
+    tiered.node(3).restore_disk(0, &copy);
+    tiered.start(&[3]);
+    tiered.await_local_start(&[3], 80);
+    tiered.produce(TOPIC, 100..105);
+    tiered.assert_reads(TOPIC, (0..80).chain(100..105));
+
+    // The rest of the cluster is current, so the node may still delete objects.
+    tiered.delete_records(70);
+    tiered.await_segments(TOPIC, &[70]);
 }
 
 #[test]

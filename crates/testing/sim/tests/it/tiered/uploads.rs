@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use headwater_sim::store::StoreFault;
 
-use super::fixture::Tiered;
+use super::fixture::{TASK_INTERVAL, Tiered};
 use crate::three::TOPIC;
 
 #[test]
@@ -16,7 +16,7 @@ fn an_interrupted_multipart_upload_is_repeated_and_leaves_no_parts() {
     store.inject(&[StoreFault::Slow], 1, "");
     tiered.produce_sized(TOPIC, 6, 200_000);
     tiered.three.until(|_| store.with_bucket(|bucket| !bucket.uploads.is_empty()));
-    store.inject(&[StoreFault::LostResponse], 1, "");
+    store.inject(&[StoreFault::LostResponse], 1, ".log");
     let injected = store.injected();
     tiered.three.until(|_| store.injected() > injected);
     store.heal();
@@ -55,4 +55,23 @@ fn a_late_write_of_a_failed_attempt_does_not_damage_the_finished_copy() {
     tiered.await_local_start(&[2], 60);
     tiered.three.sim.run_for(Duration::from_secs(4));
     tiered.assert_reads(TOPIC, 15..65);
+}
+
+#[test]
+fn a_backfill_of_old_records_becomes_few_segments() {
+    let check = [("log.retention.check.interval.ms", "2000")];
+    let tiered = Tiered::with_settings(&[2], 1, &check);
+    tiered.set(&[("internal.segment.bytes", "1000000"), ("local.retention.ms", "3600000")]);
+
+    let began = tiered.three.sim.elapsed();
+    for number in 0..100 {
+        tiered.produce(TOPIC, [number]);
+        tiered.three.sim.run_for(TASK_INTERVAL / 5);
+    }
+    tiered.await_local_start(&[2], 100);
+
+    let checks = (tiered.three.sim.elapsed() - began).as_secs() as usize / 2 + 1;
+    let segments = tiered.objects(TOPIC).len() / 3;
+    assert!(segments <= checks, "{segments} segments in {checks} retention checks");
+    tiered.assert_reads(TOPIC, 0..100);
 }
