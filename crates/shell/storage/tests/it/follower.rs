@@ -252,8 +252,9 @@ fn consumers_read_from_a_follower_up_to_the_leaders_high_watermark() {
 #[test]
 fn a_replicated_batch_invalidates_a_pending_verification() {
     with_one(&[], |one| async move {
-        let batch = |base_sequence| {
+        let batch_at = |offset, base_sequence| {
             let mut builder = BatchBuilder::new(BatchOptions {
+                base_offset: Offset(offset),
                 transactional: true,
                 producer_id: ProducerId(5),
                 producer_epoch: ProducerEpoch(0),
@@ -268,13 +269,15 @@ fn a_replicated_batch_invalidates_a_pending_verification() {
             one.partition.start_verification(TransactionalBatch::of(batch).unwrap(), false)
         };
 
+        let batch = |base_sequence| batch_at(0, base_sequence);
         let old = verify(&batch(0));
         follow(&one.partition, 2);
-        append(&one, 2, 0, &batch(0), said(0, 0)).expect("appended");
+        append(&one, 2, 0, &fetched(0, &[2]), said(0, 0)).expect("appended");
+        append(&one, 2, 1, &batch_at(1, 0), said(0, 0)).expect("appended");
 
         // Truncate the transaction's only batch, which ends the open transaction as a transaction
         // marker would.
-        one.partition.truncate_as_follower(LeaderEpoch(2), Offset(0), 1).expect("cut");
+        one.partition.truncate_as_follower(LeaderEpoch(2), Offset(1), 1).expect("cut");
 
         sample::lead(&one.partition, 3);
         let verification = verify(&batch(1));
