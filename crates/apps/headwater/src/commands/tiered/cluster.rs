@@ -49,9 +49,9 @@ impl<'a> Cluster<'a> {
     }
 
     /// Reads the local start offsets, then the remote log metadata, then the log start and end
-    /// offsets. Brokers record a copy before the local start offset advances, and a deletion after the log
-    /// start offset has advanced, so in this order the metadata has all segments between the two
-    /// offsets.
+    /// offsets. Brokers record a copy before the local start offset advances, and a deletion after
+    /// the log start offset has advanced, so in this order the metadata has all segments between
+    /// the two offsets.
     pub fn refresh(&mut self) -> LocalBoxFuture<'_, Result<(), Failure>> {
         Box::pin(async move {
             self.local_starts = self.read_offsets(OffsetSpec::EarliestLocal).await?;
