@@ -425,7 +425,11 @@ pub const SUITES: &[Suite] = &[
               registry",
         ..DEFAULTS
     },
-    Suite { name: "disaster", run: "conformance/scenarios/copies/run disaster", ..DEFAULTS },
+    Suite {
+        name: "disaster",
+        run: "conformance/scenarios/copies/run clients && conformance/scenarios/copies/run disaster",
+        ..DEFAULTS
+    },
     Suite {
         name: "jdbc",
         after: WITH_TESTS,

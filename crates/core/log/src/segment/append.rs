@@ -6,6 +6,7 @@ use std::sync::Arc;
 use headwater_base::Offset;
 use headwater_records::BatchHeader;
 
+use super::timestamps::roll_timestamp;
 use super::{Located, Preallocation, RECENT_BATCHES, Segment, State, TimestampOffset};
 use crate::disk::{DiskFile, OpenMode, ReadMode};
 use crate::error::LogError;
@@ -73,7 +74,7 @@ impl Segment {
         }
         let max = *max;
         if located.position == 0 {
-            state.first_timestamp = Some(header.max_timestamp);
+            state.first_timestamp = roll_timestamp(header);
         }
         if state.unindexed_bytes > u64::from(self.index_interval_bytes) {
             let relative_offset = self.relative(header.last_offset());

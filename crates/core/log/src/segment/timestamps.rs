@@ -1,7 +1,7 @@
 //! Looks up offsets in a segment by timestamp.
 
 use headwater_base::{LeaderEpoch, Offset};
-use headwater_records::{BatchView, Scratch};
+use headwater_records::{BatchHeader, BatchView, Scratch};
 
 use super::scan::HeaderScan;
 use super::{Located, Segment, State, TimestampOffset};
@@ -11,6 +11,14 @@ use crate::names::FileKind;
 
 /// Maximum uncompressed size of one batch's records in a timestamp search.
 const RECORDS_LIMIT: usize = 256 << 20;
+/// How many empty batches at the start of a segment are skipped to find its first timestamp.
+const MAX_LEADING_FILLERS: usize = 8;
+
+/// The timestamp from which `segment.ms` is measured if this batch is a segment's first. `None` for
+/// the empty batch that covers a gap in an exact copy, because the records after it decide.
+pub(super) fn roll_timestamp(header: &BatchHeader) -> Option<i64> {
+    (header.record_count > 0 || header.max_timestamp >= 0).then_some(header.max_timestamp)
+}
 
 impl Segment {
     /// The segment's largest timestamp; −1 if no record has one.
@@ -57,9 +65,15 @@ impl Segment {
         if state.first_timestamp.is_none() {
             let size = self.valid_size(&mut state)?;
             let mut scan = HeaderScan::lookup(self.log_file(&mut state)?, 0, size);
-            let first = scan.next().map_err(self.failed(FileKind::Log))?;
-            state.first_timestamp =
-                first.and_then(Result::ok).map(|located| located.header.max_timestamp);
+            for _ in 0..=MAX_LEADING_FILLERS {
+                let Some(Ok(located)) = scan.next().map_err(self.failed(FileKind::Log))? else {
+                    break;
+                };
+                state.first_timestamp = roll_timestamp(&located.header);
+                if state.first_timestamp.is_some() {
+                    break;
+                }
+            }
         }
         Ok(state.first_timestamp)
     }

@@ -12,7 +12,7 @@ use crate::request::{Piece, Response};
 
 /// Log file ranges up to this size are copied into the response buffer instead of being sent from
 /// the file, which saves a system call and lets partitions share a packet.
-const COPY_BYTES: u64 = 32 * 1024;
+pub(super) const COPY_BYTES: u64 = 32 * 1024;
 /// The most bytes copied per response. Otherwise thousands of small ranges would hold all of
 /// `fetch.max.bytes` in memory.
 pub(super) const COPY_ALL_BYTES: u64 = 4 * 1024 * 1024;
@@ -66,6 +66,16 @@ pub(super) fn carry(
             |runtime: &Runtime| runtime.is_cached(&*slice.file, slice.position, slice.len);
         return Ok(cached.is_none_or(is_ready).then(|| RecordPayload::Range(slice.clone())));
     }
+    let Some(bytes) = read_slice(slice, cached)? else { return Ok(None) };
+    *left -= slice.len;
+    Ok(Some(RecordPayload::Copied(bytes)))
+}
+
+/// Reads a slice into memory. If `cached` is set, returns `None` unless it is in the page cache.
+pub(super) fn read_slice(
+    slice: &LogSlice,
+    cached: Option<&Runtime>,
+) -> io::Result<Option<Vec<u8>>> {
     let mut bytes = vec![0; slice.len as usize];
     let read = match cached {
         Some(runtime) => runtime.read_nowait(&*slice.file, &mut bytes, slice.position)?,
@@ -75,8 +85,7 @@ pub(super) fn carry(
     if count < bytes.len() {
         return Err(io::ErrorKind::UnexpectedEof.into());
     }
-    *left -= slice.len;
-    Ok(Some(RecordPayload::Copied(bytes)))
+    Ok(Some(bytes))
 }
 
 /// Loads a range into the page cache, plus the following page, where the next fetch looks for its

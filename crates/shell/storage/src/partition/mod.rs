@@ -13,6 +13,7 @@
 
 mod append;
 mod compaction;
+mod copied_offsets;
 mod counts;
 mod follow_error;
 mod follower;
@@ -50,6 +51,7 @@ pub use crate::checkpoints::Stopped;
 pub use append::{
     Acks, AppendResult, Appended, DeferredAppends, PendingAppend, ProduceOptions, Refused,
 };
+pub use copied_offsets::CopiedOffsets;
 pub use counts::{Counts, PartitionStats};
 pub use follow_error::{Corruption, FollowError, Unavailable};
 pub use follower::{FollowerPosition, Following, LeaderOffsets};

@@ -39,6 +39,7 @@ pub fn settings(overrides: &[(&str, &str)]) -> PartitionSettings {
         max_record_bytes: usize::MAX,
         topic: config.topic_values(&overrides),
         tier: config.topic_tier(&overrides),
+        copied: super::CopiedOffsets::of(&overrides),
         producer_id_expiration_ms: 1_000,
         replica_lag_time_max_ms: 1_000,
         planted: PlantedBug::Nothing,

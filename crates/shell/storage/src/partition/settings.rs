@@ -7,6 +7,8 @@ use headwater_log::LogConfig;
 use headwater_records::validate::{Rules, decompressed_limit};
 use headwater_records::{Codec, Compression};
 
+use super::CopiedOffsets;
+
 /// The maximum number of bytes that are preallocated with zeros beyond the end of a log whose syncs
 /// each write little data.
 const HEADROOM_BYTES: u32 = 1 << 20;
@@ -20,6 +22,8 @@ pub struct PartitionSettings {
     pub topic: TopicConfigValues,
     /// The topic's tiered storage settings.
     pub tier: TopicTierValues,
+    /// The offsets that a restore or an exact mirror has written.
+    pub copied: CopiedOffsets,
     /// `max.decompressed.message.bytes` of the topic.
     pub max_record_bytes: usize,
     /// `producer.id.expiration.ms` of the node.

@@ -7,7 +7,7 @@ use headwater_base::config::remote::{METADATA_TOPIC, is_system_topic};
 use headwater_metadata::{Changes, ConfigResource, Image, ResourceType};
 
 use super::Replicas;
-use crate::partition::PartitionSettings;
+use crate::partition::{CopiedOffsets, PartitionSettings};
 
 impl Replicas {
     /// Applies changed topic settings to this broker's replicas. If a change aborts a running
@@ -71,6 +71,7 @@ impl Replicas {
         PartitionSettings {
             topic: node.topic_values(&overrides),
             tier: node.topic_tier(&overrides),
+            copied: CopiedOffsets::of(&overrides),
             max_record_bytes: node.max_decompressed_message_bytes(&overrides),
             producer_id_expiration_ms: node.producer_id_expiration_ms(),
             replica_lag_time_max_ms: node.replica_lag_time_max_ms(),

@@ -2,6 +2,7 @@
 
 mod backup;
 mod exact;
+mod fillers;
 #[cfg(feature = "services")]
 mod mirror;
 #[cfg(feature = "services")]

@@ -81,6 +81,10 @@ impl Fetch {
                 }
             });
         }
+
+        for (at, bytes) in reads.filtered.drain(..) {
+            carried[at] = RecordPayload::Copied(bytes);
+        }
         Some(carried)
     }
 

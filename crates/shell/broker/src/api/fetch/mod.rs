@@ -14,6 +14,7 @@
 
 mod answer;
 mod aside;
+mod fillers;
 mod read;
 
 use std::collections::{BTreeMap, BTreeSet};

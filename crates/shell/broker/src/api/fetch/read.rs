@@ -9,6 +9,7 @@ use headwater_remote::RemoteLogManager;
 use headwater_replica::Progress;
 use headwater_storage::partition::{NotCached, ParkedFetch, Partition, PartitionRead, ReadRequest};
 
+use super::fillers::MAX_FILTERED_BYTES;
 use super::{FOLLOWERS_FROM, Fetch, TOPIC_IDS_FROM};
 use crate::machine::fetch_session::{PartitionKey, PartitionRequest};
 
@@ -16,6 +17,9 @@ use crate::machine::fetch_session::{PartitionKey, PartitionRequest};
 pub(super) struct Reads {
     /// The read result of each partition in the Fetch request, in request order.
     pub(super) partitions: Vec<PartitionRead>,
+    /// The batches of exact copies without their fillers, by index in `partitions`. They are sent
+    /// in place of a slice.
+    pub(super) filtered: Vec<(usize, Vec<u8>)>,
     /// The total size of the records read, in bytes.
     pub(super) bytes: u64,
     /// The readable bytes, whether or not they fit this response, capped per partition at
@@ -49,6 +53,7 @@ impl Fetch {
     ) -> Result<Reads, NotCached> {
         let mut reads = Reads {
             partitions: Vec::with_capacity(self.wanted.len()),
+            filtered: Vec::new(),
             bytes: 0,
             available: 0,
             goes_on: false,
@@ -57,8 +62,10 @@ impl Fetch {
             is_downloading: false,
         };
         let mut left = self.max_bytes;
+        let mut filtered_left = MAX_FILTERED_BYTES;
 
         for wanted in &self.wanted {
+            let mut filtered = None;
             let read = match self.partition(wanted) {
                 Ok(partition) => {
                     let mut request = self.request(wanted, left, reads.bytes == 0);
@@ -69,13 +76,18 @@ impl Fetch {
 
                     let read = match self.replica {
                         Some(_) => partition.read_in(mode, &request, park)?,
-                        None => RemoteLogManager::read(
-                            self.broker.remote.as_deref(),
-                            &partition,
-                            mode,
-                            &request,
-                            park,
-                        )?,
+                        None if is_copied(&partition, request.from) => {
+                            let read;
+                            (read, filtered) = self.read_without_fillers(
+                                &partition,
+                                mode,
+                                &request,
+                                park,
+                                filtered_left,
+                            )?;
+                            read
+                        }
+                        None => self.read_for_consumer(&partition, mode, &request, park)?,
                     };
                     let preferred_replica =
                         preferred_replica.filter(|_| read.error == ErrorCode::None);
@@ -84,7 +96,12 @@ impl Fetch {
                 Err(error) => PartitionRead::error(error),
             };
 
-            let bytes = read.bytes();
+            let mut bytes = read.bytes();
+            if let Some(batches) = filtered {
+                bytes = batches.len() as u64;
+                filtered_left = filtered_left.saturating_sub(bytes);
+                reads.filtered.push((reads.partitions.len(), batches));
+            }
             left = left.saturating_sub(bytes);
             reads.bytes += bytes;
             reads.available += read.available.min(limit_of(wanted));
@@ -100,6 +117,17 @@ impl Fetch {
         }
 
         Ok(reads)
+    }
+
+    /// Reads from the local log or from remote storage.
+    pub(super) fn read_for_consumer(
+        &self,
+        partition: &Arc<Partition>,
+        mode: ReadMode,
+        request: &ReadRequest,
+        park: Option<&Arc<ParkedFetch>>,
+    ) -> Result<PartitionRead, NotCached> {
+        RemoteLogManager::read(self.broker.remote.as_deref(), partition, mode, request, park)
     }
 
     fn request(&self, wanted: &PartitionRequest, left: u64, first: bool) -> ReadRequest {
@@ -194,6 +222,11 @@ impl Fetch {
             }
         }
     }
+}
+
+/// Whether a restore or an exact mirror may have written the batch at `offset`.
+fn is_copied(partition: &Partition, offset: Offset) -> bool {
+    partition.settings().copied.may_contain(partition.id.partition, offset)
 }
 
 fn progress(wanted: &PartitionRequest, broker_epoch: i64) -> Progress {
