@@ -183,6 +183,8 @@ impl Instance {
 
     async fn run(self: Arc<Self>, stop: CancellationToken) -> TaskResult {
         let Some(worker) = stop.run_until_cancelled(self.open()).await else { return Ok(()) };
+        self.prepare_files_directory();
+
         let initial: Vec<NewConnector> =
             serde_json::from_str(self.config.settings.text("initial.connectors").unwrap_or("[]"))?;
         let is_foreign = |it: &NewConnector| {
