@@ -6,9 +6,9 @@
 //! lists the redriven ranges, with exclusive ends:
 //! `{"version":1,"topic":"orders-dlt","ranges":[[0,500],[502,510]]}`.
 //!
-//! A recreated or restored dead-letter topic has a new id, so none of its offsets are recorded as
-//! redriven. Entries with the same topic name and an older id show the time up to which its dead
-//! letters may already have been redriven.
+//! A recreated, restored or mirrored dead-letter topic has a new id. An exact copy inherits the
+//! entries of its origins for the offsets that were copied. Other entries with the same topic name
+//! and an older id show the time up to which its dead letters may already have been redriven.
 
 pub(crate) mod copy;
 
@@ -16,6 +16,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use headwater_client::admin::TopicOrigins;
 use headwater_client::shared::{BaseConfig, ConsumerRecord};
 use headwater_client::{Error, ErrorKind, Record, Result, Uuid};
 use serde::{Deserialize, Serialize};
@@ -86,6 +87,44 @@ pub(crate) struct Ledger {
     predecessor_sent_ms: Option<i64>,
 }
 
+/// Builds a topic's ledger from its own entries and those of its origins.
+struct Loader {
+    own: Ledger,
+    origins: TopicOrigins,
+    inherited: BTreeMap<Uuid, Ledger>,
+}
+
+impl Loader {
+    fn apply(&mut self, entry: &ConsumerRecord) {
+        let key = String::from_utf8_lossy(entry.key.as_deref().unwrap_or_default());
+        let origin = key.split_once('/').and_then(|(id, place)| {
+            let (id, partition) = (id.parse().ok()?, place.split_once('/')?.0.parse().ok()?);
+            self.origins.end_offset(id, partition).map(|_| id)
+        });
+
+        if let Some(id) = origin {
+            let ledger = self.inherited.entry(id).or_insert_with(|| Ledger::new("", id));
+            ledger.replay(&key, entry.value.as_deref());
+        } else {
+            self.own.replay(&key, entry.value.as_deref());
+            self.own.note_predecessor(&key, entry);
+        }
+    }
+
+    fn ledger(&self) -> Ledger {
+        let mut ledger = self.own.clone();
+        for (id, origin) in &self.inherited {
+            ledger.unreadable = ledger.unreadable.take().or_else(|| origin.unreadable.clone());
+            for (&(partition, first), block) in &origin.blocks {
+                let end = self.origins.end_offset(*id, partition).unwrap_or(0);
+                let copied = block.offsets(first).filter(|offset| *offset < end);
+                ledger.apply(ledger.update(copied.map(|offset| (partition, offset))));
+            }
+        }
+        ledger
+    }
+}
+
 impl Ledger {
     fn new(topic: &str, id: Uuid) -> Self {
         Self {
@@ -99,14 +138,17 @@ impl Ledger {
 
     /// Loads the offsets of a dead-letter topic that were already redriven. [`LEDGER_TOPIC`], which
     /// stores them, is created only if `writes` is true.
-    pub async fn load(clients: &BaseConfig, topic: &str, id: Uuid, writes: bool) -> Result<Self> {
-        let shared = Arc::new(Mutex::new(Self::new(topic, id)));
+    pub async fn load(
+        clients: &BaseConfig,
+        topic: &str,
+        (id, origins): (Uuid, TopicOrigins),
+        writes: bool,
+    ) -> Result<Self> {
+        let loader = Loader { own: Self::new(topic, id), origins, inherited: BTreeMap::new() };
+        let shared = Arc::new(Mutex::new(loader));
         let state = Arc::clone(&shared);
         let apply = move |record: ConsumerRecord| {
-            let key = String::from_utf8_lossy(record.key.as_deref().unwrap_or_default());
-            let mut ledger = state.lock().unwrap_or_else(PoisonError::into_inner);
-            ledger.replay(&key, record.value.as_deref());
-            ledger.note_predecessor(&key, &record);
+            state.lock().unwrap_or_else(PoisonError::into_inner).apply(&record);
         };
         let builder = clients.topic_log(LEDGER_TOPIC).set("fetch.max.wait.ms", 50);
         let log = if writes { builder.open(apply).await } else { builder.open_lazily(apply).await };
@@ -115,7 +157,7 @@ impl Ledger {
         )))?
         .close()
         .await;
-        let ledger = shared.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let ledger = shared.lock().unwrap_or_else(PoisonError::into_inner).ledger();
         match &ledger.unreadable {
             None => Ok(ledger),
             Some(key) => Err(Error::new(

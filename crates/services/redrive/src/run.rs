@@ -90,7 +90,8 @@ impl<'a> Run<'a> {
 
         let sender =
             if sends { Some(Sender::new(clients, topic_id, options.rate).await?) } else { None };
-        let ledger = Ledger::load(clients, topic, topic_id, sends).await?;
+        let origins = topics.dead_letter_origins().await?;
+        let ledger = Ledger::load(clients, topic, (topic_id, origins), sends).await?;
         let reader = Reader::new(clients)?;
         let sources = Sources::new(clients)?;
         let report = Report::default();

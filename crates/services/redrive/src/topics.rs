@@ -80,6 +80,18 @@ impl Topics {
         }
     }
 
+    /// The topics of which the dead-letter topic is an exact copy. None are known without
+    /// DESCRIBE_CONFIGS.
+    pub async fn dead_letter_origins(&self) -> Result<TopicOrigins> {
+        let name = &self.dead_letter_topic;
+        let settings = match self.admin.topic_config(name).await {
+            Err(error) if error.is(ErrorCode::TopicAuthorizationFailed) => Vec::new(),
+            settings => settings.map_err(about(format!("Topic {name}")))?,
+        };
+        let origin = settings.into_iter().find(|it| it.name == TopicOrigins::SETTING);
+        Ok(TopicOrigins::parse(&origin.and_then(|it| it.value).unwrap_or_default()))
+    }
+
     /// Looks up the topic that holds a dead letter's original record, and checks that the caller
     /// has READ permission on it.
     pub async fn source(&mut self, name: &str) -> std::result::Result<Topic, NotSent> {
