@@ -103,6 +103,24 @@ impl Scanner {
         Ok(first)
     }
 
+    /// Whether an offset range of a partition has a record with a value. A Schema Registry without
+    /// schemas has written only records without one.
+    pub(crate) async fn has_value(
+        &mut self,
+        partition: &TopicPartition,
+        offsets: Range<i64>,
+    ) -> Result<bool> {
+        let mut scan = self.scan(partition, offsets).await?;
+        let has_value = loop {
+            match scan.next().await? {
+                Some(record) if record.is_tombstone => {}
+                found => break found.is_some(),
+            }
+        };
+        self.stop().await?;
+        Ok(has_value)
+    }
+
     /// Unassigns the consumer's partitions, so that it stops fetching for the last scan.
     pub(crate) async fn stop(&mut self) -> Result<()> {
         self.consumer.assign(Vec::new()).await.map_err(|error| self.cluster.error(error))

@@ -4,6 +4,7 @@
 mod groups;
 mod monitor;
 mod omissions;
+pub(crate) mod processes;
 mod settings;
 mod verify;
 
@@ -98,15 +99,12 @@ impl Request {
         flow.cluster_id(Cluster::Target, Some(CONNECT_TIMEOUT)).await?;
 
         if !self.settings.contains_key("source.cluster.alias") {
-            // Derive the source alias from the cluster id: source offsets are stored under the
-            // alias, so it must be unique per source and independent of broker addresses.
-            let id = source_id.replace(|it: char| !it.is_ascii_alphanumeric() && it != '_', "-");
-            shared.insert("source.cluster.alias".to_owned(), format!("cluster-{id}"));
+            shared.insert("source.cluster.alias".to_owned(), processes::default_alias(&source_id));
         }
 
         let name = shared
             .remove("name")
-            .unwrap_or_else(|| format!("mirror-{}", shared["source.cluster.alias"]));
+            .unwrap_or_else(|| processes::default_name(&shared["source.cluster.alias"]));
         Ok([
             (name.clone(), MirrorSource.class()),
             (format!("{name}-groups"), MirrorCheckpoint.class()),

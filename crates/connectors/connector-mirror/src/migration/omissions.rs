@@ -1,9 +1,12 @@
 //! Builds notes for the user on what the migration does not copy, such as omitted topics.
 
-use headwater_client::Target;
-use headwater_client::messages::describe_groups_request::DescribeGroupsRequest;
+use headwater_client::ErrorCode;
+use headwater_client::admin::{
+    AclBindingFilter, AclOperation, AclPermissionType, AclResourceType, PatternType,
+};
 use headwater_connector_api::Result;
 
+use super::processes::{has_opposite_mirror, process_count};
 use crate::cluster::Cluster;
 use crate::flow::Flow;
 use crate::source::topics::Admins;
@@ -16,6 +19,22 @@ pub(super) async fn list(flow: &Flow, admins: &Admins) -> Result<Vec<String>> {
     omitted.sort();
     if !omitted.is_empty() {
         notes.push(format!("These topics are not mirrored: {}.", omitted.join(", ")));
+    }
+
+    if !may_describe_source(admins).await? {
+        notes.push(
+            "Topics and groups may be missing: the source's user lacks DESCRIBE on the cluster, and \
+             the brokers list only those that it may describe."
+                .to_owned(),
+        );
+    }
+
+    if flow.naming.is_identity && has_opposite_mirror(admins).await? {
+        notes.push(
+            "Another mirror copies from the target to the source. A topic that both select would \
+             be copied back and forth without end; use --prefix, or other topics."
+                .to_owned(),
+        );
     }
 
     let given = &flow.config.properties;
@@ -32,7 +51,7 @@ pub(super) async fn list(flow: &Flow, admins: &Admins) -> Result<Vec<String>> {
     }
 
     if let Some(name) = given.get("name")
-        && process_count(admins, name).await? > 1
+        && process_count(admins, Cluster::Target, name).await? > 1
     {
         notes.push(format!(
             "Another process also runs the mirror {name}. Only one of them copies, with its own \
@@ -44,18 +63,18 @@ pub(super) async fn list(flow: &Flow, admins: &Admins) -> Result<Vec<String>> {
     Ok(notes)
 }
 
-/// The number of running mirror processes, counted as the members of the embedded Connect workers'
-/// group.
-async fn process_count(admins: &Admins, connector: &str) -> Result<usize> {
-    let group = format!("headwater-connector-{connector}");
-    let request =
-        DescribeGroupsRequest { groups: vec![group.clone()], ..DescribeGroupsRequest::default() };
-    let response = admins
-        .target
-        .run(async move |admin| admin.call(&Target::Group(group), &request).await)
-        .await;
-    let groups = response.flatten().map_err(|error| Cluster::Target.error(error))?.groups;
-    // Count members only while the group is stable, because during a rebalance it can still include
-    // a killed process.
-    Ok(groups.iter().filter(|it| it.group_state == "Stable").map(|it| it.members.len()).sum())
+/// Whether the source's user has DESCRIBE on the cluster, which DescribeAcls needs too.
+async fn may_describe_source(admins: &Admins) -> Result<bool> {
+    let filter = AclBindingFilter {
+        resource_type: AclResourceType::Cluster,
+        name: None,
+        pattern_type: PatternType::Any,
+        principal: None,
+        host: None,
+        operation: AclOperation::Any,
+        permission_type: AclPermissionType::Any,
+    };
+    let described = admins.source.run(async move |admin| admin.describe_acls(&filter).await).await;
+    let described = described.map_err(|error| Cluster::Source.error(error))?;
+    Ok(!described.is_err_and(|error| error.is(ErrorCode::ClusterAuthorizationFailed)))
 }

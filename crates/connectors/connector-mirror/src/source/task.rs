@@ -26,8 +26,11 @@ use super::{acls, source_partition};
 use crate::cluster::Cluster;
 use crate::flow::{Flow, POLL_TIMEOUT, Timer, client_settings};
 use crate::formats::partition;
+use crate::migration::processes::has_opposite_mirror;
 use crate::scanner::Scanner;
 use crate::settings::{ASSIGNED_PARTITIONS, SourceConfig};
+
+const SCHEMAS_TOPIC: &str = "_schemas";
 
 struct TopicState {
     remote: Arc<str>,
@@ -166,10 +169,39 @@ impl MirrorTask {
                 self.stop_partition(&partition, cause).await?;
                 continue;
             }
+
+            let is_new = stored.next_offset == 0 && stored.target_topic_id != copy.id;
+            if is_new && scanner.has_value(&remote, extent.start..extent.end).await? {
+                if let Some(cause) = self.append_obstacle(&remote.topic).await? {
+                    self.stop_partition(&partition, cause).await?;
+                    continue;
+                }
+                self.flow.context.warn(format!(
+                    "{remote} already has records in the target. Those of the source are appended."
+                ));
+            }
+
             let kept = if is_recreated || extent.end == 0 { Position::default() } else { stored };
             *self.update(&partition) = Position { target_topic_id: copy.id, ..kept };
         }
         Ok(())
+    }
+
+    /// Why records must not be appended to a target topic that has its own.
+    async fn append_obstacle(&self, remote_topic: &str) -> Result<Option<&'static str>> {
+        Ok(if remote_topic == SCHEMAS_TOPIC {
+            Some(
+                "the target has its own schemas, whose ids would get another meaning. Use --exact, \
+                 which merges them, or --set topics.exclude=_schemas.",
+            )
+        } else if self.flow.naming.is_identity && has_opposite_mirror(&self.admins).await? {
+            Some(
+                "the target has its own records, and another mirror copies from the target to the \
+                 source. They would go back and forth without end. Use --prefix.",
+            )
+        } else {
+            None
+        })
     }
 
     /// Applies `auto.offset.reset` to partitions without a stored offset. Does nothing for the

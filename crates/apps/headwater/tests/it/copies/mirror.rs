@@ -222,3 +222,25 @@ fn a_second_process_says_that_one_is_a_standby() {
     headwater_testkit::wait_until("the note is printed", || reader.is_finished());
     assert!(reader.join().unwrap());
 }
+
+#[test]
+fn records_in_the_target_are_reported_and_stop_schemas_and_an_opposite_mirror() {
+    let user = User::with_own_address();
+    let (source, target) = Node::pair(&user, &[]);
+    for topic in ["orders", "_schemas"] {
+        source.fill(topic, 0..2);
+        target.fill(topic, 100..101);
+    }
+    says(
+        &exits(&user, 1, UNTIL_READY),
+        &["the target has its own schemas", "orders-0 already has records in the target"],
+    );
+    assert_eq!(target.values("_schemas"), ["100"]);
+
+    let _forward = Running(user.spawn(&format!("{MIRROR} --topic orders")));
+    source.fill("orders", 2..3);
+    eventually(|| target.values("orders").len(), 4);
+    let backward = "mirror --from HOST:9093 --to HOST:9092 --topic orders --until-ready";
+    says(&exits(&user, 1, backward), &["They would go back and forth without end"]);
+    assert_eq!(source.values("orders"), numbers(0..3));
+}
