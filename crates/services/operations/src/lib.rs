@@ -8,6 +8,7 @@
 //! - [`doctor`] looks for settings and usage that will cause trouble.
 //! - [`backup`] copies a running cluster to a directory, and restores it.
 //! - [`mirror`] copies another cluster with its offsets, and switches over.
+//! - [`planner`] checks a restore or a switch-over against its target, before either writes.
 //! - [`remote_metadata`] reads and repairs the metadata of tiered storage.
 //! - [`exact`] writes the copies of a restore or a mirror.
 //!
@@ -27,6 +28,8 @@ pub mod loss;
 pub mod mirror;
 mod partition_log;
 pub mod placement;
+pub mod planner;
+mod registry;
 pub mod remote_metadata;
 pub mod stop_check;
 

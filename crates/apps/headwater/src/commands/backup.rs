@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use headwater_health::words::{duration, number, size, things};
 use headwater_operations::Observer;
 use headwater_operations::backup::{self, OMITTED, RestoreOptions, RestorePlan};
+use headwater_operations::planner::{AclChoice, Choices, GroupStart};
 use headwater_tools::java::parse_date_time;
 use serde_json::json;
 
@@ -47,9 +48,32 @@ pub struct RestoreArguments {
     /// milliseconds since 1970.
     #[arg(long, value_name = "TIME", value_parser = parse_time)]
     pub until: Option<i64>,
+    /// Use the topics, group offsets, settings, quotas and ACLs of the last run before this time.
+    /// Default: the time of --until, or the last run.
+    #[arg(long, value_name = "TIME", value_parser = parse_time)]
+    pub state_of: Option<i64>,
+    /// Give the restored topics this setting instead of the saved one; can be repeated.
+    #[arg(long, alias = "override", value_name = "SETTING=VALUE", value_parser = parse_setting)]
+    pub set: Vec<(String, String)>,
     /// Leave out the records of missing and damaged files.
     #[arg(long)]
     pub skip_damaged: bool,
+    /// Whether to create the ACLs that the cluster lacks. Default: add, but stop if they may have
+    /// been deleted on purpose.
+    #[arg(long, value_enum)]
+    pub acls: Option<AclOption>,
+    /// Where a group continues whose state is newer than its saved offsets. Default: stop.
+    #[arg(long, value_enum)]
+    pub stateful_groups: Option<GroupStartOption>,
+    /// Restore into an empty topic that has more partitions, although its keys move.
+    #[arg(long)]
+    pub allow_more_partitions: bool,
+    /// Restore while a broker is stopped, although the records get new offsets.
+    #[arg(long)]
+    pub allow_stopped_brokers: bool,
+    /// Restore although the topics' schema ids are other schemas in the cluster's registry.
+    #[arg(long)]
+    pub ignore_schemas: bool,
     /// Restore. Without it nothing is changed.
     #[arg(long)]
     pub execute: bool,
@@ -58,6 +82,38 @@ pub struct RestoreArguments {
     /// The output format.
     #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
     pub format: OutputFormat,
+}
+
+/// The values of `--acls`.
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+pub enum AclOption {
+    Add,
+    Skip,
+}
+
+impl From<AclOption> for AclChoice {
+    fn from(option: AclOption) -> Self {
+        match option {
+            AclOption::Add => Self::Add,
+            AclOption::Skip => Self::Skip,
+        }
+    }
+}
+
+/// The values of `--stateful-groups`.
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+pub enum GroupStartOption {
+    Saved,
+    End,
+}
+
+impl From<GroupStartOption> for GroupStart {
+    fn from(option: GroupStartOption) -> Self {
+        match option {
+            GroupStartOption::Saved => Self::Saved,
+            GroupStartOption::End => Self::End,
+        }
+    }
 }
 
 pub fn run_backup(arguments: &BackupArguments) -> Result<ExitCode, Failure> {
@@ -120,6 +176,16 @@ pub fn run_restore(arguments: &RestoreArguments) -> Result<ExitCode, Failure> {
     let options = RestoreOptions {
         topics: arguments.topics.clone(),
         until_ms: arguments.until,
+        state_ms: arguments.state_of,
+        settings: arguments.set.iter().cloned().collect(),
+        skips_damaged: arguments.skip_damaged,
+        allows_stopped_brokers: arguments.allow_stopped_brokers,
+        choices: Choices {
+            acls: arguments.acls.map(Into::into),
+            stateful_groups: arguments.stateful_groups.map(Into::into),
+            allows_more_partitions: arguments.allow_more_partitions,
+            ignores_schemas: arguments.ignore_schemas,
+        },
         execute: arguments.execute,
     };
 
@@ -127,12 +193,7 @@ pub fn run_restore(arguments: &RestoreArguments) -> Result<ExitCode, Failure> {
         let now_ms = runtime.wall_clock_ms();
         let shown = |plan: &RestorePlan, observer: &mut dyn Observer| show(plan, now_ms, observer);
         let root = &arguments.directory;
-        Ok(if arguments.skip_damaged {
-            backup::restore_undamaged(&runtime, &given, root, &options, &mut reporter, shown)
-                .await?
-        } else {
-            backup::restore(&runtime, &given, root, &options, &mut reporter, shown).await?
-        })
+        Ok(backup::restore(&runtime, &given, root, &options, &mut reporter, shown).await?)
     })?;
 
     if let Some(count) = plan.restored_records {
@@ -158,6 +219,8 @@ fn show(plan: &RestorePlan, now_ms: i64, observer: &mut dyn Observer) {
     let age = duration((now_ms - plan.time_ms).max(0) as f64 / 1_000.0);
     observer
         .say(&format!("The backup is {age} old. {} will be created.", things(plan.acls, "ACL")));
+    plan.new_acls.iter().for_each(|acl| observer.say(&format!("  {acl}")));
+
     let width = plan.topics.iter().map(|topic| topic.name.len()).fold("TOPIC".len(), usize::max);
     observer.say(&format!("{:width$}  PARTITIONS  REPLICAS  GROUPS  RECORDS", "TOPIC"));
     for topic in &plan.topics {
@@ -187,6 +250,15 @@ fn parse_time(text: &str) -> Result<i64, InvalidTime> {
     };
     let parsed = text.parse().ok().or_else(|| parse_date_time(&whole.replace(' ', "T")).ok());
     parsed.ok_or(InvalidTime)
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("expected SETTING=VALUE")]
+struct InvalidSetting;
+
+fn parse_setting(text: &str) -> Result<(String, String), InvalidSetting> {
+    let (name, value) = text.split_once('=').ok_or(InvalidSetting)?;
+    Ok((name.trim().to_owned(), value.to_owned()))
 }
 
 #[cfg(test)]

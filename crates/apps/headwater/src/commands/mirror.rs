@@ -6,7 +6,9 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use headwater_client::config::Properties;
+use headwater_operations::planner::Choices;
 
+use super::backup::AclOption;
 use crate::failure::Failure;
 use crate::remote::{credentials, servers};
 use crate::services;
@@ -57,6 +59,14 @@ pub struct MirrorArguments {
         conflicts_with_all = ["until_ready", "prefix", "accept_differences", "apply_settings"]
     )]
     pub execute: bool,
+    /// With --switch, whether to create the ACLs that the target lacks. Default: add, but stop if
+    /// they may have been deleted on purpose.
+    #[arg(long, value_enum, requires = "switch")]
+    pub acls: Option<AclOption>,
+    /// Switch over although the target's registry lacks the topics' schemas, or has others with
+    /// their ids.
+    #[arg(long, requires = "switch")]
+    pub ignore_schemas: bool,
     /// Name the copies ALIAS.TOPIC, as a mirror in both directions needs. Default: topics keep
     /// their names.
     #[arg(long, value_name = "ALIAS")]
@@ -101,6 +111,11 @@ pub fn run(arguments: &MirrorArguments) -> Result<ExitCode, Failure> {
             verify,
             switch: arguments.switch,
             execute: arguments.execute,
+            choices: Choices {
+                acls: arguments.acls.map(Into::into),
+                ignores_schemas: arguments.ignore_schemas,
+                ..Choices::default()
+            },
         };
         return services::run_exact_mirror(source, target, settings, format, steps)
             .map(|()| ExitCode::SUCCESS);

@@ -51,6 +51,7 @@ pub fn run_exact_mirror(
             has_group: &|id| selection.has_group(id),
             is_partial: request.settings.contains_key("topics"),
             replication_factor,
+            choices: steps.choices,
         };
         let mut mirror = Mirror::new(&runtime, &request.source, &request.target, options)?;
 

@@ -68,6 +68,7 @@ pub struct ExactMirrorSteps {
     pub verify: bool,
     pub switch: bool,
     pub execute: bool,
+    pub choices: headwater_operations::planner::Choices,
 }
 
 /// The configuration of the services. It contains secrets, so it has no `Debug`.

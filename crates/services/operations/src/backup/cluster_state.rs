@@ -7,7 +7,6 @@ use headwater_client::admin::{
     PatternType, QuotaEntity, QuotaEntityType, ResourceType,
 };
 use headwater_client::{Admin, ErrorCode, ErrorKind};
-use headwater_health::words::things;
 
 use super::manifest::{Acl, Manifest, Quota, Settings};
 use super::settings::set;
@@ -76,6 +75,13 @@ pub(crate) async fn save(admin: &Admin, manifest: &mut Manifest) -> Vec<Omission
 }
 
 async fn acls(admin: &Admin) -> Result<Vec<Acl>> {
+    match describe_acls(admin).await {
+        Err(error) if error.is(ErrorCode::SecurityDisabled) => Ok(Vec::new()),
+        described => Ok(described?.into_iter().map(Acl::from).collect()),
+    }
+}
+
+pub(crate) async fn describe_acls(admin: &Admin) -> headwater_client::Result<Vec<AclBinding>> {
     let every = AclBindingFilter {
         resource_type: AclResourceType::Any,
         name: None,
@@ -85,10 +91,7 @@ async fn acls(admin: &Admin) -> Result<Vec<Acl>> {
         operation: AclOperation::Any,
         permission_type: AclPermissionType::Any,
     };
-    match admin.describe_acls(&every).await {
-        Err(error) if error.is(ErrorCode::SecurityDisabled) => Ok(Vec::new()),
-        described => Ok(described?.into_iter().map(Acl::from).collect()),
-    }
+    admin.describe_acls(&every).await
 }
 
 async fn quotas(admin: &Admin) -> Result<Vec<Quota>> {
@@ -143,12 +146,12 @@ async fn group_settings(admin: &Admin, groups: &[String]) -> Result<BTreeMap<Str
 /// cluster are kept. Returns messages about settings that were not restored.
 pub(crate) async fn restore_group_settings(
     admin: &Admin,
-    manifest: &Manifest,
+    settings: &BTreeMap<String, Settings>,
     only: Option<&BTreeSet<String>>,
 ) -> Result<Vec<String>> {
     let mut omissions = Vec::new();
     for (group, saved) in
-        manifest.group_settings.iter().filter(|(id, _)| only.is_none_or(|only| only.contains(*id)))
+        settings.iter().filter(|(id, _)| only.is_none_or(|only| only.contains(*id)))
     {
         let present = group_settings(admin, std::slice::from_ref(group))
             .await?
@@ -222,12 +225,7 @@ pub(crate) async fn restore_quotas(admin: &Admin, quotas: &[Quota]) -> Result<Ve
     Ok(omissions)
 }
 
-/// Restores the ACLs. If the cluster has no authorizer, returns a message that they were not
-/// restored.
-pub(crate) async fn restore_acls(
-    admin: &Admin,
-    mut acls: Vec<AclBinding>,
-) -> Result<Option<String>> {
+pub(crate) async fn create_acls(admin: &Admin, mut acls: Vec<AclBinding>) -> Result<()> {
     // Send the ACLs on the cluster resource in the last request, because they can revoke this
     // user's permission to create more ACLs. Apart from that, create DENY ACLs before ALLOW ACLs.
     acls.sort_by_key(|it| {
@@ -238,15 +236,9 @@ pub(crate) async fn restore_acls(
     });
     for chunk in acls.rchunks(ENTRIES_PER_REQUEST).rev() {
         let outcomes = admin.create_acls(chunk.to_vec()).await;
-        match outcomes.and_then(|each| each.into_iter().try_for_each(|(_, outcome)| outcome)) {
-            Err(error) if error.is(ErrorCode::SecurityDisabled) => {
-                let count = things(acls.len() as u64, "ACL");
-                return Ok(Some(format!(
-                    "The cluster has no authorizer, so {count} could not be restored."
-                )));
-            }
-            outcome => outcome.map_err(|error| Error::about("the ACLs", &error))?,
-        }
+        outcomes
+            .and_then(|each| each.into_iter().try_for_each(|(_, outcome)| outcome))
+            .map_err(|error| Error::about("the ACLs", &error))?;
     }
-    Ok(None)
+    Ok(())
 }

@@ -243,7 +243,7 @@ impl Run<'_> {
     }
 }
 
-fn is_repartition(name: &TopicPartition) -> bool {
+pub(super) fn is_repartition(name: &TopicPartition) -> bool {
     name.topic.ends_with("-repartition")
 }
 

@@ -12,6 +12,7 @@ use std::thread::{self, JoinHandle};
 use headwater_client::Uuid;
 use headwater_records::crc32c;
 use ring::digest::{Context, SHA256};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
@@ -20,6 +21,8 @@ use crate::error::{Error, Result};
 
 const MANIFEST: &str = "manifest.json";
 const PROGRESS: &str = "progress.json";
+/// The directory of the files with the state of each run.
+const RUNS: &str = "runs";
 /// The lock file, which also identifies a backup directory before the first manifest exists.
 const LOCK: &str = "backup.lock";
 /// The permissions of a backup directory. Only its owner may read it, because Kafka's ACLs do not
@@ -75,7 +78,7 @@ impl BackupDirectory {
     /// Reads the manifest of the last complete backup. Fails if the directory has no complete
     /// backup.
     pub(super) fn manifest(&self) -> Result<Manifest> {
-        self.read(MANIFEST)?.ok_or_else(|| {
+        self.committed()?.ok_or_else(|| {
             let why = if self.root.join(LOCK).exists() {
                 "its first run has not ended"
             } else {
@@ -83,6 +86,11 @@ impl BackupDirectory {
             };
             Error::Refused(format!("{} holds no complete backup: {why}.", self.root.display()))
         })
+    }
+
+    /// The manifest of the last complete backup, if there is one.
+    pub(super) fn committed(&self) -> Result<Option<Manifest>> {
+        self.read(MANIFEST)
     }
 
     /// The manifest from which the next backup run continues.
@@ -113,11 +121,53 @@ impl BackupDirectory {
         let backup =
             serde_json::value::to_raw_value(manifest).expect("a manifest has only strings as keys");
         let envelope = Envelope { format: FORMAT, sha256: hex(hash_of(backup.get())), backup };
-        let temporary = self.root.join("progress.tmp");
-        let mut file = File::create(&temporary).map_err(Error::of_file(&temporary))?;
         let text = serde_json::to_vec(&envelope).expect("it is JSON already");
-        file.write_all(&text).and_then(|()| file.sync_all()).map_err(Error::of_file(&temporary))?;
-        self.rename(&temporary, PROGRESS)
+        self.rename(&self.write_temporary(&text)?, PROGRESS)
+    }
+
+    fn write_temporary(&self, bytes: &[u8]) -> Result<PathBuf> {
+        let path = self.root.join("progress.tmp");
+        let mut file = File::create(&path).map_err(Error::of_file(&path))?;
+        file.write_all(bytes).and_then(|()| file.sync_all()).map_err(Error::of_file(&path))?;
+        Ok(path)
+    }
+
+    /// Stores a part of a run's state unless an earlier run has, and returns its SHA-256.
+    pub(super) fn write_state(&self, state: &impl Serialize) -> Result<String> {
+        let text = serde_json::to_vec(state).expect("a run's state has only strings as keys");
+        let sha256 = hex(hash_of(&text));
+        let path = self.state_path(&sha256)?;
+
+        if !fs::read(&path).is_ok_and(|stored| stored == text) {
+            let runs = self.root.join(RUNS);
+            create_directories(&runs)?;
+            fs::rename(self.write_temporary(&text)?, &path).map_err(Error::of_file(&path))?;
+            sync_directory(&runs)?;
+        }
+        Ok(sha256)
+    }
+
+    pub(super) fn read_state<T: DeserializeOwned>(&self, sha256: &str) -> Result<T> {
+        let path = self.state_path(sha256)?;
+        let text = fs::read(&path).map_err(Error::of_file(&path))?;
+        if hex(hash_of(&text)) != sha256 {
+            return Err(damaged(&path, "its checksum is wrong"));
+        }
+        serde_json::from_slice(&text).map_err(|error| damaged(&path, error))
+    }
+
+    /// Whether a file of a run's state exists. It counts as present if that cannot be checked.
+    pub(super) fn has_state(&self, sha256: &str) -> bool {
+        self.state_path(sha256).is_ok_and(|path| path.try_exists().unwrap_or(true))
+    }
+
+    /// The checksum must be hexadecimal, so that a manifest cannot refer to a path outside the
+    /// backup.
+    fn state_path(&self, sha256: &str) -> Result<PathBuf> {
+        if !sha256.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+            return Err(damaged(&self.root.join(MANIFEST), "a checksum is invalid"));
+        }
+        Ok(self.root.join(RUNS).join(format!("{sha256}.json")))
     }
 
     /// Saves the manifest and publishes it as the latest complete backup.

@@ -13,8 +13,11 @@ use headwater_records::copy::CopyBuffer;
 use super::commit_metadata::portable;
 use super::directory::BackupDirectory;
 use super::manifest::{Partition, RecordFile, Topic};
+use super::periods::Periods;
 use super::records::{RecordReader, for_each_record};
 use super::replay::{Replayed, foreign_records};
+use super::settings::segment_period_ms;
+use super::uploads::Uploads;
 use crate::Observer;
 use crate::error::{Error, Result};
 use crate::exact::digest::{Digest, checksum};
@@ -52,6 +55,14 @@ impl ExactRestore<'_> {
             observer.borrow_mut().progress("records", records.get(), total);
         };
 
+        let uploads = Uploads::of(self.runtime, self.admin, topics).await?;
+        let has_waited = Cell::new(false);
+        let say_once = |sentence: &str| {
+            if !has_waited.replace(true) {
+                observer.borrow_mut().say(sentence);
+            }
+        };
+
         // Read and hash backup files on a thread pool, so that appends to other partitions continue
         // meanwhile.
         let readers = self.runtime.io_pool("restore", PARTITIONS_AT_ONCE, PARTITIONS_AT_ONCE);
@@ -70,7 +81,19 @@ impl ExactRestore<'_> {
             let log =
                 PartitionLog { runtime: self.runtime, admin: self.admin, name: &name, topic_id };
             let directory = self.directory.of_partition(&topic.id, index)?;
-            match self.fill(log, &directory, &topic.partitions[index], &open, &advance).await {
+            let periods = Periods::new(segment_period_ms(topic), self.runtime.wall_clock_ms());
+            let append = async |buffer: &mut CopyBuffer| {
+                for chunk in buffer.take().into_iter().flat_map(|chunk| periods.split(chunk)) {
+                    let (end, bytes) = (chunk.offsets.end, chunk.bytes.len() as u64);
+                    log.append_chunk(chunk).await?;
+                    uploads.appended(&name, end, bytes, &say_once).await?;
+                }
+                Ok(())
+            };
+            let open = async |file| Ok(open(directory.clone(), file).await?.with_periods(periods));
+
+            let stored = &topic.partitions[index];
+            match self.fill(log, &directory, stored, &open, &append, &advance).await {
                 Err(Error::Client(error)) => Err(Error::about(&name, &error)),
                 offsets => Ok((name, offsets?)),
             }
@@ -107,7 +130,8 @@ impl ExactRestore<'_> {
         log: PartitionLog<'_>,
         directory: &Path,
         stored: &Partition,
-        open: &impl AsyncFn(PathBuf, RecordFile) -> Result<RecordReader>,
+        open: &impl AsyncFn(RecordFile) -> Result<RecordReader>,
+        append: &impl AsyncFn(&mut CopyBuffer) -> Result<()>,
         advance: &dyn Fn(u64),
     ) -> Result<Range<i64>> {
         let present = log.list_offset(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
@@ -115,16 +139,13 @@ impl ExactRestore<'_> {
             check_present(log, directory, stored, present).await?;
         }
 
-        // Start at the oldest backed-up record. It may precede the saved log start offset, because
-        // a backup keeps records that retention has since deleted.
-        let start =
-            stored.all_files().map(|file| file.first_offset).fold(stored.start_offset, i64::min);
+        let start = stored.first_offset();
         let mut end = stored.next_offset.unwrap_or(start).max(start);
         let mut buffer = CopyBuffer::starting_at(present);
         buffer.skip_to(start);
 
         'files: for file in stored.all_files() {
-            let mut reader = open(directory.to_owned(), file.clone()).await?;
+            let mut reader = open(file.clone()).await?;
             while let Some(copied) = reader.copy_batch(&mut buffer, self.until_ms)? {
                 advance(copied.records);
                 if copied.is_last {
@@ -133,7 +154,7 @@ impl ExactRestore<'_> {
                 }
                 end = end.max(copied.end_offset);
                 if buffer.size() >= APPEND_BYTES {
-                    log.append_copied(&mut buffer).await?;
+                    append(&mut buffer).await?;
                 }
             }
         }
@@ -143,7 +164,7 @@ impl ExactRestore<'_> {
         }
 
         buffer.skip_to(end);
-        log.append_copied(&mut buffer).await?;
+        append(&mut buffer).await?;
         if start > 0 {
             log.start_at(start).await?;
         }

@@ -41,6 +41,25 @@ pub(crate) struct Manifest {
     /// Messages about what the user of the last full run was not allowed to read.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub omissions: Vec<String>,
+    /// The runs that found a changed state, oldest first.
+    #[serde(default)]
+    pub runs: Vec<SavedRun>,
+}
+
+/// A completed run, with the checksums of the files that have its [state](super::history).
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct SavedRun {
+    pub start_ms: i64,
+    /// When the run had read the group offsets and the end offsets.
+    pub cut_ms: i64,
+    pub cluster: String,
+    pub topics: String,
+}
+
+impl SavedRun {
+    pub(crate) fn files(&self) -> [&str; 2] {
+        [&self.cluster, &self.topics]
+    }
 }
 
 impl Manifest {
@@ -136,6 +155,12 @@ impl Partition {
     pub(crate) fn all_files(&self) -> impl Iterator<Item = &RecordFile> {
         self.files.iter().chain(&self.tail)
     }
+
+    /// The log start offset of the restored partition. It may precede the saved one, because a
+    /// backup keeps records that retention has since deleted.
+    pub(crate) fn first_offset(&self) -> i64 {
+        self.all_files().map(|file| file.first_offset).fold(self.start_offset, i64::min)
+    }
 }
 
 /// The offset and time up to which a partition's backup has been checked for the effects of
@@ -211,6 +236,12 @@ impl Topic {
     pub(crate) fn tombstone_lifetime_ms(&self) -> Option<i64> {
         self.setting("cleanup.policy").filter(|policy| policy.contains("compact"))?;
         self.setting("delete.retention.ms")?.parse().ok()
+    }
+
+    /// `retention.ms`, if the topic deletes records by their age.
+    pub(crate) fn retention_ms(&self) -> Option<i64> {
+        self.setting("cleanup.policy").is_none_or(|it| it.contains("delete")).then_some(())?;
+        self.setting("retention.ms")?.parse().ok().filter(|ms| *ms >= 0)
     }
 
     pub(crate) fn gaps(&self) -> impl Iterator<Item = String> {

@@ -3,6 +3,7 @@
 //! ```text
 //! manifest.json                      topics, settings, group offsets, ACLs and the checksums of all files; written last
 //! progress.json                      the same for a run that has not ended, so that the next one continues
+//! runs/SHA256.json                   the offsets, settings, quotas and ACLs of each run
 //! topics/ID/PARTITION/OFFSET.log     committed records with their original offsets, as Kafka's record batches
 //! ```
 //!
@@ -12,6 +13,7 @@
 pub(crate) mod cluster_state;
 pub(crate) mod commit_metadata;
 mod commit_pause;
+mod contents;
 mod copy;
 mod cut;
 mod damage;
@@ -19,7 +21,10 @@ mod directory;
 mod exact;
 pub(crate) mod groups;
 mod hashed_file;
+mod history;
+mod identity;
 pub(crate) mod manifest;
+mod periods;
 mod plan;
 mod reconcile;
 mod records;
@@ -27,13 +32,16 @@ mod references;
 mod replay;
 mod restore;
 mod save;
+mod saved_state;
 mod scan;
 pub(crate) mod settings;
 mod topics;
+mod transfer;
+mod uploads;
 mod verify;
 
 pub use plan::{RestoreOptions, RestorePlan, TopicRestore};
-pub use restore::{restore, restore_undamaged};
+pub use restore::restore;
 pub use save::{BackupReport, backup};
 pub use verify::{Verification, verify};
 

@@ -5,13 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use headwater_base::config::remote::METADATA_TOPIC;
-use headwater_client::admin::{AclBinding, AclResourceType, PatternType};
 use headwater_health::words::things;
 use serde::Serialize;
 
+use super::contents::Contents;
 use super::directory::{BackupDirectory, file_path};
 use super::manifest::{Manifest, Partition, Topic};
+use super::saved_state::SavedState;
 use crate::error::{Error, Result};
+use crate::planner::{Change, Choices};
 
 const OMITTED_BY_FORMAT_1: &str = "The backup has format 1, so it may have parts of transactions, \
     and it has no share groups, group settings or quotas. A share group skips the restored \
@@ -25,6 +27,16 @@ pub struct RestoreOptions {
     /// The timestamp for a point-in-time restore: each partition is restored up to, but excluding,
     /// its first record with a later timestamp.
     pub until_ms: Option<i64>,
+    /// Selects the last run before this time for the topics that existed, their group offsets and
+    /// settings, the quotas and the ACLs. The default is `until_ms`.
+    pub state_ms: Option<i64>,
+    /// Topic settings that replace the saved ones.
+    pub settings: BTreeMap<String, String>,
+    /// Whether missing and damaged files are skipped, and listed in the plan.
+    pub skips_damaged: bool,
+    /// Whether a stopped broker may cause new offsets.
+    pub allows_stopped_brokers: bool,
+    pub choices: Choices,
     /// Whether to perform the restore. If false, the files are verified and the cluster is not
     /// changed.
     pub execute: bool,
@@ -35,7 +47,10 @@ pub struct RestorePlan {
     /// When the last run of the backup began.
     pub time_ms: i64,
     pub topics: Vec<TopicRestore>,
+    /// The number of ACLs to create.
     pub acls: u64,
+    /// The ACLs to create.
+    pub new_acls: Vec<String>,
     /// Notes on how the restored data will differ from the original.
     pub notes: Vec<String>,
     /// Messages about parts of the backup that the cluster rejected, and about steps that the user
@@ -50,7 +65,7 @@ pub struct TopicRestore {
     pub name: String,
     pub partitions: usize,
     pub replication_factor: usize,
-    /// The number of records in the backup, regardless of their timestamps.
+    /// The number of records to restore.
     pub records: u64,
     pub groups: usize,
 }
@@ -66,6 +81,9 @@ pub(super) struct Selection {
     /// The topics that an earlier, interrupted restore has completed. Applications may already use
     /// them, so these topics and their groups are left unchanged.
     pub promoted: BTreeSet<String>,
+    pub state: SavedState,
+    /// What each topic gets, once the files are verified.
+    pub contents: BTreeMap<String, Contents>,
     notes: Vec<String>,
 }
 
@@ -93,7 +111,8 @@ impl Selection {
 
         if topics.is_empty() && !notes.is_empty() {
             return Err(Error::Refused(format!(
-                "The backup has only deleted topics.\n{}",
+                "The backup has only deleted topics. --state-of TIME restores those that existed \
+                 then.\n{}",
                 notes.join("\n")
             )));
         }
@@ -108,6 +127,8 @@ impl Selection {
             is_partial,
             renumbering_cause: None,
             promoted: BTreeSet::new(),
+            state: SavedState::default(),
+            contents: BTreeMap::new(),
             notes,
         })
     }
@@ -152,25 +173,31 @@ impl Selection {
         Ok(())
     }
 
-    /// Returns the ACLs to restore: all of them for a full restore, or otherwise only the LITERAL
-    /// ACLs of the selected topics.
-    pub(super) fn acls(&self, manifest: &Manifest) -> Vec<AclBinding> {
-        let is_of_topic = |AclBinding { pattern, .. }: &AclBinding| {
-            (pattern.resource_type, pattern.pattern_type)
-                == (AclResourceType::Topic, PatternType::Literal)
-                && self.topics.binary_search_by(|topic| topic.name.cmp(&pattern.name)).is_ok()
-        };
-        manifest
-            .acls
-            .iter()
-            .cloned()
-            .map(AclBinding::from)
-            .filter(|acl| !self.is_partial || is_of_topic(acl))
-            .collect()
+    /// Gives the topics the saved state and the settings that the options select, and reads which
+    /// records they get.
+    pub(super) fn resolve(
+        &mut self,
+        directory: &BackupDirectory,
+        manifest: &Manifest,
+        options: &RestoreOptions,
+        now_ms: i64,
+    ) -> Result<()> {
+        self.state = SavedState::choose(directory, manifest, options, &mut self.topics)?;
+        self.notes.append(&mut self.state.notes);
+
+        for topic in &mut self.topics {
+            topic.inherited_settings.retain(|name, _| !options.settings.contains_key(name));
+            topic.settings.extend(options.settings.clone());
+
+            let contents = Contents::of(directory, topic, options.until_ms, now_ms)?;
+            self.notes.extend(contents.notes(topic));
+            self.contents.insert(topic.name.clone(), contents);
+        }
+        Ok(())
     }
 
-    pub(super) fn plan(&self, manifest: &Manifest, brokers: usize) -> RestorePlan {
-        let mut notes = self.notes.clone();
+    pub(super) fn plan(&self, manifest: &Manifest, brokers: usize, change: &Change) -> RestorePlan {
+        let mut notes = [self.notes.as_slice(), &change.notes].concat();
 
         let thinner =
             self.topics.iter().filter(|topic| topic.replication_factor > brokers).count() as u64;
@@ -233,7 +260,7 @@ impl Selection {
             name: topic.name.clone(),
             partitions: topic.partitions.len(),
             replication_factor: topic.replication_factor.min(brokers),
-            records: topic.records(),
+            records: self.contents.get(&topic.name).map_or(topic.records(), |it| it.records),
             groups: BTreeSet::from_iter(
                 topic.partitions.iter().flat_map(Partition::groups).map(|(group, _)| group),
             )
@@ -242,7 +269,8 @@ impl Selection {
         RestorePlan {
             time_ms: manifest.time_ms,
             topics: self.topics.iter().map(row).collect(),
-            acls: self.acls(manifest).len() as u64,
+            acls: change.new_acls.len() as u64,
+            new_acls: change.new_acls.iter().map(ToString::to_string).collect(),
             notes,
             omissions: Vec::new(),
             restored_records: None,
@@ -295,7 +323,7 @@ fn retention_note(topic: &Topic, is_exact: bool) -> Option<String> {
 /// For each topic name, selects the topic that existed at the restore time. Topics deleted by then
 /// are restored only if explicitly named.
 fn select<'a>(manifest: &'a Manifest, options: &RestoreOptions) -> Result<Vec<&'a Topic>> {
-    let until_ms = options.until_ms.unwrap_or(i64::MAX);
+    let until_ms = options.until_ms.or(options.state_ms).unwrap_or(i64::MAX);
     let mut chosen = BTreeMap::<&str, &Topic>::new();
     // Skip Apache Kafka's remote log metadata topic, which earlier releases backed up: it is valid
     // only in its own cluster.
@@ -382,7 +410,7 @@ mod tests {
             let options = RestoreOptions {
                 topics: names.iter().map(|it| (*it).to_owned()).collect(),
                 until_ms,
-                execute: false,
+                ..RestoreOptions::default()
             };
             select(&manifest, &options)
                 .expect("known topics")
@@ -401,7 +429,7 @@ mod tests {
         let options = RestoreOptions { until_ms, ..RestoreOptions::default() };
         Selection::new(manifest, &options)
             .expect("a topic is selected")
-            .plan(manifest, 1)
+            .plan(manifest, 1, &Change::default())
             .notes
             .join("\n")
     }

@@ -7,12 +7,12 @@ use headwater_client::TopicPartition;
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_client::consumer::{DiscontinuityKind, LogPosition, PositionCheck};
 
-use super::copy::consumer;
+use super::copy::{consumer, is_repartition};
 use super::directory::check_length;
 use super::manifest::{Partition, Topic, Verified};
 use super::records::for_each_record;
 use super::save::Run;
-use crate::error::Result;
+use crate::error::{Error, Result};
 
 impl Run<'_> {
     /// Removes invalid data from the backup of the current topics, such as truncated records and
@@ -20,6 +20,14 @@ impl Run<'_> {
     pub(super) async fn reconcile(&mut self) -> Result<()> {
         for (name, start) in self.list_offsets(OffsetSpec::Earliest).await {
             self.stored(&name).start_offset = start;
+        }
+
+        for name in Vec::from_iter(self.partitions.keys().cloned()) {
+            match self.compare_records(&name).await {
+                Err(error @ Error::File(..)) => return Err(error),
+                Err(error) => self.fail(&name, &error),
+                Ok(()) => {}
+            }
         }
 
         // Check whether the cluster's logs were truncated before repairing damaged backup files.
@@ -43,18 +51,7 @@ impl Run<'_> {
             }
 
             if self.stored(&name).may_lack_tombstones {
-                self.keep_version(&name.topic);
-                let stored = self.stored(&name);
-                *stored = Partition {
-                    files: Vec::new(),
-                    gaps: Vec::new(),
-                    tail: Vec::new(),
-                    next_offset: None,
-                    verified: None,
-                    may_lack_tombstones: false,
-                    ..stored.clone()
-                };
-                self.truncate(&name, start)?;
+                self.start_again(&name)?;
                 self.notes.insert(format!(
                     "{name} was copied again, because tombstones may have expired since the \
                      previous run."
@@ -63,6 +60,46 @@ impl Run<'_> {
         }
 
         Ok(())
+    }
+
+    /// Starts a new version of a topic if the records of a partition show that its backup cannot
+    /// be continued.
+    async fn compare_records(&mut self, name: &TopicPartition) -> Result<()> {
+        if !is_repartition(name) && self.was_restored_in_place(name).await? {
+            let earlier = self.start_again(name)?;
+            self.notes.insert(format!(
+                "{name} was emptied and restored, so it was copied again. The earlier version is \
+                 {earlier}."
+            ));
+        } else if self.lacks_last_record(name).await? {
+            let earlier = self.keep_version(&name.topic);
+            let start = self.stored(name).start_offset;
+            self.truncate(name, start)?;
+            self.manifest.unreported.insert(format!(
+                "{name} was truncated: the cluster has lost records. The backup follows the \
+                 cluster, and keeps them in {earlier}."
+            ));
+        }
+        Ok(())
+    }
+
+    /// Starts a new version of a topic, in which this partition has no records yet. Returns the
+    /// earlier version's `--topic` selector.
+    fn start_again(&mut self, name: &TopicPartition) -> Result<String> {
+        let earlier = self.keep_version(&name.topic);
+        let stored = self.stored(name);
+        *stored = Partition {
+            files: Vec::new(),
+            gaps: Vec::new(),
+            tail: Vec::new(),
+            next_offset: None,
+            verified: None,
+            may_lack_tombstones: false,
+            ..stored.clone()
+        };
+        let start = stored.start_offset;
+        self.truncate(name, start)?;
+        Ok(earlier)
     }
 
     async fn follow_truncations(&mut self) -> Result<()> {

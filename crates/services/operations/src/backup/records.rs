@@ -18,6 +18,7 @@ use headwater_records::{
 use super::directory::{BackupDirectory, create_directories, damaged, file_path, read_checked};
 use super::hashed_file::{HashedFile, WRITE_BYTES};
 use super::manifest::RecordFile;
+use super::periods::Periods;
 use crate::error::{Error, Result};
 use crate::partition_log::invalid_batch;
 
@@ -194,6 +195,8 @@ pub(super) struct RecordReader {
     end_offset: i64,
     /// The compression codec for restoring records that the backup had merged into larger batches.
     unpacked_codec: Codec,
+    /// The periods at whose ends those records are split into batches.
+    periods: Periods,
     decoder: Decoder,
 }
 
@@ -215,8 +218,13 @@ impl RecordReader {
             position: 0,
             end_offset: file.end_offset.unwrap_or(i64::MAX),
             unpacked_codec: if file.keeps_codecs { Codec::None } else { Codec::Lz4 },
+            periods: Periods::default(),
             decoder: Decoder::default(),
         })
+    }
+
+    pub(super) fn with_periods(self, periods: Periods) -> Self {
+        Self { periods, ..self }
     }
 
     pub(super) fn next_batch(&mut self) -> Result<Option<Vec<Record<'_>>>> {
@@ -268,7 +276,13 @@ impl RecordReader {
                 open: None,
             };
             let mut bytes = Vec::new();
-            records.iter().for_each(|record| bytes.append(&mut batcher.push(record)));
+            let mut period = None;
+            for record in &records {
+                if self.periods.begins(record.timestamp, &mut period) {
+                    bytes.append(&mut batcher.end());
+                }
+                bytes.append(&mut batcher.push(record));
+            }
             bytes.append(&mut batcher.end());
             batches(&bytes)
                 .flatten()

@@ -29,9 +29,10 @@ use super::references::References;
 use super::replay::{Replayed, Replayer, Target, foreign_records};
 use super::settings::{self, WHILE_FILLED};
 use super::verify::damaged_files;
-use super::{MARKER_GROUP, SERVICE_TOPICS, cluster_state};
+use super::{MARKER_GROUP, SERVICE_TOPICS, cluster_state, history};
 use crate::error::{Error, Result, all};
 use crate::inventory::{TopicSettings, offsets, partition};
+use crate::planner::{Change, refuse_if_any};
 use crate::{Observer, exact};
 
 const METADATA_TIMEOUT: Duration = Duration::from_secs(30);
@@ -40,6 +41,15 @@ const REUSED_OFFSETS: &str = "Records keep their offsets, and later offsets will
     Lower those that are stored outside the cluster, before their consumers start, to the end \
     offsets in the topic setting headwater.copy.origin. `claim_offset` needs the end offset minus \
     1, and its rows with the topic NAME@id must be deleted.";
+const NOT_RESTORED: &str = "The restore is not possible yet. Nothing was changed.";
+const NEEDS_ALL_BROKERS: &str = "A stopped broker gives the records new offsets, and can give the \
+    topics fewer replicas. Start it, or add --allow-stopped-brokers.";
+
+/// Why the records cannot keep their offsets.
+enum Renumbering {
+    StoppedBroker(String),
+    Lasting(String),
+}
 
 /// Restores a backup. `show` receives the plan before anything is changed.
 pub async fn restore(
@@ -51,21 +61,6 @@ pub async fn restore(
     show: impl FnOnce(&RestorePlan, &mut dyn Observer),
 ) -> Result<RestorePlan> {
     Restore::open(runtime, client, root, options)?.run(observer, show).await
-}
-
-/// Restores a backup like [`restore`], but skips missing and damaged files, and lists them in the
-/// plan.
-pub async fn restore_undamaged(
-    runtime: &Runtime,
-    client: &Properties,
-    root: &Path,
-    options: &RestoreOptions,
-    observer: &mut dyn Observer,
-    show: impl FnOnce(&RestorePlan, &mut dyn Observer),
-) -> Result<RestorePlan> {
-    Restore { skips_damaged: true, ..Restore::open(runtime, client, root, options)? }
-        .run(observer, show)
-        .await
 }
 
 fn partitions_of(topic: &str, count: usize) -> impl Iterator<Item = TopicPartition> {
@@ -88,7 +83,6 @@ struct Restore<'a> {
     directory: BackupDirectory,
     manifest: Manifest,
     options: &'a RestoreOptions,
-    skips_damaged: bool,
 }
 
 impl<'a> Restore<'a> {
@@ -99,9 +93,15 @@ impl<'a> Restore<'a> {
         options: &'a RestoreOptions,
     ) -> Result<Self> {
         let directory = BackupDirectory::for_reading(root);
-        let manifest = directory.manifest()?;
+        let mut manifest = directory.manifest()?;
+        if options.skips_damaged {
+            let damaged = history::damaged_files(&directory, &manifest.runs);
+            manifest.runs.retain(|run| run.files().iter().all(|it| !damaged.contains_key(*it)));
+            manifest.failures.extend(damaged.values().map(Error::to_string));
+        }
+
         let admin = Admin::from_properties(runtime, client)?;
-        Ok(Self { runtime, client, admin, directory, manifest, options, skips_damaged: false })
+        Ok(Self { runtime, client, admin, directory, manifest, options })
     }
 
     async fn run(
@@ -114,19 +114,38 @@ impl<'a> Restore<'a> {
         let existing = self.check_targets(&mut selection).await?;
         // Verify all backup files first, so that damage cannot leave a topic half restored.
         let damaged = damaged_files(&self.directory, &selection.topics, observer)?;
-        if !damaged.is_empty() && !self.skips_damaged {
+        if !damaged.is_empty() && !self.options.skips_damaged {
             let causes = Vec::from_iter(damaged.values().map(Error::to_string)).join("\n");
             return Err(Error::Refused(format!(
                 "{causes}\nNothing was changed. --skip-damaged restores the other files."
             )));
         }
         selection.remove_files(&self.directory, &damaged)?;
-        selection.renumbering_cause = self.renumbering_cause(&mut selection, &existing).await?;
-        let mut plan = selection.plan(&self.manifest, brokers);
+
+        let Self { runtime, admin, directory, manifest, options, .. } = &self;
+        selection.resolve(directory, manifest, options, runtime.wall_clock_ms())?;
+        let renumbering = self.renumbering(&mut selection, &existing).await?;
+        let mut change =
+            selection.plan_change(runtime, admin, directory, manifest, options.choices).await?;
+        change.blockers.extend(settings::refusals(admin, &options.settings).await?);
+        selection.renumbering_cause = match renumbering {
+            Some(Renumbering::StoppedBroker(cause)) if !options.allows_stopped_brokers => {
+                // The broker may be back before the plan is carried out.
+                let findings =
+                    if options.execute { &mut change.blockers } else { &mut change.notes };
+                findings.push(NEEDS_ALL_BROKERS.to_owned());
+                Some(cause)
+            }
+            Some(Renumbering::StoppedBroker(cause) | Renumbering::Lasting(cause)) => Some(cause),
+            None => None,
+        };
+
+        let mut plan = selection.plan(manifest, brokers, &change);
         show(&plan, observer);
-        if self.options.execute {
+        refuse_if_any(NOT_RESTORED, std::mem::take(&mut change.blockers))?;
+        if options.execute {
             let targets = self.prepare(&selection, &plan, &existing).await?;
-            self.execute(&selection, &targets, &mut plan, observer).await?;
+            self.execute(&selection, &targets, change, &mut plan, observer).await?;
         }
         self.admin.close();
         Ok(plan)
@@ -136,10 +155,12 @@ impl<'a> Restore<'a> {
         &self,
         selection: &Selection,
         targets: &Targets,
+        change: Change,
         plan: &mut RestorePlan,
         observer: &mut dyn Observer,
     ) -> Result<()> {
-        let Self { admin, manifest, .. } = self;
+        let admin = &self.admin;
+        let state = &selection.state.cluster;
         let topics = &selection.topics;
         let omissions = &mut plan.omissions;
         let replayed = self.fill(selection, targets, omissions, observer).await?;
@@ -157,17 +178,19 @@ impl<'a> Restore<'a> {
 
         // Restore group settings after topic settings, because a group's dead-letter topic must
         // already accept dead letters.
-        omissions
-            .extend(cluster_state::restore_group_settings(admin, manifest, groups.as_ref()).await?);
+        omissions.extend(
+            cluster_state::restore_group_settings(admin, &state.group_settings, groups.as_ref())
+                .await?,
+        );
         exact::promote(self.runtime, admin, &replayed.copies).await?;
         if !selection.is_partial {
-            omissions.extend(cluster_state::restore_quotas(admin, &manifest.quotas).await?);
+            omissions.extend(cluster_state::restore_quotas(admin, &state.quotas).await?);
         }
 
         // Restore the ACLs, and only then delete the group offsets that mark the restore as
         // unfinished, so that a failed restore can be resumed. The restored ACLs may deny this user
         // that deletion.
-        omissions.extend(cluster_state::restore_acls(admin, selection.acls(manifest)).await?);
+        cluster_state::create_acls(admin, change.new_acls).await?;
         if let Err(error) = self.remove_marks(targets).await {
             omissions.push(format!(
                 "Delete the group {MARKER_GROUP}, or backups will skip the restored topics. It was \
@@ -191,17 +214,17 @@ impl<'a> Restore<'a> {
 
     /// The reason why the restore cannot preserve offsets, if any. Also records in `selection` the
     /// topics that an earlier restore run has completed.
-    async fn renumbering_cause(
+    async fn renumbering(
         &self,
         selection: &mut Selection,
         existing: &BTreeMap<String, TopicDescription>,
-    ) -> Result<Option<String>> {
+    ) -> Result<Option<Renumbering>> {
         let topics = &selection.topics;
         let names = Vec::from_iter(
             topics.iter().map(|it| it.name.clone()).filter(|name| name != LEDGER_TOPIC),
         );
         if let Some(obstacle) = exact::obstacle(&self.admin, &names).await? {
-            return Ok(Some(obstacle));
+            return Ok(Some(Renumbering::Lasting(obstacle)));
         }
 
         let settings =
@@ -220,7 +243,7 @@ impl<'a> Restore<'a> {
             && !names.is_empty()
             && let Some(cause) = exact::stopped_broker(&self.admin).await?
         {
-            return Ok(Some(cause));
+            return Ok(Some(Renumbering::StoppedBroker(cause)));
         }
 
         let partitions = names.iter().flat_map(|name| {
@@ -244,7 +267,10 @@ impl<'a> Restore<'a> {
             .iter()
             .find(|(name, it)| it.base > 0 || (it.end > 0 && !copies.contains(&name.topic)));
         Ok(used.map(|(name, _)| {
-            format!("the topic {} has had records. Delete it first to keep the offsets", name.topic)
+            let topic = &name.topic;
+            Renumbering::Lasting(format!(
+                "the topic {topic} has had records. Delete it first to keep the offsets"
+            ))
         }))
     }
 
@@ -441,6 +467,7 @@ impl<'a> Restore<'a> {
             topics.iter().flat_map(|it| partitions_of(&it.name, it.partitions.len())).collect();
         let targets = self.targets(topics, &partitions).await?;
         for topic in selection.unfinished() {
+            settings::set_segments(&self.admin, topic).await?;
             settings::enable_tiering(&self.admin, topic).await?;
         }
 

@@ -19,7 +19,7 @@ use super::cut::{self, Cut};
 use super::directory::{BackupDirectory, check_length};
 use super::manifest::{Manifest, Partition, Topic};
 use super::topics::Listing;
-use super::{Losses, cluster_state};
+use super::{Losses, cluster_state, history};
 use crate::Observer;
 use crate::error::{Error, Result};
 use crate::partition_log::PartitionLog;
@@ -72,6 +72,13 @@ pub async fn backup(
         )));
     }
 
+    // Earlier releases kept only the state of the last run.
+    if manifest.runs.is_empty()
+        && let Some(earlier) = directory.committed()?
+    {
+        history::save_run(&directory, &earlier, earlier.time_ms, &mut manifest.runs)?;
+    }
+
     manifest.time_ms = runtime.wall_clock_ms();
     let mut run = Run {
         runtime,
@@ -87,6 +94,7 @@ pub async fn backup(
         failures: Losses::new(),
         notes: BTreeSet::new(),
         added_records: 0,
+        cut_ms: 0,
         saved_at_ms: runtime.now().as_millis(),
     };
 
@@ -157,6 +165,8 @@ pub(super) struct Run<'a> {
     /// The net number of records that this run added to the backup: those written, minus the
     /// earlier copies that they replace.
     pub added_records: i64,
+    /// When this round had read the group offsets and the end offsets.
+    cut_ms: i64,
     /// When the progress was last saved, on the runtime's clock.
     pub saved_at_ms: u64,
 }
@@ -209,6 +219,7 @@ impl Run<'_> {
             &mut self.failures,
         )
         .await;
+        self.cut_ms = self.runtime.wall_clock_ms();
         self.partitions.retain(|name, _| cut.end_offsets.contains_key(name));
         let has_all_partitions = self.list_topics().await?.has_same_partitions(listing);
 
@@ -272,6 +283,21 @@ impl Run<'_> {
         }
     }
 
+    fn save_history(&mut self) -> Result<()> {
+        let mut runs = std::mem::take(&mut self.manifest.runs);
+        history::save_run(self.directory, &self.manifest, self.cut_ms, &mut runs)?;
+
+        let forgotten = history::forget_missing(self.directory, &mut runs);
+        if forgotten > 0 {
+            self.failures.insert(format!(
+                "The offsets, settings and ACLs of {} are lost, because files in runs/ are missing.",
+                things(forgotten as u64, "earlier run")
+            ));
+        }
+        self.manifest.runs = runs;
+        Ok(())
+    }
+
     /// Completes a backup run: writes the manifest, and deletes the files in `earlier_files` that
     /// the new manifest does not reference.
     fn commit(mut self, mut earlier_files: BTreeSet<PathBuf>) -> Result<BackupReport> {
@@ -308,6 +334,7 @@ impl Run<'_> {
             }
         }
 
+        self.save_history()?;
         report.notes = self.notes.into_iter().collect();
         report.losses =
             std::mem::take(&mut self.manifest.unreported).union(&self.failures).cloned().collect();

@@ -1,9 +1,9 @@
 //! Saves and restores the settings of topics.
 
-use headwater_client::Admin;
 use headwater_client::admin::{
     AlterConfig, AlterOperation, ConfigResource, NewTopic, ResourceType,
 };
+use headwater_client::{Admin, ErrorCode};
 
 use super::manifest::{Settings, Topic};
 use crate::error::{Error, Result};
@@ -24,17 +24,31 @@ pub(crate) const WHILE_FILLED: [(&str, &str); 7] = [
 
 /// The topic settings that a backup saves even if the topic inherits them from the brokers, in
 /// addition to those in [`WHILE_FILLED`].
-const INHERITED: [&str; 4] =
-    ["delete.retention.ms", "min.compaction.lag.ms", "max.compaction.lag.ms", "compression.type"];
+const INHERITED: [&str; 5] = [
+    "delete.retention.ms",
+    "min.compaction.lag.ms",
+    "max.compaction.lag.ms",
+    "compression.type",
+    SEGMENT_MS,
+];
+const SEGMENT_MS: &str = "segment.ms";
+/// Each limit of a tiered topic's disks, with the limit that applies if it is -2.
+const LOCAL_RETENTION: [(&str, &str); 2] =
+    [("local.retention.ms", "retention.ms"), ("local.retention.bytes", "retention.bytes")];
+/// The most segments per partition into which a restore splits records by their age.
+const MAX_PERIODS: i64 = 1_000;
 
-pub(crate) fn save(TopicSettings { values, overridden }: &TopicSettings, topic: &mut Topic) {
+pub(crate) fn save(settings: &TopicSettings, topic: &mut Topic) {
+    let TopicSettings { values, overridden } = settings;
     (topic.settings, topic.inherited_settings) =
         values.clone().into_iter().partition(|(name, _)| overridden.contains(name));
     topic
         .settings
         .retain(|name, _| name != MARK && !name.ends_with(".replication.throttled.replicas"));
     topic.inherited_settings.retain(|name, _| {
-        INHERITED.contains(&name.as_str()) || WHILE_FILLED.iter().any(|(it, _)| it == name)
+        INHERITED.contains(&name.as_str())
+            || WHILE_FILLED.iter().any(|(it, _)| it == name)
+            || (settings.is_tiered() && LOCAL_RETENTION.iter().any(|(it, _)| it == name))
     });
 }
 
@@ -87,17 +101,21 @@ pub(crate) async fn restore(admin: &Admin, topics: &[Topic]) -> Result<Vec<Strin
 /// Finds the default topic settings with a validate-only CreateTopics request. The result is empty
 /// if the user may not create the topic that the request names.
 async fn defaults(admin: &Admin) -> Result<Settings> {
-    let topic = NewTopic {
-        partitions: Some(1),
-        replication_factor: Some(1),
-        ..NewTopic::new("headwater-restore-defaults")
-    };
     let validated = admin
-        .create_topics(vec![topic], true)
+        .create_topics(vec![trial_topic()], true)
         .await?
         .into_iter()
         .filter_map(|(_, outcome)| outcome.ok()?.configs);
     Ok(validated.flatten().filter_map(|it| Some((it.name, it.value?))).collect())
+}
+
+/// A topic for validate-only requests.
+fn trial_topic() -> NewTopic {
+    NewTopic {
+        partitions: Some(1),
+        replication_factor: Some(1),
+        ..NewTopic::new("headwater-restore-defaults")
+    }
 }
 
 /// Enables tiered storage, if the backed-up topic had it, before the topic's records are restored,
@@ -107,11 +125,55 @@ pub(super) async fn enable_tiering(admin: &Admin, topic: &Topic) -> Result<()> {
     if !topic.settings.get(REMOTE_STORAGE).is_some_and(|it| it.eq_ignore_ascii_case("true")) {
         return Ok(());
     }
-    let saved = topic
-        .settings
-        .iter()
-        .filter(|(name, _)| *name == REMOTE_STORAGE || name.starts_with("local.retention."));
-    let changes = saved.map(|(name, value)| set(name, value)).collect();
+
+    // The topic has no total retention while it is filled, so its disks need their own limits.
+    let limits = LOCAL_RETENTION.iter().filter_map(|(local, total)| {
+        Some(set(local, topic.setting(local).filter(|it| *it != "-2").or(topic.setting(total))?))
+    });
+    set_if_accepted(admin, topic, limits.chain([set(REMOTE_STORAGE, "true")]).collect()).await
+}
+
+/// The period of record timestamps that one restored segment covers, if the topic deletes records
+/// by their age. Retention deletes only whole segments, so old records must not share one with new
+/// ones.
+pub(super) fn segment_period_ms(topic: &Topic) -> Option<i64> {
+    let retention_ms = topic.retention_ms()?;
+    let segment_ms = topic.setting(SEGMENT_MS).and_then(|it| it.parse().ok());
+    let oldest_ms = topic.files().map(|file| file.first_timestamp).filter(|it| *it >= 0).min()?;
+
+    let shortest_ms = (topic.last_seen_ms.saturating_sub(oldest_ms) / MAX_PERIODS).max(1);
+    Some(segment_ms.map_or(retention_ms, |ms: i64| ms.min(retention_ms)).max(shortest_ms))
+}
+
+/// Makes a topic's segments roll and free their space as the source's did, before its records are restored.
+pub(super) async fn set_segments(admin: &Admin, topic: &Topic) -> Result<()> {
+    let own = ["segment.bytes", "file.delete.delay.ms"].into_iter();
+    let own = own.filter_map(|name| Some(set(name, topic.settings.get(name)?)));
+    let period = segment_period_ms(topic).map(|ms| set(SEGMENT_MS, &ms.to_string()));
+    for change in own.chain(period) {
+        set_if_accepted(admin, topic, vec![change]).await?;
+    }
+    Ok(())
+}
+
+/// Returns a message for each of the user's topic settings that the cluster rejects.
+pub(super) async fn refusals(admin: &Admin, settings: &Settings) -> Result<Vec<String>> {
+    let mut refusals = Vec::new();
+    for (name, value) in settings {
+        let trial =
+            NewTopic { configs: vec![(name.clone(), Some(value.clone()))], ..trial_topic() };
+        if is_copy_setting(name) {
+            refusals.push(format!("--set cannot change {name}, which the restore sets."));
+        } else if let Some((_, Err(error))) = admin.create_topics(vec![trial], true).await?.pop()
+            && error.is(ErrorCode::InvalidConfig)
+        {
+            refusals.push(format!("--set {name}={value}: {error}"));
+        }
+    }
+    Ok(refusals)
+}
+
+async fn set_if_accepted(admin: &Admin, topic: &Topic, changes: Vec<AlterConfig>) -> Result<()> {
     let resource = ConfigResource::new(ResourceType::Topic, &topic.name);
     match admin.incremental_alter_configs(vec![(resource, changes)], false).await.pop() {
         Some((_, Err(error))) if error.retriable() => {
@@ -142,8 +204,10 @@ pub(crate) async fn replace<'s>(
 
     // Also delete the temporary restore settings that the broker did not report, because its
     // metadata may be stale.
-    for name in present.overridden.into_iter().chain(WHILE_FILLED.map(|(name, _)| name.to_owned()))
-    {
+    let temporary = WHILE_FILLED.iter().map(|(name, _)| *name).chain([SEGMENT_MS]);
+    let local = LOCAL_RETENTION.iter().map(|(name, _)| *name).filter(|_| present.is_tiered());
+    let temporary = Vec::from_iter(temporary.chain(local).map(str::to_owned));
+    for name in present.overridden.into_iter().chain(temporary) {
         if !is_copy_setting(&name) && changes.iter().all(|change| change.name != name) {
             changes.push(AlterConfig { name, operation: AlterOperation::Delete, value: None });
         }

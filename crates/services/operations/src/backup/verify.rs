@@ -9,6 +9,7 @@ use std::thread;
 use serde::Serialize;
 
 use super::directory::{BackupDirectory, check_file};
+use super::history;
 use super::manifest::Topic;
 use crate::Observer;
 use crate::error::{Error, Result};
@@ -49,6 +50,7 @@ pub fn verify(root: &Path, only: &[String], observer: &mut dyn Observer) -> Resu
         bytes: files.values().map(|(_, file)| file.bytes).sum(),
         damaged: damaged_files(&directory, &manifest.topics, observer)?
             .values()
+            .chain(history::damaged_files(&directory, &manifest.runs).values())
             .map(Error::to_string)
             .collect(),
         losses: manifest.failures.into_iter().collect(),

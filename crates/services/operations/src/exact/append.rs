@@ -47,7 +47,7 @@ impl PartitionLog<'_> {
         Ok(())
     }
 
-    async fn append_chunk(&self, Chunk { mut offsets, bytes }: Chunk) -> Result<()> {
+    pub(crate) async fn append_chunk(&self, Chunk { mut offsets, bytes }: Chunk) -> Result<()> {
         let mut request = request(self.name, self.topic_id, bytes);
         let deadline = self.runtime.now() + RETRY_TIMEOUT;
 

@@ -30,8 +30,9 @@ pub(super) struct Checkpoint {
 }
 
 impl Checkpoint {
-    /// Loads the mirror checkpoint of a target partition whose log end offset is `end_offset`.
-    pub(super) async fn load(copy: PartitionLog<'_>, end_offset: i64) -> Result<Self> {
+    /// Loads the mirror checkpoint of a target partition whose log end offset is `end_offset`. Also
+    /// returns the end offset at which it was stored.
+    pub(super) async fn load(copy: PartitionLog<'_>, end_offset: i64) -> Result<(Self, i64)> {
         let new = Self {
             epoch: -1,
             epoch_start: end_offset,
@@ -40,19 +41,21 @@ impl Checkpoint {
             needs_verification: end_offset > 0,
         };
         if end_offset == 0 {
-            return Ok(new);
+            return Ok((new, end_offset));
         }
         let mut listed = copy
             .admin
             .list_group_offsets(CHECKPOINT_GROUP, Some(std::slice::from_ref(copy.name)), false)
             .await?;
         let committed = listed.pop().map(|(_, committed)| committed).transpose()?.flatten();
-        Ok(match committed.and_then(|it| serde_json::from_str::<Self>(&it.metadata).ok()) {
-            Some(stored) if end_offset > stored.epoch_start => stored,
-            Some(stored) if end_offset == stored.epoch_start => {
-                Self { epoch: stored.previous_epoch, ..stored }
+        let stored = committed
+            .and_then(|it| Some((serde_json::from_str::<Self>(&it.metadata).ok()?, it.offset)));
+        Ok(match stored {
+            Some((stored, offset)) if end_offset > stored.epoch_start => (stored, offset),
+            Some((stored, offset)) if end_offset == stored.epoch_start => {
+                (Self { epoch: stored.previous_epoch, ..stored }, offset)
             }
-            _ => new,
+            _ => (new, end_offset),
         })
     }
 

@@ -10,6 +10,7 @@
 //! | `share_state.rs` | copies the delivery state of share groups |
 //! | `schemas.rs` | merges schemas into a target that has its own |
 //! | `verify.rs` | compares records by checksums |
+//! | `transfer.rs` | describes a switch-over to the planner |
 //! | `switch.rs` | the plan and the steps of a switch-over |
 //!
 //! The source is only read. A failure of one topic stops only that topic.
@@ -21,6 +22,7 @@ mod schemas;
 mod share_state;
 mod switch;
 mod topics;
+mod transfer;
 mod verify;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -38,6 +40,7 @@ use self::topics::MirroredTopic;
 pub use self::verify::Comparison;
 use crate::error::{Error, Result};
 use crate::exact::PartitionLog;
+use crate::planner::Choices;
 
 /// How often the mirror refreshes its view of the topics, their settings and the consumer groups.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(5);
@@ -55,6 +58,7 @@ pub struct MirrorOptions<'a> {
     pub is_partial: bool,
     /// The replication factor of new mirror topics; `None` is the target cluster's default.
     pub replication_factor: Option<i16>,
+    pub choices: Choices,
 }
 
 /// The status of a mirror after one round of copying.
@@ -113,6 +117,10 @@ pub struct Mirror<'a> {
     /// Merges the source's schemas into the target's registry, if the target already has its own
     /// `_schemas` topic. That topic is then not mirrored as one of `topics`.
     schemas: Option<SchemaMerge>,
+    /// The source's topics that are not selected.
+    omitted_topics: Vec<String>,
+    /// The notes on the source's topics that the user may not describe, once that was checked.
+    hidden_topics: Option<Vec<String>>,
     /// The notes for the user that were collected since the last refresh of the topics.
     notes: BTreeSet<String>,
     /// The retriable errors since the offsets were last listed.
@@ -136,6 +144,8 @@ impl<'a> Mirror<'a> {
             topics: BTreeMap::new(),
             partitions: BTreeMap::new(),
             schemas: None,
+            omitted_topics: Vec::new(),
+            hidden_topics: None,
             notes: BTreeSet::new(),
             outages: BTreeSet::new(),
         })

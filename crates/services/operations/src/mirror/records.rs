@@ -3,21 +3,26 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::time::Duration;
 
+use futures_util::future::{join_all, try_join};
 use futures_util::{StreamExt as _, stream};
 use headwater_client::admin::IsolationLevel::{ReadCommitted, ReadUncommitted};
 use headwater_client::admin::OffsetSpec::{Earliest, Latest};
+use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_client::{ErrorCode, TopicPartition};
 use headwater_records::copy::CopyBuffer;
 
 use super::checkpoint::{self, Checkpoint};
-use super::{COPY_AGAIN, Mirror, PARTITIONS_AT_ONCE};
+use super::{COPY_AGAIN, Clusters, Mirror, PARTITIONS_AT_ONCE};
 use crate::error::{Error, Result};
 use crate::partition_log::{FetchedBatch, PartitionLog, invalid_batch, truncated};
 
 /// The maximum number of fetches for one partition in a mirroring pass, so that a partition with a
 /// backlog does not delay the others.
 const FETCHES_PER_PASS: usize = 32;
+/// How long a pass waits for the offsets of one broker's partitions, while the others are not copied.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The mirroring state of one partition: its offset ranges in the source and target clusters, and
 /// its checkpoint.
@@ -38,7 +43,9 @@ pub(super) struct Mirrored {
 }
 
 impl Mirror<'_> {
-    pub(super) async fn list_offsets(&mut self) {
+    /// Lists the offsets of both clusters. A partition whose leader is missing, or does not respond
+    /// within `timeout`, is reported as an outage.
+    pub(super) async fn list_offsets(&mut self, timeout: Duration) {
         self.outages.clear();
         let running =
             self.partitions.keys().filter(|name| self.topics[&name.topic].failure.is_none());
@@ -55,15 +62,10 @@ impl Mirror<'_> {
             (false, Latest, ReadUncommitted),
         ];
         for (index, (is_target, spec, isolation)) in lookups.into_iter().enumerate() {
-            let admin = if is_target { &self.clusters.target } else { &self.clusters.source };
-            let exists = |name: &&TopicPartition| {
-                !is_target
-                    || (name.partition.0 as usize) < self.topics[&name.topic].target_partition_count
-            };
-            let requests = listed.keys().filter(exists).map(|name| (name.clone(), spec)).collect();
-            for (name, found) in admin.list_offsets_of_existing_topics(requests, isolation).await {
+            let names = Vec::from_iter(listed.keys().cloned());
+            for (name, found) in self.look_up(names, is_target, spec, isolation, timeout).await {
                 match found {
-                    Ok(found) => listed.entry(name).or_default()[index] = found.offset,
+                    Ok(offset) => listed.entry(name).or_default()[index] = offset,
                     Err(error) => {
                         listed.remove(&name);
                         self.note_error(&name, &error.into());
@@ -104,9 +106,48 @@ impl Mirror<'_> {
         }
     }
 
+    /// Lists one offset of the partitions that exist in a cluster, with a request for each leader.
+    async fn look_up(
+        &self,
+        names: Vec<TopicPartition>,
+        is_target: bool,
+        spec: OffsetSpec,
+        isolation: IsolationLevel,
+        timeout: Duration,
+    ) -> Vec<(TopicPartition, headwater_client::Result<i64>)> {
+        let Clusters { runtime, source, target, .. } = &self.clusters;
+        let (admin, cluster) = if is_target { (target, "target") } else { (source, "source") };
+
+        let mut by_leader = BTreeMap::<_, Vec<_>>::new();
+        for name in names {
+            let topic = &self.topics[&name.topic];
+            let leaders = if is_target { &topic.target_leaders } else { &topic.source_leaders };
+            if let Some(leader) = leaders.get(&name.partition.0) {
+                by_leader.entry(*leader).or_default().push((name, spec));
+            }
+        }
+
+        let lookups = by_leader.into_iter().map(async |(leader, requests)| {
+            let cause = if leader.is_some() {
+                let listing = admin.list_offsets_of_existing_topics(requests.clone(), isolation);
+                if let Ok(listed) = runtime.timeout(timeout, listing).await {
+                    let offsets =
+                        listed.into_iter().map(|(name, it)| (name, it.map(|it| it.offset)));
+                    return Vec::from_iter(offsets);
+                }
+                format!("its leader in the {cluster} does not respond.")
+            } else {
+                format!("it has no leader in the {cluster}.")
+            };
+            let error = headwater_client::Error::api(ErrorCode::LeaderNotAvailable, Some(cause));
+            requests.into_iter().map(|(name, _)| (name, Err(error.clone()))).collect()
+        });
+        join_all(lookups).await.concat()
+    }
+
     pub(super) async fn copy_records(&mut self) {
         let listed_ms = self.clusters.runtime.wall_clock_ms();
-        self.list_offsets().await;
+        self.list_offsets(LOOKUP_TIMEOUT).await;
         let Self { clusters, topics, partitions, .. } = self;
         let copying = partitions
             .iter_mut()
@@ -168,8 +209,19 @@ impl Mirrored {
         let mut checkpoint = match self.checkpoint.take() {
             Some(checkpoint) => checkpoint,
             None => {
-                let loaded = Checkpoint::load(copy, self.copy.end).await?;
+                let (mut loaded, stored_at) = Checkpoint::load(copy, self.copy.end).await?;
                 source.check_not_truncated(self.copy.end, loaded.epoch).await?;
+                if !self.has_same_records_from(stored_at, [source, copy]).await? {
+                    // The clusters compact at different times, so only the keys' last records can
+                    // be compared, which the switch-over does.
+                    if tombstone_lifetime_ms.is_none() {
+                        return Err(Error::Refused(format!(
+                            "the target has records from offset {stored_at} on that are not the \
+                             source's, so another producer has written to it."
+                        )));
+                    }
+                    loaded.needs_verification = true;
+                }
                 loaded
             }
         };
@@ -226,6 +278,19 @@ impl Mirrored {
         }
         self.checkpoint = Some(checkpoint);
         Ok(())
+    }
+
+    /// Compares the records after the stored checkpoint. A mirror that was killed has written them,
+    /// or else a producer while the copy had no mark.
+    async fn has_same_records_from(
+        &self,
+        offset: i64,
+        [source, copy]: [PartitionLog<'_>; 2],
+    ) -> Result<bool> {
+        let offsets = offset.max(self.source.start).max(self.copy.start)..self.copy.end;
+        let (original, copied) =
+            try_join(source.digest(offsets.clone()), copy.digest(offsets)).await?;
+        Ok(original == copied)
     }
 
     async fn append(

@@ -1,180 +1,23 @@
-//! Merges the source's Schema Registry into a target whose `_schemas` has its own records, and so
-//! cannot be an exact copy.
+//! Merges the source's Schema Registry into a target whose `_schemas` has its own records or is
+//! already promoted, and so cannot be an exact copy.
 //!
 //! When a migration switches to the target cluster, it appends the `_schemas` records that the
 //! target lacks. The source's schemas keep their ids and versions, and the target's existing
 //! schemas do not change.
 
-use std::collections::BTreeMap;
-
-use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_client::{Producer, Record, Uuid};
-use serde::Deserialize;
-use serde_json::Value;
 
 use super::Clusters;
 use crate::backup::SCHEMAS_TOPIC;
 use crate::error::Result;
 use crate::exact::PartitionLog;
 use crate::inventory::partition;
+use crate::registry::{Entry, Registry};
 
 /// The special subject whose configuration stores the highest schema id that a Headwater registry
 /// has assigned in the subject's context.
 const MAX_ID_SUBJECT: &str = "__headwater.max.id";
 const NAMED_CONFLICTS: usize = 10;
-
-/// The parsed JSON key of a record in the schemas topic. Keys cannot be compared as bytes, because
-/// registries order the JSON members differently.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
-struct Key {
-    keytype: String,
-    subject: Option<String>,
-    version: Option<i64>,
-}
-
-impl Key {
-    /// Splits the subject of a `_schemas` key into its registry context and unqualified name. The
-    /// name is empty for a context-wide setting.
-    fn scope(&self) -> (&str, &str) {
-        let subject = self.subject.as_deref().unwrap_or_default();
-        subject.strip_prefix(":.").and_then(|rest| rest.split_once(':')).unwrap_or(("", subject))
-    }
-
-    fn is_schema(&self) -> bool {
-        self.keytype == "SCHEMA"
-    }
-
-    fn is_setting(&self) -> bool {
-        self.keytype == "CONFIG" || self.keytype == "MODE"
-    }
-
-    fn covers(&self, schema: &Key) -> bool {
-        schema.is_schema() && [schema.scope(), (schema.scope().0, "")].contains(&self.scope())
-    }
-
-    fn describe(&self) -> String {
-        match (self.version, &self.subject) {
-            (Some(version), Some(subject)) => format!("version {version} of {subject}"),
-            (None, Some(subject)) => format!("the {} of {subject}", self.keytype.to_lowercase()),
-            (_, None) => format!("the global {}", self.keytype.to_lowercase()),
-        }
-    }
-}
-
-struct Entry {
-    /// The offset of the key's first record. It orders the writes, so that a schema is written
-    /// after those that it references.
-    offset: i64,
-    key_bytes: Vec<u8>,
-    value: Value,
-}
-
-impl Entry {
-    fn id(&self) -> i64 {
-        self.value["id"].as_i64().unwrap_or(-1)
-    }
-
-    fn max_id(&self) -> Option<i64> {
-        self.value["compatibilityGroup"].as_str()?.parse().ok()
-    }
-
-    fn is_deleted(&self) -> bool {
-        self.value["deleted"] == true
-    }
-
-    /// Returns the fields that define a schema, for comparing schemas between registries. A field
-    /// with its default value counts as absent, because only some registries write defaults.
-    fn definition(&self) -> [Option<&Value>; 5] {
-        let is_default = |it: &Value| {
-            it.is_null() || it.as_str() == Some("AVRO") || it.as_array().is_some_and(Vec::is_empty)
-        };
-        ["schema", "schemaType", "references", "metadata", "ruleSet"]
-            .map(|name| self.value.get(name).filter(|it| !is_default(it)))
-    }
-
-    /// Returns the non-null JSON fields of a schemas topic record that stores registry settings.
-    /// `subject` is excluded, because only some registries include it in the value.
-    fn settings(&self) -> BTreeMap<&String, &Value> {
-        self.value
-            .as_object()
-            .into_iter()
-            .flatten()
-            .filter(|(name, it)| *name != "subject" && !it.is_null())
-            .collect()
-    }
-}
-
-/// A schema registry's state as read from its schemas topic: the latest value of each key.
-#[derive(Default)]
-struct Registry {
-    topic_id: Uuid,
-    next_offset: i64,
-    entries: BTreeMap<Key, Entry>,
-    invalid_offset: Option<i64>,
-}
-
-impl Registry {
-    async fn catch_up(&mut self, log: PartitionLog<'_>) -> Result<()> {
-        let start = log.list_offset(OffsetSpec::Earliest, IsolationLevel::ReadCommitted).await?;
-        let end = log.list_offset(OffsetSpec::Latest, IsolationLevel::ReadCommitted).await?;
-        if self.topic_id != log.topic_id || !(start..=end).contains(&self.next_offset) {
-            *self = Self { topic_id: log.topic_id, next_offset: start, ..Self::default() };
-        }
-        log.for_each_record(self.next_offset..end, |record| {
-            if self.apply(record.offset.0, record.key.unwrap_or_default(), record.value).is_err() {
-                self.invalid_offset = Some(record.offset.0);
-            }
-        })
-        .await?;
-        self.next_offset = end;
-        Ok(())
-    }
-
-    fn apply(
-        &mut self,
-        offset: i64,
-        key_bytes: &[u8],
-        value: Option<&[u8]>,
-    ) -> serde_json::Result<()> {
-        let mut key: Key = serde_json::from_slice(key_bytes)?;
-        key.subject.take_if(|subject| subject.is_empty());
-        let value = value.map(serde_json::from_slice).transpose()?.map(Value::Object);
-
-        match (key.keytype.as_str(), value) {
-            // Apply a subject deletion to the in-memory entries. Copying the deletion record to the
-            // target registry would also delete schema versions that are registered only there.
-            ("DELETE_SUBJECT", Some(value)) => {
-                let schema = |version| Key {
-                    keytype: "SCHEMA".to_owned(),
-                    subject: key.subject.clone(),
-                    version,
-                };
-                for (_, entry) in
-                    self.entries.range_mut(schema(None)..=schema(value["version"].as_i64()))
-                {
-                    entry.value["deleted"] = true.into();
-                }
-            }
-            ("CLEAR_SUBJECT", Some(_)) => {
-                self.entries.retain(|it, entry| !(key.covers(it) && entry.is_deleted()))
-            }
-            (_, value) => {
-                if !key.is_schema() && !key.is_setting() {
-                    // Identify other record types by their raw key bytes, because their keys have
-                    // fields that are not parsed.
-                    key.subject = Some(String::from_utf8_lossy(key_bytes).into_owned());
-                }
-                let offset = self.entries.remove(&key).map_or(offset, |old| old.offset);
-                self.entries
-                    .extend(value.map(|value| {
-                        (key, Entry { offset, key_bytes: key_bytes.to_vec(), value })
-                    }));
-            }
-        }
-
-        Ok(())
-    }
-}
 
 #[derive(Default)]
 pub(super) struct SchemaMerge {
@@ -218,9 +61,7 @@ impl SchemaMerge {
 
     fn conflicts(&self) -> Vec<String> {
         let Self { source, target, .. } = self;
-        let schemas = target.entries.iter().filter(|(key, _)| key.is_schema());
-        let by_id =
-            BTreeMap::from_iter(schemas.map(|(key, entry)| ((key.scope().0, entry.id()), entry)));
+        let by_id = target.by_id();
 
         let invalid = target
             .invalid_offset
@@ -311,7 +152,7 @@ impl SchemaMerge {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     use super::*;
 

@@ -6,7 +6,7 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use headwater_client::TopicPartition;
-use headwater_client::admin::{AclBinding, AclResourceType, PatternType};
+use headwater_client::admin::AclBinding;
 use headwater_health::words::things;
 use serde::Serialize;
 
@@ -14,9 +14,11 @@ use super::groups::MirroredGroup;
 use super::{Clusters, Comparison, Mirror, share_state};
 use crate::backup::cluster_state;
 use crate::backup::manifest::Manifest;
-use crate::error::{Error, Result};
+use crate::error::Result;
 use crate::inventory::partition;
 use crate::partition_log::RETRY_TIMEOUT;
+use crate::planner::groups::has_members_in;
+use crate::planner::refuse_if_any;
 use crate::{Observer, exact};
 
 /// Producers count as stopped if no end offset changes for this long.
@@ -39,23 +41,16 @@ pub struct SwitchPlan {
     pub notes: BTreeSet<String>,
     /// The problems that the user must fix before switching to the target cluster.
     pub blockers: BTreeSet<String>,
-    /// The source cluster's ACLs, quotas and group settings, which the switchover copies to the
+    /// The source cluster's quotas and group settings, which the switchover copies to the
     /// target cluster.
     #[serde(skip)]
     state: Manifest,
     #[serde(skip)]
+    new_acls: Vec<AclBinding>,
+    #[serde(skip)]
     end_offsets: BTreeMap<TopicPartition, i64>,
     #[serde(skip)]
     omits_share_state: bool,
-}
-
-fn refuse_if_any(heading: &str, causes: impl IntoIterator<Item = String>) -> Result<()> {
-    let causes = Vec::from_iter(causes);
-    if causes.is_empty() {
-        Ok(())
-    } else {
-        Err(Error::Refused(format!("{heading}\n{}", causes.join("\n"))))
-    }
 }
 
 const NOT_SWITCHED: &str = "The switch-over is not possible yet. No topic was promoted.";
@@ -72,13 +67,13 @@ impl Mirror<'_> {
     /// Plans the switchover to the target cluster, without changing either cluster.
     pub async fn plan_switch(&mut self) -> Result<SwitchPlan> {
         self.read_topics().await?;
-        self.list_offsets().await;
+        self.list_offsets(RETRY_TIMEOUT).await;
         let end_offsets =
             self.partitions.iter().map(|(name, it)| (name.clone(), it.source.end)).collect();
         let mut plan = SwitchPlan { end_offsets, ..SwitchPlan::default() };
 
         self.clusters.runtime.sleep(QUIET_TIME).await;
-        self.list_offsets().await;
+        self.list_offsets(RETRY_TIMEOUT).await;
         let groups = self.read_groups().await?;
 
         plan.blockers = self.blockers(&plan, &groups);
@@ -121,7 +116,12 @@ impl Mirror<'_> {
             }
         }
 
-        self.plan_cluster_state(&mut plan).await;
+        let acls = self.plan_cluster_state(&mut plan, &groups).await;
+        let change = self.plan_change(&groups, acls).await?;
+        plan.notes.extend(change.notes);
+        plan.blockers.extend(change.blockers);
+        plan.acls = change.new_acls.iter().map(ToString::to_string).collect();
+        plan.new_acls = change.new_acls;
         Ok(plan)
     }
 
@@ -147,7 +147,12 @@ impl Mirror<'_> {
         Ok(())
     }
 
-    async fn plan_cluster_state(&self, plan: &mut SwitchPlan) {
+    /// Reads the source's quotas and group settings into the plan, and returns the ACLs to copy.
+    async fn plan_cluster_state(
+        &self,
+        plan: &mut SwitchPlan,
+        mirrored: &[MirroredGroup],
+    ) -> Vec<AclBinding> {
         let SwitchPlan { state, notes, groups, .. } = plan;
         let omissions = cluster_state::save(&self.clusters.source, state).await;
         notes.extend(omissions.into_iter().map(|it| it.message));
@@ -156,31 +161,19 @@ impl Mirror<'_> {
         state.group_settings.retain(|id, _| {
             (self.options.has_group)(id) && (!self.options.is_partial || groups.contains(id))
         });
-        if self.options.is_partial {
-            let count = state.acls.len();
-            state.acls.retain(|acl| {
-                let pattern = AclBinding::from(acl.clone()).pattern;
-                match (pattern.pattern_type, pattern.resource_type) {
-                    (PatternType::Literal, AclResourceType::Topic) => {
-                        self.topics.contains_key(&pattern.name)
-                    }
-                    (PatternType::Literal, AclResourceType::Group) => {
-                        groups.contains(&pattern.name)
-                    }
-                    _ => false,
-                }
-            });
 
-            let acls = things((count - state.acls.len()) as u64, "other ACL");
+        let count = state.acls.len();
+        let acls = self.select_acls(state.acls.drain(..).map(AclBinding::from).collect(), mirrored);
+        if self.options.is_partial {
+            let acls = things((count - acls.len()) as u64, "other ACL");
             let quotas = things(std::mem::take(&mut state.quotas).len() as u64, "quota");
             notes.insert(format!(
                 "Not copied, because only some topics are selected: {acls} and {quotas}."
             ));
         }
 
-        plan.acls =
-            state.acls.iter().map(|acl| AclBinding::from(acl.clone()).to_string()).collect();
         plan.quotas = state.quotas.len();
+        acls
     }
 
     fn blockers(&self, plan: &SwitchPlan, groups: &[MirroredGroup]) -> BTreeSet<String> {
@@ -210,8 +203,7 @@ impl Mirror<'_> {
             for (cluster, _) in
                 [("source", source), ("target", target)].iter().filter(|(_, it)| it.has_members)
             {
-                blockers
-                    .insert(format!("Group {} has members in the {cluster}. Stop them.", group.id));
+                blockers.insert(has_members_in(cluster, group));
             }
         }
         blockers
@@ -245,7 +237,7 @@ impl Mirror<'_> {
         comparison.results.iter().for_each(|result| observer.say(result));
         refuse_if_any(NOT_SWITCHED, comparison.failures)?;
 
-        self.list_offsets().await;
+        self.list_offsets(RETRY_TIMEOUT).await;
         let groups = self.read_groups().await?;
         let short = self.partitions.iter().filter(|(_, it)| it.copy.end != it.source.end);
         let short = short.map(|(name, it)| {
@@ -265,7 +257,10 @@ impl Mirror<'_> {
         // topics that this run has created.
         omissions.extend(self.notes.difference(&plan.notes).cloned());
         let target = self.clusters.target.clone();
-        omissions.extend(cluster_state::restore_group_settings(&target, &plan.state, None).await?);
+        omissions.extend(
+            cluster_state::restore_group_settings(&target, &plan.state.group_settings, None)
+                .await?,
+        );
         for group in &groups {
             let failure = self.switch_group(plan, group).await.err();
             refuse_if_any(
@@ -276,12 +271,11 @@ impl Mirror<'_> {
         self.promote().await?;
 
         self.read_topics().await?;
-        self.list_offsets().await;
+        self.list_offsets(RETRY_TIMEOUT).await;
         // Restore the quotas and then, last of all, the ACLs, because the restored ACLs may deny
         // this user the other steps.
         omissions.extend(cluster_state::restore_quotas(&target, &plan.state.quotas).await?);
-        let acls = plan.state.acls.iter().cloned().map(AclBinding::from).collect();
-        omissions.extend(cluster_state::restore_acls(&target, acls).await?);
+        cluster_state::create_acls(&target, plan.new_acls.clone()).await?;
         refuse_if_any(
             "The topics are promoted, but the last check of the source failed.",
             self.blockers(plan, &[]),

@@ -6,13 +6,14 @@ use headwater_client::admin::{
     IsolationLevel, NewPartitions, NewTopic, OffsetSpec, TopicDescription, TopicOrigins,
 };
 use headwater_client::{Admin, ErrorCode, Uuid};
+use headwater_health::unknown::Unknown;
 
 use super::schemas::SchemaMerge;
 use super::{COPY_AGAIN, Clusters, Mirror};
 use crate::backup::{SCHEMAS_TOPIC, manifest, settings};
 use crate::error::{Error, Result, all};
 use crate::exact;
-use crate::inventory::{TopicSettings, offsets, partition};
+use crate::inventory::{Inventory, Survey, TopicSettings, offsets, partition};
 
 #[derive(Default)]
 pub(super) struct MirroredTopic {
@@ -23,6 +24,9 @@ pub(super) struct MirroredTopic {
     /// The partition count of the target cluster's topic with this name, whether or not it is a
     /// mirror.
     pub target_partition_count: usize,
+    /// The leader of each partition in the source and in the target, when they were last described.
+    pub source_leaders: BTreeMap<i32, Option<i32>>,
+    pub target_leaders: BTreeMap<i32, Option<i32>>,
     /// The topic's name and settings in the source cluster.
     pub saved: manifest::Topic,
     /// The ids of the topics from which the mirror topic was copied, as stored in its
@@ -57,6 +61,10 @@ impl MirroredTopic {
 
 /// A topic's description and its settings; the settings are `None` if the user may not read them.
 type Described = (TopicDescription, Option<TopicSettings>);
+
+fn leaders(topic: &TopicDescription) -> BTreeMap<i32, Option<i32>> {
+    topic.partitions.iter().map(|it| (it.index, it.leader)).collect()
+}
 
 /// The selected topics of a cluster, and the names of the others.
 async fn describe(
@@ -160,7 +168,9 @@ impl Mirror<'_> {
         let mut schema_topic_ids = None;
         for (name, source) in sources {
             let mut topic = self.compare(&name, source, targets.remove(&name)).await?;
-            if let Some(target_id) = topic.occupied_id.filter(|_| name == SCHEMAS_TOPIC) {
+            if name == SCHEMAS_TOPIC
+                && let Some(target_id) = self.merges_into(&topic).await?
+            {
                 schema_topic_ids = Some([topic.source_id, target_id]);
                 self.topics.remove(&name);
                 self.partitions.retain(|it, _| it.topic != name);
@@ -205,6 +215,11 @@ impl Mirror<'_> {
             omitted.sort();
             self.notes.insert(format!("These topics are not mirrored: {}.", omitted.join(", ")));
         }
+        self.omitted_topics = omitted;
+        if self.hidden_topics.is_none() {
+            self.hidden_topics = Some(Vec::from_iter(self.hidden_topics_note().await));
+        }
+        self.notes.extend(self.hidden_topics.iter().flatten().cloned());
 
         match schema_topic_ids {
             Some(ids) => self.schemas.get_or_insert_default().refresh(&self.clusters, ids).await?,
@@ -212,6 +227,46 @@ impl Mirror<'_> {
         }
         self.notes.extend(self.schemas.as_ref().and_then(SchemaMerge::note));
         Ok(())
+    }
+
+    /// The id of the target's schemas topic, if the source's schemas are merged into it: it has its
+    /// own records, or the source has added some since its promotion.
+    async fn merges_into(&self, topic: &MirroredTopic) -> Result<Option<Uuid>> {
+        let promoted_at =
+            topic.origins.end_offset(topic.source_id, 0).filter(|_| topic.is_promoted);
+        let Some(promoted_at) = promoted_at else { return Ok(topic.occupied_id) };
+
+        let name = partition(SCHEMAS_TOPIC, 0);
+        let [source, _] = self.clusters.logs(&name, topic);
+        let end = source.list_offset(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
+        Ok((end > promoted_at).then_some(topic.copy_id))
+    }
+
+    /// Reports the selected topics that the source's user may not describe. A listing omits them,
+    /// but the brokers' log directories show them.
+    async fn hidden_topics_note(&self) -> Option<String> {
+        let Survey { mut protected, unknown, .. } =
+            match Inventory::survey(&self.clusters.source).await {
+                Ok(survey) => survey,
+                Err(error) => {
+                    return Some(format!(
+                        "Topics that the source's user may not describe cannot be reported: {error}"
+                    ));
+                }
+            };
+
+        for it in unknown {
+            if let Unknown::HiddenTopics(names) = it {
+                protected.extend(names);
+            }
+        }
+        protected.retain(|name| !name.starts_with("__") && (self.options.has_topic)(name));
+        (!protected.is_empty()).then(|| {
+            format!(
+                "These topics are not mirrored, because the source's user lacks DESCRIBE: {}.",
+                protected.join(", ")
+            )
+        })
     }
 
     async fn compare(
@@ -223,6 +278,7 @@ impl Mirror<'_> {
         let mut topic = MirroredTopic {
             source_id: source.id,
             partition_count: source.partitions.len(),
+            source_leaders: leaders(&source),
             saved: manifest::Topic { name: name.to_owned(), ..manifest::Topic::default() },
             ..MirroredTopic::default()
         };
@@ -246,6 +302,7 @@ impl Mirror<'_> {
         };
 
         topic.target_partition_count = target.partitions.len();
+        topic.target_leaders = leaders(&target);
         topic.origins = exact::origins(&settings.values);
         if topic.origins.nearest() == Some(source.id) {
             topic.copy_id = target.id;

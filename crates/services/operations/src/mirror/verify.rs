@@ -14,6 +14,7 @@ use super::{COPY_AGAIN, Mirror};
 use crate::error::Result;
 use crate::exact::PartitionLog;
 use crate::exact::digest::{Digest, checksum};
+use crate::partition_log::RETRY_TIMEOUT;
 
 /// The result of comparing a mirror with its source, with one message for each partition.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -28,7 +29,7 @@ impl Mirror<'_> {
     /// partition must also have the source's end offset.
     pub async fn verify(&mut self, allows_lag: bool) -> Result<Comparison> {
         self.read_topics().await?;
-        self.list_offsets().await;
+        self.list_offsets(RETRY_TIMEOUT).await;
 
         let status = self.status();
         let mut comparison = Comparison {

@@ -3,13 +3,17 @@
 mod backup;
 mod exact;
 mod fillers;
+mod history;
 #[cfg(feature = "services")]
 mod mirror;
+#[cfg(feature = "services")]
+mod plans;
 #[cfg(feature = "services")]
 mod released;
 mod restore;
 #[cfg(feature = "services")]
 mod switch;
+mod tiered;
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};

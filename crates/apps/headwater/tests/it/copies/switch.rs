@@ -79,6 +79,8 @@ fn no_copy_is_marked_while_a_broker_is_stopped() {
     assert_eq!(target.values("early"), numbers(0..2));
     source.ok("backup saved --topic late");
     says(&target.ok("restore saved"), &["Offsets are translated, because broker 2 is stopped"]);
+    says(&target.exits(1, "restore saved --execute"), &["--allow-stopped-brokers"]);
+    target.ok("restore saved --execute --allow-stopped-brokers");
 }
 
 #[test]

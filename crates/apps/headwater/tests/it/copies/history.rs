@@ -1,0 +1,139 @@
+//! Tests that a backup keeps the state of each run, and that a restore recovers from accidents with
+//! records, settings and offsets.
+
+use headwater_client::Record;
+use headwater_testkit::eventually;
+
+use super::{AUTHORIZER, Node, exits, numbers};
+use crate::client::now_ms;
+use crate::membership::{User, says};
+
+const DAY_MS: i64 = 86_400_000;
+
+/// A time after everything that has happened, and before everything that follows.
+fn this_moment() -> i64 {
+    let now = now_ms();
+    headwater_testkit::wait_until("the clock advances", || now_ms() > now);
+    now
+}
+
+#[test]
+fn a_run_after_an_accident_does_not_replace_the_earlier_state() {
+    let user = User::with_own_address();
+    let settings = [AUTHORIZER, "super.users=User:ANONYMOUS"];
+    let [source, target] = [9092, 9093].map(|port| Node::start(&user, port, &settings));
+    source.create("orders", &["retention.ms=86400000"]);
+    source.fill("orders", 0..10);
+    source.commit("billing", "orders", 4);
+    source.ok("kafka-acls --add --allow-principal User:ann --topic orders");
+    source.ok("kafka-configs --alter --user ann --add-config producer_byte_rate=1234");
+    source.ok("backup saved");
+    let good_ms = this_moment();
+
+    source.fill("orders", 10..12);
+    source.commit("billing", "orders", 12);
+    source.ok("kafka-acls --remove --force --topic orders");
+    source.ok("kafka-configs --alter --user ann --delete-config producer_byte_rate");
+    source.ok("kafka-configs --alter --topic orders --add-config retention.ms=600000");
+    source.ok("backup saved");
+    source.ok("backup saved");
+    let runs = || user.folder.path().join("saved/runs").read_dir().unwrap();
+    assert_eq!(runs().count(), 4);
+
+    says(&target.exits(1, "restore saved --state-of 5"), &["no run before that time"]);
+    says(
+        &target.exits(1, &format!("restore saved --state-of {good_ms}")),
+        &["User:ann", "--acls add"],
+    );
+    for (option, end) in [("--state-of", 12), ("--until", 10)] {
+        target.ok(&format!("restore saved {option} {good_ms} --acls add --execute"));
+        assert_eq!(target.values("orders"), numbers(0..end));
+        assert_eq!(target.committed("billing", "orders").offset, 4);
+        says(&target.ok("kafka-configs --describe --topic orders"), &["retention.ms=86400000"]);
+        target.ok("topics delete orders");
+    }
+    says(&target.ok("kafka-acls --list"), &["User:ann"]);
+    says(&target.ok("kafka-configs --describe --user ann"), &["producer_byte_rate=1234"]);
+
+    for file in runs() {
+        std::fs::write(file.unwrap().path(), "{}").unwrap();
+    }
+    says(&exits(&user, 1, "backup saved --verify"), &["its checksum is wrong"]);
+    says(&target.exits(1, &format!("restore saved --until {good_ms}")), &["is damaged"]);
+    target.ok("restore saved");
+}
+
+#[test]
+fn the_plan_counts_the_records_of_the_chosen_time_and_those_that_expire() {
+    let user = User::with_own_address();
+    let node = Node::start(
+        &user,
+        9092,
+        &["log.retention.check.interval.ms=100", "log.initial.task.delay.ms=0"],
+    );
+    let now = now_ms();
+    node.create("events", &["retention.ms=-1", "segment.ms=3600000"]);
+    node.use_first_offset("events");
+    let days = [6, 5, 0, 3, 2].map(|days| now - days * DAY_MS);
+    node.send("none", days.map(|ms| Record::new("events", "").with_timestamp(ms)));
+    node.commit("billing", "events", 6);
+    node.ok("backup saved");
+    node.ok("topics delete events");
+
+    let plan = node.ok(&format!("restore saved --until {} --format json", now - DAY_MS));
+    says(
+        &plan,
+        &[r#""records":2"#, "events omits 2 records", "No run before that time has events"],
+    );
+
+    let output = node.ok(&format!("restore saved --execute --set retention.ms={DAY_MS}"));
+    says(&output, &["4 of its 5 records will be deleted soon"]);
+    eventually(|| node.extent("events"), [3, 6]);
+    says(&node.ok("kafka-configs --describe --topic events"), &["segment.ms=3600000"]);
+}
+
+#[test]
+fn records_that_were_purged_and_restored_in_place_are_backed_up_once() {
+    let user = User::with_own_address();
+    let node = Node::start(&user, 9092, &[]);
+    node.fill("orders", 0..10);
+    node.ok("backup saved");
+    node.delete_before("orders", 10);
+    node.fill("orders", 10..12);
+    says(&node.ok("backup saved"), &["The backup has 12 records"]);
+
+    node.delete_before("orders", 12);
+    node.ok("restore saved --execute");
+    says(&node.ok("backup saved"), &["orders-0 was emptied and restored"]);
+    node.ok("topics delete orders");
+    node.ok("restore saved --execute");
+    assert_eq!(node.values("orders"), numbers(0..12));
+}
+
+#[test]
+fn a_truncation_is_found_in_a_backup_without_leader_epochs() {
+    let user = User::with_own_address();
+    let node = Node::start(&user, 9092, &[]);
+    node.fill("orders", 0..3);
+    node.fill("orders", 3..4);
+    node.ok("backup saved");
+
+    // Format 1 has neither the epoch of the last record nor the runs.
+    let path = user.folder.path().join("saved/manifest.json");
+    let mut manifest: serde_json::Value =
+        serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
+    manifest["format"] = 1.into();
+    manifest["backup"].as_object_mut().unwrap().remove("runs");
+    manifest["backup"]["topics"][0]["partitions"][0]["last_record"].take();
+    std::fs::write(&path, manifest["backup"].to_string()).unwrap();
+    let hash = std::process::Command::new("sha256sum").arg(&path).output().unwrap().stdout;
+    manifest["sha256"] = str::from_utf8(&hash[..64]).unwrap().into();
+    std::fs::write(path, manifest.to_string()).unwrap();
+
+    node.lose_last_batch("orders");
+    node.fill("orders", 100..102);
+    says(&node.exits(3, "backup saved"), &["orders-0 was truncated"]);
+    node.ok("topics delete orders");
+    node.ok("restore saved --execute");
+    assert_eq!(node.values("orders"), [numbers(0..3), numbers(100..102)].concat());
+}

@@ -1,0 +1,73 @@
+//! Tests the restore of a tiered topic that is larger than the broker's disk.
+
+use std::io::{BufRead as _, BufReader};
+use std::process::{Child, Command, Stdio};
+
+use headwater_client::Record;
+
+use super::Node;
+use crate::membership::User;
+
+const RECORDS: i64 = 400;
+
+/// A node whose data directory is on a file system of 32 MiB, in its own mount namespace.
+struct OnSmallDisk(Child);
+
+impl OnSmallDisk {
+    fn start(user: &User, port: u16) -> Self {
+        let script = format!(
+            "mkdir disk && mount -t tmpfs -o size=32m none disk && exec \"$0\" start --quiet \
+             --data disk/data --listen {}:{port} --services off --tiered-storage store \
+             --override remote.log.manager.task.interval.ms=100 \
+             --override offsets.topic.num.partitions=1 \
+             --override rlmm.config.remote.log.metadata.topic.num.partitions=1",
+            user.host
+        );
+        let child = Command::new("unshare")
+            .args(["-Urm", "sh", "-c", &script, env!("CARGO_BIN_EXE_headwater")])
+            .current_dir(user.folder.path())
+            .env("HEADWATER_RUN_DIR", user.folder.path().join("run"))
+            .stdin(Stdio::null())
+            .stdout(Stdio::null())
+            .stderr(Stdio::null())
+            .spawn();
+        Self(child.unwrap())
+    }
+}
+
+impl Drop for OnSmallDisk {
+    fn drop(&mut self) {
+        self.0.kill().unwrap();
+        self.0.wait().unwrap();
+    }
+}
+
+#[test]
+#[ignore = "needs user namespaces"]
+fn a_restore_waits_for_uploads_instead_of_filling_the_disk() {
+    let user = User::with_own_address();
+    let source = Node::start(&user, 9092, &[]);
+    source.send("none", (0..RECORDS).map(|_| Record::new("events", vec![0; 100_000])));
+    source.ok("backup saved");
+
+    let _process = OnSmallDisk::start(&user, 9093);
+    let target = Node { user: &user, port: 9093 };
+    user.until("kafka-cluster cluster-id --bootstrap-server HOST:9093", "Cluster ID");
+    let [store, away] = ["store", "away"].map(|name| user.folder.path().join(name));
+    std::fs::rename(&store, &away).unwrap();
+    std::fs::write(&store, "not a directory").unwrap();
+
+    let mut restore = user.spawn(
+        "restore saved --execute -b HOST:9093 --set remote.storage.enable=true --set \
+         segment.bytes=1048576 --set local.retention.bytes=1 --set file.delete.delay.ms=0",
+    );
+    let mut lines = BufReader::new(restore.stdout.take().unwrap()).lines().map(Result::unwrap);
+    assert!(lines.any(|line| line.contains("Waiting for the brokers to upload")));
+    target.fill("other", 0..1);
+
+    std::fs::remove_file(&store).unwrap();
+    std::fs::rename(&away, &store).unwrap();
+    assert!(lines.any(|line| line.contains("Restored 1 topic with 400 records")));
+    assert!(restore.wait().unwrap().success());
+    assert_eq!(target.values("events").len() as i64, RECORDS);
+}

@@ -1,0 +1,174 @@
+//! Plans the change that a restore or a switch-over makes to its target cluster.
+//!
+//! Both describe what they bring as a [`Transfer`]. [`plan`] compares it with the target, and
+//! writes nothing. The resulting [`Change`] has a blocker for each result that would be wrong, and
+//! each blocker names the option that decides.
+//!
+//! | File | What the selected topics depend on |
+//! | --- | --- |
+//! | `acls.rs` | the DENY rules that match them, and the ACLs that the target has |
+//! | `groups.rs` | their groups' members, and the changelogs that must match the groups' offsets |
+//! | `schemas.rs` | the meaning of their schema ids |
+
+pub(crate) mod acls;
+pub(crate) mod groups;
+pub(crate) mod schemas;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_client::admin::{AclBinding, TopicDescription};
+use headwater_client::{Admin, Runtime};
+
+use crate::backup::groups::Group;
+use crate::backup::manifest::Topic;
+use crate::error::{Error, Result, all};
+use crate::inventory::REMOTE_STORAGE;
+use crate::registry::Registry;
+
+/// The user's decisions on results that are refused by default.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Choices {
+    pub acls: Option<AclChoice>,
+    pub stateful_groups: Option<GroupStart>,
+    /// Whether a topic may have more partitions in the target, so that its keys move.
+    pub allows_more_partitions: bool,
+    /// Whether the topics' schema ids may have another meaning in the target.
+    pub ignores_schemas: bool,
+}
+
+/// What happens to the ACLs that the target lacks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AclChoice {
+    Add,
+    Skip,
+}
+
+/// Where a group continues whose state is newer than its saved offsets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum GroupStart {
+    Saved,
+    End,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Operation {
+    /// A restore often serves only to look at old records, so it warns of what an application would
+    /// lack in the target.
+    Restore,
+    /// A switch-over moves the applications, so it refuses that.
+    SwitchOver,
+}
+
+/// What a restore or a switch-over brings to the target.
+pub(crate) struct Transfer<'a> {
+    pub operation: Operation,
+    /// The topics that are still to be completed.
+    pub topics: BTreeMap<&'a str, TransferredTopic<'a>>,
+    /// The groups whose offsets are set, each with its lag in those topics.
+    pub groups: BTreeMap<Group, i64>,
+    /// The source's changelog topics, selected or not, with their end offsets at the time of the
+    /// groups' offsets. A switch-over gives no offsets, because it moves no group back in time.
+    pub changelogs: BTreeMap<&'a str, Vec<i64>>,
+    /// Whether the target is known to be the source itself, which has changed since.
+    pub is_same_cluster: bool,
+    /// The ACLs to have in the target.
+    pub acls: Vec<AclBinding>,
+    /// Those of `acls` that may have been deleted on purpose if the target lacks them.
+    pub possibly_deleted_acls: BTreeSet<AclBinding>,
+    /// The source's schemas, unless they are transferred too.
+    pub schemas: Option<Registry>,
+}
+
+pub(crate) struct TransferredTopic<'a> {
+    /// The topic's settings in the source.
+    pub saved: &'a Topic,
+    /// The end offset of each partition after the transfer, in the source's offsets.
+    pub end_offsets: Vec<i64>,
+}
+
+/// What a transfer changes in the target besides its topics, and why it must not begin.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Change {
+    pub new_acls: Vec<AclBinding>,
+    /// The groups that continue at the end of the topics instead of their saved offsets.
+    pub groups_at_end: BTreeSet<Group>,
+    pub notes: Vec<String>,
+    pub blockers: Vec<String>,
+}
+
+impl Change {
+    /// Reports something that the applications would lack in the target.
+    fn lacks(&mut self, operation: Operation, finding: String, remedy: &str) {
+        match operation {
+            Operation::Restore => self.notes.push(finding),
+            Operation::SwitchOver => self.blockers.push(format!("{finding} {remedy}")),
+        }
+    }
+}
+
+pub(crate) async fn plan(
+    runtime: &Runtime,
+    target: &Admin,
+    transfer: &Transfer<'_>,
+    choices: Choices,
+) -> Result<Change> {
+    let mut names = Vec::from_iter(target.list_topics(false).await?.into_iter().map(|it| it.name));
+    names.retain(|name| {
+        transfer.topics.contains_key(name.as_str()) || groups::has_state_in(transfer, name)
+    });
+    let mut existing = BTreeMap::new();
+    if !names.is_empty() {
+        existing.extend(all(target.describe_topics(&names).await?)?);
+    }
+
+    let mut change = Change::default();
+    check_topics(transfer, &existing, choices, &mut change);
+    groups::plan(target, transfer, &existing, choices, &mut change).await?;
+    schemas::plan(runtime, target, transfer, choices, &mut change).await?;
+    acls::plan(target, transfer, choices, &mut change).await?;
+    Ok(change)
+}
+
+/// Fails with the heading and one line for each cause, if there is any.
+pub(crate) fn refuse_if_any(heading: &str, causes: impl IntoIterator<Item = String>) -> Result<()> {
+    let causes = Vec::from_iter(causes);
+    if causes.is_empty() {
+        Ok(())
+    } else {
+        Err(Error::Refused(format!("{heading}\n{}", causes.join("\n"))))
+    }
+}
+
+fn check_topics(
+    transfer: &Transfer<'_>,
+    existing: &BTreeMap<String, TopicDescription>,
+    choices: Choices,
+    change: &mut Change,
+) {
+    for (name, topic) in &transfer.topics {
+        let count = topic.end_offsets.len();
+        let present = existing.get(*name).map_or(0, |it| it.partitions.len());
+        if present > count {
+            let finding = format!(
+                "Topic {name} has {present} partitions in the target instead of {count}, so keys \
+                 would move: new records of a key go to another partition than its old ones."
+            );
+            if choices.allows_more_partitions {
+                change.notes.push(finding);
+            } else {
+                change.blockers.push(format!(
+                    "{finding} Stop the clients that create it and delete it, or add \
+                     --allow-more-partitions."
+                ));
+            }
+        }
+
+        let is_true = |name| topic.saved.setting(name).is_some_and(|it| it == "true");
+        if is_true(REMOTE_STORAGE) && is_true("remote.log.copy.disable") {
+            change.notes.push(format!(
+                "Topic {name} has remote.log.copy.disable=true, so its records can stay on the \
+                 target's disks."
+            ));
+        }
+    }
+}
