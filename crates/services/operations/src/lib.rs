@@ -23,6 +23,7 @@ pub mod balance;
 pub mod doctor;
 mod error;
 pub mod exact;
+mod groups;
 mod inventory;
 pub mod loss;
 pub mod mirror;
@@ -31,6 +32,7 @@ pub mod placement;
 pub mod planner;
 mod registry;
 pub mod remote_metadata;
+mod share_state;
 pub mod stop_check;
 
 pub use error::{Error, Result};

@@ -8,10 +8,11 @@ use headwater_records::Record;
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::backup::SCHEMAS_TOPIC;
 use crate::error::Result;
 use crate::inventory::partition;
 use crate::partition_log::PartitionLog;
+
+pub(crate) const SCHEMAS_TOPIC: &str = "_schemas";
 
 /// The parsed JSON key of a record in the schemas topic. Keys cannot be compared as bytes, because
 /// registries order the JSON members differently.

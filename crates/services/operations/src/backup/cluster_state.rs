@@ -3,14 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_client::admin::{
-    AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AclResourceType, ConfigResource,
-    PatternType, QuotaEntity, QuotaEntityType, ResourceType,
+    AclBinding, AclPermissionType, AclResourceType, ConfigResource, QuotaEntity, QuotaEntityType,
+    ResourceType,
 };
 use headwater_client::{Admin, ErrorCode, ErrorKind};
 
 use super::manifest::{Acl, Manifest, Quota, Settings};
 use super::settings::set;
 use crate::error::{Error, Result};
+use crate::planner::acls::describe_acls;
 
 /// The maximum number of entries per admin request. The controller rejects a request that needs
 /// more than 10,000 metadata records.
@@ -79,19 +80,6 @@ async fn acls(admin: &Admin) -> Result<Vec<Acl>> {
         Err(error) if error.is(ErrorCode::SecurityDisabled) => Ok(Vec::new()),
         described => Ok(described?.into_iter().map(Acl::from).collect()),
     }
-}
-
-pub(crate) async fn describe_acls(admin: &Admin) -> headwater_client::Result<Vec<AclBinding>> {
-    let every = AclBindingFilter {
-        resource_type: AclResourceType::Any,
-        name: None,
-        pattern_type: PatternType::Any,
-        principal: None,
-        host: None,
-        operation: AclOperation::Any,
-        permission_type: AclPermissionType::Any,
-    };
-    admin.describe_acls(&every).await
 }
 
 async fn quotas(admin: &Admin) -> Result<Vec<Quota>> {

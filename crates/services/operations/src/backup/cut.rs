@@ -19,9 +19,10 @@ use futures_util::future::join_all;
 use headwater_client::admin::{IsolationLevel, OffsetSpec, TransactionFilter, TransactionState};
 use headwater_client::{Admin, ErrorCode, Runtime, TopicPartition};
 
+use super::Losses;
 use super::commit_pause::CommitPause;
-use super::groups::{self, Group, GroupOffsets};
-use super::{Losses, SCHEMAS_TOPIC};
+use crate::groups::{self, Group, GroupOffsets};
+use crate::registry::SCHEMAS_TOPIC;
 
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(30);
 const RETRY_INTERVAL: Duration = Duration::from_millis(1);

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::directory::BackupDirectory;
 use super::manifest::{Acl, Commit, Manifest, Quota, SavedRun, Settings, Topic};
 use crate::error::{Error, Result};
+use crate::share_state::Deliveries;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct ClusterState {
@@ -34,6 +35,7 @@ struct PartitionState {
     end_offset: i64,
     commits: BTreeMap<String, Commit>,
     share_starts: BTreeMap<String, Commit>,
+    share_deliveries: BTreeMap<String, Vec<Deliveries>>,
 }
 
 impl ClusterState {
@@ -52,6 +54,7 @@ impl TopicState {
             end_offset: it.end_offset,
             commits: it.commits.clone(),
             share_starts: it.share_starts.clone(),
+            share_deliveries: it.share_deliveries.clone(),
         });
         Self {
             settings: topic.settings.clone(),
@@ -72,6 +75,7 @@ impl TopicState {
             let state = self.partitions.get(index).cloned().unwrap_or_default();
             stored.commits = state.commits;
             stored.share_starts = state.share_starts;
+            stored.share_deliveries = state.share_deliveries;
         }
     }
 }

@@ -1,17 +1,19 @@
 //! The manifest, which lists a backup's contents. These types define backup format 2; format 1
 //! lacks the fields that have default values.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 
 use headwater_client::Uuid;
 use headwater_client::admin::{
-    AccessControlEntry, AclBinding, AclOperation, AclPermissionType, AclResourceType, PatternType,
-    ResourcePattern,
+    AccessControlEntry, AclBinding, AclOperation, AclPermissionType, AclResourceType,
+    CommittedOffset, PatternType, ResourcePattern,
 };
 use serde::{Deserialize, Serialize};
 
 use super::Losses;
+use crate::groups::Group;
+use crate::share_state::Deliveries;
 
 pub(crate) const FORMAT: u32 = 2;
 
@@ -149,9 +151,32 @@ pub(crate) struct Partition {
     /// The start offsets of share groups.
     #[serde(default)]
     pub share_starts: BTreeMap<String, Commit>,
+    /// The state of the records after the start offsets of share groups with a backlog.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub share_deliveries: BTreeMap<String, Vec<Deliveries>>,
 }
 
 impl Partition {
+    pub(crate) fn groups(&self) -> impl Iterator<Item = (Group, &Commit)> {
+        let kinds = [(false, &self.commits), (true, &self.share_starts)].into_iter();
+        kinds.flat_map(|(is_share, commits)| {
+            commits.iter().map(move |(id, commit)| (Group { id: id.clone(), is_share }, commit))
+        })
+    }
+
+    pub(crate) fn set_offset(&mut self, group: &Group, committed: &CommittedOffset) {
+        let commits = if group.is_share { &mut self.share_starts } else { &mut self.commits };
+        commits.insert(
+            group.id.clone(),
+            Commit { offset: committed.offset, metadata: committed.metadata.clone() },
+        );
+    }
+
+    pub(crate) fn retain_groups(&mut self, ids: &BTreeSet<&String>) {
+        self.commits.retain(|id, _| ids.contains(id));
+        self.share_starts.retain(|id, _| ids.contains(id));
+    }
+
     pub(crate) fn all_files(&self) -> impl Iterator<Item = &RecordFile> {
         self.files.iter().chain(&self.tail)
     }

@@ -17,9 +17,9 @@ mod contents;
 mod copy;
 mod cut;
 mod damage;
+mod deliveries;
 mod directory;
 mod exact;
-pub(crate) mod groups;
 mod hashed_file;
 mod history;
 mod identity;
@@ -48,13 +48,9 @@ pub use verify::{Verification, verify};
 /// Describes the data that backups never include.
 pub const OMITTED: &str =
     "SCRAM credentials, delegation tokens, broker settings, and open or aborted transactions";
-pub(crate) const SCHEMAS_TOPIC: &str = "_schemas";
 /// The default names of the topics that store the state of Connect and the SQL service.
 const SERVICE_TOPICS: [&str; 3] =
     ["_headwater-connect-configs", "_headwater-connect-offsets", "_headwater-sql-default_-catalog"];
-/// The consumer group in which a restore commits offsets, to record which partitions it is writing
-/// to.
-const MARKER_GROUP: &str = "headwater-restore";
 
 /// User-facing messages that describe the data missing from a backup.
 type Losses = std::collections::BTreeSet<String>;

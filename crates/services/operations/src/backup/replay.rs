@@ -19,12 +19,12 @@ use headwater_redrive::LEDGER_TOPIC;
 use super::commit_metadata::portable;
 use super::copy::consumer;
 use super::directory::BackupDirectory;
-use super::groups::{Group, GroupOffsets};
 use super::manifest::{Partition, Topic};
 use super::records::RecordReader;
 use super::references::{Origin, References};
 use crate::Observer;
 use crate::error::{Error, Result};
+use crate::groups::{Group, GroupOffsets};
 use crate::inventory::partition;
 
 /// The maximum number of unacknowledged batches during a restore, across all partitions.

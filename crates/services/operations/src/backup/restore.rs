@@ -22,15 +22,15 @@ use headwater_redrive::LEDGER_TOPIC;
 
 use super::directory::BackupDirectory;
 use super::exact::ExactRestore;
-use super::groups::{Group, GroupOffsets};
 use super::manifest::{Manifest, Topic};
 use super::plan::{RestoreOptions, RestorePlan, Selection};
 use super::references::References;
 use super::replay::{Replayed, Replayer, Target, foreign_records};
 use super::settings::{self, WHILE_FILLED};
 use super::verify::damaged_files;
-use super::{MARKER_GROUP, SERVICE_TOPICS, cluster_state, history};
+use super::{SERVICE_TOPICS, cluster_state, deliveries, history};
 use crate::error::{Error, Result, all};
+use crate::groups::{Group, GroupOffsets, MARKER_GROUP};
 use crate::inventory::{TopicSettings, offsets, partition};
 use crate::planner::{Change, refuse_if_any};
 use crate::{Observer, exact};
@@ -171,7 +171,16 @@ impl<'a> Restore<'a> {
         // Commit group offsets before restoring topic settings, which may enable compaction. If the
         // commit fails because a group has members, a rerun compares the restored records with the
         // backup, so they must not have been compacted.
-        omissions.extend(self.commit_offsets(replayed.commits).await?);
+        omissions.extend(self.commit_offsets(replayed.commits.clone()).await?);
+        if selection.renumbering_cause.is_none() {
+            let new_ids = self.new_ids(topics).await?;
+            for topic in selection.unfinished() {
+                let restored = (topic, new_ids[topic.id.as_str()]);
+                omissions.extend(
+                    deliveries::restore(self.runtime, admin, restored, &replayed.commits).await,
+                );
+            }
+        }
         omissions.extend(
             settings::restore(admin, &Vec::from_iter(selection.unfinished().cloned())).await?,
         );

@@ -211,6 +211,7 @@ impl Run<'_> {
         self.reconcile().await?;
         self.find_unreadable().await;
 
+        let mut deliveries = self.read_deliveries().await;
         let time_ms = self.runtime.wall_clock_ms();
         let cut = cut::take(
             self.runtime,
@@ -224,6 +225,10 @@ impl Run<'_> {
         let has_all_partitions = self.list_topics().await?.has_same_partitions(listing);
 
         self.store_group_offsets(&cut);
+        for name in cut.end_offsets.keys() {
+            self.stored(name).share_deliveries = deliveries.remove(name).unwrap_or_default();
+        }
+
         let with_tails = self.partitions_with_tails();
         self.copy(&cut, observer).await?;
         earlier_files.extend(self.directory.files(&self.manifest.topics)?.into_keys());

@@ -115,6 +115,7 @@ impl SavedState {
                 state.apply(topic);
                 without_offsets.extend(&later - &groups(topic));
             } else if seen_ms > time_ms && !later.is_empty() {
+                topic.partitions.iter_mut().for_each(|it| it.share_deliveries.clear());
                 self.notes.push(format!(
                     "No run before that time has {}, so its groups get later offsets, and skip \
                      the records that they had not processed then: {}. Reset their offsets.",

@@ -13,9 +13,11 @@ use headwater_redrive::LEDGER_TOPIC;
 
 use super::manifest::{Partition, Topic};
 use super::save::Run;
-use super::{MARKER_GROUP, SCHEMAS_TOPIC, SERVICE_TOPICS, settings};
+use super::{SERVICE_TOPICS, settings};
 use crate::error::{Error, Result};
+use crate::groups::MARKER_GROUP;
 use crate::inventory::{Inventory, Survey, TopicSettings, partition};
+use crate::registry::SCHEMAS_TOPIC;
 
 const PROTECTED_TOPICS: &str = "headwater.acl.protected.topics";
 /// The prefix of the default names of the state topics of Connect and SQL.

@@ -7,16 +7,15 @@ use headwater_client::{Admin, Runtime};
 
 use super::commit_metadata::portable;
 use super::directory::BackupDirectory;
-use super::groups::Group;
 use super::manifest::{Manifest, Partition, Topic};
 use super::plan::Selection;
 use super::records::for_each_record;
-use super::{SCHEMAS_TOPIC, cluster_state};
 use crate::error::Result;
+use crate::groups::Group;
 use crate::planner::acls::Resources;
 use crate::planner::schemas::not_compared;
 use crate::planner::{self, Change, Choices, Operation, Transfer, TransferredTopic};
-use crate::registry::Registry;
+use crate::registry::{Registry, SCHEMAS_TOPIC};
 
 impl Selection {
     pub(super) async fn plan_change(
@@ -32,7 +31,7 @@ impl Selection {
 
         let topics = self.unfinished().map(|saved| {
             let end_offsets = self.contents[&saved.name].offsets.iter().map(|it| it.end).collect();
-            (saved.name.as_str(), TransferredTopic { saved, end_offsets })
+            (saved.name.as_str(), TransferredTopic { settings: &saved.settings, end_offsets })
         });
         let changelogs = self.state.changelogs.iter();
         let transfer = Transfer {
@@ -110,7 +109,7 @@ impl Selection {
 
         // The user of a restore gives itself ACLs in a rebuilt cluster, so they do not count.
         let saved = BTreeSet::from_iter(manifest.acls.iter().cloned().map(AclBinding::from));
-        let present = cluster_state::describe_acls(admin).await.unwrap_or_default();
+        let present = planner::acls::describe_acls(admin).await.unwrap_or_default();
         Ok(present.iter().any(|it| saved.contains(it) && !planner::acls::is_operators(&it.pattern)))
     }
 

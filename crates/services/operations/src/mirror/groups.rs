@@ -7,8 +7,8 @@ use headwater_client::{Admin, TopicPartition};
 use super::Mirror;
 use super::checkpoint::CHECKPOINT_GROUP;
 use crate::backup::commit_metadata::portable;
-use crate::backup::groups::{self, Group, GroupOffsets};
 use crate::error::{Error, Result, all};
+use crate::groups::{self, Group, GroupOffsets};
 
 /// A group's state in the source or target cluster: whether it has members, and its offsets.
 #[derive(Default)]

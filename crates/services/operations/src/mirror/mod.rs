@@ -7,7 +7,6 @@
 //! | `records.rs` | one pass over the partitions |
 //! | `checkpoint.rs` | what a restarted mirror must know about the source's log |
 //! | `groups.rs` | compares and sets group offsets |
-//! | `share_state.rs` | copies the delivery state of share groups |
 //! | `schemas.rs` | merges schemas into a target that has its own |
 //! | `verify.rs` | compares records by checksums |
 //! | `transfer.rs` | describes a switch-over to the planner |
@@ -19,7 +18,6 @@ mod checkpoint;
 mod groups;
 mod records;
 mod schemas;
-mod share_state;
 mod switch;
 mod topics;
 mod transfer;

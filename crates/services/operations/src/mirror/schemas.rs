@@ -8,11 +8,10 @@
 use headwater_client::{Producer, Record, Uuid};
 
 use super::Clusters;
-use crate::backup::SCHEMAS_TOPIC;
 use crate::error::Result;
 use crate::exact::PartitionLog;
 use crate::inventory::partition;
-use crate::registry::{Entry, Registry};
+use crate::registry::{Entry, Registry, SCHEMAS_TOPIC};
 
 /// The special subject whose configuration stores the highest schema id that a Headwater registry
 /// has assigned in the subject's context.

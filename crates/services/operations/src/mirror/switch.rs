@@ -11,7 +11,7 @@ use headwater_health::words::things;
 use serde::Serialize;
 
 use super::groups::MirroredGroup;
-use super::{Clusters, Comparison, Mirror, share_state};
+use super::{Clusters, Comparison, Mirror};
 use crate::backup::cluster_state;
 use crate::backup::manifest::Manifest;
 use crate::error::Result;
@@ -19,7 +19,7 @@ use crate::inventory::partition;
 use crate::partition_log::RETRY_TIMEOUT;
 use crate::planner::groups::has_members_in;
 use crate::planner::refuse_if_any;
-use crate::{Observer, exact};
+use crate::{Observer, exact, share_state};
 
 /// Producers count as stopped if no end offset changes for this long.
 const QUIET_TIME: Duration = Duration::from_secs(2);
@@ -140,8 +140,10 @@ impl Mirror<'_> {
         group.overwrite(&self.clusters.target).await?;
         if !plan.omits_share_state {
             for (name, start_offset) in self.share_backlog(group) {
-                let logs = self.clusters.logs(name, &self.topics[&name.topic]);
-                share_state::copy(&group.group.id, logs, start_offset).await?;
+                let id = &group.group.id;
+                let [source, target] = self.clusters.logs(name, &self.topics[&name.topic]);
+                let deliveries = share_state::read(id, source).await?;
+                share_state::write(id, target, start_offset, &deliveries).await?;
             }
         }
         Ok(())

@@ -10,10 +10,11 @@ use headwater_health::unknown::Unknown;
 
 use super::schemas::SchemaMerge;
 use super::{COPY_AGAIN, Clusters, Mirror};
-use crate::backup::{SCHEMAS_TOPIC, manifest, settings};
+use crate::backup::{manifest, settings};
 use crate::error::{Error, Result, all};
 use crate::exact;
 use crate::inventory::{Inventory, Survey, TopicSettings, offsets, partition};
+use crate::registry::SCHEMAS_TOPIC;
 
 #[derive(Default)]
 pub(super) struct MirroredTopic {

@@ -6,14 +6,13 @@ use headwater_client::admin::AclBinding;
 
 use super::groups::MirroredGroup;
 use super::{Clusters, Mirror};
-use crate::backup::SCHEMAS_TOPIC;
 use crate::error::{Error, Result};
 use crate::inventory::partition;
 use crate::planner::acls::Resources;
 use crate::planner::groups::is_changelog;
 use crate::planner::schemas::not_compared;
 use crate::planner::{self, Change, Operation, Transfer, TransferredTopic};
-use crate::registry::Registry;
+use crate::registry::{Registry, SCHEMAS_TOPIC};
 
 impl Mirror<'_> {
     /// Of the source's ACLs, those that are copied.
@@ -41,7 +40,10 @@ impl Mirror<'_> {
         let topics = BTreeMap::from_iter(pending.map(|(name, topic)| {
             let ends = (0..topic.partition_count as i32)
                 .map(|index| self.partitions[&partition(name, index)].source.end);
-            (name.as_str(), TransferredTopic { saved: &topic.saved, end_offsets: ends.collect() })
+            (
+                name.as_str(),
+                TransferredTopic { settings: &topic.saved.settings, end_offsets: ends.collect() },
+            )
         }));
 
         let mut unread = None;

@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use headwater_base::acl::WILDCARD;
 use headwater_base::config::protection::shared_names;
 use headwater_client::admin::{
-    AclBinding, AclOperation, AclPermissionType, AclResourceType, PatternType, ResourcePattern,
+    AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AclResourceType, PatternType,
+    ResourcePattern,
 };
 use headwater_client::{Admin, ErrorCode};
 use headwater_health::words::things;
 
 use super::{AclChoice, Change, Choices, Transfer};
-use crate::backup::cluster_state::describe_acls;
 use crate::error::Result;
 
 const SKIP: &str = "--acls skip creates no ACL";
@@ -39,6 +39,19 @@ impl Resources<'_> {
             _ => is_deny && names.range(name..).next().is_some_and(|it| it.starts_with(name)),
         }
     }
+}
+
+pub(crate) async fn describe_acls(admin: &Admin) -> headwater_client::Result<Vec<AclBinding>> {
+    let every = AclBindingFilter {
+        resource_type: AclResourceType::Any,
+        name: None,
+        pattern_type: PatternType::Any,
+        principal: None,
+        host: None,
+        operation: AclOperation::Any,
+        permission_type: AclPermissionType::Any,
+    };
+    admin.describe_acls(&every).await
 }
 
 pub(super) async fn plan(
@@ -127,7 +140,7 @@ pub(crate) fn is_operators(ResourcePattern { resource_type, name, .. }: &Resourc
 
 #[cfg(test)]
 mod tests {
-    use headwater_client::admin::{AccessControlEntry, AclBindingFilter};
+    use headwater_client::admin::AccessControlEntry;
     use headwater_testkit::{Random, seeds};
 
     use super::*;

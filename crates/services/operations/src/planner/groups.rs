@@ -10,8 +10,8 @@ use headwater_client::admin::{IsolationLevel, OffsetSpec, TopicDescription};
 use headwater_health::words::things;
 
 use super::{Change, Choices, GroupStart, Operation, Transfer};
-use crate::backup::groups::{self, Group};
 use crate::error::Result;
+use crate::groups::{self, Group};
 use crate::inventory::{offsets, partition};
 
 /// The prefix of the groups of Headwater's SQL queries.
@@ -23,7 +23,7 @@ pub(crate) fn is_changelog(topic: &str) -> bool {
 
 /// The group that has its state in this topic. The longest id wins, because the changelogs of
 /// `app-v2` also begin with `app-`.
-fn owner<'g>(topic: &str, groups: &'g BTreeMap<Group, i64>) -> Option<&'g Group> {
+fn owner<'g, T>(topic: &str, groups: &'g BTreeMap<Group, T>) -> Option<&'g Group> {
     let stem = topic.strip_suffix("-changelog")?;
     stem.rmatch_indices('-').find_map(|(end, _)| {
         Some(groups.get_key_value(&Group { id: stem[..end].to_owned(), is_share: false })?.0)
@@ -42,18 +42,20 @@ pub(super) async fn plan(
     choices: Choices,
     change: &mut Change,
 ) -> Result<()> {
-    if transfer.groups.is_empty() {
+    if transfer.groups.is_empty() && !transfer.topics.keys().any(|name| is_changelog(name)) {
         return Ok(());
     }
 
-    for (group, has_members) in groups::list(target).await? {
-        if has_members && transfer.groups.contains_key(&group) {
-            change.blockers.push(has_members_in("target", &group));
+    let present = groups::list(target).await?;
+    for (group, has_members) in &present {
+        if *has_members && transfer.groups.contains_key(group) {
+            change.blockers.push(has_members_in("target", group));
         }
     }
 
     check_missing_state(transfer, existing, change);
     if transfer.operation == Operation::Restore {
+        check_older_state(transfer, &present, change);
         let newer = newer_state(target, transfer, existing).await?;
         for (group, lag) in transfer.groups.iter().filter(|(_, lag)| **lag > 0) {
             plan_start(group, *lag, newer.get(group), choices, change);
@@ -92,6 +94,26 @@ fn check_missing_state(
     }
 }
 
+/// Reports the changelogs that are restored without the offsets of their groups. `present` says
+/// whether each group of the target has members.
+fn check_older_state(
+    transfer: &Transfer<'_>,
+    present: &BTreeMap<Group, bool>,
+    change: &mut Change,
+) {
+    for topic in transfer.topics.keys().filter(|name| !has_state_in(transfer, name)) {
+        let Some(group) = owner(topic, present) else { continue };
+        if present[group] {
+            change.blockers.push(has_members_in("target", group));
+        }
+        change.notes.push(format!(
+            "Group {} keeps its offsets, so its state in {topic} lacks what it has processed since \
+             the backup. Reset the offsets to the time of the backup.",
+            group.id
+        ));
+    }
+}
+
 /// Finds the groups whose state or output may include records after their saved offsets, each with
 /// the evidence.
 async fn newer_state<'t>(
@@ -123,8 +145,10 @@ async fn newer_state<'t>(
         }
     }
 
-    // A query without state leaves no evidence, but its cluster still has what it wrote.
-    if transfer.is_same_cluster {
+    // A query without state leaves no evidence, but its cluster still has what it wrote,
+    // unless the catalog of all queries is restored too.
+    let is_catalog = |name: &&str| name.starts_with(QUERY_PREFIX) && name.ends_with("-catalog");
+    if transfer.is_same_cluster && !transfer.topics.keys().any(is_catalog) {
         let queries = transfer.groups.keys().filter(|it| it.id.starts_with(QUERY_PREFIX));
         for group in queries.filter(|it| !stateful.contains(it)) {
             newer.insert(group, "its output may be newer than its saved offsets".to_owned());

@@ -19,9 +19,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use headwater_client::admin::{AclBinding, TopicDescription};
 use headwater_client::{Admin, Runtime};
 
-use crate::backup::groups::Group;
-use crate::backup::manifest::Topic;
 use crate::error::{Error, Result, all};
+use crate::groups::Group;
 use crate::inventory::REMOTE_STORAGE;
 use crate::registry::Registry;
 
@@ -80,8 +79,8 @@ pub(crate) struct Transfer<'a> {
 }
 
 pub(crate) struct TransferredTopic<'a> {
-    /// The topic's settings in the source.
-    pub saved: &'a Topic,
+    /// The settings that the topic itself has in the source.
+    pub settings: &'a BTreeMap<String, String>,
     /// The end offset of each partition after the transfer, in the source's offsets.
     pub end_offsets: Vec<i64>,
 }
@@ -163,7 +162,7 @@ fn check_topics(
             }
         }
 
-        let is_true = |name| topic.saved.setting(name).is_some_and(|it| it == "true");
+        let is_true = |name: &str| topic.settings.get(name).is_some_and(|it| it == "true");
         if is_true(REMOTE_STORAGE) && is_true("remote.log.copy.disable") {
             change.notes.push(format!(
                 "Topic {name} has remote.log.copy.disable=true, so its records can stay on the \

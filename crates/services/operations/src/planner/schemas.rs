@@ -6,9 +6,8 @@ use headwater_client::{Admin, Runtime};
 use headwater_health::words::some_of;
 
 use super::{Change, Choices, Operation, Transfer};
-use crate::backup::SCHEMAS_TOPIC;
 use crate::error::{Error, Result};
-use crate::registry::{Entry, Key, Registry};
+use crate::registry::{Entry, Key, Registry, SCHEMAS_TOPIC};
 
 pub(super) async fn plan(
     runtime: &Runtime,

@@ -63,6 +63,10 @@ fn a_group_with_newer_state_or_with_members_stops_a_restore() {
         assert_eq!(committed, offsets);
         node.ok("topics delete sales");
     }
+
+    node.commit("counts", "idle-store-changelog", 1);
+    node.ok("topics delete counts-store-changelog");
+    says(&node.ok("restore saved"), &["Group counts keeps its offsets, so its state in"]);
 }
 
 #[test]

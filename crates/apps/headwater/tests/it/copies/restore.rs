@@ -113,6 +113,14 @@ fn restore_queue(prepare: impl FnOnce(Node<'_>)) -> String {
     source.delete_before("jobs", 10);
     source.ok(&format!("{work} 2 --reject"));
     eventually(|| source.values("dlq.jobs").len(), 2);
+    let lag = || {
+        source
+            .client(async |_, admin| {
+                admin.list_share_group_offsets("workers", None).await?.remove(0).1
+            })?
+            .lag
+    };
+    eventually(lag, Some(0));
     source.ok("kafka-configs --alter --group workers --delete-config share.auto.offset.reset");
     source.fill("jobs", 12..30);
     source.ok("redrive dlq.jobs -n 1 --execute");
@@ -123,9 +131,10 @@ fn restore_queue(prepare: impl FnOnce(Node<'_>)) -> String {
     target.ok("redrive dlq.jobs --execute");
     assert_eq!(target.values("jobs"), [numbers(10..30), numbers(10..12)].concat());
     says(&target.ok("kafka-configs --describe --group workers"), &["topic.name=dlq.jobs"]);
-    // Job 12 is the next unacknowledged record in the queue. Consume three, because the two that
-    // were acknowledged last may be delivered again first.
-    assert!(target.ok(&format!("{work} 3")).lines().any(|job| job == "12"));
+    // Job 12 is the next unacknowledged record in the queue. With translated offsets, the two that
+    // were rejected last may be delivered again first.
+    let count = if output.contains("Records keep their offsets") { 1 } else { 3 };
+    assert!(target.ok(&format!("{work} {count}")).lines().any(|job| job == "12"));
     output
 }
 

@@ -1,5 +1,5 @@
-//! Copies a share group's in-flight state to the target cluster: the delivery state and delivery
-//! count of each record after the group's start offsets.
+//! Reads and writes a share group's in-flight state: the delivery state and delivery count of each
+//! record after the group's start offsets.
 //!
 //! Per-record delivery states are accessible only through ReadShareGroupState and
 //! WriteShareGroupState, which require CLUSTER_ACTION.
@@ -12,7 +12,8 @@ use headwater_client::messages::read_share_group_state_response::{
 use headwater_client::messages::{
     read_share_group_state_request as read, write_share_group_state_request as write,
 };
-use headwater_client::{ErrorCode, Request, Result, Target};
+use headwater_client::{ErrorCode, Request, Result, Runtime, Target};
+use serde::{Deserialize, Serialize};
 
 use crate::partition_log::{
     PartitionLog, REQUEST_TIMEOUT, RETRY_INTERVAL, RETRY_TIMEOUT, check_code, no_data,
@@ -26,19 +27,44 @@ const ANY_EPOCH: i32 = -1;
 /// The delivery states "acknowledged" and "archived".
 const FINISHED: [i8; 2] = [2, 4];
 
-/// Copies a share group's state for one partition from the source cluster to the target. The group
-/// must have no members, and must have been reset to `start_offset` in the target.
-pub(super) async fn copy(
+/// The state of consecutive records in a share group.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Deliveries {
+    first_offset: i64,
+    last_offset: i64,
+    state: i8,
+    count: i16,
+}
+
+/// Reads a share group's state in one partition, without disturbing its members.
+pub(crate) async fn read(group: &str, log: PartitionLog<'_>) -> Result<Vec<Deliveries>> {
+    let partition = SharePartition { group, log };
+    let batches = retry(log.runtime, async || partition.read(ANY_EPOCH).await).await?.state_batches;
+    let deliveries = batches.into_iter().map(|it| Deliveries {
+        first_offset: it.first_offset,
+        last_offset: it.last_offset,
+        state: it.delivery_state,
+        count: it.delivery_count,
+    });
+    Ok(deliveries.collect())
+}
+
+/// Writes a share group's state in one partition. The group must have no members, and must have
+/// been reset to `start_offset`.
+pub(crate) async fn write(
     group: &str,
-    logs: [PartitionLog<'_>; 2],
+    log: PartitionLog<'_>,
     start_offset: i64,
+    deliveries: &[Deliveries],
 ) -> Result<()> {
-    let runtime = logs[0].runtime;
-    let [source, target] = logs.map(|log| SharePartition { group, log });
+    let partition = SharePartition { group, log };
+    retry(log.runtime, async || partition.write(start_offset, deliveries).await).await
+}
+
+async fn retry<T>(runtime: &Runtime, attempt: impl AsyncFn() -> Result<T>) -> Result<T> {
     let deadline = runtime.now() + RETRY_TIMEOUT;
     loop {
-        let attempt = async { target.write(start_offset, source.read(ANY_EPOCH).await?).await };
-        match attempt.await {
+        match attempt().await {
             Err(error) if error.retriable() && runtime.now() < deadline => {
                 runtime.sleep(RETRY_INTERVAL).await
             }
@@ -49,7 +75,7 @@ pub(super) async fn copy(
 
 /// Whether the user may read and write share group state in the cluster of `log`. The probe can go
 /// to any broker, because authorization is checked first.
-pub(super) async fn is_allowed(group: &str, log: PartitionLog<'_>) -> Result<bool> {
+pub(crate) async fn is_allowed(group: &str, log: PartitionLog<'_>) -> Result<bool> {
     let request = SharePartition { group, log }.read_request(ANY_EPOCH);
     match log.admin.call(&Target::Any, &request).await {
         Ok(response) => {
@@ -87,7 +113,7 @@ impl SharePartition<'_> {
         state_of(self.call(&self.read_request(leader_epoch)).await?)
     }
 
-    async fn write(&self, start_offset: i64, source: PartitionResult) -> Result<()> {
+    async fn write(&self, start_offset: i64, deliveries: &[Deliveries]) -> Result<()> {
         let PartitionLog { admin, name, topic_id, .. } = self.log;
         let latest = vec![(name.clone(), OffsetSpec::Latest)];
         let end = admin
@@ -97,11 +123,11 @@ impl SharePartition<'_> {
             .ok_or_else(no_data)?
             .1?;
 
-        let batches = source.state_batches.iter().map(|it| write::StateBatch {
+        let batches = deliveries.iter().map(|it| write::StateBatch {
             first_offset: it.first_offset.max(start_offset),
             last_offset: it.last_offset.min(end.offset - 1),
-            delivery_state: it.delivery_state,
-            delivery_count: it.delivery_count,
+            delivery_state: it.state,
+            delivery_count: it.count,
         });
         let state_batches = Vec::from_iter(batches.filter(|it| it.first_offset <= it.last_offset));
         if state_batches.is_empty() {

@@ -1,13 +1,15 @@
 //! The offsets of consumer, streams and share groups.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use headwater_client::admin::CommittedOffset;
 use headwater_client::{Admin, ErrorCode, TopicPartition};
 
-use super::MARKER_GROUP;
-use super::manifest::{Commit, Partition};
 use crate::error::{Error, Result};
+
+/// The consumer group in which a restore commits offsets, to record which partitions it is writing
+/// to.
+pub(crate) const MARKER_GROUP: &str = "headwater-restore";
 
 pub(crate) type GroupOffsets = BTreeMap<TopicPartition, CommittedOffset>;
 
@@ -86,27 +88,5 @@ impl Group {
             }
             outcome => Ok(outcome?),
         }
-    }
-}
-
-impl Partition {
-    pub(crate) fn groups(&self) -> impl Iterator<Item = (Group, &Commit)> {
-        let kinds = [(false, &self.commits), (true, &self.share_starts)].into_iter();
-        kinds.flat_map(|(is_share, commits)| {
-            commits.iter().map(move |(id, commit)| (Group { id: id.clone(), is_share }, commit))
-        })
-    }
-
-    pub(crate) fn set_offset(&mut self, group: &Group, committed: &CommittedOffset) {
-        let commits = if group.is_share { &mut self.share_starts } else { &mut self.commits };
-        commits.insert(
-            group.id.clone(),
-            Commit { offset: committed.offset, metadata: committed.metadata.clone() },
-        );
-    }
-
-    pub(crate) fn retain_groups(&mut self, ids: &BTreeSet<&String>) {
-        self.commits.retain(|id, _| ids.contains(id));
-        self.share_starts.retain(|id, _| ids.contains(id));
     }
 }
