@@ -427,7 +427,8 @@ pub const SUITES: &[Suite] = &[
     },
     Suite {
         name: "disaster",
-        run: "conformance/scenarios/copies/run clients && conformance/scenarios/copies/run disaster",
+        run: "conformance/scenarios/copies/run clients && conformance/scenarios/copies/run partial \
+              && conformance/scenarios/copies/run disaster",
         ..DEFAULTS
     },
     Suite {
