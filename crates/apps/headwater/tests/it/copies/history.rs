@@ -137,3 +137,18 @@ fn a_truncation_is_found_in_a_backup_without_leader_epochs() {
     node.ok("restore saved --execute");
     assert_eq!(node.values("orders"), [numbers(0..3), numbers(100..102)].concat());
 }
+
+#[test]
+fn the_first_run_of_a_stored_backup_is_restored() {
+    let user = User::with_own_address();
+    let fixture = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/445e992/backup");
+    std::os::unix::fs::symlink(fixture, user.folder.path().join("saved")).unwrap();
+    let node = Node::start(&user, 9092, &[]);
+
+    node.ok("restore saved --state-of 1798633924029 --execute");
+    assert_eq!(node.committed("billing", "jobs").offset, 1);
+    says(&node.ok("kafka-configs --describe --user ann"), &["producer_byte_rate=1234"]);
+    let job = node.ok("kafka-console-share-consumer --topic jobs --group workers --timeout-ms \
+                       60000 --max-messages 1");
+    assert_eq!(job.lines().next(), Some("2"));
+}
