@@ -4,7 +4,6 @@
 mod groups;
 mod monitor;
 mod omissions;
-pub(crate) mod processes;
 mod settings;
 mod verify;
 
@@ -24,6 +23,7 @@ use crate::cluster::Cluster;
 use crate::flow::Flow;
 use crate::settings::{CheckpointConfig, GroupFilter, MIGRATION, Policy, SOURCE_DEFAULTS};
 use crate::source::limits::MAX_REQUEST_SIZE;
+use crate::source::processes;
 use crate::source::topics::Topic;
 use crate::{MirrorCheckpoint, MirrorSource};
 

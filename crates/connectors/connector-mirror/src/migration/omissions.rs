@@ -6,9 +6,9 @@ use headwater_client::admin::{
 };
 use headwater_connector_api::Result;
 
-use super::processes::{has_opposite_mirror, process_count};
 use crate::cluster::Cluster;
 use crate::flow::Flow;
+use crate::source::processes::{has_opposite_mirror, process_count};
 use crate::source::topics::Admins;
 
 pub(super) async fn list(flow: &Flow, admins: &Admins) -> Result<Vec<String>> {

@@ -4,6 +4,7 @@
 mod acls;
 pub(crate) mod limits;
 pub(crate) mod position;
+pub(crate) mod processes;
 mod syncs;
 mod task;
 pub(crate) mod topic_settings;

@@ -19,6 +19,7 @@ use tracing::Instrument as _;
 
 use super::limits::{self, COMPRESSION, Limits, WriteBlocker};
 use super::position::{Position, is_other_topic};
+use super::processes::has_opposite_mirror;
 use super::syncs::SyncWriter;
 use super::topic_settings::{self, SettingRules};
 use super::topics::{self, Admins};
@@ -26,7 +27,6 @@ use super::{acls, source_partition};
 use crate::cluster::Cluster;
 use crate::flow::{Flow, POLL_TIMEOUT, Timer, client_settings};
 use crate::formats::partition;
-use crate::migration::processes::has_opposite_mirror;
 use crate::scanner::Scanner;
 use crate::settings::{ASSIGNED_PARTITIONS, SourceConfig};
 

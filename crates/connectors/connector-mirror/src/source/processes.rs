@@ -4,17 +4,17 @@ use headwater_client::Target;
 use headwater_client::messages::describe_groups_request::DescribeGroupsRequest;
 use headwater_connector_api::Result;
 
+use super::topics::Admins;
 use crate::cluster::Cluster;
-use crate::source::topics::Admins;
 
 /// The alias of a source whose topics keep their names. Source offsets are stored under the alias,
 /// so it must be unique per source and independent of broker addresses.
-pub(super) fn default_alias(cluster_id: &str) -> String {
+pub(crate) fn default_alias(cluster_id: &str) -> String {
     let id = cluster_id.replace(|it: char| !it.is_ascii_alphanumeric() && it != '_', "-");
     format!("cluster-{id}")
 }
 
-pub(super) fn default_name(alias: &str) -> String {
+pub(crate) fn default_name(alias: &str) -> String {
     format!("mirror-{alias}")
 }
 
@@ -27,7 +27,7 @@ pub(crate) async fn has_opposite_mirror(admins: &Admins) -> Result<bool> {
 
 /// The number of running mirror processes that write to a cluster, counted as the members of the embedded Connect workers'
 /// group.
-pub(super) async fn process_count(
+pub(crate) async fn process_count(
     admins: &Admins,
     cluster: Cluster,
     connector: &str,
