@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from harness.databases import PostgreSQL
 from harness.results import eventually, must, wait_for
-from world import PATIENCE, World, headers_of, same, stop_cleanly, wait_for_text
+from world import PATIENCE, World, exit_status, headers_of, same, stop_cleanly, wait_for_text
 
 PAYMENTS = 600
 
@@ -95,6 +95,13 @@ def balances_count_each_payment_once(world: World) -> None:
         same(database.sql("SELECT account, cents FROM balances WHERE account <> 'end' ORDER BY 1"),
              [[f"a{account}", str(sum(range(account, PAYMENTS, 5)))] for account in range(5)])
         same(database.sql("SELECT count(*) FROM consumed_offsets WHERE topic = 'payments@id'"), [["2"]])
+
+        # After a truncation, the claims are ahead of the log, and a later leader epoch uses their offsets again.
+        database.sql("UPDATE consumed_offsets SET last_offset = last_offset + 10 WHERE topic = 'payments'")
+        world.broker.kill_and_start()
+        world.produce("payments", json.dumps({"account": "end", "cents": 1}), partition=0)
+        third = world.example("balances", DATABASE_URL=url, GROUP_ID="restored")
+        must(exit_status(third) != 0 and "was truncated since the last claim" in third.said(), third.said())
     same(list(world.read("payments-dlt")), [])
 
 

@@ -19,7 +19,7 @@
 //! | --- | --- | --- |
 //! | recognizes | any copy of an event, also one that was produced twice | another delivery of the same offset |
 //! | needs | a unique id in each event | each partition's records in order |
-//! | stores | a row for each event, until [`forget_ids`] | two rows for each partition |
+//! | stores | a row for each event, until [`forget_ids`] | three rows for each partition |
 //!
 //! The `consumer` argument is the scope of deduplication, usually the group id. Each SQL statement
 //! is one round trip and is not prepared, so it also works through a connection pooler in
@@ -86,8 +86,8 @@ pub async fn claim_id(
 }
 
 /// The SQL that records an offset as processed, and returns a row only if the offset is new. The
-/// topic id is stored in an extra row for the topic `NAME@id`, because adding a column would break
-/// existing tables.
+/// topic id and the leader epoch are stored in extra rows for the topics `NAME@id` and
+/// `NAME@epoch`, because adding a column would break existing tables.
 const CLAIM_OFFSET: &str = "\
 WITH claimed AS (
     INSERT INTO consumed_offsets AS seen (consumer, topic, partition, last_offset) VALUES ($1, $2, $3, $4)
@@ -95,17 +95,24 @@ WITH claimed AS (
 ), identified AS (
     INSERT INTO consumed_offsets AS seen (consumer, topic, partition, last_offset) SELECT $1, $2 || '@id', $3, $5 FROM claimed WHERE $5 <> 0
     ON CONFLICT (consumer, topic, partition) DO UPDATE SET last_offset = $5 WHERE seen.last_offset <> $5
+), dated AS (
+    INSERT INTO consumed_offsets AS seen (consumer, topic, partition, last_offset) SELECT $1, $2 || '@epoch', $3, $6 FROM claimed WHERE $5 <> 0
+    ON CONFLICT (consumer, topic, partition) DO UPDATE SET last_offset = $6 WHERE seen.last_offset <> $6
 ) SELECT 1 FROM claimed";
 
-/// SQL that returns a row if the partition's last consumed offset was stored under a different
-/// topic id. It puts the error message in a PostgreSQL setting, because the `DO` block that raises
-/// it cannot take parameters.
-const CHECK_TOPIC_ID: &str = "\
-SELECT set_config('headwater.claim_error', format(
+/// SQL that returns a row if a repeated offset may be a new record: the last claim had another topic
+/// id, or an earlier leader epoch. Epochs never decrease within a log, so the second means that it
+/// was truncated. The error message goes into a PostgreSQL setting, because the `DO` block that
+/// raises it cannot take parameters.
+const CHECK_LOG: &str = "\
+SELECT set_config('headwater.claim_error', CASE WHEN id.last_offset <> $5 THEN format(
     'Topic %1$s was restored, mirrored or recreated since the last claim, so offset %2$s of partition %3$s may be a new record. \
 Stop the consumer. In consumed_offsets, lower last_offset of %1$L to at most the end offset in the topic setting headwater.copy.origin minus 1, \
-or to -1 without that setting, and delete the rows of %4$L.', $2, $4, $3, topic), true)
-FROM consumed_offsets WHERE consumer = $1 AND topic = $2 || '@id' AND partition = $3 AND $5 NOT IN (0, last_offset)";
+or to -1 without that setting, and delete the rows of %4$L.', $2, $4, $3, id.topic) ELSE format(
+    'Partition %3$s of topic %1$s was truncated since the last claim, so offset %2$s is a new record. \
+Stop the consumer. In consumed_offsets, lower last_offset of that partition of %1$L to the last offset before the truncation.', $2, $4, $3) END, true)
+FROM consumed_offsets AS id LEFT JOIN consumed_offsets AS epoch ON (epoch.consumer, epoch.topic, epoch.partition) = ($1, $2 || '@epoch', $3)
+WHERE (id.consumer, id.topic, id.partition) = ($1, $2 || '@id', $3) AND $5 <> 0 AND (id.last_offset <> $5 OR epoch.last_offset BETWEEN 0 AND $6 - 1)";
 
 const TOPIC_REPLACED_SQLSTATE: &str = "KT001";
 
@@ -116,8 +123,9 @@ const TOPIC_REPLACED_SQLSTATE: &str = "KT001";
 /// with a higher offset is treated as a duplicate.
 ///
 /// # Errors
-/// As [`claim_id`]. It also fails if the offset was claimed under another topic id, because a
-/// recreated or restored topic uses offsets again; see [`is_topic_replaced`].
+/// As [`claim_id`]. It also fails if the offset was claimed under another topic id or in an earlier
+/// leader epoch, because a recreated, restored or truncated log uses offsets again; see
+/// [`is_topic_replaced`].
 pub async fn claim_offset(
     transaction: &Transaction<'_>,
     consumer: &str,
@@ -126,19 +134,20 @@ pub async fn claim_offset(
     let topic = &*record.topic;
     // Store only 64 bits of the random topic id, which is enough to detect a change.
     let topic_id = record.topic_id.0 as i64;
-    let parameters: [(&(dyn ToSql + Sync), Type); 5] = [
+    let parameters: [(&(dyn ToSql + Sync), Type); 6] = [
         (&consumer, Type::TEXT),
         (&topic, Type::TEXT),
         (&record.partition, Type::INT4),
         (&record.offset, Type::INT8),
         (&topic_id, Type::INT8),
+        (&record.leader_epoch, Type::INT4),
     ];
     if transaction.execute_typed(CLAIM_OFFSET, &parameters).await? == 1 {
         return Ok(true);
     }
-    // Check whether the topic was recreated. Use a separate SQL statement, so that it also sees the
-    // changes of a concurrent transaction that the offset update had to wait for.
-    if transaction.execute_typed(CHECK_TOPIC_ID, &parameters).await? == 1 {
+    // Check whether the log is still the same. Use a separate SQL statement, so that it also sees
+    // the changes of a concurrent transaction that the offset update had to wait for.
+    if transaction.execute_typed(CHECK_LOG, &parameters).await? == 1 {
         let raise = format!(
             "DO $$ BEGIN RAISE SQLSTATE '{TOPIC_REPLACED_SQLSTATE}' USING MESSAGE = \
              current_setting('headwater.claim_error'); END $$"
@@ -148,9 +157,10 @@ pub async fn claim_offset(
     Ok(false)
 }
 
-/// Whether [`claim_offset`] failed because the topic id has changed. The error's source explains
-/// how to recover. In that case, stop the consumer instead of sending the record to a dead-letter
-/// topic: it may already have been applied, and a redrive would apply it again.
+/// Whether [`claim_offset`] failed because the topic id has changed or the log was truncated. The
+/// error's source explains how to recover. In that case, stop the consumer instead of sending the
+/// record to a dead-letter topic: it may already have been applied, and a redrive would apply it
+/// again.
 #[must_use]
 pub fn is_topic_replaced(error: &Error) -> bool {
     error.code().is_some_and(|state| state.code() == TOPIC_REPLACED_SQLSTATE)
