@@ -1,17 +1,19 @@
 //! The manifest, which lists a backup's contents. These types define backup format 2; format 1
 //! lacks the fields that have default values.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 
 use headwater_client::Uuid;
 use headwater_client::admin::{
-    AccessControlEntry, AclBinding, AclOperation, AclPermissionType, AclResourceType, PatternType,
-    ResourcePattern,
+    AccessControlEntry, AclBinding, AclOperation, AclPermissionType, AclResourceType,
+    CommittedOffset, PatternType, ResourcePattern,
 };
 use serde::{Deserialize, Serialize};
 
 use super::Losses;
+use crate::groups::Group;
+use crate::share_state::Deliveries;
 
 pub(crate) const FORMAT: u32 = 2;
 
@@ -41,6 +43,25 @@ pub(crate) struct Manifest {
     /// Messages about what the user of the last full run was not allowed to read.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub omissions: Vec<String>,
+    /// The runs that found a changed state, oldest first.
+    #[serde(default)]
+    pub runs: Vec<SavedRun>,
+}
+
+/// A completed run, with the checksums of the files that have its [state](super::history).
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct SavedRun {
+    pub start_ms: i64,
+    /// When the run had read the group offsets and the end offsets.
+    pub cut_ms: i64,
+    pub cluster: String,
+    pub topics: String,
+}
+
+impl SavedRun {
+    pub(crate) fn files(&self) -> [&str; 2] {
+        [&self.cluster, &self.topics]
+    }
 }
 
 impl Manifest {
@@ -130,11 +151,40 @@ pub(crate) struct Partition {
     /// The start offsets of share groups.
     #[serde(default)]
     pub share_starts: BTreeMap<String, Commit>,
+    /// The state of the records after the start offsets of share groups with a backlog.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub share_deliveries: BTreeMap<String, Vec<Deliveries>>,
 }
 
 impl Partition {
+    pub(crate) fn groups(&self) -> impl Iterator<Item = (Group, &Commit)> {
+        let kinds = [(false, &self.commits), (true, &self.share_starts)].into_iter();
+        kinds.flat_map(|(is_share, commits)| {
+            commits.iter().map(move |(id, commit)| (Group { id: id.clone(), is_share }, commit))
+        })
+    }
+
+    pub(crate) fn set_offset(&mut self, group: &Group, committed: &CommittedOffset) {
+        let commits = if group.is_share { &mut self.share_starts } else { &mut self.commits };
+        commits.insert(
+            group.id.clone(),
+            Commit { offset: committed.offset, metadata: committed.metadata.clone() },
+        );
+    }
+
+    pub(crate) fn retain_groups(&mut self, ids: &BTreeSet<&String>) {
+        self.commits.retain(|id, _| ids.contains(id));
+        self.share_starts.retain(|id, _| ids.contains(id));
+    }
+
     pub(crate) fn all_files(&self) -> impl Iterator<Item = &RecordFile> {
         self.files.iter().chain(&self.tail)
+    }
+
+    /// The log start offset of the restored partition. It may precede the saved one, because a
+    /// backup keeps records that retention has since deleted.
+    pub(crate) fn first_offset(&self) -> i64 {
+        self.all_files().map(|file| file.first_offset).fold(self.start_offset, i64::min)
     }
 }
 
@@ -211,6 +261,12 @@ impl Topic {
     pub(crate) fn tombstone_lifetime_ms(&self) -> Option<i64> {
         self.setting("cleanup.policy").filter(|policy| policy.contains("compact"))?;
         self.setting("delete.retention.ms")?.parse().ok()
+    }
+
+    /// `retention.ms`, if the topic deletes records by their age.
+    pub(crate) fn retention_ms(&self) -> Option<i64> {
+        self.setting("cleanup.policy").is_none_or(|it| it.contains("delete")).then_some(())?;
+        self.setting("retention.ms")?.parse().ok().filter(|ms| *ms >= 0)
     }
 
     pub(crate) fn gaps(&self) -> impl Iterator<Item = String> {
