@@ -166,6 +166,10 @@ impl Encoder<'_> {
                 as_bytes(text).filter(|bytes| decimal.print_decimal(bytes).is_some())
             }
             (Value::String(text), Some(decimal)) if is_plain => decimal.parse_decimal(text, size),
+            // Digits such as "12.50" are valid bytes too, but usually exceed the precision.
+            (Value::String(text), Some(decimal)) if !self.is_in_default => {
+                as_bytes(text).filter(|bytes| decimal.print_decimal(bytes).is_some())
+            }
             (Value::String(text), _) => as_bytes(text),
             _ => None,
         }

@@ -186,6 +186,11 @@ fn logical_types_are_never_rounded() {
         from_json(&in_style(&decimal, AvroStyle::Standard), r#""12""#),
         Ok(vec![2, 4, b'1', b'2'])
     );
+    assert!(
+        from_json(&in_style(&decimal, AvroStyle::Standard), r#""12.50""#)
+            .is_err_and(|it| it.contains(refused)),
+        "as bytes, it is 2112952865.76"
+    );
 
     assert_round_trips(
         &codec(Avro, r#"{"type":"long","logicalType":"timestamp-millis"}"#),
