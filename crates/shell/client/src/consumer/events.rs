@@ -6,6 +6,7 @@ use std::time::Duration;
 use headwater_base::TopicPartition;
 use headwater_runtime::Tick;
 
+use super::group::Member;
 use super::{Batch, Consumer};
 use crate::error::Result;
 
@@ -54,5 +55,13 @@ impl Consumer {
     /// As [`Consumer::poll`].
     pub async fn poll_event(&self, timeout: Duration) -> Result<ConsumerEvent> {
         self.wait(self.core.cluster.now() + timeout, true, || false).await
+    }
+
+    /// Whether a rebalance of the classic protocol cannot continue until the next poll.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn delays_classic_rebalance(&self) -> bool {
+        let member = self.core.member.as_ref().map(|group| group.borrow());
+        matches!(member.as_deref(), Some(Member::Classic(it)) if it.awaits_poll())
     }
 }

@@ -215,6 +215,12 @@ impl ClassicMember {
         self.losing
     }
 
+    /// Whether a rebalance cannot continue until the application polls.
+    #[must_use]
+    pub fn awaits_poll(&self) -> bool {
+        self.work.is_some() || self.state() == State::Stable && self.group.needs_rejoin()
+    }
+
     fn is_cooperative(&self) -> bool {
         self.assignors.iter().all(|it| *it == Assignor::CooperativeSticky)
     }
