@@ -81,6 +81,7 @@ pub use config::{Config, HOST_SETTINGS, Options, is_setting};
 pub use context::Context;
 pub use error::{HttpError, StartError};
 pub use host::Host;
+pub use http::delivery::{Abandoned, with_receipt};
 pub use listener::Listeners;
 pub use peers::Peers;
 pub use process::{Supervisor, run_child, run_until_signal};

@@ -258,6 +258,7 @@ impl Server {
                 .header_read_timeout(self.head_timeout(connection))
                 .keep_alive(!connection.is_excess)
                 .max_buf_size(MAX_HEAD_BYTES)
+                .max_header_size(MAX_HEAD_BYTES)
                 .serve_connection(TokioIo::new(stream), service)
         );
         if let Some(outcome) = self.stopping.run_until_cancelled(served.as_mut()).await {

@@ -17,6 +17,7 @@ use tokio_util::task::TaskTracker;
 use tower::ServiceExt as _;
 
 use super::body::{BodyReader, Reservation, check_nesting};
+use super::delivery::Abandoned;
 use super::guards;
 use super::revocation::Credentials;
 use super::routes::{HEALTH, Mount, Routes};
@@ -243,7 +244,7 @@ impl Handler {
     async fn call(
         &self,
         mount: &Mount,
-        request: Request,
+        mut request: Request,
         reservation: Reservation,
         deadline: Instant,
     ) -> Result<Response, HttpError> {
@@ -251,6 +252,11 @@ impl Handler {
             let message = "Too many requests are in progress (headwater.services.max.connections).";
             HttpError::new(StatusCode::SERVICE_UNAVAILABLE, message)
         })?;
+
+        // The connection drops this future when its client disconnects.
+        let abandoned = Abandoned::default();
+        let _waiting = abandoned.0.clone().drop_guard();
+        request.extensions_mut().insert(abandoned);
 
         let caller = request.extensions().get::<Caller>();
         let audited = caller.and_then(|caller| AuditedRequest::begin(&request, caller.name()));

@@ -30,7 +30,9 @@ fn bodies_and_headers_past_their_limits_are_refused() {
     post(&["Transfer-Encoding: chunked"], &chunked).assert(413, "max.request.bytes");
     post(&[], &"[".repeat(100)).assert(200, "100");
     post(&[], &"[".repeat(101)).assert(400, "more than 100 levels");
-    post(&[&format!("X-Long: {}", "a".repeat(200_000))], "").assert(431, "");
+    for (bytes, status) in [(65_000, 200), (66_000, 431), (200_000, 431)] {
+        post(&[&format!("X-Long: {}", "a".repeat(bytes))], "").assert(status, "");
+    }
 }
 
 #[test]
