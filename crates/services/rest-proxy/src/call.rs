@@ -11,22 +11,28 @@ use headwater_client::{Record, RecordMetadata};
 use headwater_host::{Caller, Context};
 use headwater_serdes::RegistryClient;
 
+use crate::encoded::Expansion;
 use crate::error::{Error, ErrorKind, Result};
 use crate::instances::Instances;
+use crate::settings;
 
 /// The most records in one produce request. It bounds the memory for their results.
 pub(crate) const MAX_RECORDS: usize = 50_000;
+
+/// The longest name that Kafka accepts for a topic.
+const MAX_TOPIC_BYTES: usize = 249;
 
 /// The characters that are percent-encoded in URLs: all except the unreserved characters of
 /// RFC 3986.
 const RESERVED: &percent_encoding::AsciiSet =
     &percent_encoding::NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 
-/// The state that all REST Proxy handlers share: the service context and the consumer instances.
+/// The state that all REST Proxy handlers share.
 #[derive(Clone)]
 pub(crate) struct Proxy {
     pub context: Context,
     pub instances: Arc<Instances>,
+    pub expansion: Expansion,
 }
 
 pub(crate) struct Call {
@@ -65,6 +71,13 @@ struct ProxyClient<T>(T);
 impl Call {
     pub(crate) fn header(&self, name: HeaderName) -> Option<&str> {
         self.headers.get(name)?.to_str().ok()
+    }
+
+    /// The token with which the caller has authenticated, if any.
+    pub(crate) fn bearer_token(&self) -> Option<&str> {
+        let (scheme, token) = self.header(header::AUTHORIZATION)?.split_once(' ')?;
+        let is_token = self.caller.is_authenticated() && scheme.eq_ignore_ascii_case("bearer");
+        is_token.then(|| token.trim())
     }
 
     /// The absolute URL of a resource of this server.
@@ -137,9 +150,8 @@ impl Call {
                 .set("max.block.ms", 5_000)
                 .set("request.timeout.ms", 10_000)
                 .set("delivery.timeout.ms", 20_000);
-            // Raise `max.request.size`, so that the topic's `max.message.bytes` is the effective
-            // limit.
-            builder.set("max.request.size", 16 << 20).build().map(ProxyClient)
+            let configured = settings::of_clients(self.proxy.context.settings(), "producer.");
+            builder.set_all(&configured).build().map(ProxyClient)
         };
         Ok(clients.cached(build)?.0)
     }
@@ -214,7 +226,14 @@ pub(crate) fn no_partition(topic: &str, index: i32) -> Error {
     ErrorKind::PartitionNotFound.with(format!("Topic {topic} has no partition {index}."))
 }
 
-pub(crate) fn check_record_count(count: usize) -> Result<()> {
+/// Checks the limits of a produce request before its records are converted.
+pub(crate) fn check_request(topic: &str, count: usize) -> Result<()> {
+    // Each record gets a copy of the name.
+    if topic.len() > MAX_TOPIC_BYTES {
+        return Err(ErrorKind::TopicNotFound
+            .with(format!("A topic's name has at most {MAX_TOPIC_BYTES} characters.")));
+    }
+
     match count {
         0 => Err(ErrorKind::InvalidBody.with("The request has no records.")),
         1..=MAX_RECORDS => Ok(()),

@@ -35,7 +35,7 @@ pub(crate) enum ErrorKind {
     Conversion = 42203,
     InvalidConsumerConfig = 42204,
     InvalidSchema = 42205,
-    TooManyInstances = 429,
+    TooManyRequests = 429,
     Kafka = 50002,
     Retriable = 50003,
     NotImplemented = 501,

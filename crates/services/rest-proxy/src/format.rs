@@ -1,8 +1,14 @@
 //! The embedded formats: how a key or value appears in a request or response.
 
+use std::collections::HashSet;
+use std::convert::Infallible;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use base64::engine::general_purpose::STANDARD_PAD_INDIFFERENT;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_client::Record;
 use headwater_client::shared::ConsumerRecord;
+use headwater_host::Caller;
 use headwater_serdes::{
     AvroStyle, Encoder, Frame, IdPlacement, JsonOptions, Part, Registration, RegistryClient,
     ResolvedSchema, SchemaId, SchemaText, SchemaType, Version, id_header,
@@ -11,6 +17,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
 
 use crate::error::{ErrorKind, Result};
+
+/// The most pairs of subject and schema id that are remembered as valid for one caller.
+const MAX_CHECKED_IDS: usize = 1_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
@@ -122,12 +131,17 @@ impl Serializer {
 
     pub(crate) async fn with_schema(
         registry: &RegistryClient,
+        caller: &Caller,
+        topic: &str,
         part: Part,
         subject: String,
         choice: SchemaChoice,
     ) -> Result<Serializer> {
         let (schema_id, schema_version) = match choice {
-            SchemaChoice::Id(id) => (id, None),
+            SchemaChoice::Id(id) => {
+                check_id(caller, registry, topic, &subject, id).await?;
+                (id, None)
+            }
             SchemaChoice::Text(text) => (registry.register(&subject, &text, false).await?.id, None),
             SchemaChoice::Version(version) => {
                 let found = registry.version(&subject, version).await?;
@@ -179,6 +193,66 @@ impl Serializer {
     }
 }
 
+/// The pairs of subject and schema id that [`check_id`] has accepted for a caller.
+#[derive(Clone, Default)]
+struct CheckedIds(Arc<Mutex<HashSet<(String, i32)>>>);
+
+/// Refuses a schema id that `subject` lacks, because it has passed no compatibility check there.
+/// The topic's subject `TOPIC-RECORD` counts too, since a v2 request cannot name it.
+async fn check_id(
+    caller: &Caller,
+    registry: &RegistryClient,
+    topic: &str,
+    subject: &str,
+    id: i32,
+) -> Result<()> {
+    let Ok(CheckedIds(checked)) =
+        caller.clients().cached(|| Ok::<_, Infallible>(CheckedIds::default()));
+    let checked = || checked.lock().unwrap_or_else(PoisonError::into_inner);
+    let pair = (subject.to_owned(), id);
+    if checked().contains(&pair) {
+        return Ok(());
+    }
+
+    let schema = registry.schema_in(subject, SchemaId::Id(id)).await?;
+    let usages = registry.usages(subject, id).await?;
+    let is_used_by =
+        |wanted: &str| usages.iter().any(|(name, _)| name == wanted || unqualified(name) == wanted);
+    if !is_used_by(subject) {
+        if schema.codec()?.record_name().is_some_and(|name| is_used_by(&format!("{topic}-{name}")))
+        {
+            return Ok(());
+        }
+
+        // The subject may be an alias, which only a lookup resolves.
+        match registry.lookup(subject, schema.source(), false).await {
+            Ok(version) if version.registration.id == id => {}
+            Err(error) if !error.is_not_found() => return Err(error.into()),
+            _ => {
+                return Err(ErrorKind::InvalidSchema.with(format!(
+                    "Schema {id} is not a version of the subject {subject}. Register it there, or \
+                     send the schema instead of its id."
+                )));
+            }
+        }
+    }
+
+    let mut checked = checked();
+    if checked.len() >= MAX_CHECKED_IDS {
+        checked.clear();
+    }
+    checked.insert(pair);
+    Ok(())
+}
+
+/// A subject's name without its context, `:.CONTEXT:`.
+fn unqualified(subject: &str) -> &str {
+    subject
+        .strip_prefix(":.")
+        .and_then(|rest| rest.split_once(':'))
+        .map_or(subject, |(_, name)| name)
+}
+
 fn format_of(schema: &ResolvedSchema) -> Format {
     match schema.format() {
         SchemaType::Avro => Format::Avro,
@@ -188,7 +262,7 @@ fn format_of(schema: &ResolvedSchema) -> Format {
 }
 
 pub(crate) fn from_base64(name: &str, text: &str) -> Result<Vec<u8>> {
-    BASE64_STANDARD
+    STANDARD_PAD_INDIFFERENT
         .decode(text)
         .map_err(|error| ErrorKind::Conversion.with(format!("The {name} is not Base64: {error}")))
 }

@@ -1,22 +1,16 @@
 //! The consumer instances of this server.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::sync::{Arc, Once, PoisonError};
 use std::time::Duration;
 
-use headwater_client::TopicPartition;
-use headwater_client::consumer::{ConsumerEvent, LogPosition};
-use headwater_client::shared::{ConsumerRecord, ConsumerRecords, SharedConsumer};
 use headwater_host::Context;
 use tokio::sync::{Mutex, OwnedMappedMutexGuard, OwnedMutexGuard};
 use tokio::task::JoinSet;
-use tokio::time::Instant;
 
 use crate::error::{Error, ErrorKind, Result};
-use crate::format::Format;
+use crate::instance::Instance;
 
-/// How long a request for records waits for the first assignment, in addition to its timeout.
-const JOIN_TIMEOUT: Duration = Duration::from_secs(15);
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Identifies a consumer instance. It includes the principal, because the instance has its
@@ -26,122 +20,6 @@ pub(crate) struct InstanceId {
     pub principal: String,
     pub group: String,
     pub name: String,
-}
-
-pub(crate) enum Subscription {
-    None,
-    Topics(Vec<String>),
-    Pattern,
-    /// The REST client has assigned partitions manually instead of subscribing.
-    Manual,
-}
-
-pub(crate) struct Instance {
-    pub consumer: SharedConsumer,
-    pub format: Format,
-    pub default_timeout: Duration,
-    pub subscription: Subscription,
-    /// True from a subscription until the group's first assignment.
-    pub is_joining: bool,
-    /// By partition, the offset of the first record that was polled but not yet returned in an HTTP
-    /// response. It is stored in the consumer instance because a request can be cancelled.
-    undelivered: BTreeMap<TopicPartition, i64>,
-    last_used: Instant,
-}
-
-impl Instance {
-    pub(crate) fn new(
-        consumer: SharedConsumer,
-        format: Format,
-        default_timeout: Duration,
-    ) -> Instance {
-        Instance {
-            consumer,
-            format,
-            default_timeout,
-            subscription: Subscription::None,
-            is_joining: false,
-            undelivered: BTreeMap::new(),
-            last_used: Instant::now(),
-        }
-    }
-
-    /// Polls the consumer and marks the records as undelivered, so that they are returned again
-    /// unless [`Instance::set_undelivered`] clears them. An HTTP response must not combine two
-    /// polls, because the second may commit the records of the first.
-    pub(crate) async fn poll(&mut self, timeout: Duration) -> Result<Vec<ConsumerRecord>> {
-        let mut deadline = Instant::now() + if self.is_joining { JOIN_TIMEOUT } else { timeout };
-        loop {
-            match self.poll_event(deadline.saturating_duration_since(Instant::now())).await? {
-                ConsumerEvent::Records(batch) => {
-                    let records = Vec::from_iter(ConsumerRecords::from(batch));
-                    self.set_undelivered(&records);
-                    self.is_joining = false;
-                    self.last_used = Instant::now();
-                    return Ok(records);
-                }
-                ConsumerEvent::Assigned(_) if self.is_joining => {
-                    self.is_joining = false;
-                    deadline = Instant::now() + timeout;
-                }
-                _ => {}
-            }
-        }
-    }
-
-    /// Polls the consumer. If its position is no longer valid, for example after a log truncation,
-    /// this request fails. The next request resumes without skipping any record that is still in
-    /// the log.
-    async fn poll_event(&mut self, timeout: Duration) -> Result<ConsumerEvent> {
-        let event = self.consumer.poll_event(timeout).await;
-        let Some(discontinuity) = event.as_ref().err().and_then(|error| error.discontinuity())
-        else {
-            return Ok(event?);
-        };
-        tracing::warn!(%discontinuity, "the position of a consumer instance is no longer valid");
-        self.consumer.resume_after(discontinuity).await?;
-        let offset = discontinuity.resume_at.offset;
-        Err(ErrorKind::Discontinuity
-            .with(format!("{discontinuity}. The next request continues at offset {offset}.")))
-    }
-
-    pub(crate) fn set_undelivered(&mut self, records: &[ConsumerRecord]) {
-        self.undelivered.clear();
-        for record in records {
-            self.undelivered.entry(record.topic_partition()).or_insert(record.offset);
-        }
-    }
-
-    async fn rewind(&mut self) -> Result<()> {
-        if self.undelivered.is_empty() {
-            return Ok(());
-        }
-        let positions = self.consumer.positions().await?;
-        for (partition, &offset) in &self.undelivered {
-            let result = match positions.get(partition) {
-                // Keep the leader epoch when seeking back, so that a later log truncation is still
-                // detected.
-                Some(current) => {
-                    self.consumer
-                        .seek_to_position(partition, LogPosition { offset, ..current.into() })
-                        .await
-                }
-                None => self.consumer.seek(partition, offset).await,
-            };
-            match result {
-                // Ignore a failed seek in a partition that is no longer assigned.
-                Err(error) if error.kind() == headwater_client::ErrorKind::IllegalState => {}
-                result => result?,
-            }
-        }
-        self.undelivered.clear();
-        Ok(())
-    }
-
-    async fn close(mut self) -> Result<()> {
-        self.rewind().await?;
-        Ok(self.consumer.close().await?)
-    }
 }
 
 /// A shared consumer instance; `None` once it is closed.
@@ -174,32 +52,52 @@ impl Instances {
             return Err(ErrorKind::InstanceExists
                 .with(format!("Group {} already has an instance named {}.", id.group, id.name)));
         }
-        let limit = self.context.settings().size("max.consumer.instances");
-        if slots.len() >= limit {
-            return Err(ErrorKind::TooManyInstances.with(format!(
-                "This server has {limit} consumer instances \
-                 (headwater.rest.max.consumer.instances)."
-            )));
-        }
+        self.check_limits(&id.principal, &slots)?;
         slots.insert(id, Arc::new(Mutex::new(Some(instance))));
         Ok(())
     }
 
-    /// Locks a consumer instance, waiting for earlier requests, and rewinds it to the first records
-    /// that no response has delivered.
-    pub(crate) async fn lock(&self, id: &InstanceId) -> Result<LockedInstance> {
+    fn check_limits(&self, principal: &str, slots: &HashMap<InstanceId, Slot>) -> Result<()> {
+        let settings = self.context.settings();
+        let limit = settings.size("max.consumer.instances");
+        if slots.len() >= limit {
+            return Err(ErrorKind::TooManyRequests.with(format!(
+                "This server has {limit} consumer instances \
+                 (headwater.rest.max.consumer.instances)."
+            )));
+        }
+
+        let own = slots.keys().filter(|id| id.principal == principal).count();
+        let share = match settings.is_null("max.consumer.instances.per.user") {
+            true => (3 * (limit - (slots.len() - own))).div_ceil(4),
+            false => settings.size("max.consumer.instances.per.user"),
+        };
+        if self.context.authenticates() && own >= share {
+            return Err(ErrorKind::TooManyRequests.with(format!(
+                "User:{principal} has {own} consumer instances \
+                 (headwater.rest.max.consumer.instances.per.user)."
+            )));
+        }
+        Ok(())
+    }
+
+    /// Locks a consumer instance for a request with the bearer token `token`, after all earlier
+    /// requests.
+    pub(crate) async fn lock(
+        &self,
+        id: &InstanceId,
+        token: Option<&str>,
+    ) -> Result<LockedInstance> {
         let slot = self.slots().get(id).cloned().ok_or_else(not_found)?;
         let mut instance = OwnedMutexGuard::try_map(slot.lock_owned().await, Option::as_mut)
             .map_err(|_| not_found())?;
-        instance.last_used = Instant::now();
-        instance.rewind().await?;
+        instance.begin_request(token).await?;
         Ok(instance)
     }
 
-    pub(crate) async fn close(&self, id: &InstanceId) -> Result<()> {
+    pub(crate) async fn remove(&self, id: &InstanceId) -> Result<Instance> {
         let slot = self.slots().remove(id).ok_or_else(not_found)?;
-        let instance = slot.lock().await.take().ok_or_else(not_found)?;
-        instance.close().await
+        slot.lock().await.take().ok_or_else(not_found)
     }
 
     fn spawn_expiry(self: Arc<Self>) {
@@ -207,10 +105,43 @@ impl Instances {
         self.context.clone().spawn("expire-consumers", move |stop| async move {
             while stop.run_until_cancelled(tokio::time::sleep(EXPIRY_INTERVAL)).await.is_some() {
                 self.close_idle(timeout).await;
+                self.unblock_rebalances().await;
             }
             self.close_idle(Duration::ZERO).await;
             Ok(())
         });
+    }
+
+    /// Lets rebalances continue without the instances whose clients seem to have crashed.
+    async fn unblock_rebalances(&self) {
+        let timeout = self.context.settings().millis("consumer.instance.rebalance.timeout.ms");
+        let mut leaving = JoinSet::new();
+        for (id, slot) in self.slots().iter() {
+            let Ok(mut slot) = Arc::clone(slot).try_lock_owned() else { continue };
+            if !slot.as_ref().is_some_and(|instance| instance.seems_abandoned(timeout)) {
+                continue;
+            }
+
+            let InstanceId { group, name, .. } = id.clone();
+            leaving.spawn(async move {
+                let Some(instance) = slot.as_mut() else { return };
+                match instance.leave_if_awaited().await {
+                    Ok(false) => {}
+                    Ok(true) => tracing::info!(
+                        group,
+                        instance = name,
+                        "an idle consumer instance has left its group for a rebalance"
+                    ),
+                    Err(error) => tracing::warn!(
+                        group,
+                        instance = name,
+                        error = error.message,
+                        "an idle consumer instance has left its group without its last commit"
+                    ),
+                }
+            });
+        }
+        leaving.join_all().await;
     }
 
     async fn close_idle(&self, timeout: Duration) {
@@ -219,7 +150,7 @@ impl Instances {
             let idle = slot
                 .try_lock()
                 .ok()
-                .and_then(|mut slot| slot.take_if(|it| it.last_used.elapsed() >= timeout));
+                .and_then(|mut slot| slot.take_if(|it| it.idle_time() >= timeout));
             let Some(instance) = idle else { return true };
             tracing::info!(
                 group = id.group,

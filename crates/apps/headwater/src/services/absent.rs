@@ -23,6 +23,10 @@ pub fn is_setting(key: &str) -> bool {
     key.starts_with("headwater.services.")
 }
 
+pub fn has_setting(_: &str, _: &str) -> bool {
+    false
+}
+
 pub fn url_variables(_: &str) -> Vec<(&'static str, String)> {
     Vec::new()
 }

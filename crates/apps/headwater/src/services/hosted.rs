@@ -32,6 +32,11 @@ pub fn is_setting(key: &str) -> bool {
     key.starts_with("headwater.") && headwater_host::is_setting(&table(), key)
 }
 
+/// Whether a service has a setting; `name` has no prefix.
+pub fn has_setting(service: &str, name: &str) -> bool {
+    table().iter().any(|row| row.name == service && row.settings.iter().any(|it| it.name == name))
+}
+
 fn read(plan: &Plan, names: &[String]) -> Result<Config, Failure> {
     let options = Options {
         names: names.to_vec(),

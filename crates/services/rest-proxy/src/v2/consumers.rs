@@ -8,6 +8,7 @@ use axum::Json;
 use axum::body::Bytes;
 use axum::extract::Path;
 use axum::http::StatusCode;
+use headwater_client::config::{Credentials, RenewableToken};
 use headwater_client::{PartitionIndex, TopicPartition};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -15,7 +16,9 @@ use serde_json::Value;
 use crate::call::Call;
 use crate::error::{ErrorKind, Result};
 use crate::format::Format;
-use crate::instances::{Instance, InstanceId, LockedInstance, Subscription};
+use crate::instance::{Instance, Subscription};
+use crate::instances::{InstanceId, LockedInstance};
+use crate::settings::of_clients;
 
 /// The fetch size limit of a REST Proxy consumer instance, which bounds the memory of its
 /// prefetched records.
@@ -24,12 +27,12 @@ const FETCH_MAX_BYTES: usize = 4 << 20;
 /// The URL path parameters that identify a consumer instance: the group id and the instance name.
 pub(super) type InstancePath = Path<(String, String)>;
 
-fn instance_id(call: &Call, (group, name): (String, String)) -> InstanceId {
+pub(super) fn instance_id(call: &Call, (group, name): (String, String)) -> InstanceId {
     InstanceId { principal: call.caller.name().to_owned(), group, name }
 }
 
 pub(super) async fn lock(call: &Call, Path(path): InstancePath) -> Result<LockedInstance> {
-    call.proxy.instances.lock(&instance_id(call, path)).await
+    call.proxy.instances.lock(&instance_id(call, path), call.bearer_token()).await
 }
 
 #[derive(Serialize)]
@@ -87,9 +90,14 @@ pub(super) async fn create(
 
     let builder =
         call.caller.clients().config()?.consumer().client_id("headwater-rest").group(&group);
-    // Default to `read_committed`, because Connect and SQL write in transactions by default.
-    let mut builder =
-        builder.set("isolation.level", "read_committed").set("fetch.max.bytes", FETCH_MAX_BYTES);
+    let mut builder = builder
+        .set("fetch.max.bytes", FETCH_MAX_BYTES)
+        .set_all(&of_clients(call.proxy.context.settings(), "consumer."));
+
+    let token = call.bearer_token().map(RenewableToken::new).transpose()?;
+    if let Some(token) = &token {
+        builder = builder.login(Credentials::renewable_bearer(token));
+    }
 
     for (setting, value) in settings.iter().filter(|(_, value)| !value.is_null()) {
         let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
@@ -121,13 +129,15 @@ pub(super) async fn create(
     let base_uri = call.url(&["consumers", &group, "instances", &name]);
     call.proxy.instances.insert(
         instance_id(&call, (group, name.clone())),
-        Instance::new(consumer, format, timeout),
+        Instance::new(consumer, token, format, timeout),
     )?;
     Ok(Json(Created { instance_id: name, base_uri }))
 }
 
 pub(super) async fn delete(call: Call, Path(path): InstancePath) -> Result<StatusCode> {
-    call.proxy.instances.close(&instance_id(&call, path)).await?;
+    let mut instance = call.proxy.instances.remove(&instance_id(&call, path)).await?;
+    instance.begin_request(call.bearer_token()).await?;
+    instance.close().await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -135,29 +145,22 @@ pub(super) async fn subscribe(call: Call, path: InstancePath, body: Bytes) -> Re
     let request: Topics = serde_json::from_slice(&body)?;
     let mut instance = lock(&call, path).await?;
     let subscription = match (request.topics, request.topic_pattern) {
-        (Some(topics), None) if !topics.is_empty() => {
-            instance.consumer.subscribe(topics.clone()).await?;
-            Subscription::Topics(topics)
-        }
-        (None, Some(pattern)) => {
-            instance.consumer.subscribe_pattern(&pattern).await?;
-            Subscription::Pattern
-        }
+        (Some(topics), None) if !topics.is_empty() => Subscription::Topics(topics),
+        (None, Some(pattern)) => Subscription::Pattern(pattern),
         _ => {
             return Err(ErrorKind::IllegalState
                 .with("A subscription has either topics or a topic_pattern."));
         }
     };
-    let previous = std::mem::replace(&mut instance.subscription, subscription);
-    instance.is_joining |= matches!(previous, Subscription::None | Subscription::Manual);
+    instance.subscribe(subscription).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 pub(super) async fn subscription(call: Call, path: InstancePath) -> Result<Json<Topics>> {
     let instance = lock(&call, path).await?;
-    let topics = match &instance.subscription {
+    let topics = match instance.subscription() {
         Subscription::Topics(topics) => topics.clone(),
-        Subscription::Pattern => {
+        Subscription::Pattern(_) => {
             let assigned = instance.consumer.assignment().await?;
             BTreeSet::from_iter(assigned.into_iter().map(|it| it.topic)).into_iter().collect()
         }
@@ -167,22 +170,12 @@ pub(super) async fn subscription(call: Call, path: InstancePath) -> Result<Json<
 }
 
 pub(super) async fn unsubscribe(call: Call, path: InstancePath) -> Result<StatusCode> {
-    let mut instance = lock(&call, path).await?;
-    instance.subscription = Subscription::None;
-    instance.is_joining = false;
-    instance.consumer.unsubscribe().await?;
+    lock(&call, path).await?.subscribe(Subscription::None).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 pub(super) async fn assign(call: Call, path: InstancePath, body: Bytes) -> Result<StatusCode> {
-    let mut instance = lock(&call, path).await?;
-    if matches!(instance.subscription, Subscription::Topics(_) | Subscription::Pattern) {
-        return Err(
-            ErrorKind::IllegalState.with("Delete the subscription before assigning partitions.")
-        );
-    }
-    instance.consumer.assign(partitions_in(&body)?).await?;
-    instance.subscription = Subscription::Manual;
+    lock(&call, path).await?.assign(partitions_in(&body)?).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -21,6 +21,7 @@ pub(crate) fn routes() -> Router<Proxy> {
         .route("/topics", get(metadata::topics))
         .route("/topics/", get(metadata::topics))
         .route("/topics/{topic}", get(metadata::topic).post(produce::to_topic))
+        .route("/topics/{topic}/", get(metadata::topic).post(produce::to_topic))
         .route("/topics/{topic}/partitions", get(metadata::partitions))
         .route(
             "/topics/{topic}/partitions/{index}",

@@ -1,15 +1,20 @@
 //! The committed offsets and the positions of a consumer instance.
 
+use std::collections::BTreeMap;
+
 use axum::Json;
 use axum::body::Bytes;
 use axum::http::StatusCode;
-use headwater_client::admin::CommittedOffset;
-use headwater_client::consumer::Offsets;
+use headwater_client::TopicPartition;
+use headwater_client::admin::{CommittedOffset, OffsetSpec};
+use headwater_client::consumer::{LogPosition, Offsets};
+use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::consumers::{InstancePath, PartitionName, lock, partitions_in};
 use crate::call::Call;
 use crate::error::{ErrorKind, Result};
+use crate::instance::Instance;
 
 #[derive(Serialize, Deserialize)]
 struct PartitionOffset {
@@ -17,6 +22,23 @@ struct PartitionOffset {
     name: PartitionName,
     offset: i64,
     metadata: Option<String>,
+    /// The leader epoch of the last processed record. Confluent's API has none.
+    #[serde(skip_serializing)]
+    leader_epoch: Option<i32>,
+}
+
+#[derive(Deserialize)]
+struct PartitionTimestamp {
+    #[serde(flatten)]
+    name: PartitionName,
+    timestamp: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct SeekRequest {
+    offsets: Option<Vec<PartitionOffset>>,
+    timestamps: Option<Vec<PartitionTimestamp>>,
 }
 
 /// A JSON body with partition offsets. Unknown fields are rejected, because a commit request with a
@@ -33,6 +55,7 @@ pub(super) async fn commit(call: Call, path: InstancePath, body: Bytes) -> Resul
     let request =
         if body.is_empty() { OffsetList::default() } else { serde_json::from_slice(&body)? };
     let instance = lock(&call, path).await?;
+    instance.check_membership()?;
     let Some(processed) = request.offsets else {
         instance.consumer.commit().await?;
         return Ok(StatusCode::OK);
@@ -43,10 +66,14 @@ pub(super) async fn commit(call: Call, path: InstancePath, body: Bytes) -> Resul
         let offset = next.ok_or_else(|| {
             ErrorKind::InvalidBody.with(format!("{} is not an offset.", it.offset))
         })?;
-        offsets.insert(
-            it.name.into(),
-            CommittedOffset { metadata: it.metadata.unwrap_or_default(), ..offset.into() },
-        );
+        let partition = it.name.into();
+        let mut committed =
+            CommittedOffset::from(instance.position_at(&partition, offset, it.leader_epoch));
+        // The client's metadata takes the place of the topic id.
+        if let Some(metadata) = it.metadata.filter(|metadata| !metadata.is_empty()) {
+            committed.metadata = metadata;
+        }
+        offsets.insert(partition, committed);
     }
     instance.consumer.commit_offsets(offsets).await?;
     Ok(StatusCode::OK)
@@ -64,22 +91,64 @@ pub(super) async fn committed(
         if body.is_empty() { instance.consumer.assignment().await? } else { partitions_in(&body)? };
     let mut offsets = Vec::new();
     for (partition, committed) in instance.consumer.committed(&partitions).await? {
-        offsets.extend(committed?.map(|it| PartitionOffset {
+        let Some(committed) = committed? else { continue };
+        let is_from_client = LogPosition::from(&committed).topic_id.is_zero();
+        offsets.push(PartitionOffset {
             name: partition.into(),
-            offset: it.offset,
-            metadata: Some(it.metadata),
-        }));
+            offset: committed.offset,
+            metadata: Some(if is_from_client { committed.metadata } else { String::new() }),
+            leader_epoch: None,
+        });
     }
     Ok(Json(OffsetList { offsets: Some(offsets) }))
 }
 
 pub(super) async fn seek(call: Call, path: InstancePath, body: Bytes) -> Result<StatusCode> {
-    let request: OffsetList = serde_json::from_slice(&body)?;
+    let request: SeekRequest = serde_json::from_slice(&body)?;
+    let mut times = Vec::new();
+    for it in request.timestamps.unwrap_or_default() {
+        let time: Timestamp = it.timestamp.parse().map_err(|error| {
+            ErrorKind::InvalidBody.with(format!("The timestamp is not in RFC 3339: {error}"))
+        })?;
+        // A negative timestamp would have a special meaning in ListOffsets.
+        times.push((it.name.into(), OffsetSpec::Timestamp(time.as_millisecond().max(0))));
+    }
+
     let mut instance = lock(&call, path).await?;
     for it in request.offsets.unwrap_or_default() {
-        instance.consumer.seek(&it.name.into(), it.offset).await?;
+        let partition = it.name.into();
+        let position = instance.position_at(&partition, it.offset, it.leader_epoch);
+        match position.leader_epoch {
+            0.. => instance.consumer.seek_to_position(&partition, position).await?,
+            _ => instance.consumer.seek(&partition, it.offset).await?,
+        }
+    }
+    if !times.is_empty() {
+        seek_to_times(&mut instance, times).await?;
     }
     Ok(StatusCode::NO_CONTENT)
+}
+
+/// Seeks to the first record at or after each time, or to the end if there is none.
+async fn seek_to_times(
+    instance: &mut Instance,
+    times: Vec<(TopicPartition, OffsetSpec)>,
+) -> Result<()> {
+    // Look up the ends first, so that a record written between the lookups is not skipped.
+    let latest = times.iter().map(|(partition, _)| (partition.clone(), OffsetSpec::Latest));
+    let ends = instance.consumer.list_offsets(latest.collect()).await?;
+    let mut offsets = BTreeMap::new();
+    for (partition, listed) in ends.into_iter().chain(instance.consumer.list_offsets(times).await?)
+    {
+        if let offset @ 0.. = listed?.offset {
+            offsets.insert(partition, offset);
+        }
+    }
+
+    for (partition, offset) in offsets {
+        instance.consumer.seek(&partition, offset).await?;
+    }
+    Ok(())
 }
 
 pub(super) async fn seek_to_beginning(

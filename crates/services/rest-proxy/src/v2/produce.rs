@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use super::metadata::describe_partition;
-use crate::call::{Call, check_record_count};
+use crate::call::{Call, check_request};
 use crate::error::{ErrorKind, Result};
 use crate::format::{Format, SchemaChoice, Serializer};
 
@@ -98,7 +98,7 @@ pub(super) async fn to_partition(
 async fn produce(call: &Call, topic: &str, partition: Option<i32>, body: &[u8]) -> Response {
     let format = format_of(call)?;
     let request: ProduceRequest = serde_json::from_slice(body)?;
-    check_record_count(request.records.len())?;
+    check_request(topic, request.records.len())?;
 
     let keys =
         serializer(call, topic, format, Part::Key, request.key_schema_id, request.key_schema)
@@ -107,6 +107,7 @@ async fn produce(call: &Call, topic: &str, partition: Option<i32>, body: &[u8]) 
         serializer(call, topic, format, Part::Value, request.value_schema_id, request.value_schema)
             .await?;
 
+    let mut encoded = call.proxy.expansion.for_body(body);
     let mut records = Vec::with_capacity(request.records.len());
     for (index, new) in request.records.iter().enumerate() {
         let mut record = Record {
@@ -117,6 +118,7 @@ async fn produce(call: &Call, topic: &str, partition: Option<i32>, body: &[u8]) 
         keys.write(new.key, &mut record)
             .and_then(|_| values.write(new.value, &mut record))
             .map_err(|error| error.kind.with(format!("records[{index}]: {}", error.message)))?;
+        encoded.add(&record)?;
         records.push(Ok(record));
     }
 
@@ -172,8 +174,9 @@ async fn serializer(
         }
     };
 
+    let subject = topic_subject(topic, part);
     let serializer =
-        Serializer::with_schema(&call.registry()?, part, topic_subject(topic, part), choice)
+        Serializer::with_schema(&call.registry()?, &call.caller, topic, part, subject, choice)
             .await?;
     if serializer.format != format {
         return Err(ErrorKind::InvalidSchema.with(format!(

@@ -9,19 +9,17 @@ use axum::http::{Method, header};
 use axum::response::{IntoResponse as _, Response};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_client::shared::ConsumerRecord;
+use headwater_host::{Abandoned, with_receipt};
 use headwater_serdes::Part;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-use super::consumers::{InstancePath, lock};
+use super::consumers::{InstancePath, instance_id, lock};
 use crate::call::Call;
 use crate::error::{ErrorKind, Result};
 use crate::format::{Deserializer, Format};
-use crate::instances::Subscription;
-
-/// The maximum timeout of a request for records. Together with the wait for an assignment, it is
-/// below the host's default request timeout.
-const MAX_TIMEOUT: Duration = Duration::from_secs(10);
+use crate::instance::Subscription;
+use crate::settings::MAX_TIMEOUT;
 
 /// The query parameters of a fetch. A negative value means the default.
 #[derive(Deserialize)]
@@ -32,6 +30,9 @@ pub(super) struct Parameters {
     /// unknown fields.
     #[serde(default)]
     headers: bool,
+    /// Whether to return leader epochs, for a client that stores its own positions.
+    #[serde(default)]
+    leader_epochs: bool,
 }
 
 #[derive(Serialize)]
@@ -41,6 +42,8 @@ struct Fetched<'a> {
     value: Option<Box<RawValue>>,
     partition: i32,
     offset: i64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    leader_epoch: Option<i32>,
     #[serde(skip_serializing_if = "Option::is_none")]
     headers: Option<Vec<Header<'a>>>,
 }
@@ -54,6 +57,7 @@ struct Header<'a> {
 pub(super) async fn fetch(
     call: Call,
     method: Method,
+    abandoned: Abandoned,
     path: InstancePath,
     Query(parameters): Query<Parameters>,
 ) -> Result<Response> {
@@ -63,6 +67,7 @@ pub(super) async fn fetch(
         );
     }
 
+    let id = instance_id(&call, path.0.clone());
     let mut instance = lock(&call, path).await?;
     let media_type = instance.format.media_type();
     let accepted = Format::in_header(call.header(header::ACCEPT).unwrap_or_default());
@@ -71,7 +76,7 @@ pub(super) async fn fetch(
             ErrorKind::FormatMismatch.with(format!("This consumer instance returns {media_type}."))
         );
     }
-    if matches!(instance.subscription, Subscription::None) {
+    if matches!(instance.subscription(), Subscription::None) {
         return Err(ErrorKind::IllegalState
             .with("The consumer instance has neither a subscription nor assigned partitions."));
     }
@@ -91,11 +96,19 @@ pub(super) async fn fetch(
         .and_then(|ms| u64::try_from(ms).ok())
         .map_or(instance.default_timeout, Duration::from_millis);
 
-    let records = instance.poll(timeout.min(MAX_TIMEOUT)).await?;
+    let records = match instance.poll(timeout.min(MAX_TIMEOUT), &abandoned).await {
+        Err(error) if error.kind == ErrorKind::InstanceNotFound => {
+            drop(instance);
+            call.proxy.instances.remove(&id).await?;
+            return Err(error);
+        }
+        polled => polled?,
+    };
+
     let mut fetched = Vec::new();
     let mut bytes = 0;
     for record in &records {
-        match convert(&deserializer, record, parameters.headers).await {
+        match convert(&deserializer, record, &parameters).await {
             Ok(converted) => {
                 bytes += converted
                     .key
@@ -123,14 +136,17 @@ pub(super) async fn fetch(
         }
     }
 
-    instance.set_undelivered(&records[fetched.len()..]);
-    Ok(([(header::CONTENT_TYPE, media_type)], Json(fetched)).into_response())
+    let rest = &records[fetched.len()..];
+    let (response, receipt) =
+        with_receipt(([(header::CONTENT_TYPE, media_type)], Json(fetched)).into_response());
+    instance.deliver(receipt, rest);
+    Ok(response)
 }
 
 async fn convert<'a>(
     deserializer: &Deserializer,
     record: &'a ConsumerRecord,
-    with_headers: bool,
+    parameters: &Parameters,
 ) -> Result<Fetched<'a>> {
     let key = deserializer.read(record, Part::Key).await?;
     let value = deserializer.read(record, Part::Value).await?;
@@ -138,13 +154,14 @@ async fn convert<'a>(
         name,
         value: value.as_ref().map(|it| BASE64_STANDARD.encode(it)),
     });
-    let headers = with_headers.then(|| headers.collect());
+    let headers = parameters.headers.then(|| headers.collect());
     Ok(Fetched {
         topic: &record.topic,
         key,
         value,
         partition: record.partition,
         offset: record.offset,
+        leader_epoch: parameters.leader_epochs.then_some(record.leader_epoch),
         headers,
     })
 }

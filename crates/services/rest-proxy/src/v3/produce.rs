@@ -15,7 +15,7 @@ use serde_json::value::RawValue;
 
 use super::resources::check_cluster;
 use super::topics::TopicPath;
-use crate::call::{Call, MAX_RECORDS, check_record_count};
+use crate::call::{Call, MAX_RECORDS, check_request};
 use crate::error::{Error, ErrorKind, Result};
 use crate::format::{Format, SchemaChoice, Serializer, from_base64};
 
@@ -119,10 +119,10 @@ pub(super) async fn stream(
 ) -> Result<Response> {
     let objects = serde_json::Deserializer::from_slice(&body).into_iter::<&RawValue>();
     let objects = objects.take(MAX_RECORDS + 1).collect::<serde_json::Result<Vec<_>>>()?;
-    check_record_count(objects.len())?;
+    check_request(&topic, objects.len())?;
     let records = objects.iter().map(|object| Ok(serde_json::from_str(object.get())?)).collect();
     let mut lines = Vec::new();
-    for result in produce(&call, &cluster, &topic, records).await? {
+    for result in produce(&call, &cluster, &topic, &body, records).await? {
         match result {
             Ok(written) => serde_json::to_writer(&mut lines, &written)?,
             Err(error) => serde_json::to_writer(&mut lines, &error)?,
@@ -138,7 +138,7 @@ pub(super) async fn batch(
     body: Bytes,
 ) -> Result<Response> {
     let BatchRequest { entries } = serde_json::from_slice(&body)?;
-    check_record_count(entries.len())?;
+    check_request(&topic, entries.len())?;
     let records = entries
         .iter()
         .map(|entry| serde_json::from_str(entry.get()))
@@ -148,7 +148,7 @@ pub(super) async fn batch(
         return Err(ErrorKind::BadRequest.with("Each entry needs an id that no other entry has."));
     }
     let records = records.into_iter().map(Ok).collect();
-    let results = produce(&call, &cluster, &topic, records).await?;
+    let results = produce(&call, &cluster, &topic, &body, records).await?;
     let mut response = BatchResponse::default();
     for (id, result) in ids.into_iter().zip(results) {
         match result {
@@ -163,16 +163,22 @@ async fn produce<'a>(
     call: &Call,
     cluster_id: &'a str,
     topic: &str,
+    body: &[u8],
     requests: Vec<Result<NewRecord>>,
 ) -> Result<Vec<Result<Written<'a>>>> {
     check_cluster(call, cluster_id).await?;
 
     let mut converter = Converter { call, topic, serializers: HashMap::new() };
+    let mut encoded = call.proxy.expansion.for_body(body);
     let mut records = Vec::new();
     let mut all_parts = Vec::new();
     for request in requests {
         let mut parts = WrittenParts::default();
-        records.push(async { converter.record(request?, &mut parts).await }.await);
+        let record = async { converter.record(request?, &mut parts).await }.await;
+        if let Ok(record) = &record {
+            encoded.add(record)?;
+        }
+        records.push(record);
         all_parts.push(parts);
     }
 
@@ -296,8 +302,15 @@ impl Converter<'_> {
             }
         };
 
-        let serializer =
-            Serializer::with_schema(&self.call.registry()?, part, subject, choice).await?;
+        let serializer = Serializer::with_schema(
+            &self.call.registry()?,
+            &self.call.caller,
+            self.topic,
+            part,
+            subject,
+            choice,
+        )
+        .await?;
         if data.format.is_some_and(|format| format != serializer.format) {
             return Err(ErrorKind::InvalidSchema.with("The schema does not have the given type."));
         }

@@ -1,6 +1,7 @@
 //! Integration tests of the REST Proxy, with a Schema Registry and an in-process broker.
 #![allow(clippy::unwrap_used)]
 
+mod client_life;
 mod security;
 mod v2;
 mod v3;

@@ -1,4 +1,6 @@
-use base64::prelude::{BASE64_STANDARD, Engine as _};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE_NO_PAD, Engine as _};
 use headwater_client::config::properties;
 use headwater_host::Options;
 use headwater_test_broker::TestBroker;
@@ -9,14 +11,26 @@ use crate::Proxy;
 
 const PLAIN: &str = r#"org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="a""#;
 
-#[test]
-fn a_caller_has_only_its_own_rights_and_instances() {
+const OAUTH: &str = "org.apache.kafka.common.security.oauthbearer";
+
+/// Starts a proxy whose broker has the super user `admin` and the user `guest`, and accepts
+/// unsigned tokens.
+fn start_secured() -> Proxy {
     let broker = TestBroker::builder()
         .set("listeners", "SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
         .set("listener.security.protocol.map", "SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT")
         .set("inter.broker.listener.name", "SASL_PLAINTEXT")
         .set("sasl.mechanism.inter.broker.protocol", "PLAIN")
-        .set("sasl.enabled.mechanisms", "PLAIN")
+        .set("sasl.enabled.mechanisms", "PLAIN,OAUTHBEARER")
+        .set("connections.max.reauth.ms", "60000")
+        .set(
+            "listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config",
+            &format!("{OAUTH}.OAuthBearerLoginModule required;"),
+        )
+        .set(
+            "listener.name.sasl_plaintext.oauthbearer.sasl.server.callback.handler.class",
+            &format!("{OAUTH}.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler"),
+        )
         .set(
             "listener.name.sasl_plaintext.plain.sasl.jaas.config",
             &format!(r#"{PLAIN} user_admin="a" user_guest="g";"#),
@@ -25,16 +39,32 @@ fn a_caller_has_only_its_own_rights_and_instances() {
         .set("super.users", "User:admin;User:ANONYMOUS")
         .start()
         .unwrap();
-    let mut options = Options::new(broker.bootstrap_servers());
+    let mut options = Options::new(broker.bootstrap_servers())
+        .set("headwater.rest.max.consumer.instances", "4")
+        .set("headwater.rest.consumer.heartbeat.interval.ms", "200");
     let jaas = format!("{PLAIN};");
     options.client.extend(properties([
         ("security.protocol", "SASL_PLAINTEXT"),
         ("sasl.mechanism", "PLAIN"),
         ("sasl.jaas.config", &jaas),
     ]));
-    let mut proxy = Proxy::open(broker, options);
-    let credentials =
-        |user_info| vec![format!("Authorization: Basic {}", BASE64_STANDARD.encode(user_info))];
+    Proxy::open(broker, options)
+}
+
+fn credentials(user_info: &str) -> Vec<String> {
+    vec![format!("Authorization: Basic {}", BASE64_STANDARD.encode(user_info))]
+}
+
+fn token(expiry: SystemTime) -> Vec<String> {
+    let seconds = expiry.duration_since(UNIX_EPOCH).unwrap().as_secs_f64();
+    let [header, claims] = [json!({"alg": "none"}), json!({"sub": "admin", "exp": seconds})]
+        .map(|part| BASE64_URL_SAFE_NO_PAD.encode(part.to_string()));
+    vec![format!("Authorization: Bearer {header}.{claims}.")]
+}
+
+#[test]
+fn a_caller_has_only_its_own_rights_and_instances() {
+    let mut proxy = start_secured();
     let avro = || json!({"value_schema": r#""int""#, "records": [{"value": 1}]});
     proxy.fails("GET /topics", "", Null, 401);
 
@@ -49,4 +79,52 @@ fn a_caller_has_only_its_own_rights_and_instances() {
     proxy.send("POST /topics/t", "json", json!({"records": [{"value": 1}]}), 403);
     proxy.fails(&format!("GET {of_admin}/records"), "", Null, 40403);
     proxy.fails(&format!("GET {}/records", proxy.subscribe("g", "binary")), "", Null, 40301);
+}
+
+#[test]
+fn one_user_cannot_take_all_instances() {
+    let mut proxy = start_secured();
+    proxy.headers = credentials("guest:g");
+    for _ in 0..3 {
+        proxy.send("POST /consumers/g", "", Null, 200);
+    }
+    assert!(proxy.fails("POST /consumers/g", "", Null, 429).contains("instances.per.user"));
+
+    proxy.headers = credentials("admin:a");
+    proxy.send("POST /consumers/g", "", Null, 200);
+}
+
+#[test]
+fn an_instance_outlives_the_token_that_created_it() {
+    let mut proxy = start_secured();
+    proxy.headers = credentials("admin:a");
+    proxy.produce([0]);
+
+    // Only the creation needs the short token, so it is repeated if the machine is too slow.
+    let expiry = headwater_testkit::wait_for("an instance", || {
+        let expiry = SystemTime::now() + Duration::from_secs(3);
+        proxy.headers = token(expiry);
+        let body = r#"{"name": "i", "format": "json", "auto.offset.reset": "earliest"}"#;
+        (proxy.raw("POST /consumers/g", "", body).status == 200).then_some(expiry)
+    });
+    let instance = "/consumers/g/instances/i";
+    let (short, fresh) = (token(expiry), token(expiry + Duration::from_secs(3_600)));
+    proxy.headers.clone_from(&fresh);
+    proxy.send(&format!("POST {instance}/subscription"), "", json!({"topics": ["t"]}), 204);
+
+    // The instance is idle while its newest token expires, so the broker refuses its connections.
+    proxy.headers = short;
+    let first = proxy.raw(&format!("GET {instance}/records"), "", "").body;
+    let remaining = expiry.duration_since(SystemTime::now()).unwrap_or_default();
+    std::thread::sleep(remaining + Duration::from_secs(1));
+
+    proxy.headers = fresh;
+    if !first.contains(r#""value":0"#) {
+        assert_eq!(proxy.next_values(instance), json!([0]));
+    }
+    for value in [1, 2] {
+        proxy.produce([value]);
+        assert_eq!(proxy.next_values(instance), json!([value]));
+    }
+    proxy.send(&format!("POST {instance}/offsets"), "", Null, 200);
 }

@@ -218,3 +218,44 @@ fn metadata_is_listed_and_invalid_requests_write_nothing() {
     assert_eq!(partly["offsets"][0]["error"], "Topic t has no partition 9.");
     assert_eq!(partly["offsets"][1]["offset"], 0);
 }
+
+#[test]
+fn unpadded_base64_and_a_trailing_slash_are_accepted() {
+    let proxy = Proxy::start(&[]);
+    proxy.send("POST /topics/t/", "binary", json!({"records": [{"value": "MA"}]}), 200);
+    assert_eq!(proxy.next_values(&proxy.subscribe("g", "binary")), json!(["MA=="]));
+}
+
+#[test]
+fn a_record_that_consumers_would_misread_or_that_outgrows_the_limit_is_refused() {
+    let proxy = Proxy::start(&[]);
+    let cluster = proxy.get("/v3/clusters")["data"][0]["cluster_id"].as_str().unwrap().to_owned();
+    let v3 = format!("POST /v3/clusters/{cluster}/topics/t/records");
+    let request = |field: serde_json::Value, records: serde_json::Value| {
+        let schema = json!({"type": "record", "name": "R", "fields": [field]});
+        json!({"value_schema": schema.to_string(), "records": records})
+    };
+
+    let decimal = json!({"type": "bytes", "logicalType": "decimal", "precision": 6, "scale": 2});
+    let amount =
+        |value| request(json!({"name": "a", "type": decimal}), json!([{"value": {"a": value}}]));
+    let refusal = proxy.fails("POST /topics/wide", "avro", amount("12.50"), 42203);
+    assert!(refusal.contains("at most 4 digits before the point"), "{refusal}");
+    let id =
+        &proxy.send("POST /topics/wide", "avro", amount("\u{4}\u{e2}"), 200)["value_schema_id"];
+
+    let foreign = json!({"value_schema_id": id, "records": [{"value": {"a": 1}}]});
+    proxy.send("POST /topics/wide", "avro", foreign.clone(), 200);
+    assert!(proxy.fails("POST /topics/t", "avro", foreign, 42205).contains("subject t-value"));
+    let foreign = json!({"value": {"schema_id": id, "data": {"a": 1}}});
+    assert_eq!(proxy.send(&v3, "", foreign, 200)["error_code"], 42205);
+
+    let padded = json!({"name": "a", "type": "string", "default": "x".repeat(100_000)});
+    let empty = request(padded, json!(vec![json!({"value": {}}); 1_000]));
+    proxy.fails("POST /topics/t", "avro", empty, 413);
+    assert_eq!(proxy.raw(&v3, "", &r#"{"value": {"data": {}}}"#.repeat(1_000)).status, 413);
+
+    let long_name = format!("POST /topics/{}", "t".repeat(250));
+    proxy.fails(&long_name, "json", json!({"records": [{"value": 1}]}), 40401);
+    assert_eq!(proxy.get("/topics/t/partitions/0/offsets")["end_offset"], 0);
+}

@@ -55,6 +55,11 @@ pub enum SettingsError {
          cluster's users and ACLs; see {page}."
     )]
     NotEnforced { service: &'static str, names: String, page: &'static str },
+    #[error(
+        "this proxy would ignore {names}, and so write or return other records; see \
+         docs/develop/rest-proxy.md."
+    )]
+    AffectsDelivery { names: String },
     #[error("kafkastore.bootstrap.servers is not set")]
     NoBootstrapServers,
     #[error(

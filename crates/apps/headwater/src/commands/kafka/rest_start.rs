@@ -1,8 +1,8 @@
 //! `kafka-rest-start FILE`: runs only the REST Proxy, configured by a Confluent REST Proxy
 //! properties file.
 //!
-//! Startup fails if the file enables an access restriction that Headwater's REST Proxy does not
-//! implement. Other unknown settings only cause a warning.
+//! Startup fails for a setting that Headwater's REST Proxy does not implement, if it restricts
+//! access or changes which records are written or read. Other unknown settings only cause a warning.
 
 use std::path::Path;
 
@@ -31,6 +31,23 @@ const RESTRICTIONS: &[(&str, &str)] = &[
     ("producer.security.protocol", "PLAINTEXT"),
     ("consumer.security.protocol", "PLAINTEXT"),
 ];
+
+/// Unsupported settings of the Kafka clients and serializers that affect delivery, each with the
+/// value that has no effect.
+const UNSUPPORTED: &[(&str, &str)] = &[
+    ("interceptor.classes", MONITORING_INTERCEPTORS),
+    ("group.instance.id", ""),
+    ("transactional.id", ""),
+    ("auto.register.schemas", "true"),
+    ("use.latest.version", "false"),
+    ("normalize.schemas", "false"),
+    ("key.subject.name.strategy", TOPIC_NAME_STRATEGY),
+    ("value.subject.name.strategy", TOPIC_NAME_STRATEGY),
+];
+
+/// The package of Control Center's interceptors, which change no record.
+const MONITORING_INTERCEPTORS: &str = "io.confluent.monitoring.clients.interceptor.";
+const TOPIC_NAME_STRATEGY: &str = "io.confluent.kafka.serializers.subject.TopicNameStrategy";
 
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     let outcome = match arguments {
@@ -64,6 +81,11 @@ fn translate(mut file: Properties) -> Result<Plan, SettingsError> {
         });
     }
 
+    let unsupported = unsupported(&file).join(", ");
+    if !unsupported.is_empty() {
+        return Err(SettingsError::AffectsDelivery { names: unsupported });
+    }
+
     let mut plan = Plan::default();
     file.entry("port".to_owned()).or_insert_with(|| "8082".to_owned());
     listen(&mut file, &mut plan)?;
@@ -80,6 +102,16 @@ fn translate(mut file: Properties) -> Result<Plan, SettingsError> {
             // `client.`, which takes precedence and was inserted first because the settings are
             // sorted by name.
             plan.client.entry(name.to_owned()).or_insert(value);
+        } else if key.starts_with("client.")
+            && let Some(setting) = ["consumer", "producer"]
+                .map(|kind| format!("{kind}.{name}"))
+                .into_iter()
+                .find(|setting| {
+                    name != "request.timeout.ms" && services::has_setting("rest", setting)
+                })
+        {
+            // A setting with the prefix `consumer.` or `producer.` comes later, and replaces it.
+            plan.set(&setting, value);
         } else {
             plan.set(
                 if name == "basic.auth.user.info" {
@@ -93,6 +125,27 @@ fn translate(mut file: Properties) -> Result<Plan, SettingsError> {
     }
 
     Ok(plan)
+}
+
+/// The names of the file's settings that affect delivery, but would be ignored.
+fn unsupported(file: &Properties) -> Vec<&str> {
+    let servers = file.get("client.bootstrap.servers").or(file.get("bootstrap.servers"));
+    let is_unsupported = |(key, value): &(&String, &String)| {
+        let prefixes = ["client.", "consumer.", "producer.", "schema.registry."];
+        let Some(name) = prefixes.iter().find_map(|prefix| key.strip_prefix(prefix)) else {
+            return false;
+        };
+        match UNSUPPORTED.iter().find(|(setting, _)| *setting == name) {
+            _ if value.is_empty() => false,
+            Some((_, MONITORING_INTERCEPTORS)) => {
+                value.split(',').any(|class| !class.trim().starts_with(MONITORING_INTERCEPTORS))
+            }
+            Some((_, neutral)) => !value.eq_ignore_ascii_case(neutral),
+            // All Kafka clients connect to one cluster.
+            None => name == "bootstrap.servers" && Some(*value) != servers,
+        }
+    };
+    file.iter().filter(is_unsupported).map(|(key, _)| key.as_str()).collect()
 }
 
 #[cfg(test)]
@@ -114,6 +167,33 @@ mod tests {
         );
         assert_eq!(Vec::from_iter(plan.client.values()), ["a:1", "SSL"]);
         for key in ["authentication.method", "api.endpoints.blocklist", "api.v3.enable"] {
+            assert!(translated(&format!("{key}=x")).err().expect(key).to_string().contains(key));
+        }
+    }
+
+    #[test]
+    fn a_setting_that_affects_delivery_is_applied_or_refused() {
+        let translated =
+            |text: &str| translate(headwater_base::properties::parse(text).expect("properties"));
+        let plan = translated(&format!(
+            "bootstrap.servers=a:1\nproducer.bootstrap.servers=a:1\n\
+             client.auto.offset.reset=earliest\nclient.compression.type=zstd\n\
+             client.enable.auto.commit=true\nconsumer.enable.auto.commit=false\n\
+             producer.interceptor.classes={MONITORING_INTERCEPTORS}MonitoringProducerInterceptor"
+        ))
+        .expect("a plan");
+        assert_eq!(plan.get("consumer.enable.auto.commit"), Some("false"));
+        if services::has_setting("rest", "schema.registry.url") {
+            assert_eq!(plan.get("consumer.auto.offset.reset"), Some("earliest"));
+            assert_eq!(plan.get("producer.compression.type"), Some("zstd"));
+        }
+
+        for key in [
+            "consumer.bootstrap.servers",
+            "client.interceptor.classes",
+            "producer.value.subject.name.strategy",
+            "schema.registry.auto.register.schemas",
+        ] {
             assert!(translated(&format!("{key}=x")).err().expect(key).to_string().contains(key));
         }
     }

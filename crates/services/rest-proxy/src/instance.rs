@@ -1,0 +1,368 @@
+//! One consumer instance: which records its client has received, its membership in the group, and
+//! its credentials.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use headwater_client::config::RenewableToken;
+use headwater_client::consumer::{ConsumerEvent, LogPosition, Offsets};
+use headwater_client::shared::{ConsumerRecord, ConsumerRecords, SharedConsumer};
+use headwater_client::{ErrorCode, TopicPartition};
+use headwater_host::Abandoned;
+use tokio::sync::oneshot;
+use tokio::time::Instant;
+
+use crate::error::{ErrorKind, Result};
+use crate::format::Format;
+
+/// How long a request for records waits for the first assignment, in addition to its timeout.
+const JOIN_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long the next request waits for a connection to take the previous response. After that, the
+/// response's records are returned again.
+const RECEIPT_TIMEOUT: Duration = Duration::from_secs(2);
+
+#[derive(Clone)]
+pub(crate) enum Subscription {
+    None,
+    Topics(Vec<String>),
+    Pattern(String),
+    /// The REST client has assigned partitions manually instead of subscribing.
+    Manual,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Membership {
+    /// The instance is a member of its group, or has no subscription.
+    Settled,
+    /// The instance has subscribed, and waits for its first assignment.
+    Joining,
+    /// The instance has left its group while it was idle. The next poll joins again.
+    Left,
+}
+
+/// By partition, the offset of the first record that the client has not received.
+type Undelivered = BTreeMap<TopicPartition, i64>;
+
+/// A response that was built, but may not reach a connection.
+struct Delivery {
+    receipt: oneshot::Receiver<()>,
+    /// The polled records that are not in the response.
+    rest: Undelivered,
+}
+
+pub(crate) struct Instance {
+    pub consumer: SharedConsumer,
+    pub format: Format,
+    pub default_timeout: Duration,
+    /// The consumer's token, if the instance was created with one.
+    token: Option<RenewableToken>,
+    /// Whether the current request has replaced `token`.
+    is_renewed: bool,
+    /// The positions before the consumer lost its partitions, as when its token expires.
+    lost_positions: Offsets,
+    subscription: Subscription,
+    membership: Membership,
+    undelivered: Undelivered,
+    delivery: Option<Delivery>,
+    /// By partition, the furthest position in the log that the consumer has read. It supplies the
+    /// topic id and leader epoch for offsets that the client names.
+    furthest: BTreeMap<TopicPartition, LogPosition>,
+    last_used: Instant,
+    /// The longest time between two requests so far.
+    longest_pause: Duration,
+}
+
+impl Instance {
+    pub(crate) fn new(
+        consumer: SharedConsumer,
+        token: Option<RenewableToken>,
+        format: Format,
+        default_timeout: Duration,
+    ) -> Instance {
+        Instance {
+            consumer,
+            format,
+            default_timeout,
+            token,
+            is_renewed: false,
+            lost_positions: Offsets::new(),
+            subscription: Subscription::None,
+            membership: Membership::Settled,
+            undelivered: Undelivered::new(),
+            delivery: None,
+            furthest: BTreeMap::new(),
+            last_used: Instant::now(),
+            longest_pause: Duration::ZERO,
+        }
+    }
+
+    /// Prepares the instance for a request that has authenticated with `token`, or without one.
+    pub(crate) async fn begin_request(&mut self, token: Option<&str>) -> Result<()> {
+        self.longest_pause = self.longest_pause.max(self.idle_time());
+        self.last_used = Instant::now();
+
+        let renewal = self.token.as_ref().zip(token);
+        self.is_renewed = renewal.is_some();
+        if let Some((current, newest)) = renewal {
+            current.replace(newest)?;
+        }
+
+        self.rewind().await
+    }
+
+    pub(crate) fn idle_time(&self) -> Duration {
+        self.last_used.elapsed()
+    }
+
+    pub(crate) fn subscription(&self) -> &Subscription {
+        &self.subscription
+    }
+
+    /// Subscribes to topics or a pattern, or ends the subscription and the assignment.
+    pub(crate) async fn subscribe(&mut self, subscription: Subscription) -> Result<()> {
+        let was_member = self.is_subscribed() && self.membership != Membership::Left;
+        match &subscription {
+            Subscription::Topics(topics) => self.consumer.subscribe(topics.clone()).await?,
+            Subscription::Pattern(pattern) => self.consumer.subscribe_pattern(pattern).await?,
+            Subscription::None | Subscription::Manual => {
+                self.subscription = subscription;
+                self.membership = Membership::Settled;
+                self.lost_positions.clear();
+                return Ok(self.consumer.unsubscribe().await?);
+            }
+        }
+
+        self.subscription = subscription;
+        if !was_member {
+            self.membership = Membership::Joining;
+        }
+        Ok(())
+    }
+
+    pub(crate) async fn assign(&mut self, partitions: Vec<TopicPartition>) -> Result<()> {
+        if self.is_subscribed() {
+            return Err(ErrorKind::IllegalState
+                .with("Delete the subscription before assigning partitions."));
+        }
+        self.consumer.assign(partitions).await?;
+        self.subscription = Subscription::Manual;
+        Ok(())
+    }
+
+    fn is_subscribed(&self) -> bool {
+        matches!(self.subscription, Subscription::Topics(_) | Subscription::Pattern(_))
+    }
+
+    /// Whether the client may have crashed. A client that has paused for long before is only slow;
+    /// otherwise slow clients would remove each other from the group before each commit.
+    pub(crate) fn seems_abandoned(&self, timeout: Duration) -> bool {
+        self.is_subscribed()
+            && self.membership != Membership::Left
+            && self.idle_time() >= timeout.max(2 * self.longest_pause)
+    }
+
+    /// Leaves the group if a rebalance waits for this instance. It would not help to take part
+    /// instead, because the instance would get partitions without reading them.
+    pub(crate) async fn leave_if_awaited(&mut self) -> Result<bool> {
+        if !self.consumer.run(async |consumer| consumer.delays_classic_rebalance()).await? {
+            return Ok(false);
+        }
+        self.rewind().await?;
+        self.membership = Membership::Left;
+        self.consumer.unsubscribe().await?;
+        Ok(true)
+    }
+
+    /// Fails if the instance has left its group, so that others may own its partitions.
+    pub(crate) fn check_membership(&self) -> Result<()> {
+        match self.membership {
+            Membership::Left => Err(ErrorKind::IllegalState.with(
+                "The consumer instance was idle during a rebalance, and has left its group. \
+                 Uncommitted records are delivered again. Request records to join again.",
+            )),
+            Membership::Settled | Membership::Joining => Ok(()),
+        }
+    }
+
+    /// Polls the consumer. The records are returned again unless [`Instance::deliver`] follows. An
+    /// HTTP response must not combine two polls, because the second may commit the records of the
+    /// first.
+    pub(crate) async fn poll(
+        &mut self,
+        timeout: Duration,
+        abandoned: &Abandoned,
+    ) -> Result<Vec<ConsumerRecord>> {
+        if self.membership == Membership::Left {
+            self.subscribe(self.subscription.clone()).await?;
+        }
+
+        let polled = self.next_records(timeout, abandoned).await;
+        self.last_used = Instant::now();
+        let records = polled?;
+        if !records.is_empty() {
+            self.note_positions().await?;
+        }
+        Ok(records)
+    }
+
+    async fn next_records(
+        &mut self,
+        timeout: Duration,
+        Abandoned(abandoned): &Abandoned,
+    ) -> Result<Vec<ConsumerRecord>> {
+        // The poll that reports lost partitions has already dropped their positions.
+        let mut positions =
+            if self.is_renewed { self.consumer.positions().await? } else { Offsets::new() };
+
+        let is_joining = self.membership == Membership::Joining;
+        let mut deadline = Instant::now() + if is_joining { JOIN_TIMEOUT } else { timeout };
+        loop {
+            let remaining = deadline.saturating_duration_since(Instant::now());
+            let poll = abandoned.run_until_cancelled(self.consumer.poll_event(remaining));
+            let Some(event) = poll.await else { return Ok(Vec::new()) };
+            match event {
+                Ok(ConsumerEvent::Records(batch)) => {
+                    let records = Vec::from_iter(ConsumerRecords::from(batch));
+                    self.undelivered = first_offsets(&records);
+                    self.membership = Membership::Settled;
+                    return Ok(records);
+                }
+                Ok(ConsumerEvent::Assigned(partitions)) => {
+                    self.restore_positions(partitions).await?;
+                    if self.membership == Membership::Joining {
+                        self.membership = Membership::Settled;
+                        deadline = Instant::now() + timeout;
+                    }
+                }
+                Ok(ConsumerEvent::Lost(_)) => self.lost_positions.append(&mut positions),
+                Ok(ConsumerEvent::Revoking(_)) => {}
+                // A broker has refused an earlier token. That stops a group member until it
+                // subscribes again.
+                Err(error) if self.is_renewed && error.is(ErrorCode::SaslAuthenticationFailed) => {
+                    if self.is_subscribed() {
+                        self.subscribe(self.subscription.clone()).await?;
+                    }
+                }
+                Err(error) => return self.report(error).await,
+            }
+        }
+    }
+
+    /// Continues where the instance was before it lost these partitions, unless another member has
+    /// got further. The loss prevented a commit, so `auto.offset.reset` could skip records.
+    async fn restore_positions(&mut self, mut partitions: Vec<TopicPartition>) -> Result<()> {
+        partitions.retain(|partition| self.lost_positions.contains_key(partition));
+        if !partitions.is_empty() {
+            for (partition, committed) in self.consumer.committed(&partitions).await? {
+                let position = LogPosition::from(&self.lost_positions[&partition]);
+                if committed?.is_none_or(|committed| committed.offset <= position.offset) {
+                    self.consumer.seek_to_position(&partition, position).await?;
+                }
+            }
+        }
+        self.lost_positions.clear();
+        Ok(())
+    }
+
+    /// Fails the request for a poll's error. If the position is no longer valid, for example after
+    /// a log truncation, the next request resumes without skipping a record that is still in the
+    /// log.
+    async fn report<T>(&mut self, error: headwater_client::Error) -> Result<T> {
+        if error.is(ErrorCode::SaslAuthenticationFailed) {
+            return Err(ErrorKind::InstanceNotFound.with(
+                "The consumer instance was closed, because the credentials with which it was \
+                 created are no longer valid.",
+            ));
+        }
+        let Some(discontinuity) = error.discontinuity() else { return Err(error.into()) };
+
+        tracing::warn!(%discontinuity, "the position of a consumer instance is no longer valid");
+        self.consumer.resume_after(discontinuity).await?;
+        self.furthest.insert(discontinuity.partition.clone(), discontinuity.resume_at);
+        let offset = discontinuity.resume_at.offset;
+        Err(ErrorKind::Discontinuity
+            .with(format!("{discontinuity}. The next request continues at offset {offset}.")))
+    }
+
+    async fn note_positions(&mut self) -> Result<()> {
+        for (partition, position) in self.consumer.positions().await? {
+            let position = LogPosition::from(&position);
+            let furthest = self.furthest.entry(partition).or_insert(position);
+            if position.topic_id != furthest.topic_id
+                || (position.leader_epoch, position.offset)
+                    > (furthest.leader_epoch, furthest.offset)
+            {
+                *furthest = position;
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the log's identity to an offset that the client has named, so that a truncation or a
+    /// recreated topic is detected when the position is used. The epoch of a later record serves as
+    /// well as the offset's own, because a truncation before the offset removes that record too.
+    pub(crate) fn position_at(
+        &self,
+        partition: &TopicPartition,
+        offset: i64,
+        leader_epoch: Option<i32>,
+    ) -> LogPosition {
+        let read = self.furthest.get(partition).filter(|furthest| offset <= furthest.offset);
+        LogPosition {
+            topic_id: read.map(|it| it.topic_id).unwrap_or_default(),
+            offset,
+            leader_epoch: leader_epoch.or(read.map(|it| it.leader_epoch)).unwrap_or(-1),
+        }
+    }
+
+    /// Notes that the last poll's records, except for `rest`, are in the response with `receipt`.
+    pub(crate) fn deliver(&mut self, receipt: oneshot::Receiver<()>, rest: &[ConsumerRecord]) {
+        self.delivery = Some(Delivery { receipt, rest: first_offsets(rest) });
+    }
+
+    /// Seeks back to the first records that the client has not received.
+    async fn rewind(&mut self) -> Result<()> {
+        if let Some(Delivery { receipt, rest }) = self.delivery.take()
+            && let Ok(Ok(())) = tokio::time::timeout(RECEIPT_TIMEOUT, receipt).await
+        {
+            self.undelivered = rest;
+        }
+        if self.undelivered.is_empty() {
+            return Ok(());
+        }
+
+        let positions = self.consumer.positions().await?;
+        for (partition, &offset) in &self.undelivered {
+            let result = match positions.get(partition) {
+                // Keep the leader epoch when seeking back, so that a later log truncation is still
+                // detected.
+                Some(current) => {
+                    self.consumer
+                        .seek_to_position(partition, LogPosition { offset, ..current.into() })
+                        .await
+                }
+                None => self.consumer.seek(partition, offset).await,
+            };
+            match result {
+                // Ignore a failed seek in a partition that is no longer assigned.
+                Err(error) if error.kind() == headwater_client::ErrorKind::IllegalState => {}
+                result => result?,
+            }
+        }
+        self.undelivered.clear();
+        Ok(())
+    }
+
+    pub(crate) async fn close(mut self) -> Result<()> {
+        self.rewind().await?;
+        Ok(self.consumer.close().await?)
+    }
+}
+
+fn first_offsets(records: &[ConsumerRecord]) -> Undelivered {
+    let mut offsets = Undelivered::new();
+    for record in records {
+        offsets.entry(record.topic_partition()).or_insert(record.offset);
+    }
+    offsets
+}

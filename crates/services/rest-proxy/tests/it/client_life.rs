@@ -1,0 +1,163 @@
+//! Clients that disconnect, crash or store their own positions, and the settings that affect what
+//! they receive.
+
+use std::io::Write as _;
+use std::net::TcpStream;
+
+use headwater_client::consumer::LogPosition;
+use headwater_client::{Consumer, Error, PartitionIndex, TopicPartition};
+use headwater_testkit::wait_for;
+use serde_json::Value::Null;
+use serde_json::{Value, json};
+
+use crate::Proxy;
+
+impl Proxy {
+    pub(crate) fn produce(&self, values: impl IntoIterator<Item = i32>) {
+        let records = Vec::from_iter(values.into_iter().map(|value| json!({"value": value})));
+        self.send("POST /topics/t", "json", json!({"records": records}), 200);
+    }
+
+    /// The values of the next response that has records.
+    pub(crate) fn next_values(&self, instance: &str) -> Value {
+        wait_for("records", || {
+            Some(self.fetch(instance, "timeout=500", "value")).filter(|it| *it != json!([]))
+        })
+    }
+
+    /// The committed position of a group in the partition `t-0`.
+    fn committed(&self, group: &str) -> Option<LogPosition> {
+        let properties = headwater_client::config::properties([
+            ("bootstrap.servers", self._broker.bootstrap_servers()),
+            ("group.id", group),
+        ]);
+        headwater_client::run(async |runtime| {
+            let partition = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) };
+            let consumer = Consumer::from_properties(&runtime, &properties)?;
+            let (_, committed) = consumer.committed(&[partition]).await?.remove(0);
+            Ok::<_, Error>(committed?.as_ref().map(LogPosition::from))
+        })
+        .unwrap()
+    }
+}
+
+fn at(offset: i64) -> Value {
+    json!({"offsets": [{"topic": "t", "partition": 0, "offset": offset}]})
+}
+
+#[test]
+fn an_abandoned_poll_takes_no_records() {
+    let proxy = Proxy::start(&[]);
+    let first = proxy.subscribe("g", "json");
+    proxy.produce([0]);
+    assert_eq!(proxy.next_values(&first), json!([0]));
+
+    let abandon_poll = || {
+        let mut stream =
+            TcpStream::connect(proxy.host.url().trim_start_matches("http://")).unwrap();
+        write!(stream, "GET /rest{first}/records HTTP/1.1\r\nHost: localhost\r\n\r\n").unwrap();
+        // Give the request time to reach its handler. The test also passes if it does not.
+        std::thread::sleep(std::time::Duration::from_millis(300));
+        // The server closes its side when it has noticed the disconnect.
+        stream.shutdown(std::net::Shutdown::Write).unwrap();
+        assert_eq!(std::io::read_to_string(stream).unwrap(), "");
+    };
+    abandon_poll();
+    proxy.produce([1, 2]);
+    assert_eq!(proxy.next_values(&first), json!([1, 2]));
+
+    abandon_poll();
+    proxy.produce([3]);
+    proxy.send(&format!("DELETE {first}"), "", Null, 204);
+    assert_eq!(proxy.next_values(&proxy.subscribe("g", "json")), json!([3]));
+}
+
+#[test]
+fn a_rebalance_continues_without_a_crashed_client() {
+    let proxy = Proxy::start(&[
+        ("consumer.instance.rebalance.timeout.ms", "500"),
+        ("consumer.heartbeat.interval.ms", "100"),
+        ("consumer.enable.auto.commit", "false"),
+    ]);
+    proxy.produce([0]);
+    let crashed = proxy.subscribe("g", "json");
+    assert_eq!(proxy.next_values(&crashed), json!([0]));
+
+    let replacement = proxy.subscribe("g", "json");
+    assert_eq!(proxy.next_values(&replacement), json!([0]));
+    proxy.send(&format!("POST {replacement}/offsets"), "", Null, 200);
+    proxy.send(&format!("DELETE {replacement}"), "", Null, 204);
+
+    // A client that was only slow learns that its commit came too late, and joins again.
+    let refusal = proxy.fails(&format!("POST {crashed}/offsets"), "", Null, 40903);
+    assert!(refusal.contains("has left its group"), "{refusal}");
+    proxy.produce([1]);
+    assert_eq!(proxy.next_values(&crashed), json!([1]));
+}
+
+#[test]
+fn the_servers_consumer_settings_are_defaults() {
+    let proxy = Proxy::start(&[
+        ("consumer.auto.offset.reset", "earliest"),
+        ("consumer.enable.auto.commit", "false"),
+        ("consumer.max.poll.records", "2"),
+        ("consumer.request.timeout.ms", "30000"),
+    ]);
+    proxy.produce([0, 1, 2]);
+
+    for (settings, committed) in [(json!(null), None), (json!("true"), Some(2))] {
+        let body = json!({"name": "i", "format": "json", "auto.commit.enable": settings});
+        proxy.send("POST /consumers/g", "", body, 200);
+        let instance = "/consumers/g/instances/i";
+        proxy.send(&format!("POST {instance}/subscription"), "", json!({"topics": ["t"]}), 204);
+        assert_eq!(proxy.next_values(instance), json!([0, 1]));
+        proxy.send(&format!("DELETE {instance}"), "", Null, 204);
+        assert_eq!(proxy.committed("g").map(|position| position.offset), committed);
+    }
+}
+
+#[test]
+fn an_explicit_commit_has_the_identity_of_its_log() {
+    let proxy = Proxy::start(&[("consumer.enable.auto.commit", "false")]);
+    proxy.produce([0, 1, 2]);
+    let instance = proxy.subscribe("g", "json");
+    assert_eq!(proxy.fetch(&instance, "leader_epochs=true", "leader_epoch"), json!([0, 0, 0]));
+    let commit = |body| {
+        proxy.send(&format!("POST {instance}/offsets"), "", body, 200);
+        let position = proxy.committed("g").unwrap();
+        (position.offset, position.leader_epoch, !position.topic_id.is_zero())
+    };
+
+    assert_eq!(commit(at(1)), (2, 0, true));
+    assert_eq!(proxy.get(&format!("{instance}/offsets"))["offsets"][0]["metadata"], "");
+
+    // The instance knows nothing about records that it has not read.
+    let mut unread = at(7);
+    assert_eq!(commit(unread.clone()), (8, -1, false));
+    unread["offsets"][0]["leader_epoch"] = json!(0);
+    assert_eq!(commit(unread), (8, 0, false));
+}
+
+#[test]
+fn positions_can_be_times() {
+    let proxy = Proxy::start(&[]);
+    let cluster = proxy.get("/v3/clusters")["data"][0]["cluster_id"].as_str().unwrap().to_owned();
+    for year in [2020, 2022] {
+        let time = format!("{year}-01-01T00:00:00Z");
+        let record = json!({"value": {"type": "JSON", "data": year}, "timestamp": time});
+        proxy.send(&format!("POST /v3/clusters/{cluster}/topics/t/records"), "", record, 200);
+    }
+    let instance = proxy.subscribe("g", "json");
+    proxy.next_values(&instance);
+    let seek = |time: &str| {
+        let body = json!({"timestamps": [{"topic": "t", "partition": 0, "timestamp": time}]});
+        proxy.send(&format!("POST {instance}/positions"), "", body, 204);
+    };
+
+    seek("2021-06-01T00:00:00Z");
+    assert_eq!(proxy.next_values(&instance), json!([2022]));
+    proxy.send(&format!("POST {instance}/positions"), "", at(0), 204);
+    seek("2023-01-01T00:00:00+02:00");
+    proxy.produce([1]);
+    assert_eq!(proxy.next_values(&instance), json!([1]));
+}
