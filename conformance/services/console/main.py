@@ -10,6 +10,7 @@ from pathlib import Path
 
 import data
 import providers
+import recipes
 from harness.broker import Broker
 from harness.cluster import BOTH, Cluster
 from harness.ports import free_port
@@ -114,6 +115,13 @@ def sign_on(run: Run, prepare: Callable[[Path, str], providers.Provider], base_p
     run.walk(["signon"], f"https://{address}", ADMIN_PASSWORD=password, ISSUER=provider.issuer, PROVIDER=prepare.__name__, BASE_PATH=base_path)
 
 
+def sign_on_recipes(run: Run) -> None:
+    for check in recipes.CHECKS:
+        check(run.work)
+        print(f"ok {check.__doc__}", flush=True)
+        run.passed += 1
+
+
 def secured(run: Run) -> None:
     address = f"127.0.0.1:{free_port()}"
     password = start_secured(run, "secured", address, {})
@@ -173,7 +181,7 @@ def main() -> int:
     run = Run(kind, Path(work))
     names = names or ["messages", "pages"]
     own_cluster: dict[str, Callable[[Run], None]] = {"secured": secured, "outage": outage, "connectors": connectors, "large": large, "picture": picture,
-                                                     "pipeline": pipeline}
+                                                     "pipeline": pipeline, "recipes": sign_on_recipes}
     own_cluster |= {"sign-on": lambda run: sign_on(run, providers.mock), "keycloak": lambda run: sign_on(run, providers.keycloak),
                     "base-path": lambda run: sign_on(run, providers.mock, "/tools/kafka")}
     if modules := [name for name in names if name not in own_cluster]:

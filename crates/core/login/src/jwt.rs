@@ -102,6 +102,12 @@ impl Claims {
         self.get(name, Value::as_str)
     }
 
+    /// Whether a boolean claim is present and false. Some providers send booleans as strings.
+    #[must_use]
+    pub fn is_false(&self, name: &str) -> bool {
+        self.0.get(name).is_some_and(|claim| claim == false || claim == "false")
+    }
+
     /// Reads a JWT claim whose value is a string or a list of strings.
     ///
     /// # Errors

@@ -39,6 +39,7 @@ pub const HOST_SETTINGS: &[Definition] = &[
     text("oidc.client.id", NULL).doc("The console's client id at the provider."),
     password("oidc.client.secret", NULL).doc("Its secret, unless it is a public client."),
     list("oidc.scopes", is("openid,profile,email")).doc("The scopes to request."),
+    list("oidc.authorization.parameters", is("")).doc("Further parameters of the authorization request, as NAME=VALUE."),
     text("oidc.token", is("access")).check(headwater_base::config::Check::OneOf(&["access", "id"])).doc("Which token the brokers get."),
     text("oidc.ca.location", NULL).doc("A PEM file with the provider's CAs. By default those of the system."),
     boolean("audit.enable", is("false")).doc("Whether the services write to the audit log. Beside a node, by default as headwater.audit.enable."),

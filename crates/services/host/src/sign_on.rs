@@ -141,16 +141,20 @@ impl<'a> SignOn<'a> {
             self.party.browser_cookie.get(headers).map_or_else(random_token, str::to_owned);
         let [state, nonce, verifier] = std::array::from_fn(|_| random_token());
         let registration = self.registration();
-        let query = form(&[
+        let redirect_uri = registration.redirect_uri();
+        let challenge = base64::encode_url(&digest(&verifier));
+        let mut fields = vec![
             ("response_type", "code"),
             ("client_id", &registration.client_id),
-            ("redirect_uri", &registration.redirect_uri()),
+            ("redirect_uri", &redirect_uri),
             ("scope", &registration.scope),
             ("state", &state),
             ("nonce", &nonce),
-            ("code_challenge", &base64::encode_url(&digest(&verifier))),
+            ("code_challenge", &challenge),
             ("code_challenge_method", "S256"),
-        ]);
+        ];
+        fields.extend(registration.parameters.iter().map(|(name, value)| (&**name, &**value)));
+        let query = form(&fields);
 
         let mut attempts = lock(&self.party.attempts);
         if attempts.len() >= MAX_ATTEMPTS {

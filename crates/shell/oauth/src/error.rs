@@ -17,7 +17,9 @@ impl Failure {
         Self { location: location.to_string(), kind: Arc::new(kind) }
     }
 
-    pub(crate) fn is_permanent(&self) -> bool {
+    /// Whether a retry would fail in the same way, unlike during an outage of the provider.
+    #[must_use]
+    pub fn is_permanent(&self) -> bool {
         self.kind.is_permanent()
     }
 }

@@ -342,7 +342,7 @@ pub const SUITES: &[Suite] = &[
     },
     Suite {
         name: "console-sign-on",
-        run: "conformance/services/console/run headwater sign-on",
+        run: "conformance/services/console/run headwater sign-on recipes",
         ..DEFAULTS
     },
     Suite {

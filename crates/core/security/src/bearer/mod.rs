@@ -52,6 +52,10 @@ pub enum InvalidToken {
     InsufficientScope { missing: String, required: String },
     #[error("its user {} is in headwater.oauth.reserved.users", quoted(.user))]
     ReservedUser { user: String },
+    #[error("its user {} has a password (headwater.oauth.reserve.password.users)", quoted(.user))]
+    PasswordUser { user: String },
+    #[error("the provider has not verified its email address {}", quoted(.user))]
+    UnverifiedEmail { user: String },
     #[error(transparent)]
     Groups(#[from] UnknownGroups),
 }

@@ -19,6 +19,8 @@ use crate::error::HttpError;
 
 /// The pause after a refresh that the provider did not respond to.
 const RETRY_BACKOFF: Duration = Duration::from_secs(2);
+/// How long a request waits for a refresh although its token is still valid.
+const REFRESH_WAIT: Duration = Duration::from_millis(500);
 /// The maximum lifetime of a session.
 const MAX_LIFETIME: Duration = Duration::from_secs(86_400);
 
@@ -55,7 +57,7 @@ impl BrokerToken {
             text,
             digest: digest(&authorization),
             authorization,
-            refusal_hint: refusal_hint(&claims),
+            refusal_hint: refusal_hint(&claims, &provider.registration),
             refresh_due: Instant::now() + lifetime / 2,
             expiry: Instant::now() + lifetime,
         })
@@ -160,7 +162,13 @@ impl Grant {
             return;
         }
 
-        let mut refresh_token = Arc::clone(&self.refresh_token).lock_owned().await;
+        // While the token is valid, a provider that hangs must not delay requests.
+        let is_valid = Instant::now() + REFRESH_WAIT < lock(&self.state).token.expiry;
+        let mut refresh_token = match Arc::clone(&self.refresh_token).try_lock_owned() {
+            Ok(refresh_token) => refresh_token,
+            Err(_) if is_valid => return,
+            Err(_) => Arc::clone(&self.refresh_token).lock_owned().await,
+        };
         if !is_due() {
             return;
         }
@@ -187,7 +195,11 @@ impl Grant {
         });
 
         // Ignore a join error of the token refresh task, which occurs only at shutdown.
-        let _ = task.await;
+        if is_valid {
+            let _ = tokio::time::timeout(REFRESH_WAIT, task).await;
+        } else {
+            let _ = task.await;
+        }
     }
 
     async fn refresh(&self, refresh_token: &mut String) -> Result<BrokerToken, HttpError> {

@@ -8,6 +8,19 @@ use crate::settings::Settings;
 
 const PREFIX: &str = "headwater.services.oidc.";
 
+/// The parameters of the authorization request on which the flow depends.
+const OWN_PARAMETERS: [&str; 9] = [
+    "response_type",
+    "response_mode",
+    "client_id",
+    "redirect_uri",
+    "scope",
+    "state",
+    "nonce",
+    "code_challenge",
+    "code_challenge_method",
+];
+
 /// The OIDC client registration. It contains a secret, so it has no `Debug`.
 pub(crate) struct Registration {
     pub(crate) issuer: String,
@@ -18,6 +31,8 @@ pub(crate) struct Registration {
     pub(crate) client_id: String,
     pub(super) client_secret: Option<String>,
     pub(crate) scope: String,
+    /// The provider's own parameters of the authorization request.
+    pub(crate) parameters: Vec<(String, String)>,
     pub(super) uses_id_token: bool,
     pub(super) ca_location: Option<String>,
 }
@@ -56,6 +71,17 @@ impl Registration {
             }
         };
 
+        let parameter = |entry: &String| match entry.split_once('=') {
+            Some((name, value)) if is_parameter_name(name) => {
+                Ok((name.to_owned(), value.to_owned()))
+            }
+            _ => Err(StartError::config(format!(
+                "{PREFIX}authorization.parameters: expected NAME=VALUE with a name other than {}.",
+                OWN_PARAMETERS.join(", ")
+            ))),
+        };
+        let parameters = settings.list("oidc.authorization.parameters").iter().map(parameter);
+
         let (console_url, console_host) = url("console.url")?;
         let scopes = settings.list("oidc.scopes").iter().flat_map(|it| it.split_whitespace());
         Ok(Some(Self {
@@ -68,6 +94,7 @@ impl Registration {
                 ["openid"].into_iter().chain(scopes.filter(|it| *it != "openid")),
             )
             .join(" "),
+            parameters: parameters.collect::<Result<_, _>>()?,
             uses_id_token: optional("token").is_some_and(|it| it == "id"),
             ca_location: optional("ca.location"),
         }))
@@ -76,6 +103,11 @@ impl Registration {
     pub(crate) fn redirect_uri(&self) -> String {
         format!("{}/api/session/oidc/callback", self.console_url)
     }
+}
+
+fn is_parameter_name(name: &str) -> bool {
+    let is_word = name.chars().all(|it| it.is_ascii_alphanumeric() || "_-.".contains(it));
+    is_word && !name.is_empty() && !OWN_PARAMETERS.contains(&name)
 }
 
 /// The URL's host if authorization codes and tokens may be sent there: it must use HTTPS or be a

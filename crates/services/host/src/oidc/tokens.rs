@@ -52,12 +52,22 @@ pub(super) fn remaining_lifetime(claims: &Claims) -> Duration {
 
 /// Builds a hint for a rejected token that shows its issuer and audience, the most common causes,
 /// because the broker does not tell clients the reason.
-pub(super) fn refusal_hint(claims: &Claims) -> String {
+pub(super) fn refusal_hint(claims: &Claims, registration: &Registration) -> String {
+    let audiences = audiences(claims);
+    let is_for_another_api =
+        !registration.uses_id_token && !audiences.contains(&registration.client_id.as_str());
+    let remedy = match is_for_another_api {
+        true => {
+            " If the provider cannot issue access tokens for the brokers, set \
+                 headwater.services.oidc.token=id."
+        }
+        false => "",
+    };
     format!(
-        "The token has the issuer \"{:.200}\" and the audience \"{:.200}\". Compare them with the \
-         brokers' sasl.oauthbearer.expected.issuer and .audience. The audit log and the broker's \
-         log have the exact reason.",
+        "The token has the issuer \"{:.150}\" and the audience \"{:.150}\". Compare them with the \
+         brokers' sasl.oauthbearer.expected.issuer and .audience.{remedy} The audit log and the \
+         broker's log have the exact reason.",
         claims.text("iss").ok().flatten().unwrap_or_default(),
-        audiences(claims).join(", ")
+        audiences.join(", ")
     )
 }

@@ -342,7 +342,13 @@ impl Credentials for Users<'_> {
     fn bearer(&self, token: &str) -> Result<Authenticated, InvalidToken> {
         let validator =
             self.server.logins.validators.get(self.listener).ok_or(InvalidToken::NoValidator)?;
-        let (client, groups) = validator.check(token, self.server.runtime.wall_clock_ms())?;
+        let has_password = |user: &str| {
+            let scram = [SaslMechanism::ScramSha256, SaslMechanism::ScramSha512];
+            self.password(user).is_some()
+                || scram.into_iter().any(|it| self.scram(it, user).is_some())
+        };
+        let (client, groups) =
+            validator.check(token, self.server.runtime.wall_clock_ms(), has_password)?;
         self.groups.set(groups);
         Ok(client)
     }

@@ -2,7 +2,8 @@
 //! Kafka's `RefreshingHttpsJwks`.
 //!
 //! Authentication never waits for the identity provider. A token with an unknown key is rejected
-//! and triggers an early key refresh.
+//! and triggers an early key refresh. If the provider is down at the start, the node starts without
+//! keys.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -44,6 +45,7 @@ pub(crate) struct Validator {
     groups_claim: Option<String>,
     requires_groups_claim: bool,
     reserved_users: Vec<String>,
+    reserves_password_users: bool,
 }
 
 impl Validator {
@@ -65,6 +67,8 @@ impl Validator {
             requires_groups_claim: config.value("headwater.oauth.groups.claim.required")
                 != Value::Boolean(false),
             reserved_users,
+            reserves_password_users: config.value("headwater.oauth.reserve.password.users")
+                == Value::Boolean(true),
         }
     }
 
@@ -73,14 +77,26 @@ impl Validator {
         &self,
         token: &str,
         wall_clock_ms: i64,
+        has_password: impl Fn(&str) -> bool,
     ) -> Result<(Authenticated, Groups), InvalidToken> {
         let token = Jwt::parse(token).ok_or(InvalidToken::NotJwt)?;
         let client = self.validate(&token, wall_clock_ms)?;
         if self.reserved_users.contains(&client.user) {
             return Err(InvalidToken::ReservedUser { user: client.user });
         }
-        let Some(name) = &self.groups_claim else { return Ok((client, Groups::new())) };
+        if self.reserves_password_users && has_password(&client.user) {
+            return Err(InvalidToken::PasswordUser { user: client.user });
+        }
+
         let claims = token.claims().ok_or(InvalidToken::UnreadableClaims)?;
+        let is_named_by_email = matches!(
+            &self.validation, Validation::Signed { claims, .. } if claims.subject_claim == "email"
+        );
+        if is_named_by_email && claims.is_false("email_verified") {
+            return Err(InvalidToken::UnverifiedEmail { user: client.user });
+        }
+
+        let Some(name) = &self.groups_claim else { return Ok((client, Groups::new())) };
         match claims.groups(name) {
             Ok(groups) => Ok((client, groups.into_iter().map(group).collect())),
             Err(UnknownGroups::Missing) if !self.requires_groups_claim => {
@@ -123,16 +139,6 @@ impl Validator {
             return Ok(());
         };
 
-        let keys = KeySet::fetch(runtime, endpoint)
-            .await
-            .map_err(|cause| JwksError::Fetch { listener: listener.clone(), cause })?;
-        if keys.count() == 0 {
-            return Err(JwksError::NoUsableKey {
-                listener: listener.clone(),
-                url: endpoint.to_string(),
-            });
-        }
-
         if claims.issuer.is_none() {
             tracing::warn!(
                 listener,
@@ -147,7 +153,29 @@ impl Validator {
             );
         }
 
-        self.keys.store(Arc::new(keys));
+        // An outage of the provider must not stop clients that have passwords.
+        let why = match runtime.timeout(PAUSE, KeySet::fetch(runtime, endpoint)).await {
+            Ok(Ok(keys)) if keys.count() == 0 => {
+                return Err(JwksError::NoUsableKey {
+                    listener: listener.clone(),
+                    url: endpoint.to_string(),
+                });
+            }
+            Ok(Ok(keys)) => {
+                self.keys.store(Arc::new(keys));
+                return Ok(());
+            }
+            Ok(Err(cause)) if cause.is_permanent() => {
+                return Err(JwksError::Fetch { listener: listener.clone(), cause });
+            }
+            Ok(Err(cause)) => cause.to_string(),
+            Err(_) => format!("{endpoint}: no keys within {} s", PAUSE.as_secs()),
+        };
+        tracing::warn!(
+            listener,
+            why,
+            "cannot fetch the keys of tokens; tokens are refused until the provider responds"
+        );
         Ok(())
     }
 
@@ -162,7 +190,8 @@ impl Validator {
 
         loop {
             runtime.sleep(PAUSE).await;
-            if failure.is_none() && matches!(endpoint, Endpoint::Http(_)) {
+            let has_keys = self.keys.load().count() > 0;
+            if failure.is_none() && has_keys && matches!(endpoint, Endpoint::Http(_)) {
                 let due = runtime.sleep(Duration::from_millis(*refresh_ms).saturating_sub(PAUSE));
                 select2(self.unknown_key.notified(), due).await;
             }

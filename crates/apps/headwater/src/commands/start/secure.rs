@@ -293,18 +293,25 @@ pub fn accept_sign_on(services: &Plan, texts: &mut BTreeMap<String, String>) {
     let mechanisms =
         Vec::from_iter(mechanisms.filter(|it| it.trim() != "OAUTHBEARER").chain(["OAUTHBEARER"]))
             .join(",");
+    let trust = services.get("headwater.services.oidc.ca.location").map(|path| {
+        let quoted = path.replace('\\', r"\\").replace('"', r#"\""#);
+        format!(r#" ssl.truststore.type="PEM" ssl.truststore.location="{quoted}""#)
+    });
+    let module = format!(
+        "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required{};",
+        trust.unwrap_or_default()
+    );
+
     let defaults = [
         ("listener.name.sasl_ssl.sasl.enabled.mechanisms", mechanisms.as_str()),
-        (
-            "listener.name.sasl_ssl.oauthbearer.sasl.jaas.config",
-            "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;",
-        ),
+        ("listener.name.sasl_ssl.oauthbearer.sasl.jaas.config", &module),
         ("sasl.oauthbearer.expected.issuer", issuer),
         (
             "sasl.oauthbearer.expected.audience",
             services.get("headwater.services.oidc.client.id").unwrap_or_default(),
         ),
         ("headwater.oauth.groups.claim.name", "groups"),
+        ("headwater.oauth.reserve.password.users", "true"),
     ];
     for (setting, value) in defaults {
         texts.entry(setting.to_owned()).or_insert_with(|| value.to_owned());

@@ -30,6 +30,8 @@ pub(in crate::config) const NODE: &[Definition] = &[
         .doc("Whether a token without the groups claim is refused. If false, it has no groups, and no DENY on a group applies to it."),
     list("headwater.oauth.reserved.users", is("")).used()
         .doc("Users that cannot authenticate with OAUTHBEARER, so that an account of the same name at the identity provider does not get their rights."),
+    boolean("headwater.oauth.reserve.password.users", is("false")).used()
+        .doc("Whether every user with a SCRAM credential, or a PLAIN password on the same listener, counts as one of headwater.oauth.reserved.users."),
     text("headwater.metrics.listener", is("127.0.0.1:9404")).used()
         .doc("Address of the metrics endpoint, as host:port, or off. If the default port is in use, a free port is chosen."),
     text("headwater.metrics.security.protocol", is("PLAINTEXT")).check(OneOf(&["PLAINTEXT", "SSL"])).used()
