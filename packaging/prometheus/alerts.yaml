@@ -111,10 +111,10 @@ groups:
         labels: {severity: warning}
         annotations: {summary: '{{ or $labels.subject "a connector" }} has skipped records'}
       - alert: HeadwaterQueryFailed
-        expr: max without (instance) (headwater_services_problems{kind="query-failed"}) > 0
+        expr: max without (instance) (headwater_services_problems{kind=~"query-failed|query-denied"}) > 0
         for: 5m
         labels: {severity: critical}
-        annotations: {summary: '{{ or $labels.subject "a query" }} has failed'}
+        annotations: {summary: '{{ or $labels.subject "a query" }} has failed, or is paused by a DENY'}
       - alert: HeadwaterQuerySkipsRecords
         expr: max without (instance) (headwater_services_problems{kind="query-skips-records"}) > 0
         labels: {severity: warning}

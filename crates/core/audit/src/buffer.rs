@@ -1,5 +1,6 @@
 //! Buffers audit events until they are written. Repeated events, and events that exceed the rate or
-//! queue limits, are only counted.
+//! queue limits, are only counted. Each principal has its own rate limit and can fill only half of
+//! the free queue, so its events cannot displace those of others.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -15,8 +16,11 @@ const OMISSION_INTERVAL_MS: u64 = 1_000;
 const BURST_MS: u64 = 100_000;
 /// For each audit topic partition, the maximum number of queued events, and of distinct events
 /// whose repetitions are being counted.
-const MAX_QUEUED: usize = 5_000;
+const MAX_QUEUED: usize = 10_000;
 const MAX_REPEATING: usize = 1_000;
+/// For each partition, the most principals that have limits of their own. Further ones share the
+/// limits of events without a principal.
+const MAX_PRINCIPALS: usize = 10_000;
 /// The maximum events per batch, so that a batch stays below 1 MiB even if JSON escapes every
 /// character.
 const MAX_BATCH: usize = 40;
@@ -43,18 +47,27 @@ pub struct Buffer {
 
 #[derive(Debug, Default)]
 struct Partition {
-    queue: VecDeque<Event>,
-    /// How much of the audit rate limiter's burst capacity was used at the time `charged_ms`. Each
-    /// event adds to it, and it decreases over time.
-    debt: u64,
-    charged_ms: u64,
+    /// The events, each with its key in `usage`.
+    queue: VecDeque<(String, Event)>,
     /// How often each audit event has been repeated. Events that differ only in their timestamp
     /// count as the same.
     repeating: BTreeMap<Event, Repetitions>,
-    /// The pending audit event that reports that other events were dropped.
-    omission: Option<Event>,
+    /// The principals that have recently used a part of their limits.
+    usage: BTreeMap<String, Usage>,
     next_omission_ms: u64,
     omitted: u64,
+}
+
+/// What one principal has used of a partition's limits.
+#[derive(Debug, Default)]
+struct Usage {
+    /// How much of the burst capacity was used at the time `charged_ms`. Each event adds to it, and
+    /// it decreases over time.
+    debt: u64,
+    charged_ms: u64,
+    queued: usize,
+    /// The pending event that reports that other events were dropped.
+    omission: Option<Event>,
 }
 
 #[derive(Debug)]
@@ -81,45 +94,61 @@ impl Buffer {
             repetitions.last_time = event.time;
             return;
         }
-        if partition.queue.len() >= MAX_QUEUED || !partition.charge(now_ms, self.events_per_second)
+
+        let principal = partition.usage_key(&event);
+        if !partition.has_room_for(&principal)
+            || !partition.usage_of(&principal).charge(now_ms, self.events_per_second)
         {
-            return partition.omit(event);
+            return partition.omit(principal, event);
         }
+
         if let Some(key) = key.filter(|_| partition.repeating.len() < MAX_REPEATING) {
             partition.repeating.insert(
                 key,
                 Repetitions { end_ms: now_ms + REPEAT_WINDOW_MS, count: 0, last_time: 0 },
             );
         }
-        partition.queue.push_back(event);
+        partition.enqueue(principal, event);
     }
 
     /// Queues the summary events that are due at `now_ms`, which report how many audit events were
     /// repeated or omitted. At shutdown, pass `u64::MAX` to queue all of them.
     pub fn advance(&mut self, now_ms: u64) {
-        self.partitions.iter_mut().for_each(|partition| partition.advance(now_ms));
+        self.partitions
+            .iter_mut()
+            .for_each(|partition| partition.advance(now_ms, self.events_per_second));
     }
 
     /// The next events of a partition. They stay in the buffer until they are
     /// [acknowledged](Self::acknowledge).
     #[must_use]
     pub fn batch(&self, partition: usize) -> Vec<Event> {
-        self.partitions[partition].queue.iter().take(MAX_BATCH).cloned().collect()
+        self.partitions[partition]
+            .queue
+            .iter()
+            .take(MAX_BATCH)
+            .map(|(_, event)| event.clone())
+            .collect()
     }
 
     /// Removes the oldest `count` audit events from a partition's queue, after they have been
     /// written.
     pub fn acknowledge(&mut self, partition: usize, count: usize) {
-        self.partitions[partition].queue.drain(..count);
+        let Partition { queue, usage, .. } = &mut self.partitions[partition];
+        for (principal, _) in queue.drain(..count) {
+            usage.get_mut(&principal).expect("it stays while it has queued events").queued -= 1;
+        }
     }
 
     /// Whether the buffer has no pending audit events, so that there is nothing to write until the
     /// next [`Self::push`].
     #[must_use]
     pub fn is_idle(&self) -> bool {
-        self.partitions
-            .iter()
-            .all(|it| it.queue.is_empty() && it.repeating.is_empty() && it.omission.is_none())
+        self.partitions.iter().all(|it| {
+            it.queue.is_empty()
+                && it.repeating.is_empty()
+                && it.usage.values().all(|usage| usage.omission.is_none())
+        })
     }
 
     #[must_use]
@@ -134,17 +163,24 @@ impl Buffer {
     /// not be written.
     pub fn drain(&mut self) -> Vec<Event> {
         self.advance(u64::MAX);
-        self.partitions
-            .iter_mut()
-            .flat_map(|it| it.queue.drain(..).chain(it.omission.take()))
-            .collect()
+        let mut events = Vec::new();
+        for partition in &mut self.partitions {
+            events.extend(partition.queue.drain(..).map(|(_, event)| event));
+            events.extend(
+                std::mem::take(&mut partition.usage).into_values().flat_map(|it| it.omission),
+            );
+        }
+        events
     }
 }
 
-impl Partition {
+impl Usage {
+    fn debt_at(&self, now_ms: u64, rate: u64) -> u64 {
+        self.debt.saturating_sub(now_ms.saturating_sub(self.charged_ms).saturating_mul(rate))
+    }
+
     fn charge(&mut self, now_ms: u64, rate: u64) -> bool {
-        self.debt =
-            self.debt.saturating_sub(now_ms.saturating_sub(self.charged_ms).saturating_mul(rate));
+        self.debt = self.debt_at(now_ms, rate);
         self.charged_ms = self.charged_ms.max(now_ms);
         let is_allowed = self.debt + COST <= rate.saturating_mul(BURST_MS);
         if is_allowed {
@@ -152,28 +188,51 @@ impl Partition {
         }
         is_allowed
     }
+}
 
-    fn omit(&mut self, event: Event) {
+impl Partition {
+    fn usage_key(&self, event: &Event) -> String {
+        let has_own =
+            self.usage.len() < MAX_PRINCIPALS || self.usage.contains_key(&event.principal);
+        if has_own { event.principal.clone() } else { String::new() }
+    }
+
+    fn usage_of(&mut self, principal: &str) -> &mut Usage {
+        self.usage.entry(principal.to_owned()).or_default()
+    }
+
+    /// Whether the principal has fewer queued events than there are free places.
+    fn has_room_for(&self, principal: &str) -> bool {
+        self.usage.get(principal).map_or(0, |usage| usage.queued) + self.queue.len() < MAX_QUEUED
+    }
+
+    fn enqueue(&mut self, principal: String, event: Event) {
+        self.usage_of(&principal).queued += 1;
+        self.queue.push_back((principal, event));
+    }
+
+    fn omit(&mut self, principal: String, event: Event) {
         self.omitted += event.count;
         let (category, what) = match event.partition() {
             0 => (Category::Change, "changes"),
             1 => (Category::Denial, "denials and refused changes"),
-            2 => (Category::Authentication, "authentications"),
+            2 => (Category::Authentication, "authentications and reads of passwords"),
             _ => (Category::Authentication, "failed authentications"),
         };
         let Event { time, source, instance, count, .. } = event;
-        let report = self.omission.get_or_insert_with(|| Event {
+        let report = self.usage_of(&principal).omission.get_or_insert_with(|| Event {
             source,
             instance,
             count: 0,
             ..Event::new(category, Outcome::Omitted, "Omit")
+                .principal(principal)
                 .detail(format!("{what} above the rate or queue limit"))
         });
         report.time = time;
         report.count += count;
     }
 
-    fn advance(&mut self, now_ms: u64) {
+    fn advance(&mut self, now_ms: u64, rate: u64) {
         let mut due = Vec::new();
         self.repeating.retain(|event, &mut Repetitions { end_ms, count, last_time }| {
             if end_ms <= now_ms && count > 0 {
@@ -182,20 +241,32 @@ impl Partition {
             end_ms > now_ms
         });
         for event in due {
-            if self.queue.len() < MAX_QUEUED {
-                self.queue.push_back(event)
+            let principal = self.usage_key(&event);
+            if self.has_room_for(&principal) {
+                self.enqueue(principal, event)
             } else {
-                self.omit(event)
+                self.omit(principal, event)
             }
         }
-        // Queue the event that reports dropped audit events even if the queue is full; it may
-        // exceed the limit by one.
-        if now_ms >= self.next_omission_ms
-            && self.queue.len() <= MAX_QUEUED
-            && let Some(report) = self.omission.take()
-        {
-            self.queue.push_back(report);
-            self.next_omission_ms = now_ms.saturating_add(OMISSION_INTERVAL_MS);
+
+        if now_ms >= self.next_omission_ms {
+            self.report_omissions(now_ms);
+        }
+        self.usage.retain(|_, usage| {
+            usage.queued > 0 || usage.omission.is_some() || usage.debt_at(now_ms, rate) > 0
+        });
+    }
+
+    /// Queues the reports of dropped events. One that finds no room keeps counting.
+    fn report_omissions(&mut self, now_ms: u64) {
+        for (principal, usage) in &mut self.usage {
+            if usage.queued + self.queue.len() < MAX_QUEUED
+                && let Some(report) = usage.omission.take()
+            {
+                usage.queued += 1;
+                self.queue.push_back((principal.clone(), report));
+                self.next_omission_ms = now_ms.saturating_add(OMISSION_INTERVAL_MS);
+            }
         }
     }
 }
@@ -243,6 +314,45 @@ mod tests {
     }
 
     #[test]
+    fn principals_that_exceed_the_rate_or_the_queue_displace_no_event_of_another() {
+        for rate in [1, 1_000] {
+            let mut buffer = Buffer::new(rate);
+            for step in 0..30_000 {
+                buffer.push(step, change().principal(format!("User:eve{}", step % 3)));
+                if step % 1_000 == 0 {
+                    buffer.push(step, change().principal("User:ann"));
+                    buffer.advance(step);
+                }
+            }
+
+            let (of_ann, others): (Vec<_>, Vec<_>) =
+                buffer.drain().into_iter().partition(|event| event.principal == "User:ann");
+            assert_eq!(of_ann, vec![change().principal("User:ann"); 30], "rate {rate}");
+            assert_eq!(counts(&others).iter().sum::<u64>(), 30_000);
+            assert!(others.iter().all(|event| event.principal.starts_with("User:eve")));
+            assert!(buffer.totals().omitted > 20_000);
+        }
+    }
+
+    #[test]
+    fn the_limits_of_idle_principals_are_forgotten() {
+        let mut buffer = Buffer::new(1);
+        for user in 0..3 * MAX_PRINCIPALS {
+            buffer.push(0, change().principal(format!("User:{user}")));
+        }
+        assert_eq!(buffer.partitions[0].usage.len(), MAX_PRINCIPALS + 1);
+
+        let mut written = 0;
+        while !buffer.is_idle() {
+            let batch = buffer.batch(0);
+            written += counts(&batch).iter().sum::<u64>();
+            buffer.acknowledge(0, batch.len());
+            buffer.advance(BURST_MS);
+        }
+        assert_eq!((written, buffer.partitions[0].usage.len()), (3 * MAX_PRINCIPALS as u64, 0));
+    }
+
+    #[test]
     fn with_a_slow_writer_memory_is_bounded_and_every_event_is_counted() {
         const EVENTS: u64 = 30_000;
         let mut buffer = Buffer::new(1_000);
@@ -255,7 +365,7 @@ mod tests {
                 buffer.acknowledge(1, batch.len());
                 written.extend(batch);
             }
-            assert!(buffer.totals().queued <= MAX_QUEUED + 1);
+            assert!(buffer.totals().queued <= MAX_QUEUED / 2);
         }
         written.extend(buffer.drain());
         assert!(buffer.is_idle() && buffer.totals().omitted > 0);

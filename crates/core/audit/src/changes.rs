@@ -1,6 +1,6 @@
 //! Pairs the changes that a Kafka request asks for with the results in its response.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_base::ErrorCode;
 use headwater_protocol::header::read_response_header;
@@ -57,6 +57,9 @@ pub(crate) struct Results {
     by_key: BTreeMap<String, i16>,
     /// The names, taken from the response, of resources that the request identifies only by id.
     pub resources: BTreeMap<String, String>,
+    /// The changes that the response lists for the request's filters. They replace the requested
+    /// change with the same key.
+    pub effects: ChangeList,
 }
 
 impl Results {
@@ -120,10 +123,17 @@ impl Changes {
     /// Creates one audit event for each change in the request. The outcomes are read from the
     /// complete `response` frame, and are unknown without it.
     pub fn into_events(self, response: Option<&[u8]>) -> impl Iterator<Item = Event> + use<> {
-        let results =
+        let mut results =
             response.and_then(|frame| (self.read_results)(frame, self.version, &self.changes));
         let action = self.api.row().name;
-        let ChangeList { listed, omitted } = self.changes;
+        let effects =
+            results.as_mut().map(|it| std::mem::take(&mut it.effects)).unwrap_or_default();
+        let replaced = BTreeSet::from_iter(effects.listed.iter().map(|it| it.key.clone()));
+        let ChangeList { mut listed, omitted } = self.changes;
+        listed.retain(|change| !replaced.contains(&change.key));
+        listed.extend(effects.listed);
+
+        let omitted = omitted + effects.omitted;
         let rest = (omitted > 0).then(|| Event {
             count: omitted,
             ..Event::new(Category::Change, Outcome::Omitted, action)

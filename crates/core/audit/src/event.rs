@@ -17,6 +17,8 @@ pub enum Category {
     /// An operation that the ACLs do not allow.
     Denial,
     Authentication,
+    /// A request that returned stored passwords.
+    Disclosure,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -92,14 +94,14 @@ impl Event {
     }
 
     /// The audit topic partition: 0 for changes, 1 for denials and refused changes, 2 for
-    /// authentications and 3 for failed ones.
+    /// authentications and disclosures, and 3 for failed authentications.
     #[must_use]
     pub fn partition(&self) -> usize {
         match (self.category, self.outcome) {
             (Category::Denial, _) | (Category::Change, Outcome::Denied | Outcome::Failure) => 1,
             (Category::Change, _) => 0,
             (Category::Authentication, Outcome::Denied | Outcome::Failure) => 3,
-            (Category::Authentication, _) => 2,
+            (Category::Authentication | Category::Disclosure, _) => 2,
         }
     }
 

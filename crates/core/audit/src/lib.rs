@@ -6,6 +6,7 @@
 //! - A buffer's memory is bounded, and so is the size of an event.
 //! - Failures cannot use up the rate limit or the retention of successes: each kind has its own
 //!   [partition](Event::partition).
+//! - One principal cannot use up the rate limit or the queue of another.
 //! - The description of a request has no password, credential or HMAC, and no value of a setting
 //!   that could be one.
 //!

@@ -387,18 +387,25 @@ impl Audited for DeleteAclsRequest {
             Change {
                 key: index.to_string(),
                 resource: pattern(it.resource_type_filter, name, it.pattern_type_filter),
-                detail: entry(it.permission_type, principal, it.operation, host),
+                detail: format!(
+                    "the filter {}",
+                    entry(it.permission_type, principal, it.operation, host)
+                ),
             }
         });
         changes.collect()
     }
 
     fn results(response: Self::Response, results: &mut Results) {
-        response
-            .filter_results
-            .iter()
-            .enumerate()
-            .for_each(|(index, it)| results.add(index, it.error_code));
+        for (index, filter) in response.filter_results.iter().enumerate() {
+            results.add(index, filter.error_code);
+            filter.matching_acls.iter().for_each(|it| results.add(index, it.error_code));
+            results.effects.extend(filter.matching_acls.iter().map(|it| Change {
+                key: index.to_string(),
+                resource: pattern(it.resource_type, &it.resource_name, it.pattern_type),
+                detail: entry(it.permission_type, &it.principal, it.operation, &it.host),
+            }));
+        }
     }
 }
 

@@ -160,6 +160,22 @@ impl Catalog {
         })
     }
 
+    /// A copy in which a statement can be planned as if the name `name` were still free.
+    #[must_use]
+    pub fn without_source(&self, name: &str) -> Self {
+        let mut catalog = self.clone();
+        catalog.sources.remove(name);
+        catalog.queries.retain(|_, query| query.owner.as_deref() != Some(name));
+        catalog
+    }
+
+    /// Marks a query as paused in this copy of the catalog, without a command.
+    pub fn pause(&mut self, id: &str) {
+        if let Some(query) = self.queries.get_mut(id) {
+            Arc::make_mut(query).paused = true;
+        }
+    }
+
     /// Applies a planned SQL statement to the catalog, or rejects it without changing anything. It
     /// is validated again, because other statements may have been applied since it was planned; all
     /// servers that apply the same sequence therefore agree.

@@ -102,6 +102,12 @@ impl ExternalConnect {
             ("GET", [_, _, "config"]) if status.is_success() => {
                 Json(self.redact(parse(status, &body)?).await).into_response()
             }
+            ("GET", ["connectors"] | ["connectors", _, "status"]) if status.is_success() => {
+                let name = parse::<serde_json::Value>(status, &body)?["name"].take();
+                let name = name.as_str().filter(|_| segments.len() > 1);
+                let body = self.context.restrict_connector_statuses(caller, name, body).await?;
+                ([(header::CONTENT_TYPE, "application/json")], body).into_response()
+            }
             // Drop the body of a successful POST or PATCH response: it echoes the connector
             // configuration with its passwords.
             ("POST" | "PATCH", _) if status.is_success() => StatusCode::NO_CONTENT.into_response(),

@@ -140,7 +140,7 @@ impl Authenticator {
                 remembered.clear();
             }
             remembered.insert(user.to_owned(), mechanism);
-            return Ok(Caller::authenticated(user, clients));
+            return Ok(Caller::authenticated(user, clients).with_mechanism(mechanism));
         }
         Err(unauthorized("Authentication failed: invalid user name or password."))
     }

@@ -4,6 +4,7 @@
 //! resource's authorized operations. So super users, prefixed ACLs, DENY rules and custom
 //! authorizers apply. Host-based ACLs match the services' address, not the caller's.
 
+use std::collections::HashMap;
 use std::fmt;
 use std::sync::Arc;
 
@@ -14,6 +15,7 @@ use headwater_base::AclOperation;
 use headwater_client::Target;
 use headwater_client::messages::describe_cluster_request::DescribeClusterRequest;
 use headwater_client::messages::metadata_request::MetadataRequest;
+use headwater_client::shared::SaslMechanism;
 use headwater_macros::boxed;
 
 use crate::audit::{Auditor, Event};
@@ -44,13 +46,20 @@ impl fmt::Display for Resource<'_> {
 pub struct Caller {
     name: Option<Arc<str>>,
     groups: Arc<[String]>,
+    is_scram_user: bool,
     clients: Clients,
     auditor: Auditor,
 }
 
 impl Caller {
     pub(crate) fn anonymous(clients: Clients) -> Self {
-        Self { name: None, groups: Arc::default(), clients, auditor: Auditor::default() }
+        Self {
+            name: None,
+            groups: Arc::default(),
+            is_scram_user: false,
+            clients,
+            auditor: Auditor::default(),
+        }
     }
 
     pub(crate) fn authenticated(name: &str, clients: Clients) -> Self {
@@ -59,6 +68,12 @@ impl Caller {
 
     pub(crate) fn with_groups(self, groups: Arc<[String]>) -> Self {
         Self { groups, ..self }
+    }
+
+    pub(crate) fn with_mechanism(self, mechanism: SaslMechanism) -> Self {
+        let is_scram_user =
+            matches!(mechanism, SaslMechanism::ScramSha256 | SaslMechanism::ScramSha512);
+        Self { is_scram_user, ..self }
     }
 
     pub(crate) fn with_clients(self, clients: Clients) -> Self {
@@ -73,6 +88,12 @@ impl Caller {
     #[must_use]
     pub fn groups(&self) -> &[String] {
         &self.groups
+    }
+
+    /// Whether the caller has authenticated with a SCRAM credential, which the cluster stores.
+    #[must_use]
+    pub fn is_scram_user(&self) -> bool {
+        self.is_scram_user
     }
 
     /// Records an action of this caller in the audit log.
@@ -111,19 +132,22 @@ impl Caller {
     ) -> Result<bool, HttpError> {
         match resource {
             Resource::Topic(name) => Ok(self.may_on_topics(operation, &[name]).await? == [true]),
-            Resource::Cluster if !self.is_authenticated() => Ok(true),
-            Resource::Cluster => {
-                let request = DescribeClusterRequest {
-                    include_cluster_authorized_operations: true,
-                    ..Default::default()
-                };
-                let admin = self.clients.admin()?;
-                let response = admin
-                    .run(async move |admin| admin.call(&Target::Any, &request).await)
-                    .await??;
-                Ok(includes(response.cluster_authorized_operations, operation))
-            }
+            Resource::Cluster => Ok(self.operations_on_cluster().await?.include(operation)),
         }
+    }
+
+    pub(crate) async fn operations_on_cluster(&self) -> Result<Operations, HttpError> {
+        if !self.is_authenticated() {
+            return Ok(Operations::ALL);
+        }
+        let request = DescribeClusterRequest {
+            include_cluster_authorized_operations: true,
+            ..Default::default()
+        };
+        let admin = self.clients.admin()?;
+        let response =
+            admin.run(async move |admin| admin.call(&Target::Any, &request).await).await??;
+        Ok(Operations(response.cluster_authorized_operations))
     }
 
     /// [`Caller::may`] for many topics in one request; the results are in the order of the names.
@@ -136,8 +160,16 @@ impl Caller {
         operation: AclOperation,
         names: &[&str],
     ) -> Result<Vec<bool>, HttpError> {
+        let operations = self.operations_on_topics(names).await?;
+        Ok(operations.into_iter().map(|it| it.include(operation)).collect())
+    }
+
+    pub(crate) async fn operations_on_topics(
+        &self,
+        names: &[&str],
+    ) -> Result<Vec<Operations>, HttpError> {
         if !self.is_authenticated() || names.is_empty() {
-            return Ok(vec![true; names.len()]);
+            return Ok(vec![Operations::ALL; names.len()]);
         }
         // Skip topic names that are too long for the protocol, so that they do not fail the
         // Metadata request for the others.
@@ -149,13 +181,11 @@ impl Caller {
         let admin = self.clients.admin()?;
         let response =
             admin.run(async move |admin| admin.call(&Target::Any, &request).await).await??;
-        let allowed = response
-            .topics
-            .iter()
-            .filter(|topic| includes(topic.topic_authorized_operations, operation));
-        let allowed: std::collections::HashSet<_> =
-            allowed.filter_map(|topic| topic.name.as_deref()).collect();
-        Ok(names.iter().map(|name| allowed.contains(name)).collect())
+        let reported = response.topics.iter().filter_map(|topic| {
+            Some((topic.name.as_deref()?, Operations(topic.topic_authorized_operations)))
+        });
+        let reported: HashMap<_, _> = reported.collect();
+        Ok(names.iter().map(|name| reported.get(name).copied().unwrap_or_default()).collect())
     }
 
     /// Returns a 403 error unless [`Caller::may`] allows the operation.
@@ -187,8 +217,15 @@ impl<S: Sync> FromRequestParts<S> for Caller {
     }
 }
 
-/// Whether an authorized-operations bit set includes `operation`. `i32::MIN`, which means "not
+/// The bit set of authorized operations in a broker's response. `i32::MIN`, which means "not
 /// reported", includes no operation.
-fn includes(operations: i32, operation: AclOperation) -> bool {
-    operations & (1 << operation.code()) != 0
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Operations(i32);
+
+impl Operations {
+    const ALL: Self = Self(i32::MAX);
+
+    pub(crate) fn include(self, operation: AclOperation) -> bool {
+        self.0 & (1 << operation.code()) != 0
+    }
 }

@@ -5,18 +5,20 @@ use std::path::PathBuf;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use axum::body::Bytes;
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
+use headwater_base::AclOperation;
 use headwater_base::config::host_port::HostPort;
 use headwater_client::config::Properties;
 use headwater_macros::boxed;
-use headwater_platform::{Report, ServiceReport};
+use headwater_platform::{Report, ServiceReport, has_connector_errors};
 use headwater_runtime::metrics::text::Text;
 use tokio::sync::OnceCell;
 use tokio_util::sync::CancellationToken;
 
 use crate::audit::{AuditLog, Exemption};
 use crate::authentication::Authenticator;
-use crate::caller::Caller;
+use crate::caller::{Caller, Resource};
 use crate::clients::Clients;
 use crate::error::HttpError;
 use crate::metrics::Metrics;
@@ -325,6 +327,33 @@ impl Context {
     #[boxed(Send)]
     pub async fn report_for(&self, caller: &Caller) -> Result<Report, HttpError> {
         reports::restrict(self.common.report().await, caller).await
+    }
+
+    /// Withholds from a response of Kafka Connect the errors that can quote records which the caller
+    /// may not read. `body` has the status of `connector` or of one of its tasks, or without a name
+    /// a listing of connectors.
+    ///
+    /// # Errors
+    /// No broker responds with the caller's permissions.
+    #[boxed(Send)]
+    pub async fn restrict_connector_statuses(
+        &self,
+        caller: &Caller,
+        connector: Option<&str>,
+        body: Bytes,
+    ) -> Result<Bytes, HttpError> {
+        let Ok(mut json) = serde_json::from_slice(&body) else { return Ok(body) };
+        if !has_connector_errors(connector, &mut json)
+            || caller.may(AclOperation::Alter, Resource::Cluster).await?
+        {
+            return Ok(body);
+        }
+
+        let report = self.common.report().await;
+        reports::visibility(&report, caller)
+            .await?
+            .restrict_statuses(&report, connector, &mut json);
+        Ok(json.to_string().into())
     }
 
     /// Adds metrics to `/metrics`: `collect` writes them at each scrape. Name them

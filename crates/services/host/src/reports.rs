@@ -16,7 +16,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, timeout, timeout_at};
 
-use crate::caller::{Caller, Resource};
+use crate::caller::Caller;
 use crate::error::HttpError;
 
 /// How long requests wait for a service's report, measured from when its collection started.
@@ -137,15 +137,7 @@ pub(crate) async fn restrict(mut report: Report, caller: &Caller) -> Result<Repo
     if !caller.is_authenticated() {
         return Ok(report);
     }
-    let topics = Vec::from_iter(report.named_topics());
-    let allowed = caller.may_on_topics(AclOperation::Describe, &topics).await?;
-    let cluster = caller.may(AclOperation::Describe, Resource::Cluster).await?;
-    let topics = topics.into_iter().zip(allowed).filter(|(_, is_allowed)| *is_allowed);
-    let mut visibility = Visibility {
-        cluster,
-        topics: topics.map(|(topic, _)| topic.to_owned()).collect(),
-        ..Visibility::default()
-    };
+    let mut visibility = visibility(&report, caller).await?;
     if report.problems().iter().any(|problem| problem.subject.kind == SubjectKind::Group) {
         let groups = caller
             .clients()
@@ -156,6 +148,24 @@ pub(crate) async fn restrict(mut report: Report, caller: &Caller) -> Result<Repo
     }
     report.restrict(&visibility);
     Ok(report)
+}
+
+/// The caller's permissions on the cluster and on the topics of a report.
+pub(crate) async fn visibility(report: &Report, caller: &Caller) -> Result<Visibility, HttpError> {
+    let topics = Vec::from_iter(report.named_topics());
+    let operations = caller.operations_on_topics(&topics).await?;
+    let allowed = |operation| {
+        let topics = topics.iter().zip(&operations).filter(|(_, it)| it.include(operation));
+        topics.map(|(topic, _)| (*topic).to_owned()).collect()
+    };
+    let on_cluster = caller.operations_on_cluster().await?;
+    Ok(Visibility {
+        cluster: on_cluster.include(AclOperation::Describe),
+        manages_connectors: on_cluster.include(AclOperation::Alter),
+        topics: allowed(AclOperation::Describe),
+        readable: allowed(AclOperation::Read),
+        ..Visibility::default()
+    })
 }
 
 /// Writes the number of reported problems of each kind as a metric. With `names_subjects`, the

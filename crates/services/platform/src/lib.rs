@@ -28,4 +28,4 @@ mod visibility;
 
 pub use problem::{Problem, ProblemKind, RecordLocation, Severity, Subject, SubjectKind};
 pub use report::{DeadLetterTopic, Job, JobState, Owned, Report, ServiceReport};
-pub use visibility::Visibility;
+pub use visibility::{NEEDS_READ, Visibility, has_connector_errors};

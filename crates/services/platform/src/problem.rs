@@ -70,10 +70,12 @@ pub enum ProblemKind {
     ServiceFailed,
     ConnectorFailed,
     QueryFailed,
+    QueryDenied,
     ConnectorRetrying,
     ConnectorUnassigned,
     ConnectorSkipsRecords,
     QuerySkipsRecords,
+    QueryOwnerRemoved,
     GroupStuck,
     GroupBehind,
     DeadLetters,
@@ -83,14 +85,16 @@ pub enum ProblemKind {
 }
 
 impl ProblemKind {
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 12] = [
         Self::ServiceFailed,
         Self::ConnectorFailed,
         Self::QueryFailed,
+        Self::QueryDenied,
         Self::ConnectorRetrying,
         Self::ConnectorUnassigned,
         Self::ConnectorSkipsRecords,
         Self::QuerySkipsRecords,
+        Self::QueryOwnerRemoved,
         Self::GroupStuck,
         Self::GroupBehind,
         Self::DeadLetters,
@@ -103,10 +107,12 @@ impl ProblemKind {
             Self::ServiceFailed => "service-failed",
             Self::ConnectorFailed => "connector-failed",
             Self::QueryFailed => "query-failed",
+            Self::QueryDenied => "query-denied",
             Self::ConnectorRetrying => "connector-retrying",
             Self::ConnectorUnassigned => "connector-unassigned",
             Self::ConnectorSkipsRecords => "connector-skips-records",
             Self::QuerySkipsRecords => "query-skips-records",
+            Self::QueryOwnerRemoved => "query-owner-removed",
             Self::GroupStuck => "group-stuck",
             Self::GroupBehind => "group-behind",
             Self::DeadLetters => "dead-letters",
@@ -116,7 +122,9 @@ impl ProblemKind {
 
     pub fn severity(self) -> Severity {
         match self {
-            Self::ServiceFailed | Self::ConnectorFailed | Self::QueryFailed => Severity::Critical,
+            Self::ServiceFailed | Self::ConnectorFailed | Self::QueryFailed | Self::QueryDenied => {
+                Severity::Critical
+            }
             _ => Severity::Warning,
         }
     }

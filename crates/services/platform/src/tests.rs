@@ -70,7 +70,7 @@ fn merged_reports_have_all_instances_and_each_problem_once() {
 
 #[test]
 fn the_error_of_a_query_needs_its_topics_and_a_connector_needs_the_cluster() {
-    let seen = |cluster, topics: &[&str]| {
+    let seen = |cluster, topics: &[&str], readable: &[&str]| {
         let mut report = with_sink("a:1", json!({"state": "FAILED", "trace": "trace"}), json!({}));
         let service = &mut report.services[0];
         let subject = SubjectKind::Query.named("Q");
@@ -81,21 +81,52 @@ fn the_error_of_a_query_needs_its_topics_and_a_connector_needs_the_cluster() {
             "error",
         ));
         service.jobs.push(Job { subject, ..service.jobs[0].clone() });
-        let topics = topics.iter().map(|it| (*it).to_owned()).collect();
-        report.restrict(&Visibility { cluster, topics, ..Default::default() });
+        let [topics, readable] =
+            [topics, readable].map(|names| names.iter().map(|it| (*it).to_owned()).collect());
+        report.restrict(&Visibility { cluster, topics, readable, ..Default::default() });
         assert_eq!(report.jobs().count() + usize::from(!cluster), report.problems().len());
         problems(&report)
     };
     let unnamed = "Service connect reports a failure: The details need DESCRIBE on the cluster.";
-    assert_eq!(seen(false, &[]), [unnamed]);
-    assert_eq!(seen(false, &["used"]), [unnamed, "Query Q has failed: error"]);
+    let [connector, query] =
+        ["Connector s", "Query Q"].map(|name| format!("{name} has failed: {NEEDS_READ}"));
+    let used = &["used"];
+    assert_eq!(seen(false, &[], &[]), [unnamed]);
+    assert_eq!(seen(false, used, &[]), [unnamed, &query]);
+    assert_eq!(seen(false, used, used), [unnamed, "Query Q has failed: error"]);
     assert_eq!(
-        seen(true, &[]),
-        [
-            "Connector s has failed: trace",
-            "Query Q has failed: The details need DESCRIBE on its topics."
-        ]
+        seen(true, &[], &[]),
+        [&connector, "Query Q has failed: The details need DESCRIBE on its topics."]
     );
+    assert_eq!(seen(true, used, &[]), [connector, query]);
+    assert_eq!(
+        seen(true, used, used),
+        ["Connector s has failed: trace", "Query Q has failed: error"]
+    );
+}
+
+#[test]
+fn every_form_of_a_connectors_status_withholds_its_errors() {
+    let task = |topic: &str| json!({"state": "FAILED", "trace": "secret", "retrying": "secret", "failed_record": {"topic": topic}});
+    let report = with_sink("a:1", json!({"state": "FAILED"}), json!({}));
+    let reader = Visibility { readable: ["used".to_owned()].into(), ..Default::default() };
+    let manager = Visibility { manages_connectors: true, ..Default::default() };
+
+    for (caller, name, topic, is_shown) in [
+        (&Visibility::default(), "s", "used", false),
+        (&reader, "s", "used", true),
+        (&reader, "s", "other", false),
+        (&manager, "unknown", "other", true),
+    ] {
+        let status = json!({"name": name, "connector": task(topic), "tasks": [task(topic)]});
+        let listing = json!({name: {"status": status}});
+        for (name, mut body) in [(Some(name), task(topic)), (Some(name), status), (None, listing)] {
+            let before = body.to_string();
+            caller.restrict_statuses(&report, name, &mut body);
+            let expected = if is_shown { before } else { before.replace("secret", NEEDS_READ) };
+            assert_eq!(body.to_string(), expected);
+        }
+    }
 }
 
 #[test]

@@ -1,14 +1,18 @@
 //! Filters the services' reports by the caller's permissions. Reports are collected with the
 //! services' own principal, so they are reduced to what the caller could learn through other
-//! requests.
+//! requests. The error of a connector or query can quote a record, so it needs READ.
 
 use std::collections::BTreeSet;
 
-use crate::{Job, Problem, Report, Severity, Subject, SubjectKind};
+use serde_json::Value;
+
+use crate::{Job, Problem, ProblemKind, Report, Severity, Subject, SubjectKind};
 
 const NEEDS_CLUSTER: &str = "The details need DESCRIBE on the cluster.";
+/// The text that replaces an error for a caller who may not read the records that it can quote.
+pub const NEEDS_READ: &str = "The error can quote records, so it needs READ on their topics.";
 
-/// The resources on which a caller has DESCRIBE permission: the cluster, topics and groups.
+/// A caller's permissions on the cluster, and on the topics and groups of a report.
 #[derive(Debug, Default)]
 pub struct Visibility {
     /// Whether the caller has DESCRIBE on the cluster, which reveals connector statuses and the
@@ -17,6 +21,81 @@ pub struct Visibility {
     /// The topics of [`Report::named_topics`] that the caller may describe.
     pub topics: BTreeSet<String>,
     pub groups: BTreeSet<String>,
+    /// The topics among `topics` that the caller may read.
+    pub readable: BTreeSet<String>,
+    /// Whether the caller has ALTER on the cluster, and so can make a connector read any topic.
+    pub manages_connectors: bool,
+}
+
+impl Visibility {
+    /// Whether the caller may read the records that the error of a connector or query can quote.
+    /// `record_topic` is the topic of the record that caused it, if known.
+    fn may_read_error(&self, jobs: &[Job], subject: &Subject, record_topic: Option<&str>) -> bool {
+        if subject.kind == SubjectKind::Connector && self.manages_connectors {
+            return true;
+        }
+
+        // A source connector has no input topics. Its errors quote what it would have written.
+        let jobs = jobs.iter().filter(|job| job.subject == *subject);
+        let topics =
+            jobs.flat_map(|job| if job.inputs.is_empty() { &job.outputs } else { &job.inputs });
+        let mut topics = topics.map(String::as_str).chain(record_topic).peekable();
+        topics.peek().is_some() && topics.all(|topic| self.readable.contains(topic))
+    }
+
+    /// Replaces the errors that the caller may not read in a response of Kafka Connect. `body` is
+    /// the status of `connector` or of one of its tasks, or without a name a listing of connectors.
+    pub fn restrict_statuses(&self, report: &Report, connector: Option<&str>, body: &mut Value) {
+        let jobs = Vec::from_iter(report.jobs().cloned());
+        for (name, run) in runs_with_errors(connector, body) {
+            let topic = run["failed_record"]["topic"].as_str();
+            if self.may_read_error(&jobs, &SubjectKind::Connector.named(name), topic) {
+                continue;
+            }
+            for field in ERROR_FIELDS {
+                if run[field].is_string() {
+                    run[field] = NEEDS_READ.into();
+                }
+            }
+        }
+    }
+}
+
+/// The fields of a connector's or task's status that hold an error.
+const ERROR_FIELDS: [&str; 2] = ["trace", "retrying"];
+
+/// Whether [`Visibility::restrict_statuses`] could change `body`.
+pub fn has_connector_errors(connector: Option<&str>, body: &mut Value) -> bool {
+    !runs_with_errors(connector, body).is_empty()
+}
+
+/// The statuses of connectors and tasks that have an error, each with its connector's name. They
+/// stay JSON, because a Java worker's response can have fields and states that are unknown here.
+fn runs_with_errors<'a>(
+    connector: Option<&'a str>,
+    body: &'a mut Value,
+) -> Vec<(&'a str, &'a mut Value)> {
+    let mut pending = match connector {
+        Some(name) => vec![(name, body)],
+        None => {
+            let listing = body.as_object_mut().into_iter().flatten();
+            listing.filter_map(|(name, it)| Some((name.as_str(), it.get_mut("status")?))).collect()
+        }
+    };
+
+    let mut runs = Vec::new();
+    while let Some((name, value)) = pending.pop() {
+        if ERROR_FIELDS.iter().any(|field| value[field].is_string()) {
+            runs.push((name, value));
+            continue;
+        }
+        match value {
+            Value::Object(fields) => pending.extend(fields.values_mut().map(|it| (name, it))),
+            Value::Array(tasks) => pending.extend(tasks.iter_mut().map(|it| (name, it))),
+            _ => {}
+        }
+    }
+    runs
 }
 
 impl Report {
@@ -62,6 +141,19 @@ impl Report {
             for problem in service.problems.iter_mut().filter(|problem| !may_see_detail(problem)) {
                 "The details need DESCRIBE on its topics.".clone_into(&mut problem.detail);
                 problem.record = None;
+            }
+
+            for problem in service.problems.iter_mut().filter(|problem| may_see_detail(problem)) {
+                let can_quote = matches!(
+                    problem.kind,
+                    ProblemKind::ConnectorFailed
+                        | ProblemKind::ConnectorRetrying
+                        | ProblemKind::QueryFailed
+                );
+                let topic = problem.record.as_ref().map(|record| record.topic.as_str());
+                if can_quote && !visible.may_read_error(&service.jobs, &problem.subject, topic) {
+                    NEEDS_READ.clone_into(&mut problem.detail);
+                }
             }
 
             // If critical problems are hidden from the user, show only the kind of the most urgent

@@ -17,7 +17,7 @@ use serde_json::value::RawValue;
 use tokio::sync::watch;
 
 use crate::failure::{Failure, Result};
-use crate::ownership::Owners;
+use crate::ownership::{Owner, Owners};
 
 /// The timeout for one catalog topic operation. It is shorter than the host's request timeout, so
 /// that the error response can name the cause.
@@ -41,6 +41,9 @@ pub(crate) struct Entry {
     /// refer to it instead. Absent if it may shadow any topic.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub may_hide: Option<Vec<String>>,
+    /// Describes `user`, if the command creates or replaces a persistent query.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub owner: Option<Owner>,
     /// The ksqlDB command id with which `/status` identifies this statement, such as
     /// `stream/NAME/create`.
     pub command_id: String,
@@ -74,6 +77,8 @@ pub(crate) struct State {
     /// query id.
     pub origins: BTreeMap<String, Origin>,
     pub owners: Owners,
+    /// By query id, why a DENY pauses the query. The catalog topic does not set it.
+    pub denied: BTreeMap<String, String>,
     /// The latest status message of each command, by command id.
     pub messages: BTreeMap<String, String>,
     /// The streams application names ([`State::application`]) of the terminated queries.
@@ -150,7 +155,8 @@ impl State {
                 .user
                 .clone_from(&user);
         }
-        self.owners.apply(command, user, entry.may_hide);
+        self.owners.queries.retain(|id, _| self.origins.contains_key(id));
+        self.owners.apply(command, user, entry.may_hide, entry.owner);
         self.messages.insert(entry.command_id, entry.message);
         self.nonces.push(entry.nonce);
     }
@@ -249,6 +255,17 @@ mod tests {
         assert_eq!(sources["PAYMENTS"].may_hide, Some(vec!["payments".to_owned()]));
         assert_eq!(sources["OTHER"].may_hide, Some(Vec::new()));
         assert!(replay(VERSION_1.lines()).owners.sources.values().all(|it| it.may_hide.is_none()));
+    }
+
+    #[test]
+    fn the_owner_of_a_query_is_read_as_stored_or_derived_from_an_earlier_command() {
+        let stored = include_str!("../testdata/catalog-owner.jsonl").lines();
+        let queries = replay(VERSION_1.lines().take(2).chain(stored)).owners.queries;
+        let groups = Some(vec!["interns".to_owned()]);
+        assert_eq!(queries["CSAS_PRICED_0"], Owner { groups, ..Owner::default() });
+
+        let queries = replay(VERSION_1.lines().take(3)).owners.queries;
+        assert_eq!(queries["CSAS_PRICED_0"], Owner { is_administrator: true, ..Owner::default() });
     }
 
     #[test]

@@ -8,7 +8,8 @@
 //! | `statements/` | one statement: authorization, its effects, and its result |
 //! | `server/` | the state that all requests share, including the running queries |
 //! | `catalog.rs` | streams, tables, types and plans, following the catalog topic |
-//! | `ownership.rs` | the user who created each stream, table and type |
+//! | `ownership.rs` | the user who created each stream, table, type and query |
+//! | `query_rights.rs`, `owner_acls.rs` | pause or report a persistent query whose owner has lost a right |
 //! | `persistent.rs`, `cleanup.rs` | one instance of the Streams library for each persistent query, and what a terminated one leaves |
 //! | `transient/` | push, pull and history queries, and PRINT; they end with their response |
 //! | `engine.rs`, `schemas.rs`, `spill.rs`, `processing_log.rs` | what `headwater-sql` calls back: the registry, temporary files, the log of bad records |
@@ -30,10 +31,12 @@ mod failure;
 mod ksql;
 mod mutex;
 mod offsets;
+mod owner_acls;
 mod ownership;
 mod persistent;
 mod processing_log;
 mod properties;
+mod query_rights;
 mod report;
 mod rest;
 mod schemas;
@@ -83,11 +86,12 @@ pub static SQL: Service = Service {
 };
 
 fn spawn_catalog_tasks(server: &Arc<Server>, log: &CatalogLog) {
+    let states = query_rights::subscribe(server, log);
     server
         .context
-        .spawn("queries", |stop| persistent::reconcile(Arc::clone(server), log.subscribe(), stop));
-    server.context.spawn("offsets", |stop| {
-        persistent::offsets::keep(Arc::clone(server), log.subscribe(), stop)
-    });
+        .spawn("queries", |stop| persistent::reconcile(Arc::clone(server), states.clone(), stop));
+    server
+        .context
+        .spawn("offsets", |stop| persistent::offsets::keep(Arc::clone(server), states, stop));
     server.context.spawn("cleanup", |stop| cleanup::run(Arc::clone(server), log.subscribe(), stop));
 }

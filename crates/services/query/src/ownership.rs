@@ -1,9 +1,37 @@
-//! Tracks the owners of SQL streams, tables and types. Ownership is derived from the catalog's
+//! Tracks the owners of SQL streams, tables, types and queries. Ownership is derived from the catalog's
 //! records, each of which names the user who made the change.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use headwater_host::{AclOperation, Caller, Resource};
 use headwater_sql::{Change, Command};
+use serde::{Deserialize, Serialize};
+
+use crate::failure::Result;
+
+/// What was known about the owner of a persistent query, when that user created or replaced it.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(crate) struct Owner {
+    /// The groups in the user's token; `None` if an earlier release wrote the command.
+    pub groups: Option<Vec<String>>,
+    pub is_scram_user: bool,
+    /// Whether the user had ALTER on the cluster. Brokers do not report their super users, so such
+    /// a user may be one.
+    pub is_administrator: bool,
+}
+
+impl Owner {
+    /// Describes the caller; `None` without authentication.
+    pub(crate) async fn of(caller: &Caller) -> Result<Option<Owner>> {
+        let is_administrator = caller.may(AclOperation::Alter, Resource::Cluster).await?;
+        Ok(caller.is_authenticated().then(|| Owner {
+            groups: Some(caller.groups().to_vec()),
+            is_scram_user: caller.is_scram_user(),
+            is_administrator,
+        }))
+    }
+}
 
 /// The authorization data of a stream or table: its owner, the topics that it reads, and the topics
 /// that it may hide from SQL queries by having the same name.
@@ -23,11 +51,26 @@ pub(crate) struct Ownership {
 pub(crate) struct Owners {
     pub sources: BTreeMap<String, Ownership>,
     pub types: BTreeMap<String, String>,
+    /// By query id. The user's name is in the query's `Origin`.
+    pub queries: BTreeMap<String, Owner>,
 }
 
 impl Owners {
-    /// Updates the owners of streams, tables and types for an applied catalog command.
-    pub(crate) fn apply(&mut self, command: &Command, user: String, may_hide: Option<Vec<String>>) {
+    /// Updates the owners of streams, tables, types and queries for an applied catalog command.
+    pub(crate) fn apply(
+        &mut self,
+        command: &Command,
+        user: String,
+        may_hide: Option<Vec<String>>,
+        owner: Option<Owner>,
+    ) {
+        if let Some(query) = command.query() {
+            // Earlier releases stored `may_hide` for each CREATE by a user without ALTER on the
+            // cluster.
+            let earlier = || Owner { is_administrator: may_hide.is_none(), ..Owner::default() };
+            self.queries.insert(query.id.clone(), owner.unwrap_or_else(earlier));
+        }
+
         match &command.change {
             Change::Create { source, query, .. } => {
                 let created = || Ownership { user, ..Ownership::default() };

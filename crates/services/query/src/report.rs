@@ -35,7 +35,7 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
         }
     }
 
-    let state = server.catalog().await?.current();
+    let state = server.denials.apply(server.catalog().await?.current());
     if let Some(reason) = &state.blocked {
         report.problems.push(Problem::of_service(SERVICE, "cannot apply its catalog", reason));
     }
@@ -48,6 +48,7 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
     for (application, query) in &queries {
         report.problems.extend(skipped_records(server, application, query).await?);
     }
+    report.problems.extend(crate::query_rights::problems(server, &state, subject).await?);
 
     // Discover the SQL servers from the group of one running query, because every server is a
     // member of it.

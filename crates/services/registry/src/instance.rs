@@ -32,6 +32,8 @@ const FORWARDED: &str = "x-forward";
 /// The result of a registry write: executed by this instance, or forwarded to the leader.
 pub(crate) enum WriteOutcome<T> {
     Local(T),
+    /// The registry already had the requested state.
+    Unchanged(T),
     /// The write was forwarded to the registry's leader, which returned this HTTP response.
     Forwarded(Response<Bytes>),
 }
@@ -162,7 +164,10 @@ impl Instance {
             }
         }
 
-        Ok(WriteOutcome::Local(decision.response))
+        Ok(match decision.records.is_empty() {
+            true => WriteOutcome::Unchanged(decision.response),
+            false => WriteOutcome::Local(decision.response),
+        })
     }
 
     /// Forwards a request to the leader registry instance and returns its response. Returns `None`

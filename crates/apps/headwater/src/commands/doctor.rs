@@ -120,6 +120,9 @@ fn finding_of(problem: &Problem, servers: &str) -> Finding {
         }
         ProblemKind::GroupStuck => "Check whether its consumers fail on the next record.",
         ProblemKind::GroupBehind => "Check its consumers, or add more of them.",
+        ProblemKind::QueryDenied | ProblemKind::QueryOwnerRemoved => {
+            "Decide whether the query should still run, and who owns it."
+        }
         ProblemKind::DeadLetters => "Remove the cause, and send the letters back.",
     };
 

@@ -3,6 +3,7 @@
 
 mod admin;
 mod connectors;
+mod disclosure;
 mod java;
 mod offsets;
 mod plugins;
@@ -75,6 +76,7 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
     // Authorize before routing to the Java worker: the layer that is added last runs first.
     router
         .route_layer(from_fn_with_state(Arc::clone(&instance), java::route))
+        .route_layer(from_fn_with_state(Arc::clone(&instance), disclosure::control))
         .route_layer(from_fn(authorize))
         .with_state(instance)
 }

@@ -1,8 +1,8 @@
 //! Records audit events for the HTTP services, such as Connect and the Schema Registry.
 //!
 //! The host records authentications, every 403, and every request whose method can change
-//! something, unless its service has [exempted](crate::Context::exempt_from_audit) it. It records
-//! no body, query or error message, because these can have secrets.
+//! something, unless its service has [exempted](crate::Context::exempt_from_audit) it or its
+//! response has another [`Effect`]. It records no body, query or error message, because these can have secrets.
 
 mod writer;
 
@@ -25,6 +25,18 @@ use crate::settings::Settings;
 /// A predicate that exempts a request from auditing because it is not an administrative change. It
 /// takes the HTTP method and the path without the service's prefix.
 pub type Exemption = fn(&Method, &str) -> bool;
+
+/// A response extension with which a handler says what its request did, where the method and the
+/// path do not.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Effect {
+    /// The request changed nothing, so it is not recorded.
+    Nothing,
+    /// A change, with the event's detail.
+    Change(&'static str),
+    /// The response has stored passwords.
+    Disclosure,
+}
 
 const MAX_KNOWN_USERS: usize = 10_000;
 
@@ -139,8 +151,8 @@ pub(crate) struct AuditedRequest {
     path: String,
     is_change: bool,
     status: StatusCode,
-    /// The object that the request has created.
-    created: String,
+    effect: Option<Effect>,
+    detail: String,
 }
 
 impl AuditedRequest {
@@ -158,16 +170,22 @@ impl AuditedRequest {
             path: decoded(path),
             is_change: !method.is_safe() && !is_exempt(),
             status: StatusCode::INTERNAL_SERVER_ERROR,
-            created: String::new(),
+            effect: None,
+            detail: String::new(),
         })
     }
 
     pub(crate) fn complete(mut self, response: &Response) {
         self.status = response.status();
+        self.effect = response.extensions().get().copied();
+        if let Some(Effect::Change(detail)) = self.effect {
+            detail.clone_into(&mut self.detail);
+        }
+
         let location =
             response.headers().get(header::LOCATION).filter(|_| self.status == StatusCode::CREATED);
         if let Some(name) = location.and_then(|url| url.to_str().ok()?.rsplit('/').next()) {
-            self.created = format!("created {}", decoded(name));
+            self.detail = format!("created {}", decoded(name));
         }
     }
 }
@@ -179,12 +197,16 @@ fn decoded(path: &str) -> String {
 impl Drop for AuditedRequest {
     fn drop(&mut self) {
         let event = match self.status {
+            _ if self.effect == Some(Effect::Nothing) => return,
+            _ if self.effect == Some(Effect::Disclosure) => {
+                Event::new(Category::Disclosure, Outcome::Success, self.method.as_str())
+            }
             status if self.is_change => change(self.method.as_str(), status),
             StatusCode::FORBIDDEN => {
                 Event::new(Category::Denial, Outcome::Denied, self.method.as_str())
             }
             _ => return,
         };
-        self.auditor.record(Some(&self.user), event.resource(&self.path).detail(&self.created));
+        self.auditor.record(Some(&self.user), event.resource(&self.path).detail(&self.detail));
     }
 }

@@ -150,6 +150,38 @@ pub(super) fn exposed_state(facts: &Facts) -> Vec<Finding> {
     Vec::from_iter(finding)
 }
 
+/// Reports the ACLs for one host that a user can evade through the services, because the brokers
+/// then see the services' address.
+pub(super) fn host_acls(facts: &Facts) -> Vec<Finding> {
+    let Some(access) = &facts.access else { return Vec::new() };
+    let has_services = access.profiles.iter().any(|(_, is_secured)| *is_secured)
+        || facts.topics().any(|(name, _)| name.starts_with("_headwater"));
+    if access.host_acls.is_empty() || !has_services {
+        return Vec::new();
+    }
+
+    let described =
+        BTreeSet::from_iter(access.host_acls.iter().map(|AclBinding { entry, .. }| {
+            let is_allow = entry.permission_type == AclPermissionType::Allow;
+            let permission = if is_allow { "ALLOW" } else { "DENY" };
+            format!("{permission} {} from {}", entry.principal, entry.host)
+        }));
+    vec![Finding {
+        check: "host-acls",
+        title: "ACLs for one host do not work through the services".to_owned(),
+        evidence: format!(
+            "For requests through the console, SQL, the Schema Registry and the REST Proxy, the \
+             brokers see the services' address. A DENY for the user's host does not apply there, \
+             and an ALLOW for the services' host applies from everywhere: {}.",
+            some_of(&Vec::from_iter(described.iter().map(String::as_str)))
+        ),
+        advice: "Use ACLs for all hosts, and restrict addresses with a firewall that also covers \
+                 the services' port."
+            .to_owned(),
+        command: None,
+    }]
+}
+
 pub(super) fn mixed_profiles(facts: &Facts) -> Vec<Finding> {
     let Some(access) = &facts.access else { return Vec::new() };
     let without = access.profiles.iter().filter(|(_, is_secured)| !is_secured);

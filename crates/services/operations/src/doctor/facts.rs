@@ -41,6 +41,8 @@ pub struct Facts {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Access {
     pub topic_acls: Vec<AclBinding>,
+    /// The ACLs on any resource that apply only to one client address.
+    pub host_acls: Vec<AclBinding>,
     /// `headwater.acl.protected.topics` of each broker whose settings the user may read. It is
     /// empty where a broker lacks the setting.
     pub protected_topics: Vec<String>,

@@ -437,7 +437,7 @@ impl<'a> Reader<'a> {
 
 async fn access(admin: &Admin, inventory: &Inventory) -> Result<Option<Access>> {
     let filter = AclBindingFilter {
-        resource_type: AclResourceType::Topic,
+        resource_type: AclResourceType::Any,
         name: None,
         pattern_type: PatternType::Any,
         principal: None,
@@ -445,10 +445,16 @@ async fn access(admin: &Admin, inventory: &Inventory) -> Result<Option<Access>> 
         operation: AclOperation::Any,
         permission_type: AclPermissionType::Any,
     };
-    let mut access = match admin.describe_acls(&filter).await {
+    let acls = match admin.describe_acls(&filter).await {
         Err(error) if error.is(ErrorCode::SecurityDisabled) => return Ok(None),
-        described => Access { topic_acls: described?, ..Access::default() },
+        described => described?,
     };
+    let host_acls = acls.iter().filter(|acl| acl.entry.host != "*").cloned().collect();
+    let topic_acls = acls
+        .into_iter()
+        .filter(|acl| acl.pattern.resource_type == AclResourceType::Topic)
+        .collect();
+    let mut access = Access { topic_acls, host_acls, ..Access::default() };
 
     let names = BROKER_SETTINGS.map(str::to_owned).to_vec();
     let wanted = inventory.directories.keys().map(|id| {

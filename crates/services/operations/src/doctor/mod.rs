@@ -36,7 +36,7 @@ pub struct Finding {
 }
 
 /// The diagnostic rules, the most urgent first.
-const RULES: [fn(&Facts) -> Vec<Finding>; 27] = [
+const RULES: [fn(&Facts) -> Vec<Finding>; 28] = [
     durability::unknown,
     durability::nodes_down,
     durability::leaderless_partitions,
@@ -57,6 +57,7 @@ const RULES: [fn(&Facts) -> Vec<Finding>; 27] = [
     access::mixed_profiles,
     access::unprotected_shared_names,
     access::lenient_subject_rights,
+    access::host_acls,
     clients::growing_lag,
     capacity::imbalance,
     capacity::hot_partitions,

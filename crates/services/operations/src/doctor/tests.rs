@@ -231,6 +231,31 @@ fn share_groups() {
 }
 
 #[test]
+fn acls_for_one_host_are_reported_where_the_services_run() {
+    let acl = AclBinding {
+        pattern: ResourcePattern {
+            resource_type: AclResourceType::Group,
+            name: "g".to_owned(),
+            pattern_type: PatternType::Literal,
+        },
+        entry: AccessControlEntry {
+            principal: "User:ann".to_owned(),
+            host: "192.0.2.1".to_owned(),
+            operation: AclOperation::Read,
+            permission_type: AclPermissionType::Deny,
+        },
+    };
+    let access = Access { host_acls: vec![acl], ..Access::default() };
+    let mut facts = Facts { access: Some(access), ..healthy_facts() };
+    assert_eq!(examine(&facts), []);
+
+    facts.inventory.view.partitions[0].name = partition("_headwater-sql-default_-catalog", 0);
+    let findings = examine(&facts);
+    assert_eq!(Vec::from_iter(findings.iter().map(|it| it.check)), ["host-acls"]);
+    assert!(findings[0].evidence.ends_with("DENY User:ann from 192.0.2.1."));
+}
+
+#[test]
 fn exposed_service_state_and_lenient_subject_rights_are_reported() {
     use AclOperation::{All, Describe, Read};
     use AclPermissionType::{Allow, Deny};

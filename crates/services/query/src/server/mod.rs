@@ -20,6 +20,7 @@ use tokio::sync::OnceCell;
 
 use crate::catalog::{CatalogLog, State};
 use crate::failure::{Failure, Result};
+use crate::owner_acls::Denials;
 use crate::processing_log::ProcessingLog;
 use instances::Instances;
 use transient_queries::TransientQueries;
@@ -39,6 +40,7 @@ pub(crate) struct Server {
     on_catalog_open: fn(&Arc<Server>, &CatalogLog),
     pool: OnceCell<Pool>,
     pub persistent: Instances,
+    pub denials: Denials,
     pub transient: TransientQueries,
     pub processing_log: ProcessingLog,
     pub lookups: Lookups,
@@ -64,6 +66,7 @@ impl Server {
             on_catalog_open,
             pool: OnceCell::new(),
             persistent: Instances::default(),
+            denials: Denials::default(),
             transient: TransientQueries::new(context.settings()),
             processing_log: ProcessingLog::new(&context, &service_id),
             lookups: Lookups::default(),
@@ -187,7 +190,7 @@ impl Call {
     /// The SQL catalog. If the brokers are reachable, it is first refreshed to include every
     /// command that any server has acknowledged.
     pub(crate) async fn state(&self) -> Result<Arc<State>> {
-        Ok(self.server.catalog().await?.refreshed().await)
+        Ok(self.server.denials.apply(self.server.catalog().await?.refreshed().await))
     }
 
     /// A producer with the caller's credentials.

@@ -7,9 +7,22 @@ use headwater_host::audit::{self, Category, Event, Outcome};
 use headwater_sql::SourceKind;
 use headwater_sql::ast::{Name, Statement};
 
+use super::Executed;
+use crate::catalog::State;
 use crate::failure::Result;
+use crate::ksql::entity::Entity;
 
-pub(super) fn record<T>(caller: &Caller, statement: &Statement, outcome: &Result<T>) {
+pub(super) fn record(
+    caller: &Caller,
+    state: &State,
+    statement: &Statement,
+    outcome: &Result<Executed>,
+) {
+    // A statement with IF EXISTS or IF NOT EXISTS returns a warning if it changes nothing.
+    if let Ok(Executed::Entity(Entity::Warning { .. })) = outcome {
+        return;
+    }
+
     let status = outcome.as_ref().map_or_else(|failure| failure.status(), |_| StatusCode::OK);
     let event = match change(statement) {
         Some((action, resource)) => audit::change(action, status).resource(resource),
@@ -18,10 +31,30 @@ pub(super) fn record<T>(caller: &Caller, statement: &Statement, outcome: &Result
         }
         None => return,
     };
+
     // Audit the error message only for an authorization failure. Other messages may quote more than
     // resource names.
-    let denial = outcome.as_ref().err().filter(|_| status == StatusCode::FORBIDDEN);
-    caller.audit(event.detail(denial.map_or("", |failure| &failure.message)));
+    caller.audit(match outcome {
+        Ok(_) => event.detail(sources(state, statement)),
+        Err(failure) if status == StatusCode::FORBIDDEN => event.detail(&failure.message),
+        Err(_) => event,
+    });
+}
+
+/// Names the topics that a statement's persistent query reads.
+fn sources(state: &State, statement: &Statement) -> String {
+    // The statement's relations begin with the stream or table that it replaces or inserts into.
+    let targets = match statement {
+        Statement::Create(create) => usize::from(create.or_replace),
+        Statement::InsertSelect { .. } => 1,
+        _ => return String::new(),
+    };
+    let describe = |name: &Name| match state.catalog.source(&name.text) {
+        Some(source) => format!("TOPIC {}", source.topic),
+        None => name.text.clone(),
+    };
+    let read = Vec::from_iter(statement.relations().into_iter().skip(targets).map(describe));
+    if read.is_empty() { String::new() } else { format!("reads {}", read.join(", ")) }
 }
 
 /// The audit action and resource of a statement that changes the catalog. Connector changes are

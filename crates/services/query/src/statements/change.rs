@@ -19,6 +19,7 @@ use crate::engine::{random, registry_access};
 use crate::failure::{Failure, Result};
 use crate::ksql::entity::Entity;
 use crate::ksql::{CommandStatus, SUCCESS};
+use crate::ownership::Owner;
 use crate::server::{Call, path_segment};
 use crate::unusable::dead_letter_topic;
 use crate::{cleanup, offsets, persistent, processing_log};
@@ -86,7 +87,7 @@ impl Execution<'_> {
             let mut prepared = match self.plan(&state, self.statement).await? {
                 Planned::Command(prepared) => prepared,
                 Planned::Nothing(message) => {
-                    return self.require_same_definition(&state).map(|()| warning(message));
+                    return self.compare_definitions(&state, message).await.map(warning);
                 }
                 Planned::Insert(_) | Planned::Select(_) => {
                     unreachable!("`run` takes these statements")
@@ -97,6 +98,11 @@ impl Execution<'_> {
             after.apply(&prepared.command)?;
             let may_hide = self.authorize_name(&state, &prepared.command).await?;
             self.authorize(&state, &after, &prepared).await?;
+            self.call.server.denials.check_resume(&state, &prepared.command)?;
+            let owner = match prepared.command.query() {
+                Some(_) => Owner::of(&self.call.caller).await?,
+                None => None,
+            };
 
             self.prepare(&state, &after, &prepared).await?;
             if let Some(query) =
@@ -116,6 +122,7 @@ impl Execution<'_> {
                 nonce: random(),
                 user: self.call.caller.name().to_owned(),
                 may_hide,
+                owner,
                 command_id: command_id(self.statement),
                 message: prepared.message.clone(),
                 statement: self.text.to_owned(),

@@ -79,7 +79,7 @@ fn describe_running_query(call: &Call, state: &State, query: &PersistentQuery) -
         id: query.id.clone(),
         statement: query.statement.clone(),
         state: if query.paused { "PAUSED" } else { error.as_ref().map_or("RUNNING", |_| "ERROR") },
-        error,
+        error: error.or_else(|| state.denied.get(&query.id).cloned()),
         created_by: state
             .origins
             .get(&query.id)
@@ -118,7 +118,20 @@ async fn with_lag(call: &Call, state: &State, queries: &[&PersistentQuery]) -> V
             ..describe_running_query(call, state, query)
         });
     }
+    withhold_errors(call, &mut all).await;
     all
+}
+
+/// Replaces the errors of the queries whose sources the caller may not read, because an error can
+/// quote a record.
+async fn withhold_errors(call: &Call, queries: &mut [RunningQuery]) {
+    for query in queries.iter_mut().filter(|query| query.state == "ERROR") {
+        let topics = Vec::from_iter(query.source_topics.iter().map(String::as_str));
+        let allowed = call.caller.may_on_topics(AclOperation::Read, &topics).await;
+        if !allowed.is_ok_and(|allowed| !allowed.contains(&false)) {
+            query.error = Some(headwater_host::platform::NEEDS_READ.to_owned());
+        }
+    }
 }
 
 pub(crate) async fn running_queries(call: &Call) -> Result<Vec<RunningQuery>> {

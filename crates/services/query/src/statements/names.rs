@@ -7,7 +7,7 @@
 use axum::http::StatusCode;
 use headwater_host::{AclOperation, Clients, Resource};
 use headwater_sql::ast::{Create, Statement};
-use headwater_sql::{Change, Command, Source};
+use headwater_sql::{Change, ColumnRole, Command, Planned, Source};
 
 use super::Execution;
 use crate::catalog::State;
@@ -15,13 +15,37 @@ use crate::failure::{Failure, Result};
 use crate::properties;
 use crate::server::Call;
 
-/// The topics that a stream or table shadows in SQL: those with the same name, ignoring case, other
-/// than its own topic. Covers only topics that `clients` can list.
+/// The topics that a stream or table shadows in SQL: those with the same name, ignoring case. Covers
+/// only topics that `clients` can list.
 async fn hidden_topics(clients: &Clients, source: &Source) -> Result<Vec<String>> {
     let names = clients.admin()?.list_topics().await?.into_iter().map(|topic| topic.name);
-    Ok(names
-        .filter(|name| name.eq_ignore_ascii_case(&source.name) && *name != source.topic)
-        .collect())
+    Ok(names.filter(|name| name.eq_ignore_ascii_case(&source.name)).collect())
+}
+
+/// The first property in which `existing` is not the stream or table that `create` describes.
+/// `planned` is what the statement would have created.
+fn difference(create: &Create, planned: &Source, existing: &Source) -> Option<&'static str> {
+    let formats = |source: &Source| {
+        [&source.key_format, &source.value_format].map(|it| (it.format, it.unwrapped, it.delimiter))
+    };
+    let columns = |source: &Source, is_key: bool| {
+        let of_part = source.columns.iter().filter(|it| (it.role == ColumnRole::Key) == is_key);
+        Vec::from_iter(of_part.cloned())
+    };
+
+    // Inferred columns change with the topic, and ALTER can add value columns.
+    let is_inferred = create.columns.is_empty() && create.query.is_none();
+    let has_columns = columns(existing, true) == columns(planned, true)
+        && columns(existing, false).starts_with(&columns(planned, false));
+    [
+        ("kind", existing.kind == planned.kind),
+        ("format", formats(existing) == formats(planned)),
+        ("columns", is_inferred || has_columns),
+        ("window", existing.window == planned.window),
+        ("TIMESTAMP", existing.timestamp == planned.timestamp),
+    ]
+    .into_iter()
+    .find_map(|(property, is_equal)| (!is_equal).then_some(property))
 }
 
 /// Returns the SQL statement that created a stream or table, or an empty string if the statement
@@ -54,7 +78,8 @@ impl Execution<'_> {
         match &command.change {
             Change::Create { source, .. } => {
                 self.require_owner(&source.name, owner_of_source(&source.name))?;
-                return self.authorize_hiding(source).await.map(Some);
+                let is_new = state.catalog.source(&source.name).is_none();
+                return self.authorize_hiding(source, is_new).await.map(Some);
             }
             Change::Drop(name) => self.require_owner(name, owner_of_source(name))?,
             Change::DropType(name) => self.require_owner(name, state.owners.types.get(name))?,
@@ -75,14 +100,18 @@ impl Execution<'_> {
     }
 
     /// Requires READ and WRITE on each topic that a stream or table would shadow by having its
-    /// name, because SQL statements that name the topic then use the stream or table instead.
-    async fn authorize_hiding(&self, source: &Source) -> Result<Vec<String>> {
-        let hidden = hidden_topics(self.call.server.context.clients(), source).await?;
+    /// name, because SQL statements that name the topic then use the stream or table instead. That
+    /// includes its own topic, because the definition decides how records are read and written.
+    async fn authorize_hiding(&self, source: &Source, is_new: bool) -> Result<Vec<String>> {
+        let mut hidden = hidden_topics(self.call.server.context.clients(), source).await?;
+        // A replacement cannot change the kind or the format, and its query may have created the
+        // topic.
+        hidden.retain(|topic| is_new || *topic != source.topic);
         for topic in &hidden {
             for operation in [AclOperation::Read, AclOperation::Write] {
                 self.call.require(operation, topic).await.map_err(|denial| {
                     let message = format!(
-                        "The name {} would hide the topic {topic}. {}",
+                        "The name {} would hide the topic {topic}. {} Another name needs no such right.",
                         source.name, denial.message
                     );
                     Failure::new(denial.code, message)
@@ -103,7 +132,9 @@ impl Execution<'_> {
             return Ok(());
         };
         let hidden = hidden_topics(caller.clients(), source).await?;
-        let Some(hidden) = hidden.iter().find(|topic| !may_hide.contains(topic)) else {
+        let is_unauthorized =
+            |topic: &&String| **topic != source.topic && !may_hide.contains(topic);
+        let Some(hidden) = hidden.iter().find(is_unauthorized) else {
             return Ok(());
         };
         let Source { name, kind, topic, .. } = source;
@@ -114,9 +145,42 @@ impl Execution<'_> {
         )))
     }
 
-    /// Fails CREATE … IF NOT EXISTS if the existing object differs from the statement's, so that a
-    /// script cannot continue with the wrong one.
-    pub(super) fn require_same_definition(&self, state: &State) -> Result<()> {
+    /// Compares the existing object of CREATE … IF NOT EXISTS with the statement's, so that a script
+    /// cannot continue with the wrong one. Returns the statement's warning, which begins with
+    /// `message`. If the caller owns the object, a different definition only extends the warning.
+    pub(super) async fn compare_definitions(
+        &self,
+        state: &State,
+        message: String,
+    ) -> Result<String> {
+        self.require_same_topic_or_type(state)?;
+        let Statement::Create(create) = self.statement else { return Ok(message) };
+        let Some(existing @ Source { kind, name, .. }) = state.catalog.source(&create.name.text)
+        else {
+            return Ok(message);
+        };
+
+        let owner = &state.owners.sources[name].user;
+        let is_own = owner == self.call.caller.name() || !self.call.caller.is_authenticated();
+        let mut vacant = state.clone();
+        vacant.catalog = state.catalog.without_source(name);
+        let prepared = match self.plan(&vacant, self.statement).await {
+            Ok(Planned::Command(prepared)) => prepared,
+            Err(failure) if !is_own => return Err(failure),
+            _ => return Ok(message),
+        };
+        let Change::Create { source, .. } = &prepared.command.change else { return Ok(message) };
+
+        match difference(create, source, existing) {
+            None => Ok(message),
+            Some(property) if is_own => Ok(format!("{message} It differs in its {property}.")),
+            Some(property) => Err(Failure::statement(format!(
+                "The {kind} {name} of User:{owner} exists already, but differs in its {property}."
+            ))),
+        }
+    }
+
+    fn require_same_topic_or_type(&self, state: &State) -> Result<()> {
         match self.statement {
             Statement::Create(create)
                 if let Some(Source { kind, name, topic, .. }) =

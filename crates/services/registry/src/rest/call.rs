@@ -8,6 +8,7 @@ use axum::extract::{FromRequest, FromRequestParts, Path, Query};
 use axum::http::{Request, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use headwater_host::Caller;
+use headwater_host::audit::Effect;
 use headwater_subjects::{Context, Decision, Deleted, Error, Registry, Subject, VersionSelector};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -203,6 +204,9 @@ impl Call {
     ) -> Reply {
         match self.instance.write(&self.request, state, decide).await? {
             WriteOutcome::Local(response) => respond(response).await,
+            WriteOutcome::Unchanged(response) => {
+                with_effect(respond(response).await, Effect::Nothing)
+            }
             WriteOutcome::Forwarded(response) => Ok(response.map(Body::from)),
         }
     }
@@ -215,6 +219,13 @@ impl Call {
     pub(super) fn text(&self, text: String) -> Response {
         ([(header::CONTENT_TYPE, self.media_type)], text).into_response()
     }
+}
+
+/// Tells the audit log what a successful request did, unless the reply already does.
+pub(super) fn with_effect(reply: Reply, effect: Effect) -> Reply {
+    let mut response = reply?;
+    response.extensions_mut().get_or_insert(effect);
+    Ok(response)
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use headwater_host::AclOperation;
+use headwater_host::audit::Effect;
 use headwater_subjects::response::SchemaVersion;
 use headwater_subjects::{
     Deleted, Entry, ErrorCode, Registry, SchemaRequest, SubjectPrefix, TagRequest, VersionSelector,
@@ -11,7 +12,7 @@ use headwater_subjects::{
 
 use super::Reply;
 use super::access::Change;
-use super::call::Call;
+use super::call::{Call, with_effect};
 use super::permissions::Permission;
 use crate::failure::Failure;
 
@@ -131,7 +132,7 @@ pub(super) async fn register(call: Call) -> Reply {
             // The caller lacks write access, but the schema is already registered. If the caller
             // may not read it either, return the same authorization error as for a new schema, so
             // that the response does not confirm a guessed schema.
-            respond(entry.map_err(|_| denial)?).await
+            with_effect(respond(entry.map_err(|_| denial)?).await, Effect::Nothing)
         }
         _ => Err(denial),
     }
@@ -150,22 +151,20 @@ pub(super) async fn delete(call: Call) -> Reply {
     let state = call.latest().await?;
     let subject = call.changeable_subject(Change::Delete, &state).await?;
     let permanent = call.flag("permanent");
-    call.write(
-        state,
-        move |state| state.delete_subject(&subject, permanent),
-        async |versions| call.json(&versions),
-    )
-    .await
+    let decide = move |state: &Registry| state.delete_subject(&subject, permanent);
+    let reply = call.write(state, decide, async |versions| call.json(&versions)).await;
+    with_effect(reply, deletion(permanent))
 }
 
 pub(super) async fn delete_version(call: Call) -> Reply {
     let (version, state): (VersionSelector, _) = (call.version()?, call.latest().await?);
     let subject = call.changeable_subject(Change::Delete, &state).await?;
     let permanent = call.flag("permanent");
-    call.write(
-        state,
-        move |state| state.delete_version(&subject, version, permanent),
-        async |version| call.json(&version),
-    )
-    .await
+    let decide = move |state: &Registry| state.delete_version(&subject, version, permanent);
+    let reply = call.write(state, decide, async |version| call.json(&version)).await;
+    with_effect(reply, deletion(permanent))
+}
+
+fn deletion(is_permanent: bool) -> Effect {
+    Effect::Change(if is_permanent { "permanent deletion" } else { "soft deletion" })
 }

@@ -93,7 +93,7 @@ fn requests_succeed_while_events_cannot_be_written_and_the_excess_is_counted() {
     assert!(!platform.audit_log_with(&["Authenticate"]).contains("CreateAcls"));
     platform
         .ok("kafka-configs --alter --topic __headwater_audit --delete-config max.message.bytes");
-    platform.audit_log_with(&["CreateAcls", "broker||omitted|Omit||changes above"]);
+    platform.audit_log_with(&["CreateAcls", "broker|User:admin|omitted|Omit||changes above"]);
     wait_until("the counts add up to all changes", || {
         let records = platform.ok("consume __headwater_audit");
         let events = records.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
@@ -103,6 +103,29 @@ fn requests_succeed_while_events_cannot_be_written_and_the_excess_is_counted() {
             .sum::<u64>()
             == 1_002
     });
+}
+
+#[test]
+fn the_log_has_effects_instead_of_requests() {
+    let platform = Platform::start("--topic orders");
+    for _ in 0..3 {
+        platform.expect(200, "admin", &register("orders-value", "\"int\""));
+        platform.expect(200, "admin", &create_stream("IF NOT EXISTS orders", "orders"));
+    }
+    platform.expect(201, "admin", &create_file_sink("orders"));
+    platform.expect(200, "admin", "GET /api/connect/connectors/file");
+    platform.expect(200, "admin", "GET /connect/connectors/file/config");
+    platform.expect(200, "admin", "DELETE /registry/subjects/orders-value");
+    platform.expect(200, "admin", "DELETE /registry/subjects/orders-value?permanent=true");
+
+    let log = platform.audit_log_with(&[
+        "connect|User:admin|success|GET|/connectors/file/config|",
+        "DELETE|/subjects/orders-value|soft deletion|",
+        "DELETE|/subjects/orders-value|permanent deletion|",
+    ]);
+    for once in ["POST|/subjects/orders-value/versions", "CREATE|STREAM ORDERS", "|GET|"] {
+        assert_eq!(log.matches(once).count(), 1, "{once} in {log}");
+    }
 }
 
 #[test]

@@ -6,6 +6,7 @@ mod audit;
 mod commands;
 mod earlier_releases;
 mod failover;
+mod query_rights;
 mod report;
 mod subject_access;
 mod token_groups;
@@ -152,9 +153,13 @@ impl Platform {
         let socket = TcpStream::connect(&self.services).unwrap();
         socket.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
         let mut stream = Connector::connect_blocking(&terms, "127.0.0.1", socket).unwrap();
+        let media_type = match path {
+            _ if path.starts_with("/rest/topics") => "vnd.kafka.json.v2+json",
+            _ => "json",
+        };
         let text = format!(
             "{method} {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n{header}\r\n\
-             Content-Type: application/json\r\nContent-Length: {}\r\n\r\n{body}",
+             Content-Type: application/{media_type}\r\nContent-Length: {}\r\n\r\n{body}",
             body.len()
         );
         stream.write_all(text.as_bytes()).unwrap();

@@ -1,0 +1,126 @@
+//! Matches ACLs against the owner of a persistent query. A broker answers only for the principal
+//! that asks, and the owner's credentials are not stored.
+
+use std::sync::{Arc, Mutex};
+
+use headwater_client::admin::{AclBinding, PatternType};
+use headwater_host::AclOperation;
+use headwater_sql::{Change, Command, PersistentQuery};
+
+use crate::catalog::State;
+use crate::failure::{Failure, Result};
+use crate::mutex::lock;
+use crate::ownership::Owner;
+use crate::unusable::dead_letter_topic;
+
+/// A persistent query with its owner.
+pub(crate) struct OwnedQuery<'a> {
+    pub query: &'a PersistentQuery,
+    pub user: &'a str,
+    pub owner: &'a Owner,
+}
+
+/// The queries that write to a topic. The rows of the others are read with each caller's rights.
+pub(crate) fn owned_queries(state: &State) -> impl Iterator<Item = OwnedQuery<'_>> {
+    state.catalog.queries().filter(|query| query.plan.sink.is_some()).filter_map(|query| {
+        let user = &state.origins.get(&query.id)?.user;
+        Some(OwnedQuery { query, user, owner: state.owners.queries.get(&query.id)? })
+    })
+}
+
+pub(crate) fn covers(acl: &AclBinding, topic: &str) -> bool {
+    match acl.pattern.pattern_type {
+        PatternType::Prefixed => topic.starts_with(&acl.pattern.name),
+        _ => acl.pattern.name == topic || acl.pattern.name == "*",
+    }
+}
+
+fn decides(acl: &AclBinding, operation: AclOperation, topic: &str) -> bool {
+    [operation, AclOperation::All].contains(&acl.entry.operation) && covers(acl, topic)
+}
+
+impl OwnedQuery<'_> {
+    fn needed_rights(&self) -> impl Iterator<Item = (AclOperation, &str)> {
+        let plan = &self.query.plan;
+        let read = plan.sources().into_iter().map(|it| (AclOperation::Read, it.topic.as_str()));
+        let written = plan.sink.iter().map(|sink| sink.topic.as_str());
+        let written = written.chain(dead_letter_topic(&self.query.properties));
+        read.chain(written.map(|topic| (AclOperation::Write, topic)))
+    }
+
+    fn is_named(&self, acl: &AclBinding) -> bool {
+        acl.entry.principal.strip_prefix("User:") == Some(self.user)
+    }
+
+    fn is_included(&self, acl: &AclBinding) -> bool {
+        let principal = &acl.entry.principal;
+        let mut groups = self.owner.groups.iter().flatten();
+        principal == "User:*" || groups.any(|it| principal.strip_prefix("Group:") == Some(it))
+    }
+
+    /// Why one of `denials` pauses the query.
+    fn denial(&self, denials: &[AclBinding]) -> Option<String> {
+        // A query has no client address, so a DENY for one host does not apply to it.
+        let applies = |acl: &&AclBinding| {
+            acl.entry.host == "*"
+                && (self.is_named(acl) || self.is_included(acl) && !self.owner.is_administrator)
+        };
+        self.needed_rights().find_map(|(operation, topic)| {
+            let acl = denials.iter().filter(applies).find(|acl| decides(acl, operation, topic))?;
+            Some(format!(
+                "Its owner User:{} is denied {operation} on topic {topic} by an ACL for {}. It \
+                 continues when that ACL is deleted, or another user runs CREATE OR REPLACE.",
+                self.user, acl.entry.principal
+            ))
+        })
+    }
+
+    /// The rights of the query that none of `allows` gives to its owner.
+    pub(crate) fn missing_rights(&self, allows: &[AclBinding]) -> Vec<(AclOperation, &str)> {
+        let applies = |acl: &&AclBinding| {
+            let may_be_member =
+                self.owner.groups.is_none() && acl.entry.principal.starts_with("Group:");
+            self.is_named(acl) || self.is_included(acl) || may_be_member
+        };
+        let is_missing = |&(operation, topic): &(AclOperation, &str)| {
+            !allows.iter().filter(applies).any(|acl| decides(acl, operation, topic))
+        };
+        self.needed_rights().filter(is_missing).collect()
+    }
+}
+
+/// The DENY ACLs on topics, as this server last read them.
+#[derive(Default)]
+pub(crate) struct Denials(Mutex<Arc<Vec<AclBinding>>>);
+
+impl Denials {
+    pub(crate) fn replace(&self, denials: Vec<AclBinding>) {
+        *lock(&self.0) = Arc::new(denials);
+    }
+
+    /// Returns `state` with the denied queries paused.
+    pub(crate) fn apply(&self, mut state: Arc<State>) -> Arc<State> {
+        let denials = Arc::clone(&lock(&self.0));
+        if denials.is_empty() {
+            return state;
+        }
+
+        let denied = owned_queries(&state)
+            .filter_map(|it| Some((it.query.id.clone(), it.denial(&denials)?)));
+        for (id, reason) in Vec::from_iter(denied) {
+            let state = Arc::make_mut(&mut state);
+            state.catalog.pause(&id);
+            state.denied.insert(id, reason);
+        }
+        state
+    }
+
+    /// Refuses to RESUME one query that would stay paused.
+    pub(crate) fn check_resume(&self, state: &Arc<State>, command: &Command) -> Result<()> {
+        let Change::SetPaused(Some(id), false) = &command.change else { return Ok(()) };
+        match self.apply(Arc::clone(state)).denied.get(id) {
+            Some(reason) => Err(Failure::statement(format!("{id} cannot be resumed. {reason}"))),
+            None => Ok(()),
+        }
+    }
+}

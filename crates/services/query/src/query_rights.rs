@@ -1,0 +1,196 @@
+//! Applies the ACLs to the owners of persistent queries, which run as the services' principal.
+//!
+//! A DENY pauses a query for as long as it exists. The pause is derived from the ACLs on each
+//! server, and is not stored. An owner who has only lost a credential or an ALLOW is reported,
+//! because an employee's departure should not stop a pipeline.
+
+use std::sync::{Arc, Once};
+use std::time::Duration;
+
+use headwater_client::ErrorCode;
+use headwater_client::admin::{
+    AclBinding, AclBindingFilter, AclPermissionType, AclResourceType, ConfigResource, PatternType,
+    ResourceType,
+};
+use headwater_host::platform::{Problem, ProblemKind, Subject};
+use headwater_host::{AclOperation, CancellationToken, TaskResult};
+use headwater_sql::PersistentQuery;
+use tokio::sync::watch;
+
+use crate::catalog::{CatalogLog, State};
+use crate::failure::Result;
+use crate::owner_acls::{covers, owned_queries};
+use crate::server::Server;
+
+/// How often a server with persistent queries reads the DENY ACLs, and how long it waits for them.
+const INTERVAL: Duration = Duration::from_secs(3);
+const ALLOW_EVERYONE: &str = "allow.everyone.if.no.acl.found";
+
+/// Follows the catalog like [`CatalogLog::subscribe`], with the denied queries paused. No query
+/// appears before the ACLs have been read once.
+pub(crate) fn subscribe(server: &Arc<Server>, log: &CatalogLog) -> watch::Receiver<Arc<State>> {
+    if !server.context.authenticates() {
+        return log.subscribe();
+    }
+    let (sender, receiver) = watch::channel(Arc::default());
+    server
+        .context
+        .spawn("denials", |stop| follow(Arc::clone(server), log.subscribe(), sender, stop));
+    receiver
+}
+
+async fn follow(
+    server: Arc<Server>,
+    mut states: watch::Receiver<Arc<State>>,
+    sender: watch::Sender<Arc<State>>,
+    stop: CancellationToken,
+) -> TaskResult {
+    let work = async {
+        let mut has_acls = false;
+        loop {
+            let state = Arc::clone(&states.borrow_and_update());
+            let needs_acls = owned_queries(&state).next().is_some();
+            // After a failure, the ACLs that were read last still apply.
+            if needs_acls
+                && let Ok(Ok(denials)) =
+                    tokio::time::timeout(INTERVAL, topic_acls(&server, AclPermissionType::Deny))
+                        .await
+            {
+                server.denials.replace(denials.unwrap_or_default());
+                has_acls = true;
+            }
+
+            if has_acls || !needs_acls {
+                publish(&sender, server.denials.apply(state));
+            }
+            if let Ok(Err(_)) = tokio::time::timeout(INTERVAL, states.changed()).await {
+                return;
+            }
+        }
+    };
+    stop.run_until_cancelled(work).await;
+    Ok(())
+}
+
+fn publish(sender: &watch::Sender<Arc<State>>, state: Arc<State>) {
+    sender.send_if_modified(|last| {
+        for (query, reason) in state.denied.iter().filter(|(id, _)| !last.denied.contains_key(*id))
+        {
+            tracing::warn!(query, reason, "pausing a persistent query");
+        }
+        let is_changed = last.sequence() != state.sequence() || last.denied != state.denied;
+        *last = state;
+        is_changed
+    });
+}
+
+/// Reads the ACLs on topics; `None` without an authorizer, or if the services may not read them.
+async fn topic_acls(
+    server: &Server,
+    permission_type: AclPermissionType,
+) -> Result<Option<Vec<AclBinding>>> {
+    static WARNING: Once = Once::new();
+
+    let filter = AclBindingFilter {
+        resource_type: AclResourceType::Topic,
+        name: None,
+        pattern_type: PatternType::Any,
+        principal: None,
+        host: None,
+        operation: AclOperation::Any,
+        permission_type,
+    };
+    let admin = server.context.clients().admin()?;
+    match admin.run(async move |admin| admin.describe_acls(&filter).await).await? {
+        Ok(acls) => Ok(Some(acls)),
+        Err(error) if error.retriable() => Err(error.into()),
+        Err(error) => {
+            if !error.is(ErrorCode::SecurityDisabled) {
+                WARNING.call_once(|| {
+                    tracing::warn!(
+                        %error,
+                        "the SQL service cannot read the ACLs, so no DENY pauses a query; its \
+                         principal needs DESCRIBE on the cluster"
+                    );
+                });
+            }
+            Ok(None)
+        }
+    }
+}
+
+/// Reports the queries that a DENY pauses, and those whose owner has lost a credential or a right.
+pub(crate) async fn problems(
+    server: &Server,
+    state: &State,
+    subject: fn(&PersistentQuery) -> Subject,
+) -> Result<Vec<Problem>> {
+    let mut problems = Vec::new();
+    let mut running = Vec::new();
+    for it in owned_queries(state).filter(|_| server.context.authenticates()) {
+        if let Some(reason) = state.denied.get(&it.query.id) {
+            let predicate = "is paused, because its owner is denied";
+            problems.push(Problem::new(
+                ProblemKind::QueryDenied,
+                &subject(it.query),
+                predicate,
+                reason,
+            ));
+        } else if !it.query.paused && (it.owner.is_scram_user || !it.owner.is_administrator) {
+            running.push(it);
+        }
+    }
+    if running.is_empty() {
+        return Ok(problems);
+    }
+
+    let admin = server.context.clients().admin()?;
+    let users = admin.run(async |admin| admin.describe_user_scram_credentials(&[]).await).await?;
+    let allows = topic_acls(server, AclPermissionType::Allow).await?;
+    let allows_everyone = may_allow_everyone(server).await?;
+
+    for it in running {
+        let is_deleted = it.owner.is_scram_user
+            && users.as_ref().is_ok_and(|users| users.iter().all(|(name, _)| name != it.user));
+        let missing = allows.as_ref().filter(|_| !it.owner.is_administrator).and_then(|allows| {
+            let is_open =
+                |topic: &str| allows_everyone && !allows.iter().any(|acl| covers(acl, topic));
+            it.missing_rights(allows).into_iter().find(|(_, topic)| !is_open(topic))
+        });
+        let loss = match missing {
+            _ if is_deleted => "no longer exists".to_owned(),
+            Some((operation, topic)) => format!("no longer has {operation} on topic {topic}"),
+            None => continue,
+        };
+        let detail = format!(
+            "User:{} {loss}. The query keeps running. Take it over with CREATE OR REPLACE, or \
+             TERMINATE it.",
+            it.user
+        );
+        let predicate = "has an owner who could no longer create it";
+        problems.push(Problem::new(
+            ProblemKind::QueryOwnerRemoved,
+            &subject(it.query),
+            predicate,
+            &detail,
+        ));
+    }
+    Ok(problems)
+}
+
+/// Whether topics without ACLs may be open to all users. A broker hides the setting's value, but
+/// lists it only if it is set.
+async fn may_allow_everyone(server: &Server) -> Result<bool> {
+    let admin = server.context.clients().admin()?;
+    let brokers = admin.describe_cluster().await?.brokers.into_iter().take(1);
+    let wanted = Vec::from_iter(brokers.map(|broker| {
+        let resource = ConfigResource::new(ResourceType::Broker, &broker.id.to_string());
+        (resource, Some(vec![ALLOW_EVERYONE.to_owned()]))
+    }));
+    let described =
+        admin.run(async move |admin| admin.describe_configs(wanted, false, false).await).await?;
+    Ok(described.iter().any(|(_, settings)| match settings {
+        Ok(settings) => settings.iter().any(|it| it.value.as_deref() != Some("false")),
+        Err(_) => true,
+    }))
+}
