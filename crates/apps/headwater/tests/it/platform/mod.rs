@@ -8,6 +8,7 @@ mod earlier_releases;
 mod failover;
 mod query_rights;
 mod report;
+mod routes;
 mod subject_access;
 mod token_groups;
 
