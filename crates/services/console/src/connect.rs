@@ -103,8 +103,8 @@ impl ExternalConnect {
                 Json(self.redact(parse(status, &body)?).await).into_response()
             }
             ("GET", ["connectors"] | ["connectors", _, "status"]) if status.is_success() => {
-                let name = parse::<serde_json::Value>(status, &body)?["name"].take();
-                let name = name.as_str().filter(|_| segments.len() > 1);
+                let json: serde_json::Value = parse(status, &body)?;
+                let name = json["name"].as_str().filter(|_| segments.len() > 1);
                 let body = self.context.restrict_connector_statuses(caller, name, body).await?;
                 ([(header::CONTENT_TYPE, "application/json")], body).into_response()
             }
