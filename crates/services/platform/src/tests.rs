@@ -96,7 +96,7 @@ fn the_error_of_a_query_needs_its_topics_and_a_connector_needs_the_cluster() {
     assert_eq!(seen(false, used, used), [unnamed, "Query Q has failed: error"]);
     assert_eq!(
         seen(true, &[], &[]),
-        [&connector, "Query Q has failed: The details need DESCRIBE on its topics."]
+        [connector.as_str(), "Query Q has failed: The details need DESCRIBE on its topics."]
     );
     assert_eq!(seen(true, used, &[]), [connector, query]);
     assert_eq!(
