@@ -70,11 +70,13 @@ pub enum ProblemKind {
     ServiceFailed,
     ConnectorFailed,
     QueryFailed,
+    QueryDenied,
     ConnectorGap,
     ConnectorRetrying,
     ConnectorUnassigned,
     ConnectorSkipsRecords,
     QuerySkipsRecords,
+    QueryOwnerRemoved,
     GroupStuck,
     GroupBehind,
     DeadLetters,
@@ -84,15 +86,17 @@ pub enum ProblemKind {
 }
 
 impl ProblemKind {
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 13] = [
         Self::ServiceFailed,
         Self::ConnectorFailed,
         Self::QueryFailed,
+        Self::QueryDenied,
         Self::ConnectorGap,
         Self::ConnectorRetrying,
         Self::ConnectorUnassigned,
         Self::ConnectorSkipsRecords,
         Self::QuerySkipsRecords,
+        Self::QueryOwnerRemoved,
         Self::GroupStuck,
         Self::GroupBehind,
         Self::DeadLetters,
@@ -105,11 +109,13 @@ impl ProblemKind {
             Self::ServiceFailed => "service-failed",
             Self::ConnectorFailed => "connector-failed",
             Self::QueryFailed => "query-failed",
+            Self::QueryDenied => "query-denied",
             Self::ConnectorGap => "connector-gap",
             Self::ConnectorRetrying => "connector-retrying",
             Self::ConnectorUnassigned => "connector-unassigned",
             Self::ConnectorSkipsRecords => "connector-skips-records",
             Self::QuerySkipsRecords => "query-skips-records",
+            Self::QueryOwnerRemoved => "query-owner-removed",
             Self::GroupStuck => "group-stuck",
             Self::GroupBehind => "group-behind",
             Self::DeadLetters => "dead-letters",
@@ -119,7 +125,9 @@ impl ProblemKind {
 
     pub fn severity(self) -> Severity {
         match self {
-            Self::ServiceFailed | Self::ConnectorFailed | Self::QueryFailed => Severity::Critical,
+            Self::ServiceFailed | Self::ConnectorFailed | Self::QueryFailed | Self::QueryDenied => {
+                Severity::Critical
+            }
             _ => Severity::Warning,
         }
     }
