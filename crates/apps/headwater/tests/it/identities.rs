@@ -24,6 +24,25 @@ fn send(
 }
 
 #[test]
+fn r6_a_second_batch_does_not_overtake_a_refused_first_one() {
+    let folder = TestDir::new();
+    let node = Node::start(&folder);
+    let mut client = node.client();
+    let producer = client.new_producer();
+    assert_eq!(send(&mut client, producer, 0, 0, 1).0, ErrorCode::UnknownTopicOrPartition);
+
+    client.create_topic("t", 1, &[]);
+    assert_eq!(send(&mut client, producer, 0, 1, 1).0, ErrorCode::OutOfOrderSequenceNumber);
+    assert_eq!(send(&mut client, producer, 0, 0, 1), (ErrorCode::None, 0));
+    assert_eq!(send(&mut client, producer, 0, 1, 1), (ErrorCode::None, 1));
+
+    // A producer continues its sequence in a topic that was created again.
+    client.delete_topic("t");
+    client.create_topic("t", 1, &[]);
+    assert_eq!(send(&mut client, producer, 0, 2, 1), (ErrorCode::None, 0));
+}
+
+#[test]
 fn r6_sequences_are_checked_and_the_last_five_batches_remembered() {
     let folder = TestDir::new();
     let node = Node::start(&folder);
@@ -67,17 +86,15 @@ fn r6_sequences_wrap_after_the_maximum() {
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
     let producer = client.new_producer();
-    let first = client.new_producer();
-    assert_eq!(send(&mut client, first, 0, 0, 1), (ErrorCode::None, 0));
     assert_eq!(
         send(&mut client, producer, 0, i32::MAX - 1, 2),
-        (ErrorCode::None, 1),
-        "unknown producers begin anywhere in a log that has had a record"
+        (ErrorCode::None, 0),
+        "unknown producers begin anywhere"
     );
-    assert_eq!(send(&mut client, producer, 0, 0, 1), (ErrorCode::None, 3));
+    assert_eq!(send(&mut client, producer, 0, 0, 1), (ErrorCode::None, 2));
     assert_eq!(
         send(&mut client, producer, 0, i32::MAX - 1, 2),
-        (ErrorCode::None, 1),
+        (ErrorCode::None, 0),
         "a duplicate"
     );
 }

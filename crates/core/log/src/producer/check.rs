@@ -3,7 +3,6 @@
 //! | batch against the producer's state               | result                                             |
 //! | same sequence range as one of the last five      | duplicate, with the original offsets               |
 //! | epoch smaller than the newest                    | INVALID_PRODUCER_EPOCH                             |
-//! | first batch of a new log, sequence not 0         | OUT_OF_ORDER_SEQUENCE_NUMBER                       |
 //! | epoch newer, sequence 0, or producer unknown     | append                                             |
 //! | epoch newer, sequence not 0                      | OUT_OF_ORDER_SEQUENCE_NUMBER                       |
 //! | same epoch, next sequence (0 after 2³¹−1)        | append                                             |
@@ -12,10 +11,7 @@
 //! | marker of an older coordinator                   | TRANSACTION_COORDINATOR_FENCED                     |
 //!
 //! Kafka 4.3 no longer returns DUPLICATE_SEQUENCE_NUMBER or UNKNOWN_PRODUCER_ID for a Produce
-//! request: an unknown producer may start with any sequence. Unlike in Kafka 4.4, that does not
-//! apply to a log that has never had a record (KAFKA-15591). A broker refuses a producer's first
-//! batch until it has the new partition; if it then accepted the second, the first could never be
-//! written.
+//! request: an unknown producer may start with any sequence.
 
 use headwater_base::{Offset, ProducerEpoch, ProducerId};
 use headwater_records::BatchHeader;
@@ -221,7 +217,7 @@ impl Pending {
         let current = self.entry.last_sequence();
         let new_epoch = batch.producer_epoch != self.entry.epoch;
         let in_order = if new_epoch {
-            sequence == 0 || (!self.known && batch.base_offset > Offset::ZERO)
+            sequence == 0 || self.entry.epoch == ProducerEpoch::NONE
         } else {
             let next = i64::from(current) + 1;
             !self.known || i64::from(sequence) == next || (sequence == 0 && current == i32::MAX)

@@ -67,12 +67,9 @@ fn r6_epochs_fence() {
 }
 
 #[test]
-fn r6_a_producer_that_is_not_known_may_begin_anywhere_except_in_a_new_log() {
+fn r6_a_producer_that_is_not_known_may_begin_anywhere() {
     let disk = MemDisk::new();
     let mut log = create(&disk, LogConfig::default());
-    let error = refusal(client(&mut log, records(3).of(9, 0, 1234)));
-    assert!(matches!(error, ProducerError::OutOfOrderSequence { .. }), "{error:?}");
-    append(&mut log, records(1));
     append(&mut log, records(3).of(9, 0, 1234));
     append(&mut log, records(3).of(9, 0, 1237));
 }
@@ -81,14 +78,13 @@ fn r6_a_producer_that_is_not_known_may_begin_anywhere_except_in_a_new_log() {
 fn r6_sequences_wrap_after_two_to_the_thirty_one() {
     let disk = MemDisk::new();
     let mut log = create(&disk, LogConfig::default());
-    append(&mut log, records(1));
     append(&mut log, records(2).of(1, 0, i32::MAX - 3));
     append(&mut log, records(5).of(1, 0, i32::MAX - 1));
-    assert_eq!(duplicate_of(client(&mut log, records(5).of(1, 0, i32::MAX - 1))), (3, 7));
+    assert_eq!(duplicate_of(client(&mut log, records(5).of(1, 0, i32::MAX - 1))), (2, 6));
     append(&mut log, records(1).of(1, 0, 3));
     append(&mut log, records(2).of(2, 0, i32::MAX - 1));
     append(&mut log, records(2).of(2, 0, 0));
-    assert_eq!(duplicate_of(client(&mut log, records(2).of(2, 0, 0))), (11, 12));
+    assert_eq!(duplicate_of(client(&mut log, records(2).of(2, 0, 0))), (10, 11));
 }
 
 #[test]

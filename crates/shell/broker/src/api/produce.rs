@@ -22,7 +22,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::error_code::ErrorCode;
-use headwater_base::{AclOperation, PartitionIndex, Resource};
+use headwater_base::{AclOperation, LeaderEpoch, Offset, PartitionIndex, Resource};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::produce_response::{
     BatchIndexAndErrorMessage, LeaderIdAndEpoch, NodeEndpoint, PartitionProduceResponse,
@@ -57,6 +57,10 @@ const LEADERS_FROM: i16 = 10;
 
 /// The first version with topic ids.
 const TOPIC_IDS_FROM: i16 = 13;
+
+/// The errors for a partition that this broker may lead a moment later.
+const NOT_LED_YET: [ErrorCode; 3] =
+    [ErrorCode::UnknownTopicOrPartition, ErrorCode::UnknownTopicId, ErrorCode::NotLeaderOrFollower];
 
 /// The request fields that apply to all partitions.
 #[derive(Clone, Copy)]
@@ -208,7 +212,14 @@ fn start_topic(
         .partitions
         .iter()
         .map(|wanted| {
-            (wanted.index, start_partition(request, body, topic, wanted, terms, deferred))
+            let append = start_partition(request, body, topic, wanted, terms, deferred);
+            if let (PendingAppend::Made(Err(refused)), Some(range)) = (&append, &wanted.records)
+                && NOT_LED_YET.contains(&refused.code)
+            {
+                let batch = &body[range.clone()];
+                request.peer.refused_first_batches.note_refusal(topic, wanted.index, batch);
+            }
+            (wanted.index, append)
         })
         .collect();
     Topic { answer, appends }
@@ -229,6 +240,15 @@ fn start_partition(
     if terms.is_copied {
         return partition.append_copied(&request.broker.runtime, batch, request.version);
     }
+
+    let end_offset = || partition.offsets(LeaderEpoch::NONE).map(|offsets| offsets.log_end);
+    let first_batches = &request.peer.refused_first_batches;
+    if first_batches.is_overtaken_by(topic, wanted.index, batch, || {
+        end_offset().is_ok_and(|end| end == Offset::ZERO)
+    }) {
+        return PendingAppend::Made(Err(Refused::code(ErrorCode::OutOfOrderSequenceNumber)));
+    }
+
     let append = Append { partition, acks, version: request.version };
     request.peer.ordered_appends.append(
         request.broker,

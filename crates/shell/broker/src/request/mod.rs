@@ -3,6 +3,7 @@
 
 mod broker_connections;
 mod close_hook;
+mod first_batches;
 mod heartbeat_ages;
 mod last_heard;
 mod ordered_appends;
@@ -12,6 +13,7 @@ mod session;
 
 pub use broker_connections::{BrokerConnections, HeartbeatingBrokers, Incarnation};
 pub use close_hook::CloseHook;
+pub use first_batches::RefusedFirstBatches;
 pub(crate) use heartbeat_ages::HeartbeatAges;
 pub use last_heard::LastResponseTime;
 pub use ordered_appends::OrderedAppends;

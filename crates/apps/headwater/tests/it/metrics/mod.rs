@@ -38,7 +38,8 @@ fn numbers_are_those_of_a_known_load() {
         );
     }
     let id = client.new_producer();
-    let refused = client.produce_one("other", sequenced(id, 0, 0, &["the first"]));
+    let refused =
+        client.produce_one("other", sequenced(id, 0, 7, &["out of order, but the first"]));
     assert_eq!(refused.error_code, 0);
     let refused = client.produce_one("other", sequenced(id, 0, 99, &["out of order"]));
     assert_eq!(refused.error_code, 45);
