@@ -32,8 +32,6 @@
 //! [`Context::warn`]: crate::Context::warn
 
 mod ledger;
-#[cfg(test)]
-mod tests;
 
 use std::fmt;
 
@@ -275,4 +273,12 @@ pub(crate) fn digest(parts: &[&str]) -> String {
         (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
     });
     format!("{:012x}", hash >> 16)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_digest_depends_on_where_its_parts_end() {
+        assert_ne!(super::digest(&["ab", "c"]), super::digest(&["a", "bc"]));
+    }
 }

@@ -1,5 +1,7 @@
-use super::*;
-use crate::{Context, FileAccess};
+use headwater_connector_api::gaps::{
+    Gap, GapState, GapSubject, MAX_GAPS, Repair, RepairOutcome, StoredGap,
+};
+use headwater_connector_api::{Context, FileAccess};
 
 fn new_context() -> Context {
     Context::new("shop", 0, FileAccess::Unrestricted)
@@ -21,7 +23,6 @@ fn store(context: &Context) -> Vec<StoredGap> {
 fn an_id_depends_only_on_the_subject_and_the_kind() {
     assert_eq!(truncation("orders", 1).id(), "7ab994552831");
     assert_eq!(truncation("orders", 2).id(), "7ab994552831");
-    assert_ne!(digest(&["ab", "c"]), digest(&["a", "bc"]));
 }
 
 #[test]
