@@ -5,7 +5,7 @@ use headwater_csv::{
     most_frequent_delimiter,
 };
 
-use crate::table::{Cell, Notation, Row};
+use crate::table::{Notation, Row, TableCell};
 use crate::{Error, ErrorKind, MAX_ITEM_BYTES};
 
 pub(crate) struct Rows {
@@ -121,8 +121,8 @@ impl Rows {
         Ok(rows)
     }
 
-    fn cells(&self) -> Vec<Cell> {
-        let cell = |(index, text): (usize, &str)| Cell {
+    fn cells(&self) -> Vec<TableCell> {
+        let cell = |(index, text): (usize, &str)| TableCell {
             text: text.to_owned(),
             notation: if self.parser.is_quoted(index) { Notation::Quoted } else { Notation::Bare },
         };

@@ -1,7 +1,7 @@
 //! Splits the text format of PostgreSQL's `COPY` and of MySQL into rows. Tabs separate the cells, a
 //! backslash escapes the next character, `\N` is NULL, and quotes have no meaning.
 
-use crate::table::{Cell, Notation, Row};
+use crate::table::{Notation, Row, TableCell};
 use crate::{Error, ErrorKind, MAX_ITEM_BYTES};
 
 #[derive(Default)]
@@ -28,7 +28,7 @@ impl EscapedRows {
 
         let text = text.strip_suffix('\n').unwrap_or(&text);
         let text = text.strip_suffix('\r').unwrap_or(text);
-        if text.matches('\t').count() > MAX_ITEM_BYTES / size_of::<Cell>() {
+        if text.matches('\t').count() > MAX_ITEM_BYTES / size_of::<TableCell>() {
             return Err(ErrorKind::TooLong.at(first_line));
         }
         Ok((!text.is_empty()).then(|| (first_line, cells(text))))
@@ -39,7 +39,7 @@ impl EscapedRows {
     }
 }
 
-fn cells(row: &str) -> Vec<Cell> {
+fn cells(row: &str) -> Vec<TableCell> {
     let mut cells = Vec::new();
     let mut rest = Some(row);
     while let Some(text) = rest {
@@ -51,7 +51,7 @@ fn cells(row: &str) -> Vec<Cell> {
 }
 
 /// The first cell of `text`, and its length before unescaping.
-fn first_cell(text: &str) -> (Cell, usize) {
+fn first_cell(text: &str) -> (TableCell, usize) {
     let mut unescaped = String::new();
     let mut length = text.len();
     let mut characters = text.char_indices();
@@ -73,7 +73,7 @@ fn first_cell(text: &str) -> (Cell, usize) {
         "NULL" => Notation::Bare,
         _ => Notation::Quoted,
     };
-    (Cell { text: unescaped, notation }, length)
+    (TableCell { text: unescaped, notation }, length)
 }
 
 fn unescape(character: char) -> char {

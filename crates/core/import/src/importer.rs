@@ -8,7 +8,7 @@ use serde::de::IgnoredAny;
 use crate::error::Warnings;
 use crate::escaped::EscapedRows;
 use crate::export::{Export, is_export};
-use crate::table::{Cell, Row, Table};
+use crate::table::{Row, Table, TableCell};
 use crate::text::Lines;
 use crate::{Error, ErrorKind, Format, KeySource, Options, Record, Schemas, Warning, csv, json};
 
@@ -16,7 +16,7 @@ use crate::{Error, ErrorKind, Format, KeySource, Options, Record, Schemas, Warni
 /// lazily, because the record can be much larger than the input.
 enum Item {
     Text(String),
-    Row { cells: Vec<Cell>, delimiter: char },
+    Row { cells: Vec<TableCell>, delimiter: char },
     Sorted(Box<Record>),
 }
 

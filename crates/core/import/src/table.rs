@@ -12,10 +12,10 @@ const DOWNLOAD_HEADER: [&str; 6] = ["partition", "offset", "timestamp", "key", "
 const ESCAPES: [&str; 3] = ["\\t", "\\n", "\\\\"];
 
 /// The number of the line on which a row starts, and its cells.
-pub(crate) type Row = (u64, Vec<Cell>);
+pub(crate) type Row = (u64, Vec<TableCell>);
 
 #[derive(Clone, Default)]
-pub(crate) struct Cell {
+pub(crate) struct TableCell {
     pub text: String,
     pub notation: Notation,
 }
@@ -50,7 +50,7 @@ pub(crate) struct Table {
 impl Table {
     pub fn new(
         line: u64,
-        header: &[Cell],
+        header: &[TableCell],
         delimiter: char,
         options: &Options,
         warnings: &mut Warnings,
@@ -124,7 +124,7 @@ impl Table {
     pub fn record(
         &mut self,
         line: u64,
-        mut cells: Vec<Cell>,
+        mut cells: Vec<TableCell>,
         options: &Options,
         warnings: &mut Warnings,
     ) -> Result<Record, ErrorKind> {
@@ -134,7 +134,7 @@ impl Table {
 
         if cells.len() < self.names.len() {
             warnings.add(line, Warning::ShortRow);
-            cells.resize(self.names.len(), Cell::default());
+            cells.resize(self.names.len(), TableCell::default());
         }
 
         let mut row = self.read(&cells, options);
@@ -178,8 +178,8 @@ impl Table {
         Ok(Record { line, key, value: Some(value), ..Record::default() })
     }
 
-    fn read<'a>(&self, cells: &'a [Cell], options: &Options) -> Vec<RowCell<'a>> {
-        let read = |cell: &'a Cell| match cell.notation {
+    fn read<'a>(&self, cells: &'a [TableCell], options: &Options) -> Vec<RowCell<'a>> {
+        let read = |cell: &'a TableCell| match cell.notation {
             Notation::Null => RowCell::Null,
             Notation::Bare if options.null_text.as_ref() == Some(&cell.text) => RowCell::Null,
             Notation::Quoted if self.has_empty_strings => RowCell::Text(&cell.text),
@@ -192,7 +192,7 @@ impl Table {
     /// Detects a database's NULL or escape that is being imported as text.
     fn database_warning(
         &self,
-        cells: &[Cell],
+        cells: &[TableCell],
         row: &[RowCell<'_>],
         options: &Options,
     ) -> Option<Warning> {
