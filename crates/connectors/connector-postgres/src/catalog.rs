@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Result};
 
-use crate::origins::Relatives;
 use crate::types::PgType;
 use crate::wire::pgoutput::Relation;
 use crate::wire::{Connection, Lsn, Row, identifier, literal};
@@ -82,6 +81,16 @@ pub struct TableDefinition {
     pub has_primary_key: bool,
     /// Empty until the caller has [read](Relatives::read) them.
     pub relatives: Relatives,
+}
+
+/// The tables that share rows with a table, by their qualified names.
+#[derive(Clone, Default)]
+pub struct Relatives {
+    /// The table's ancestors, and the original of a shadow table.
+    pub origins: Vec<String>,
+    /// Those origins of which the table only appears to be a former or future partition.
+    pub presumed: Vec<String>,
+    pub descendants: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default)]

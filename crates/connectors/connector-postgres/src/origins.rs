@@ -4,7 +4,7 @@
 use headwater_connect_data::Result;
 use headwater_connector_api::Context;
 
-use crate::catalog::{Catalog, TableDefinition, TableId};
+use crate::catalog::{Catalog, Relatives, TableDefinition, TableId};
 use crate::settings::Settings;
 use crate::wire::literal;
 
@@ -12,16 +12,6 @@ use crate::wire::literal;
 const PG_OSC_PREFIXES: [&str; 3] = ["pgosc_st_", "pgosc_at_", "pgosc_op_table_"];
 /// The schema in which pg_repack creates `table_OID` and `log_OID`.
 const REPACK_SCHEMA: &str = "repack";
-
-/// The tables that share rows with a table, by their qualified names.
-#[derive(Clone, Default)]
-pub struct Relatives {
-    /// The table's ancestors, and the original of a shadow table.
-    pub origins: Vec<String>,
-    /// Those origins of which the table only appears to be a former or future partition.
-    presumed: Vec<String>,
-    descendants: Vec<String>,
-}
 
 /// Whether a tool has created the table for the time of an online schema change or a repack.
 pub fn is_shadow_table(id: &TableId) -> bool {

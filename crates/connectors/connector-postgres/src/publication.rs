@@ -8,8 +8,7 @@ use std::collections::BTreeMap;
 
 use headwater_connect_data::Result;
 
-use crate::catalog::{Catalog, TableDefinition, TableEntry, TableId};
-use crate::origins::Relatives;
+use crate::catalog::{Catalog, Relatives, TableDefinition, TableEntry, TableId};
 use crate::settings::{PublicationMode, Settings};
 use crate::wire::literal;
 

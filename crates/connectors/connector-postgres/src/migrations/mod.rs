@@ -17,8 +17,8 @@ use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::gaps::Gap;
 use headwater_connector_api::{Fields, SourceOffsets};
 
-use crate::catalog::TableId;
-use crate::origins::{Relatives, is_shadow_table};
+use crate::catalog::{Relatives, TableId};
+use crate::origins::is_shadow_table;
 use crate::session::Session;
 use crate::setup::Setup;
 use queries::Version;

@@ -10,13 +10,12 @@ use headwater_connect_data::{ConnectError, Result, SchemaAndValue, Value};
 use headwater_connector_api::now_us;
 
 use super::rows::{complete_from_old, reread_unchanged};
-use crate::catalog::{TableDefinition, TableId};
+use crate::catalog::{Relatives, TableDefinition, TableId};
 use crate::events::transaction_block;
 use crate::incremental::Incremental;
 use crate::inspection::TOAST_WARNING;
 use crate::migrations::StreamedColumns;
 use crate::offset::{Position, Step, Transaction};
-use crate::origins::Relatives;
 use crate::session::Session;
 use crate::settings::Settings;
 use crate::source::Source;
