@@ -29,6 +29,10 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 const SINK_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// The most verifications of one repair. Each writes a limited number of bytes.
 const MAX_ROUNDS: usize = 32;
+/// How often a verification may end with an error, as it does if the task reconnects meanwhile,
+/// before the repair has failed.
+const MAX_ERRORS: usize = 3;
+const ERROR_PAUSE: Duration = Duration::from_secs(1);
 /// The most notes of a verification that the reason of a failed repair repeats.
 const MAX_NOTES: usize = 5;
 
@@ -128,6 +132,7 @@ impl Job {
     }
 
     async fn repair(&self) -> Result<()> {
+        let mut errors = 0;
         let mut old_records = OldRecordsByGap::new();
         for round in 1..=MAX_ROUNDS {
             let passed = self.await_due_gap(&mut old_records).await?;
@@ -139,8 +144,15 @@ impl Job {
 
             let secrets = connector.secrets.clone();
             let verified = self.verify(connector, is_forced).await;
-            if verified.is_err() && !self.task.upgrade().is_some_and(|task| is_ready(&task)) {
-                break;
+            if verified.is_err() {
+                if !self.task.upgrade().is_some_and(|task| is_ready(&task)) {
+                    break;
+                }
+                errors += 1;
+                if errors < MAX_ERRORS {
+                    sleep(ERROR_PAUSE).await;
+                    continue;
+                }
             }
 
             for gap in gaps {
