@@ -6,13 +6,13 @@
 //! outlive the deletion and re-creation of their topic. So a connection remembers the first batches
 //! that it has refused, and only their successors wait.
 
-use std::cell::RefCell;
 use std::collections::BTreeSet;
-use std::rc::Rc;
+use std::sync::{Arc, Mutex};
 
 use headwater_base::{ProducerEpoch, ProducerId, Uuid};
 use headwater_protocol::view::TopicProduceView;
 use headwater_records::BatchHeader;
+use headwater_runtime::sync::lock;
 
 /// The most refused batches that a connection remembers.
 const MAX_REMEMBERED: usize = 4096;
@@ -24,13 +24,13 @@ type Key = (ProducerId, ProducerEpoch, String, Uuid, i32);
 
 /// The batches with sequence 0 that were refused on one connection and have not come again.
 #[derive(Clone, Debug, Default)]
-pub struct RefusedFirstBatches(Rc<RefCell<BTreeSet<Key>>>);
+pub struct RefusedFirstBatches(Arc<Mutex<BTreeSet<Key>>>);
 
 impl RefusedFirstBatches {
     /// Notes that a batch was refused because this broker does not lead its partition.
     pub fn note_refusal(&self, topic: &TopicProduceView, partition: i32, batch: &[u8]) {
         if let Some((key, 0)) = identify(topic, partition, batch) {
-            let mut refused = self.0.borrow_mut();
+            let mut refused = lock(&self.0);
             if refused.len() == MAX_REMEMBERED {
                 refused.pop_first();
             }
@@ -46,7 +46,7 @@ impl RefusedFirstBatches {
         batch: &[u8],
         is_log_empty: impl FnOnce() -> bool,
     ) -> bool {
-        let mut refused = self.0.borrow_mut();
+        let mut refused = lock(&self.0);
         if refused.is_empty() {
             return false;
         }
