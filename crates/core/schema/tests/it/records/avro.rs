@@ -188,7 +188,7 @@ fn logical_types_are_never_rounded() {
     );
     assert!(
         from_json(&in_style(&decimal, AvroStyle::Standard), r#""12.50""#)
-            .is_err_and(|it| it.contains(refused)),
+            .is_err_and(|it| it.to_string().contains(refused)),
         "as bytes, it is 2112952865.76"
     );
 
