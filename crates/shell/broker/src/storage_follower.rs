@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use headwater_metadata::Loaded;
+use headwater_base::NodeId;
+use headwater_metadata::{LeaderRecoveryState, Loaded};
 use headwater_runtime::LocalBoxFuture;
 use headwater_storage::Storage;
 use headwater_storage::replicas::Replicas;
@@ -29,6 +30,26 @@ impl Subscriber for StorageFollower {
             let configured =
                 self.config.follow(self.config.file().node_id, &loaded.image, &loaded.changes);
             self.replicas.changed(loaded, configured).await;
+            log_unclean_elections(self.config.file().node_id, loaded);
         })
+    }
+}
+
+/// Logs each partition whose leader this node has become by an unclean election.
+fn log_unclean_elections(node: NodeId, Loaded { base, image, changes }: &Loaded) {
+    for led in changes.local(node, base, image).leaders {
+        let Some(topic) = image.topics.by_id(led.topic_id) else { continue };
+        let Some(state) = topic.partition(led.index) else { continue };
+        let before = base.topics.partition(led.topic_id, led.index);
+
+        if state.leader_recovery_state == LeaderRecoveryState::Recovering
+            && before.is_none_or(|before| before.leader_epoch != state.leader_epoch)
+        {
+            tracing::warn!(
+                partition = %format_args!("{}-{}", topic.name, led.index),
+                leader_epoch = state.leader_epoch.0,
+                "this broker leads after an unclean election; acknowledged records may be lost"
+            );
+        }
     }
 }

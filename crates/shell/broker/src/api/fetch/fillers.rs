@@ -1,5 +1,5 @@
-//! Hides from consumers the *fillers* of an exact copy: the empty batches that cover the offsets
-//! for which the copy has no record.
+//! Hides *fillers* from consumers: the empty batches that cover the offsets for which an exact copy
+//! has no record, or whose loss was accepted.
 //!
 //! kafka-go and kafkajs advance only by records. They fetch a response that has only fillers
 //! forever, and kafka-go also returns to offset 1 after it and panics at two fillers in a row. So a
@@ -7,8 +7,8 @@
 //! only fillers remain, it gets a commit marker at their last offset, as the source had, so that it
 //! reaches the end of the log.
 //!
-//! Followers get the stored batches. So do fetches from other topics and from the offsets after a
-//! copy's promotion, which are not read into memory.
+//! Followers get the stored batches. Of a fetch from another topic, or from the offsets after a
+//! copy's promotion, only the first header is read, unless it is a filler's.
 
 use std::io;
 use std::sync::Arc;
@@ -42,7 +42,7 @@ enum Content {
 }
 
 impl Fetch {
-    /// Reads copied offsets for a consumer. If they have fillers, the result has no slice, and the
+    /// Reads a partition for a consumer. If fillers were removed, the result has no slice, and the
     /// batches to send are returned beside it. They have at most `max_filtered_bytes`, or are one
     /// marker.
     pub(super) fn read_without_fillers(
@@ -53,6 +53,13 @@ impl Fetch {
         park: Option<&Arc<ParkedFetch>>,
         max_filtered_bytes: u64,
     ) -> Result<(PartitionRead, Option<Vec<u8>>), NotCached> {
+        if !partition.settings().copied.may_contain(partition.id.partition, request.from) {
+            let read = self.read_for_consumer(partition, mode, request, park)?;
+            if !self.begins_with_loss(partition, &read, mode)? {
+                return Ok((read, None));
+            }
+        }
+
         let max_bytes = request.max_bytes.min(max_filtered_bytes);
         let mut request = ReadRequest { max_bytes, ..*request };
         let mut reads = 0;
@@ -91,6 +98,33 @@ impl Fetch {
             request.from = last.next_offset();
             request.last_fetched_epoch = LeaderEpoch::NONE;
         }
+    }
+
+    /// Whether the first batch of a read stands for records whose loss was accepted.
+    fn begins_with_loss(
+        &self,
+        partition: &Partition,
+        read: &PartitionRead,
+        mode: ReadMode,
+    ) -> Result<bool, NotCached> {
+        let len = HEADER_SIZE as u64;
+        let Some(slice) = read.slice.as_ref().filter(|slice| slice.len >= len) else {
+            return Ok(false);
+        };
+
+        let cached = (mode == ReadMode::CachedOnly).then_some(&self.broker.runtime);
+        let header = match read_slice(&LogSlice { len, ..slice.clone() }, cached) {
+            Ok(bytes) => BatchHeader::parse(&bytes.ok_or(NotCached)?),
+            // Building the response reads the slice again, and reports the error.
+            Err(_) => return Ok(false),
+        };
+
+        // Compaction also empties batches, which are sent as Apache Kafka sends them. They keep
+        // their timestamp, while `accept-loss` writes 0.
+        Ok(header.is_ok_and(|header| {
+            is_filler(&header)
+                && (header.max_timestamp == 0 || !partition.settings().topic.cleanup_compact)
+        }))
     }
 
     /// Reads a slice and looks for fillers. Returns `None` if that must be done on an I/O thread,

@@ -17,7 +17,7 @@ use crate::machine::fetch_session::{PartitionKey, PartitionRequest};
 pub(super) struct Reads {
     /// The read result of each partition in the Fetch request, in request order.
     pub(super) partitions: Vec<PartitionRead>,
-    /// The batches of exact copies without their fillers, by index in `partitions`. They are sent
+    /// The batches that remain after fillers were removed, by index in `partitions`. They are sent
     /// in place of a slice.
     pub(super) filtered: Vec<(usize, Vec<u8>)>,
     /// The total size of the records read, in bytes.
@@ -76,7 +76,7 @@ impl Fetch {
 
                     let read = match self.replica {
                         Some(_) => partition.read_in(mode, &request, park)?,
-                        None if is_copied(&partition, request.from) => {
+                        None => {
                             let read;
                             (read, filtered) = self.read_without_fillers(
                                 &partition,
@@ -87,7 +87,6 @@ impl Fetch {
                             )?;
                             read
                         }
-                        None => self.read_for_consumer(&partition, mode, &request, park)?,
                     };
                     let preferred_replica =
                         preferred_replica.filter(|_| read.error == ErrorCode::None);
@@ -222,11 +221,6 @@ impl Fetch {
             }
         }
     }
-}
-
-/// Whether a restore or an exact mirror may have written the batch at `offset`.
-fn is_copied(partition: &Partition, offset: Offset) -> bool {
-    partition.settings().copied.may_contain(partition.id.partition, offset)
 }
 
 fn progress(wanted: &PartitionRequest, broker_epoch: i64) -> Progress {
