@@ -1,13 +1,11 @@
 """Results as Markdown: medians, spread, ratio, and for the developers targets."""
-import re
 import statistics
-from pathlib import Path
 
 import profiles
 from rows import LOADS, SCENES, SECTIONS, Figure, Row
 
 ALL = [*SCENES, *LOADS]
-# The README's figures, which also begin docs/reference/measured.md: words, row, figure, unit.
+# The README's figures: words, row, figure, unit.
 HEADLINES = [
     ("Start on an empty directory until clients are served", "start-fresh", "ready_ms", "ms"),
     ("Memory at rest", "idle", "mib", "MiB"),
@@ -104,16 +102,6 @@ def runs_of(results: dict, section: str) -> str:
     others = [f' The row "{row.name}" ({row.promise.text}) was measured {run_of(results, row.id)}.'.replace(" (–)", "")
               for row in rows.values() if run_of(results, row.id) != usual]
     return f"Measured {usual}.{''.join(others)}"
-
-
-def write_overview(path: str, results: dict) -> None:
-    """Replaces the rows of HEADLINES in the opening table."""
-    text = Path(path).read_text()
-    for (_, row_id, *_), (words, ours, theirs) in zip(HEADLINES, headlines(results)):
-        run = re.sub(r" .*(EPYC|Xeon).*", r", \1", run_of(results, row_id))
-        start = text.index(" |", text.index(f"| [{words}]"))
-        text = f"{text[:start]} | {ours} | {theirs} | {run} |" + text[text.index("\n", start):]
-    Path(path).write_text(text)
 
 
 def table(results, full=False, targets=True):
