@@ -3,7 +3,7 @@
     screens.py PROGRAM FOLDER [PART]     FOLDER/*.txt: a screen each; UPDATE=1 writes them
 
 A screen is what a tool draws on a terminal of 100 columns without colours; what is another in each run is masked. Each tool is also run on
-narrow terminals (nothing may be wider), with colours, with NO_COLOR, and into a pipe with --format json, whose shape docs/operate/tools.md tells.
+narrow terminals (nothing may be wider), with colours, with NO_COLOR, and into a pipe with --format json, whose shape docs/reference/command-line.md tells.
 """
 import fcntl
 import json
