@@ -6,13 +6,16 @@
                             └─ Connect → a file
 
 A transaction stays open in `right`. The sink's file and SQL's state directory survive, so they are ahead of the backup.
+With three nodes, the two that run no services are killed in turn during the backups and after the restore.
 """
 import contextlib
 import functools
 import json
+import os
 import random
 import shutil
 import signal
+import subprocess
 import sys
 import threading
 import time
@@ -25,6 +28,7 @@ from confluent_kafka import Producer, ShareConsumer, TopicPartition
 from workers import TIMEOUT_S, Worker, client, command, consumer, create, read, running
 
 from harness.connect import STRING_CONVERTER
+from harness.paths import HEADWATER
 from harness.ports import free_port
 from harness.results import Checks, Failed, eventually, must, wait_for
 
@@ -40,22 +44,72 @@ def sale(number: int) -> str:
     return json.dumps({"city": number % CITIES, "amount": number})
 
 
+class Peer:
+    """A node without services, which joins the first one."""
+
+    def __init__(self, directory: Path, bootstrap: str) -> None:
+        self.directory = directory
+        self.words = [str(HEADWATER), "start", "--data", str(directory), "--listen", f"127.0.0.1:{free_port()}", "--join", bootstrap,
+                      "--services", "off", *(f"--override={it}" for it in SETTINGS)]
+        self.process: subprocess.Popen[bytes] | None = None
+
+    def start(self) -> None:
+        if not self.process:
+            with open(self.directory.with_suffix(".log"), "a") as log:
+                self.process = subprocess.Popen(self.words, stdout=log, stderr=log)
+
+    def kill(self) -> None:
+        if self.process:
+            self.process.kill()
+            self.process.wait()
+            self.process = None
+
+
 class Platform:
-    def __init__(self, directory: Path, seed: int, copiers: int) -> None:
+    def __init__(self, directory: Path, seed: int, copiers: int, nodes: int) -> None:
         self.directory, self.seed, self.random = directory, seed, random.Random(seed)
         self.copiers = [f"copier-{index}" for index in range(copiers)]
         self.bootstrap, self.services = f"127.0.0.1:{free_port()}", f"127.0.0.1:{free_port()}"
         self.files = directory / "node.services/connect-files"
         self.fed = 0
+        self.peers = [Peer(directory / f"peer{index}", self.bootstrap) for index in range(1, nodes)]
 
     @contextlib.contextmanager
     def node(self, services: str) -> Iterator[None]:
+        os.environ["BOOTSTRAP_SERVERS"] = self.bootstrap
         try:
+            # The first node of an existing cluster is ready only with a quorum.
+            for peer in self.peers:
+                if peer.directory.exists():
+                    peer.start()
             command("start", "--background", "--data", self.directory / "node", "--listen", self.bootstrap, "--services", services,
                     *(f"--override={it}" for it in SETTINGS))
+            for peer in self.peers:
+                peer.start()
+            self.await_spare_node()
             yield
         finally:
             command("stop", self.bootstrap.split(":")[1], codes=(0, 1))
+            for peer in self.peers:
+                peer.kill()
+
+    def await_spare_node(self) -> None:
+        """Waits until each of several nodes could stop."""
+        for node in range(1, len(self.peers) + 2) if self.peers else ():
+            eventually(functools.partial(command, "cluster", "can-stop", node), TIMEOUT_S, every=0.5)
+
+    def kill_peers(self, stop: threading.Event) -> None:
+        """Kills and restarts one node after the other, at least once."""
+        choices = random.Random(f"{self.seed} kills")
+        while self.peers:
+            time.sleep(choices.random())
+            peer = choices.choice(self.peers)
+            peer.kill()
+            time.sleep(choices.random() * 2)
+            peer.start()
+            self.await_spare_node()
+            if stop.wait(5):
+                return
 
     def set_up(self) -> None:
         for topic in ("sales", "left", "right", "jobs", "done"):
@@ -162,29 +216,30 @@ class Platform:
             with running(self.applications()):
                 eventually(self.must_have_totals, TIMEOUT_S, every=0.5)
                 eventually(self.must_have_results, TIMEOUT_S, every=0.5)
-                with running([self.trickle, self.keep_transaction_open]):
+                with running([self.trickle, self.keep_transaction_open, self.kill_peers]):
                     for _ in range(self.random.randint(1, 3)):
                         time.sleep(0.5 + self.random.random() * 1.5)
                         wait_for(self.back_up, TIMEOUT_S, "no backup is complete")
                 self.feed(self.fed + 100)
                 eventually(self.must_have_totals, TIMEOUT_S, every=0.5)
-        shutil.rmtree(self.directory / "node")
+        for directory in [self.directory / "node", *(peer.directory for peer in self.peers)]:
+            shutil.rmtree(directory)
         with self.node("off"):
             output = command("restore", self.directory / "backup", "--execute").stdout
             must("Records keep their offsets" in output, output)
-        with self.node(self.services), running(self.applications()):
+        with self.node(self.services), running([*self.applications(), self.kill_peers]):
             self.feed(SALES)
             eventually(self.must_have_totals, TIMEOUT_S, every=0.5)
             eventually(self.must_have_results, TIMEOUT_S, every=0.5)
 
 
-def main(work: str, first_seed: str = "0", count: str = "1", copiers: str = "3") -> int:
+def main(work: str, first_seed: str = "0", count: str = "1", copiers: str = "3", nodes: str = "1") -> int:
     # An exception, so that the node is stopped.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     checks = Checks()
     for seed in range(int(first_seed), int(first_seed) + int(count)):
         with contextlib.suppress(Failed):
-            checks.check(f"seed {seed}: the results equal those without a disaster", Platform(Path(work, str(seed)), seed, int(copiers)).survive_disaster)
+            checks.check(f"seed {seed}: the results equal those without a disaster", Platform(Path(work, str(seed)), seed, int(copiers), int(nodes)).survive_disaster)
     print(f"{checks.passed} passed, {checks.failed} failed")
     return checks.failed
 
