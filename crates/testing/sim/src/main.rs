@@ -1,5 +1,5 @@
-//! `cargo run -p headwater-sim -- [--clusters [--tiered] | --shares] --seeds N --from S`: runs
-//! seeds and reports the failures.
+//! `cargo run -p headwater-sim -- [--clusters [--tiered [--hazards]] | --shares] --seeds N
+//! --from S`: runs seeds and reports the failures.
 
 use std::io::Write as _;
 use std::process::ExitCode;
@@ -17,6 +17,9 @@ struct Arguments {
     /// Adds tiered topics and an object store with faults to each cluster.
     #[arg(long, requires = "clusters")]
     tiered: bool,
+    /// Adds small disks, lost objects, old timestamps or switches of tiering, in turn.
+    #[arg(long, requires = "tiered")]
+    hazards: bool,
     /// Clusters with a share group.
     #[arg(long, conflicts_with = "clusters")]
     shares: bool,
@@ -29,8 +32,9 @@ struct Arguments {
 }
 
 fn main() -> ExitCode {
-    let Arguments { clusters, tiered, shares, seeds, from } = Arguments::parse();
+    let Arguments { clusters, tiered, hazards, shares, seeds, from } = Arguments::parse();
     let (kind, play): (&str, fn(u64) -> Report) = match (clusters, shares) {
+        (true, _) if hazards => (" --clusters --tiered --hazards", cluster::run_hazardous),
         (true, _) if tiered => (" --clusters --tiered", |seed| cluster::run_tiered(seed, |_| {})),
         (true, _) => (" --clusters", cluster::run),
         (_, true) => (" --shares", |seed| cluster::run_shares(seed, |_, _| {})),
@@ -47,7 +51,7 @@ fn main() -> ExitCode {
     });
     say(&sums.line());
     say(&format!("{} passed, {} failed", sums.seeds - sums.failed.len() as u64, sums.failed.len()));
-    if tiered && sums.counts.remote_read_bytes == 0 {
+    if tiered && !hazards && sums.counts.remote_read_bytes == 0 {
         say("FAIL: no record was read from remote storage");
         return ExitCode::FAILURE;
     }

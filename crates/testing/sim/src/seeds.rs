@@ -63,8 +63,11 @@ impl Totals {
             (0, 0) => String::new(),
             (faults, bytes) => format!(
                 "; {faults} store faults, {bytes} bytes read from remote storage in {} seeds, {} \
-                 follower restarts from remote storage",
-                self.with_remote_reads, counts.remote_restarts
+                 follower restarts from remote storage, {} lost objects, {} switches of tiering",
+                self.with_remote_reads,
+                counts.remote_restarts,
+                counts.lost_objects,
+                counts.tiering_switches
             ),
         };
 

@@ -58,7 +58,8 @@ use world::{Abort, World};
 pub use fault::Fault;
 pub use plan::Plan;
 pub use shares::run_shares;
-pub use tiered::run_tiered;
+pub use tiered::hazards::Hazard;
+pub use tiered::{run_hazardous, run_tiered, run_with_hazard};
 
 /// Time for clients to create their topics before the first fault, and to work after the last.
 const WORK: Duration = Duration::from_millis(400);
@@ -107,7 +108,9 @@ async fn play(world: &mut World) -> Result<(), Abort> {
     let clients = Clients::start(&world.client, &world.plan, &world.servers, &mut world.random);
     world.pass(WORK).await?;
     let store_outages = tiered::StoreOutages::begin(world);
+    world.hazard.is_active = true;
     nemesis::inject_faults(world, &clients).await?;
+    world.hazard.is_active = false;
     drop(store_outages);
     clients.stop_reassigning();
     world.wait_until_healthy().await?;
@@ -119,6 +122,7 @@ async fn play(world: &mut World) -> Result<(), Abort> {
     if let Some(outage) = outage {
         outage.revert(world)?;
     }
+    tiered::hazards::end(world).await?;
     read(world, &clients).await?;
     stop(world).await?;
     read(world, &clients).await

@@ -10,6 +10,7 @@ use headwater_runtime::sim::SimConfig;
 
 use super::disks::RESERVE_BYTES;
 use super::fault::Fault;
+use super::tiered::hazards::Hazard;
 use crate::faults::{self, Swarm};
 use crate::server::{Roles, Shape};
 use crate::store::StoreFault;
@@ -56,6 +57,8 @@ pub struct Plan {
     pub deletions: bool,
     /// The kinds of faults of the object store; `None` without tiered storage.
     pub store_faults: Option<Vec<StoreFault>>,
+    /// What else the tiered topics are exposed to.
+    pub hazard: Option<Hazard>,
 }
 
 impl Plan {
@@ -119,6 +122,7 @@ impl Plan {
             reassignments: random.chance(2),
             deletions: swarm.shrinks && random.chance(2) && !lies,
             store_faults: None,
+            hazard: None,
         }
     }
 

@@ -20,6 +20,7 @@ use super::nemesis::LIED_ABOUT;
 use super::plan::Plan;
 use super::quorum::{QuorumWatch, has_rejoined};
 use super::replicas::{ReplicaWatch, look_at_disks};
+use super::tiered::hazards::{self, BACKFILL_AGE_MS, Hazard, HazardState};
 use super::tiered::watch::{self, TierWatch};
 use super::{convergence, disks, operator};
 use crate::client::Client;
@@ -85,6 +86,7 @@ pub(super) struct World {
     pub replicas: ReplicaWatch,
     pub store: Option<SimStore>,
     pub tiers: TierWatch,
+    pub hazard: HazardState,
     isr: IsrWatch,
     quorum: QuorumWatch,
 }
@@ -124,6 +126,11 @@ impl World {
             history: Rc::new(RefCell::new(History {
                 replicated: true,
                 tiered: store.is_some(),
+                record_age_ms: if plan.hazard == Some(Hazard::Backfill) {
+                    BACKFILL_AGE_MS
+                } else {
+                    0
+                },
                 ..History::default()
             })),
         };
@@ -147,6 +154,7 @@ impl World {
             image: None,
             store,
             tiers: TierWatch::default(),
+            hazard: HazardState::default(),
             isr: IsrWatch::default(),
             replicas: ReplicaWatch::default(),
             quorum: QuorumWatch::default(),
@@ -225,6 +233,7 @@ impl World {
     async fn tick(&mut self) -> Result<(), Abort> {
         self.sim.driver().sleep(POLL_INTERVAL).await;
         self.look()?;
+        hazards::step(self);
         self.supervise()?;
         if self.random.chance(DISKS_ONE_IN) {
             self.note_recoveries();

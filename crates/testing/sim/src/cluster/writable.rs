@@ -15,6 +15,7 @@ use super::convergence::replicas;
 use super::fault::Fault;
 use super::replicas::tiered_local_start;
 use super::tiered::METADATA_MIN_ISR;
+use super::tiered::hazards::Hazard;
 use super::world::{Abort, World};
 
 /// Roughly how long a node may accept records before it checks its free space again.
@@ -24,6 +25,10 @@ const DISK_FILLS: Duration = Duration::from_secs(2);
 /// topics, and waits for acknowledgements from the partitions that should be writable.
 pub(super) async fn probe(world: &mut World, clients: &Clients) -> Result<(), Abort> {
     if world.outages.iter().any(|(_, fault)| fault.slows_other_nodes()) {
+        return Ok(());
+    }
+    // Emptying a small disk needs `__remote_log_metadata`, which several faults can stop.
+    if world.plan.hazard == Some(Hazard::SmallDisks) && world.outages.len() > 1 {
         return Ok(());
     }
     if world.outages.iter().any(|(_, fault)| *fault == Fault::FullDisk) {

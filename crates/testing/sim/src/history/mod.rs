@@ -278,6 +278,10 @@ pub struct Counts {
     pub remote_read_bytes: u64,
     /// Times that a follower skipped records that are in remote storage.
     pub remote_restarts: u64,
+    /// The objects that the store has lost or truncated.
+    pub lost_objects: u64,
+    /// The acknowledged requests to switch tiering off or on.
+    pub tiering_switches: u64,
     /// How often simulated I/O jobs overlapped with other jobs, writes and crashes. It shows how
     /// much concurrency the run has tested.
     pub meetings: Meetings,
@@ -314,6 +318,8 @@ impl Counts {
         self.store_faults += other.store_faults;
         self.remote_read_bytes += other.remote_read_bytes;
         self.remote_restarts += other.remote_restarts;
+        self.lost_objects += other.lost_objects;
+        self.tiering_switches += other.tiering_switches;
         self.meetings.jobs_met += other.meetings.jobs_met;
         self.meetings.writes_in_syncs += other.meetings.writes_in_syncs;
         self.meetings.syncs_in_syncs += other.meetings.syncs_in_syncs;
@@ -341,6 +347,9 @@ pub struct History {
     /// The recorded requests and responses of transactional producers and `read_committed`
     /// consumers.
     pub transactions: transactions::TransactionHistory,
+    /// How far in the past the timestamps are that producers give to the records of topics without
+    /// a time limit.
+    pub record_age_ms: i64,
     /// Groups that did not stabilize.
     pub restless: Vec<String>,
     /// Operations that did not finish in time.

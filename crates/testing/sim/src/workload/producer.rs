@@ -22,7 +22,7 @@ use super::queue::{Batch, Queue};
 use super::record::{Identity, UnsentRecord, random_codec};
 use super::{Stage, Switch, Topic};
 use crate::client::{Client, Connection, Lost};
-use crate::history::{Acknowledged, RecordId, Sent};
+use crate::history::{Acknowledged, RecordId, Retention, Sent};
 
 /// First version of Produce that names topics by id.
 const TOPIC_IDS_FROM: i16 = 13;
@@ -220,10 +220,14 @@ impl Producer {
             let count = 1 + self.random.below(self.plan.max_records);
             let mut drafts = Vec::with_capacity(count as usize);
             let mut history = self.client.history.borrow_mut();
+            let age_ms = match history.retention(queue.place) {
+                Retention::Time(_) => 0,
+                Retention::All | Retention::Bytes(_) => history.record_age_ms,
+            };
             let partition = history.partition(queue.place);
             for number in queue.next_number..queue.next_number + count {
                 let id = RecordId { producer: self.plan.number, number };
-                let timestamp = now_ms - self.random.below(200) as i64;
+                let timestamp = now_ms - age_ms - self.random.below(200) as i64;
                 let make =
                     if queue.topic.compacted { UnsentRecord::keyed } else { UnsentRecord::random };
                 let draft = make(queue.place, id, timestamp, &mut self.random);

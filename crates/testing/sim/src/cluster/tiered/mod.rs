@@ -2,6 +2,7 @@
 //! separate random generator, so that a seed still produces the same nodes, clients and kinds of
 //! faults.
 
+pub(super) mod hazards;
 pub(super) mod remote_logs;
 pub(super) mod watch;
 
@@ -9,6 +10,7 @@ use std::time::Duration;
 
 use headwater_runtime::{Random, TaskHandle};
 
+use self::hazards::Hazard;
 use super::world::World;
 use super::{Fault, Plan, run_with};
 use crate::scenario::Report;
@@ -25,10 +27,30 @@ const PERIOD_MS: u64 = 2_500;
 /// generated simulation plan first.
 #[must_use]
 pub fn run_tiered(seed: u64, change: impl FnOnce(&mut Plan)) -> Report {
+    run_with_hazard(seed, None, change)
+}
+
+/// Like [`run_tiered`], and adds a hazard to the plan.
+#[must_use]
+pub fn run_with_hazard(
+    seed: u64,
+    hazard: Option<Hazard>,
+    change: impl FnOnce(&mut Plan),
+) -> Report {
     run_with(seed, |plan| {
         extend_plan(plan, &mut Random::new(seed ^ 0x71_E2ED_5EED));
+        if let Some(hazard) = hazard {
+            hazard.add_to(plan);
+        }
         change(plan);
     })
+}
+
+/// Runs a seed with tiered storage and a hazard. Consecutive seeds take the hazards in turn.
+#[must_use]
+pub fn run_hazardous(seed: u64) -> Report {
+    let hazard = Hazard::ALL[(seed % Hazard::ALL.len() as u64) as usize];
+    run_with_hazard(seed, Some(hazard), |_| {})
 }
 
 fn extend_plan(plan: &mut Plan, random: &mut Random) {

@@ -2,9 +2,11 @@
 //!
 //! | invariant | |
 //! |---|---|
-//! | `copying_catches_up` | each leader copies all its closed segments and deletes the expired ones, and each replica finds a remote segment for every offset below its local log |
+//! | `copying_catches_up` | each leader copies all its closed segments and deletes the expired ones, and each replica finds a remote segment for every offset below its local log; lost objects are replaced |
 //! | `remote_segments_intact` | each finished copy has its three objects, and exactly the committed batches of its offsets |
+//! | `segments_bounded` | a backfill gets about one remote segment in a task interval |
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use headwater_base::config::remote::METADATA_TOPIC;
@@ -18,16 +20,17 @@ use headwater_storage::partition::{LogView, Partition};
 use headwater_tier::layout::{LayoutError, Manifest, ObjectKind, object_key};
 use headwater_tier::{Catalog, RemoteLog, RemoteSegment, ReplayError, SegmentState};
 
+use super::hazards::{Hazard, is_tiered};
 use crate::cluster::convergence::{differences, replicas};
 use crate::cluster::ledger::{CommittedBatches, Divergence};
 use crate::cluster::replicas::read;
 use crate::cluster::world::{Abort, World};
-use crate::invariants::Violation;
+use crate::invariants::{Violation, require};
 use crate::store::Bucket;
 
 /// Why `copying_catches_up` does not hold yet.
 #[derive(Debug, thiserror::Error)]
-enum NotCaughtUp {
+pub(super) enum NotCaughtUp {
     #[error("the metadata topic has no leader")]
     NoLeader,
     #[error("{partition} cannot be read at {offset}")]
@@ -40,7 +43,7 @@ enum NotCaughtUp {
 
 /// Why one replica has not caught up.
 #[derive(Debug, thiserror::Error)]
-enum ReplicaLag {
+pub(super) enum ReplicaLag {
     #[error("the metadata topic has not been read")]
     MetadataUnread,
     #[error("the log is offline")]
@@ -51,6 +54,8 @@ enum ReplicaLag {
     Gap { offset: Offset, local: Box<LogView> },
     #[error("offset {offset} is not copied: {status:?}, {local:?}")]
     NotCopied { offset: Offset, status: Box<ReplicaStatus>, local: Box<LogView> },
+    #[error("{0:?} has lost an object, and is not replaced: {1:?}")]
+    NotReplaced(Arc<RemoteSegment>, Box<ReplicaStatus>),
     #[error("{segment:?} is not deleted: {status:?}")]
     NotDeleted { segment: (Arc<RemoteSegment>, SegmentState), status: Box<ReplicaStatus> },
 }
@@ -84,10 +89,41 @@ pub(in crate::cluster) async fn check(world: &mut World) -> Result<(), Abort> {
         .await?;
     let catalog = replay(world).expect("the metadata topic was just read");
     for segment in catalog.partitions().flat_map(|(_, segments)| segments.finished()) {
+        // A replaced segment stays listed until its offsets expire.
+        if world.hazard.lost_segments.contains(&segment.id) {
+            continue;
+        }
         let ledger = world.replicas.ledger(segment.partition);
         store.with_bucket(|bucket| verify(bucket, segment, ledger)).map_err(|what| Violation {
             invariant: "remote_segments_intact",
             what: format!("{}: {what}", object_key(segment, ObjectKind::Log)),
+        })?;
+    }
+    Ok(check_segment_counts(world, &catalog)?)
+}
+
+/// Checks that old timestamps, which expire each segment at once, do not cause an upload for every
+/// few batches.
+fn check_segment_counts(world: &mut World, catalog: &Catalog) -> Result<(), Violation> {
+    if world.plan.hazard != Some(Hazard::Backfill) {
+        return Ok(());
+    }
+    let interval = &world.plan.shape.overrides["remote.log.manager.task.interval.ms"];
+    let interval_ms: i64 = interval.parse().expect("the plan has set a number");
+    let failovers = world.replicas.failovers() as i64;
+
+    for partition in world.assigned() {
+        if !world.plan.topics.iter().any(|it| it.name == partition.topic && is_tiered(it)) {
+            continue;
+        }
+        let batches = world.replicas.ledger(partition.id).since(Offset::ZERO);
+        let intervals = BTreeSet::from_iter(batches.map(|it| it.max_timestamp / interval_ms));
+
+        // Records wait in their producer during a fault, and a new leader has other segment ends.
+        let most = 2 * (intervals.len() as i64 + failovers + 1);
+        let count = catalog.partition(partition.id).finished().count() as i64;
+        require("segments_bounded", count <= most, || {
+            format!("{} has {count} remote segments, and {most} are allowed", partition.folder)
         })?;
     }
     Ok(())
@@ -95,7 +131,7 @@ pub(in crate::cluster) async fn check(world: &mut World) -> Result<(), Abort> {
 
 /// Rebuilds the remote segment catalog by replaying the remote log metadata topic from its leaders'
 /// logs.
-fn replay(world: &World) -> Result<Catalog, NotCaughtUp> {
+pub(super) fn replay(world: &World) -> Result<Catalog, NotCaughtUp> {
     let mut catalog = Catalog::default();
     for replicas in replicas(&world.servers).values() {
         if replicas.values().any(|it| it.name.topic == METADATA_TOPIC) {
@@ -140,8 +176,13 @@ fn check_replica(
 
     let segments = catalog.partition(replica.id);
     let local = replica.view().ok_or(ReplicaLag::Offline)?;
-    let copied = RemoteLog::new(&segments, &local.offsets, local.epochs.entries())
-        .covered_end(local.offsets.start);
+    let remote = RemoteLog::new(&segments, &local.offsets, local.epochs.entries());
+    let mut serving = remote.spans_from(local.offsets.start).iter().map(|span| &span.segment);
+    if let Some(lost) = serving.find(|it| world.hazard.lost_segments.contains(&it.id)) {
+        return Err(ReplicaLag::NotReplaced(Arc::clone(lost), Box::new(status)));
+    }
+
+    let copied = remote.covered_end(local.offsets.start);
     if copied < local.local_start {
         return Err(ReplicaLag::Gap { offset: copied, local: Box::new(local) });
     }
