@@ -1,12 +1,18 @@
 //! Tests how records that are lost on all replicas are reported, and how an operator accepts their
 //! loss with `accept-loss`.
 
+use std::rc::Rc;
 use std::time::Duration;
 
 use headwater_base::{Offset, PartitionIndex, PlantedBug, TopicPartition};
 use headwater_client::Record;
 use headwater_client::producer::TransactionalProducer;
 use headwater_operations::{Observer, loss};
+use headwater_protocol::Records;
+use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
+use headwater_protocol::messages::fetch_response::FetchResponse;
+use headwater_records::batches;
+use headwater_sim::client::Client;
 
 use crate::lost_logs::{Cluster, RECORDS, with_segments};
 
@@ -66,6 +72,68 @@ fn only_the_records_that_all_replicas_lack_are_given_up() {
             "{further:?}"
         );
     }
+}
+
+/// Reads the topic from node 3 as a client that advances only by records, such as kafka-go. Returns
+/// the offset that it reaches, and the number of records other than markers.
+fn read_by_records(cluster: &Cluster) -> (Offset, i64) {
+    let client = Client {
+        runtime: cluster.three.clients.clone(),
+        address: cluster.node(3).address(),
+        routes: None,
+        history: Rc::default(),
+    };
+
+    cluster.three.sim.run_until(async move {
+        let (mut position, mut count) = (Offset::ZERO, 0);
+        loop {
+            let partitions = vec![FetchPartition {
+                fetch_offset: position.0,
+                partition_max_bytes: 1 << 20,
+                ..Default::default()
+            }];
+            let topics =
+                vec![FetchTopic { topic: TOPIC.to_owned(), partitions, ..Default::default() }];
+            let request = FetchRequest { topics, ..Default::default() };
+            let response: FetchResponse = client.ask(12, &request).await.unwrap();
+
+            let before = position;
+            if let Records::Bytes(bytes) = &response.responses[0].partitions[0].records {
+                for batch in batches(bytes).flatten().filter(|it| it.record_count > 0) {
+                    position = batch.next_offset();
+                    count += if batch.is_control() { 0 } else { i64::from(batch.record_count) };
+                }
+            }
+            if position == before {
+                return (position, count);
+            }
+        }
+    })
+}
+
+#[test]
+fn a_client_that_advances_by_records_reads_past_an_accepted_loss() {
+    let cluster = with_segments(&[3], PlantedBug::Nothing);
+    cluster.stop(3);
+    cluster.delete_segment(3, TOPIC, 1);
+    let left = cluster.stored_records(3, TOPIC);
+    cluster.start(&[3]);
+    cluster.records_with(TOPIC, &[3]);
+
+    accept(&cluster, RECORDS - left);
+    assert_eq!(read_by_records(&cluster), (Offset(RECORDS), left));
+}
+
+#[test]
+fn a_client_that_advances_by_records_reaches_the_end_of_a_log_that_lost_its_tail() {
+    let cluster = with_segments(&[3], PlantedBug::Nothing);
+    cluster.stop(3);
+    cluster.delete_segment(3, TOPIC, cluster.segments(3, TOPIC).len() - 1);
+    let left = cluster.stored_records(3, TOPIC);
+    cluster.start(&[3]);
+
+    let end = cluster.records_with(TOPIC, &[3]);
+    assert_eq!(read_by_records(&cluster), (Offset(end), left));
 }
 
 #[test]

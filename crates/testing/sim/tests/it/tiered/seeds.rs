@@ -3,7 +3,7 @@
 
 use headwater_base::PlantedBug;
 use headwater_runtime::Random;
-use headwater_sim::cluster::{Fault, Plan, run_tiered};
+use headwater_sim::cluster::{Fault, Plan, run_hazardous, run_tiered};
 use headwater_sim::seeds::run_many;
 use headwater_sim::store::StoreFault;
 use headwater_sim::workload::transactions;
@@ -23,6 +23,16 @@ fn all_invariants_hold() {
     println!("{}", sums.line());
     assert!(sums.failed.is_empty(), "seeds that failed: {:?}", sums.failed);
     assert!(2 * sums.with_remote_reads > seeds && sums.counts.store_faults > seeds);
+}
+
+#[test]
+fn all_invariants_hold_with_hazards() {
+    let seeds = headwater_testkit::seed_count(8);
+    let sums =
+        run_many(0, seeds, run_hazardous, |it| println!("seed {}: {:#?}", it.seed, it.violations));
+    println!("{}", sums.line());
+    assert!(sums.failed.is_empty(), "seeds that failed: {:?}", sums.failed);
+    assert!(sums.counts.lost_objects > 0 && sums.counts.tiering_switches > 0);
 }
 
 /// Asserts that `invariant` detects the injected `bug` in short simulation runs with one tiered
