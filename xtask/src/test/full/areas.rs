@@ -376,6 +376,16 @@ pub(super) const AREAS: &[Area] = &[
         },
     },
     Area {
+        name: "disaster-cluster",
+        what: "the disaster on three nodes, with kills during the backups and after the restore",
+        build: &[RELEASE],
+        parts: Parts::Counted {
+            total: 10,
+            count: 5,
+            run: "conformance/scenarios/copies/run disaster $from $count 3 3",
+        },
+    },
+    Area {
         name: "restore",
         what: "an index, a bucket, a replication slot and claim_offset that are ahead of a \
                restored backup",
@@ -517,6 +527,17 @@ pub(super) const AREAS: &[Area] = &[
             count: 200,
             run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --clusters --tiered --from \
                   $from --seeds $count",
+        },
+    },
+    Area {
+        name: "tiered-hazards",
+        what: "tiered seeds with small disks, lost objects, old timestamps and switches of tiering",
+        build: &[SIMULATION],
+        parts: Parts::Counted {
+            total: 1_000,
+            count: 200,
+            run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --clusters --tiered --hazards \
+                  --from $from --seeds $count",
         },
     },
     Area {
