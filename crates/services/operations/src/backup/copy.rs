@@ -243,8 +243,12 @@ impl Run<'_> {
     }
 }
 
+/// Whether a Streams application deletes the topic's records once it has processed them. The two
+/// topics of a foreign-key join are repartition topics with other suffixes.
 pub(super) fn is_repartition(name: &TopicPartition) -> bool {
-    name.topic.ends_with("-repartition")
+    ["-repartition", "-subscription-registration-topic", "-subscription-response-topic"]
+        .iter()
+        .any(|suffix| name.topic.ends_with(suffix))
 }
 
 /// Creates a `read_committed` consumer without a group and with `auto.offset.reset=none`, so that
