@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use headwater_topology::{Cause, Window};
 
-use crate::builtins::aggregate::without_limit;
+use crate::builtins::aggregate::{without_limit, without_rounding};
 use crate::builtins::{self, Aggregator, Body, Call};
 use crate::error::{Error, Result, ValueError};
 use crate::expr::eval::{self, Program, eval_all};
@@ -23,6 +23,52 @@ const MAX_UNMEASURED_ROW_BYTES: usize = 256;
 pub(crate) struct Aggregation {
     calls: Vec<Compiled>,
     max_state_bytes: usize,
+    empty_results: Option<EmptyResults>,
+}
+
+/// Counts the rows that can leave a SUM or AVG without a value. A continuous query then has 0, as
+/// in ksqlDB, where standard SQL has NULL.
+struct EmptyResults {
+    /// The position of each such function, with its initial state and its warning.
+    calls: Vec<(usize, Value, String)>,
+    of_table: bool,
+    host: Arc<dyn Host>,
+}
+
+fn function_name(call: &Expr) -> &str {
+    let function = if let Op::Call(name) = &call.op { builtins::find(name) } else { None };
+    function.map_or("", |function| function.name)
+}
+
+impl EmptyResults {
+    fn new(aggregate: &Aggregate, compiled: &[Compiled], host: &Arc<dyn Host>) -> EmptyResults {
+        // A query that counts the same argument can tell the two meanings of 0 apart.
+        let is_counted = |call: &Expr| {
+            (aggregate.calls.iter()).any(|it| function_name(it) == "COUNT" && it.args == call.args)
+        };
+        let calls = (aggregate.calls.iter().enumerate())
+            .filter(|(_, call)| matches!(function_name(call), "SUM" | "AVG") && !is_counted(call))
+            .map(|(index, call)| {
+                let warning = format!(
+                    "{call} is 0 for a group that has only NULLs, as in ksqlDB. For standard SQL's \
+                     NULL, write CASE WHEN COUNT({}) > 0 THEN {call} END.",
+                    call.args[0]
+                );
+                (index, compiled[index].aggregator.initial(), warning)
+            });
+        EmptyResults { calls: calls.collect(), of_table: aggregate.of_table, host: host.clone() }
+    }
+
+    /// Checks the arguments that the function at `index` is about to add to `state`.
+    fn check(&self, index: usize, state: &Value, args: &[Value]) {
+        if args.first().is_some_and(Value::is_null)
+            && let Some((_, initial, warning)) = self.calls.iter().find(|it| it.0 == index)
+            // The other values of a table's group can be retracted later.
+            && (self.of_table || state == initial)
+        {
+            self.host.count_warning(warning);
+        }
+    }
 }
 
 /// Why a row was not aggregated.
@@ -96,6 +142,18 @@ impl Compiled {
     }
 }
 
+impl Aggregate {
+    /// Whether it subtracts the old rows of a table from floating-point sums.
+    pub(crate) fn subtracts_doubles(&self) -> bool {
+        // The sum that AVG keeps of integers is exact up to 2^53.
+        let is_inexact = |call: &Expr| {
+            without_rounding(function_name(call), &call.ty).is_some()
+                && (function_name(call) != "AVG" || call.args[0].ty == crate::types::Type::Double)
+        };
+        self.of_table && self.calls.iter().any(is_inexact)
+    }
+}
+
 /// The number of values in an aggregate's state.
 fn length(state: &Value) -> usize {
     state.as_map().map_or(0, |entries| entries.len()) + state.as_slice().map_or(0, <[Value]>::len)
@@ -106,7 +164,8 @@ impl Aggregation {
     /// record.
     pub fn in_memory(aggregate: &Aggregate, host: &Arc<dyn Host>) -> Result<Aggregation> {
         let calls = aggregate.calls.iter().map(|call| Compiled::new(call, host, true));
-        Ok(Aggregation { calls: calls.collect::<Result<_>>()?, max_state_bytes: usize::MAX })
+        let calls = calls.collect::<Result<_>>()?;
+        Ok(Aggregation { calls, max_state_bytes: usize::MAX, empty_results: None })
     }
 
     pub fn continuous(
@@ -115,7 +174,25 @@ impl Aggregation {
         max_state_bytes: usize,
     ) -> Result<Aggregation> {
         let calls = aggregate.calls.iter().map(|call| Compiled::new(call, host, false));
-        Ok(Aggregation { calls: calls.collect::<Result<_>>()?, max_state_bytes })
+        let calls: Vec<_> = calls.collect::<Result<_>>()?;
+        let empty_results = Some(EmptyResults::new(aggregate, &calls, host));
+        Ok(Aggregation { calls, max_state_bytes, empty_results })
+    }
+
+    /// Makes the floating-point functions keep exact sums, from which a row can be subtracted
+    /// without a rounding error. Their states then have another layout.
+    pub fn keep_exact_sums(&mut self, aggregate: &Aggregate) {
+        for (compiled, call) in self.calls.iter_mut().zip(&aggregate.calls) {
+            if let Some(exact) = without_rounding(function_name(call), &call.ty) {
+                compiled.aggregator = exact;
+            }
+        }
+    }
+
+    fn check_empty_result(&self, index: usize, state: &Value, args: &[Value]) {
+        if let Some(empty_results) = &self.empty_results {
+            empty_results.check(index, state, args);
+        }
     }
 
     /// The index of the first aggregate function that cannot subtract an old value, and so cannot
@@ -154,10 +231,10 @@ impl Aggregation {
         self.add_to_sums(states, row, sequence)?;
 
         let mut grown = 0;
-        for (call, state) in
-            self.calls.iter().zip(&mut *states).filter(|(call, _)| !call.can_overflow)
-        {
+        let all = self.calls.iter().zip(&mut *states).enumerate();
+        for (index, (call, state)) in all.filter(|(_, (call, _))| !call.can_overflow) {
             call.with_args(row, |args| {
+                self.check_empty_result(index, state, args);
                 let before = length(state);
                 match position {
                     Some(position) => call.aggregator.add_at(state, args, sequence, position),
@@ -194,9 +271,11 @@ impl Aggregation {
     ) -> Result<(), AggregationError> {
         let sums = || self.calls.iter().enumerate().filter(|(_, call)| call.can_overflow);
         for (index, call) in sums() {
-            if let Err(failure) =
-                call.with_args(row, |args| call.aggregator.add(&mut states[index], args, sequence))
-            {
+            let added = call.with_args(row, |args| {
+                self.check_empty_result(index, &states[index], args);
+                call.aggregator.add(&mut states[index], args, sequence)
+            });
+            if let Err(failure) = added {
                 sums()
                     .take_while(|(earlier, _)| *earlier < index)
                     .try_for_each(|(earlier, call)| call.subtract(&mut states[earlier], row))?;

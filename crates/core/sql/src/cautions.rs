@@ -3,10 +3,14 @@
 
 use std::collections::BTreeSet;
 
+use headwater_topology::Part;
+
 use crate::ast::JoinKind;
 use crate::catalog::{Catalog, PersistentQuery};
+use crate::format::Format;
 use crate::plan::{Join, JoinMethod, Pipeline, Plan, Step};
 use crate::source::{Source, SourceKind};
+use crate::types::Type;
 
 const RECREATE: &str = "DROP or TERMINATE it, and create it again";
 const DELAY_EFFECT: &str = "A later join with a table, outer join without GRACE PERIOD, COLLECT_LIST \
@@ -165,11 +169,25 @@ impl Plan {
             && pipeline.joins().next().is_none()
             && !is_repartitioned
             && self.options.partitions != Some(1);
+        let has_object_key = |source: &Source| {
+            let key = source.key_format.record_type(&source.fields(Part::Key));
+            source.key_format.format == Format::Json
+                && matches!(key, Type::Struct(fields) if !fields.is_empty())
+        };
         let has_windows = aggregate.is_some_and(|it| it.window.is_some())
             || pipeline.joins().any(|join| matches!(join.method, JoinMethod::Streams(_)));
 
         let faults = [
             (joins_tables, "its join of tables may have kept deleted rows"),
+            (
+                aggregate.is_some_and(|it| it.subtracts_doubles()),
+                "its floating-point aggregates keep the rounding errors of updated and deleted rows",
+            ),
+            (
+                self.options.partitions != Some(1)
+                    && pipeline.keyed_sources(true).any(has_object_key),
+                "its joins and lookups by key miss the JSON keys that a connector has written",
+            ),
             (has_unchecked_table, "it has a row twice if the source has its key in two partitions"),
             (
                 is_repartitioned && aggregate.is_some_and(|it| it.selects_by_position()),

@@ -59,8 +59,8 @@ pub(crate) struct Options {
     /// clause has no RETENTION.
     pub retention_ms: Option<i64>,
     /// Whether the plan has format 3. It then checks or corrects the partitioning of every table,
-    /// has stores that restore the source order after a repartition, and purges the changelogs of
-    /// its windows itself.
+    /// has stores that restore the source order after a repartition, purges the changelogs of its
+    /// windows itself, and keeps exact sums of a table's doubles.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub source_order: bool,
     /// The source topics that other queries wrote when this one was created. Their event time is

@@ -76,6 +76,8 @@ pub enum ProblemKind {
     ConnectorUnassigned,
     ConnectorSkipsRecords,
     QuerySkipsRecords,
+    QueryInexact,
+    QueryWaiting,
     QueryOwnerRemoved,
     GroupStuck,
     GroupBehind,
@@ -86,7 +88,7 @@ pub enum ProblemKind {
 }
 
 impl ProblemKind {
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 15] = [
         Self::ServiceFailed,
         Self::ConnectorFailed,
         Self::QueryFailed,
@@ -96,6 +98,8 @@ impl ProblemKind {
         Self::ConnectorUnassigned,
         Self::ConnectorSkipsRecords,
         Self::QuerySkipsRecords,
+        Self::QueryInexact,
+        Self::QueryWaiting,
         Self::QueryOwnerRemoved,
         Self::GroupStuck,
         Self::GroupBehind,
@@ -115,6 +119,8 @@ impl ProblemKind {
             Self::ConnectorUnassigned => "connector-unassigned",
             Self::ConnectorSkipsRecords => "connector-skips-records",
             Self::QuerySkipsRecords => "query-skips-records",
+            Self::QueryInexact => "query-inexact",
+            Self::QueryWaiting => "query-waiting",
             Self::QueryOwnerRemoved => "query-owner-removed",
             Self::GroupStuck => "group-stuck",
             Self::GroupBehind => "group-behind",

@@ -220,6 +220,15 @@ impl Host for QueryHost {
     fn log(&self, error: ProcessingError) {
         let count = self.error_count.fetch_add(1, Ordering::Relaxed) + 1;
         self.first_error.get_or_init(|| error.message.clone());
+        // Only a failed expression has no topic. Its record is used, so it is not counted as
+        // skipped. A query that ends reports its errors in its response.
+        if error.topic.is_none() && self.followed_topics.get().is_some() {
+            self.warning_counts.add(
+                "An expression has failed, so its value is NULL or its condition is false. The \
+                 processing log has the reasons.",
+            );
+        }
+
         if !self.follows_processing_log() {
             return self.server.processing_log.write(&self.query_id, &error);
         }

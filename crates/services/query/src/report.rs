@@ -8,7 +8,9 @@ use headwater_host::platform::{
 };
 use headwater_sql::PersistentQuery;
 
+use crate::catalog::State;
 use crate::failure::Result;
+use crate::persistent::warnings;
 use crate::server::Server;
 use crate::unusable::dead_letter_topic;
 
@@ -47,6 +49,7 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
     }
     for (application, query) in &queries {
         report.problems.extend(skipped_records(server, application, query).await?);
+        report.problems.extend(result_problems(server, &state, query).await?);
     }
     report.problems.extend(crate::query_rights::problems(server, &state, subject).await?);
 
@@ -113,6 +116,28 @@ fn add_query(
         dead_letter_topic: dead_letter_topic(&query.properties).map(str::to_owned),
         group: Some(group),
     });
+}
+
+/// Reports a query that waits for a stopped one, and one whose results can differ from those of
+/// its definition. The report is filtered by each problem's subject, so no other query is named.
+async fn result_problems(
+    server: &Server,
+    state: &State,
+    query: &PersistentQuery,
+) -> Result<Vec<Problem>> {
+    let waits = warnings::of_stopped_writers(server, state, query, &[]);
+    let mut faults = warnings::of_recreated_sources(server, query).await?;
+    faults.extend(state.catalog.cautions(query));
+
+    let problem = |kind, predicate, reasons: &[String]| {
+        (!reasons.is_empty())
+            .then(|| Problem::new(kind, &subject(query), predicate, &reasons.join(" ")))
+    };
+    let problems = [
+        problem(ProblemKind::QueryWaiting, "waits for another query", &waits[..waits.len().min(1)]),
+        problem(ProblemKind::QueryInexact, "may have wrong results", &faults),
+    ];
+    Ok(problems.into_iter().flatten().collect())
 }
 
 /// Reports a query that has recently skipped records. The reasons can quote record data, so they

@@ -91,7 +91,7 @@ record: RecordLocation | null, };
 /**
  * The kinds of problems in a platform status report, ordered from most to least urgent.
  */
-export type ProblemKind = "service-failed" | "connector-failed" | "query-failed" | "query-denied" | "connector-gap" | "connector-retrying" | "connector-unassigned" | "connector-skips-records" | "query-skips-records" | "query-owner-removed" | "group-stuck" | "group-behind" | "dead-letters" | "other";
+export type ProblemKind = "service-failed" | "connector-failed" | "query-failed" | "query-denied" | "connector-gap" | "connector-retrying" | "connector-unassigned" | "connector-skips-records" | "query-skips-records" | "query-inexact" | "query-waiting" | "query-owner-removed" | "group-stuck" | "group-behind" | "dead-letters" | "other";
 
 export type Severity = "warning" | "critical";
 

@@ -46,7 +46,7 @@ fn without_bom(text: &str) -> &str {
 
 /// The members of a JSON object, with the last value of each key; `None` if the text is not an
 /// object.
-fn members(text: &str) -> Option<BTreeMap<String, &RawValue>> {
+pub(crate) fn members(text: &str) -> Option<BTreeMap<String, &RawValue>> {
     serde_json::from_str(without_bom(text)).ok()
 }
 

@@ -3,14 +3,21 @@
 
 use std::collections::BTreeSet;
 
+use headwater_topology::Part;
+
 use super::Planner;
 use super::query::{Mode, QueryBody};
 use crate::ast::Query;
 use crate::catalog::PersistentQuery;
 use crate::error::{Error, Result};
+use crate::format::Format;
 use crate::host::{Host, KeyPlacement};
 use crate::plan::{Options, Pipeline, Step};
+use crate::record::{RowReader, RowWriter};
 use crate::source::{Source, SourceKind};
+
+/// The number of records whose keys show how a topic's writer serializes them.
+const SAMPLED_KEYS: usize = 20;
 
 impl Planner<'_> {
     pub(super) fn new_options(&self, first_source: &Source) -> Result<Options> {
@@ -41,6 +48,8 @@ impl Planner<'_> {
             }
             if unhashed_topics.len() == before {
                 let pipeline = &shaped.flow.pipeline;
+                self.warn_of_empty_groups(pipeline);
+
                 let sources = pipeline.all().map(|it| &it.source);
                 let followed_topics = sources
                     .filter(|source| self.catalog.time_writers(source).next().is_some())
@@ -56,6 +65,19 @@ impl Planner<'_> {
         }
     }
 
+    /// As in ksqlDB, only a filter removes a group from the aggregation of a table.
+    fn warn_of_empty_groups(&self, pipeline: &Pipeline) {
+        let mut steps = pipeline.steps.iter().rev();
+        let last = steps.find(|step| matches!(step, Step::Aggregate(_) | Step::Filter(_)));
+        if matches!(last, Some(Step::Aggregate(it)) if it.of_table) {
+            self.host.warn(
+                "A group that loses its last row stays in the result, as in ksqlDB. To remove it \
+                 as standard SQL does, add HAVING COUNT(*) > 0."
+                    .to_owned(),
+            );
+        }
+    }
+
     fn is_hashed(&self, source: &Source) -> Result<bool> {
         match self.properties.get("ksql.source.partitioner").map(|it| it.to_lowercase()).as_deref()
         {
@@ -64,12 +86,35 @@ impl Planner<'_> {
             _ => {}
         }
         Ok(match self.topics.key_placement(&source.topic)? {
-            KeyPlacement::Murmur2 => true,
+            KeyPlacement::Murmur2 => self.has_own_key_bytes(source)?,
             KeyPlacement::Other => false,
             KeyPlacement::Unknown => {
                 self.catalog.writers(&source.name).any(|query| query.owner.is_some())
             }
         })
+    }
+
+    /// Whether a topic's keys have the bytes that a query would write for them. One JSON key has
+    /// many forms: a connector writes `{"id":1}`, or that in an envelope, where a query writes
+    /// `{"ID":1}`. Each form has another hash, so a join would look in the wrong partition.
+    fn has_own_key_bytes(&self, source: &Source) -> Result<bool> {
+        let columns = source.fields(Part::Key);
+        if source.key_format.format != Format::Json || columns.is_empty() {
+            return Ok(true);
+        }
+
+        let writer = RowWriter::new(&source.key_format, &columns, "", self.host)?;
+        let reader = RowReader::new(&source.key_format, columns, self.host)?;
+        let field =
+            headwater_topology::Field { topic: &source.topic, part: Part::Key, headers: &[] };
+        let is_rewritten = |key: &[u8]| {
+            let written =
+                reader.read(field, key).ok().and_then(|row| writer.to_bytes(&row).ok()?);
+            written.is_some_and(|written| written != key)
+        };
+
+        let records = self.topics.sample(&source.topic, SAMPLED_KEYS)?;
+        Ok(!records.iter().filter_map(|record| record.key.as_deref()).any(is_rewritten))
     }
 }
 

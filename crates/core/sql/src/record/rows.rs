@@ -111,7 +111,40 @@ impl RowReader {
     /// Deserializes a key or value. The row is empty if there are no columns, or if the bytes
     /// represent null.
     pub fn read(&self, field: topology::Field<'_>, bytes: &[u8]) -> Result<Row, FormatError> {
-        self.decode(field, bytes).inspect(|row| self.check_timestamps(field.topic, row))
+        let row = self.decode(field, bytes)?;
+        self.check_timestamps(field.topic, &row);
+        if field.part == Part::Key && bytes.starts_with(b"{\"") {
+            self.check_whole_key(field.topic, bytes, &row);
+        }
+        Ok(row)
+    }
+
+    /// Warns if a key's only column has taken a whole JSON object for its value, although the
+    /// value is inside the object. Source connectors write such keys. Reading the inner value
+    /// instead would change the keys of stored rows, and the partitions that a join expects.
+    fn check_whole_key(&self, topic: &str, bytes: &[u8], row: &[Value]) {
+        let ([column], Ok(text)) = (&self.columns[..], std::str::from_utf8(bytes)) else { return };
+        let is_whole = match (self.spec.format, row) {
+            (Format::Kafka, [Value::BigInt(_) | Value::Double(_) | Value::String(_)]) => true,
+            (Format::Json, [Value::String(_)]) => self.spec.unwrapped,
+            _ => false,
+        };
+        if !is_whole {
+            return;
+        }
+
+        let envelope = Envelope::parse(text).filter(|it| it.connect_schema().is_some());
+        let members = json::members(envelope.as_ref().map_or(text, |it| it.payload.get()));
+        let has_value = members.map_or(envelope.is_some(), |members| {
+            members.keys().any(|name| name.eq_ignore_ascii_case(&column.name))
+        });
+        if has_value {
+            self.host.count_warning(&format!(
+                "The key column {} of the topic {topic} has a whole JSON object, and not the value \
+                 inside it. Declare a STRUCT of the object's fields, with KEY_FORMAT = 'JSON'.",
+                column.name
+            ));
+        }
     }
 
     /// Warns of a number that is too large to be milliseconds. A record without a logical type

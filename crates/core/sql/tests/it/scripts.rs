@@ -461,6 +461,11 @@ fn history() {
 }
 
 #[test]
+fn retractions() {
+    check("retractions");
+}
+
+#[test]
 fn standard() {
     check("standard");
 }

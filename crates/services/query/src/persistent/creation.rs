@@ -9,7 +9,7 @@ use headwater_sql::{Host, PersistentQuery, SourceKind, TopicState};
 
 use crate::failure::Result;
 use crate::offsets::ranges;
-use crate::properties;
+use crate::properties::{self, OFFSET_RESET};
 use crate::server::Server;
 
 const GUARANTEE: &str = "ksql.streams.processing.guarantee";
@@ -43,12 +43,23 @@ pub(crate) async fn complete(
     host: &dyn Host,
 ) -> Result<()> {
     let admin = server.context.clients().admin()?;
+    let has_chosen_start = properties::effective(server.context.settings(), &query.properties)
+        .contains_key(OFFSET_RESET);
+
     for source in query.plan.sources().into_iter().chain(&query.plan.sink) {
         let topic = &source.topic;
         let ranges = ranges(&admin, topic).await?;
-        let is_sink_table =
-            source.kind == SourceKind::Table && query.plan.sink.as_ref() == Some(source);
-        if is_sink_table && ranges.iter().any(|range| range.start < range.end) {
+        let has_records = ranges.iter().any(|range| range.start < range.end);
+        let is_sink = query.plan.sink.as_ref() == Some(source);
+
+        if has_records && !is_sink && source.kind == SourceKind::Stream && !has_chosen_start {
+            host.warn(format!(
+                "The query leaves out the records that {} already has. To include them, create it \
+                 after SET 'auto.offset.reset' = 'earliest'.",
+                source.name
+            ));
+        }
+        if has_records && is_sink && source.kind == SourceKind::Table {
             host.warn(format!(
                 "The topic {topic} already has records. SELECT ignores them, but consumers and \
                  persistent queries read them. DROP … DELETE TOPIC removes them."

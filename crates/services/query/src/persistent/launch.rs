@@ -12,6 +12,7 @@ use super::chain::Chain;
 use super::{guarantee, offsets};
 use crate::engine::QueryHost;
 use crate::failure::Failure;
+use crate::mutex::lock;
 use crate::properties::{self, OFFSET_RESET, Properties, STREAMS};
 use crate::server::Server;
 use crate::unusable::{Policy, dead_letter_topic};
@@ -201,6 +202,7 @@ pub(super) async fn start(
     let limits = write_limits(server, query, &properties).await?;
 
     let host = QueryHost::new(server, &query.id, context.own_authorization());
+    lock(&host.diagnostics).warns_of_nonstandard_results = true;
     let tuning = Tuning {
         keeps_versions: chain.keeps_versions,
         closes_idle_partitions: closes_idle_partitions(&properties),

@@ -1,8 +1,9 @@
 //! Warns of what a persistent query waits for, and of why its results can be wrong.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_sql::{Catalog, PersistentQuery};
+use headwater_client::ErrorCode;
+use headwater_sql::{Catalog, PersistentQuery, SourceKind};
 use headwater_streams::topology::OffsetMetadata;
 use tokio::time::{Instant, timeout_at};
 
@@ -10,6 +11,7 @@ use super::creation::is_exactly_once;
 use super::launch::closes_idle_partitions;
 use super::offsets::committed;
 use crate::catalog::State;
+use crate::failure::Result;
 use crate::mutex::lock;
 use crate::properties;
 use crate::server::Server;
@@ -52,18 +54,15 @@ pub(crate) fn of_statement(
     warnings
 }
 
-/// The current warnings about a query, each beginning with its id. They name another query only if
-/// it is among the `visible` ones. Those that need committed offsets are left out after `deadline`.
-pub(crate) async fn current(
+/// The warnings about the paused and failed queries that a query waits for. They name such a query
+/// only if it is among the `visible` ones.
+pub(crate) fn of_stopped_writers(
     server: &Server,
     state: &State,
     query: &PersistentQuery,
     visible: &[&PersistentQuery],
-    deadline: Instant,
 ) -> Vec<String> {
-    let application = state.application(&query.id);
     let mut warnings = Vec::new();
-
     for writer in state.catalog.links(query).upstream.into_iter().filter(|_| !query.paused) {
         let instance = server.persistent.get(&state.application(&writer.id));
         let condition = match instance.and_then(|it| it.error) {
@@ -77,6 +76,62 @@ pub(crate) async fn current(
              unprocessed records are held back until it is resumed or terminated."
         ));
     }
+    warnings
+}
+
+/// The warnings about source topics that were deleted and created again after the query. They last
+/// as long as the query, because its results keep what it read from the earlier topics.
+pub(crate) async fn of_recreated_sources(
+    server: &Server,
+    query: &PersistentQuery,
+) -> Result<Vec<String>> {
+    let admin = server.context.clients().admin()?;
+    let mut recreated = BTreeSet::new();
+    for (topic, original) in &query.topics {
+        match admin.describe_topic(topic).await {
+            // A query whose topic is missing or denied fails, and is reported for that.
+            Err(error)
+                if error.is(ErrorCode::UnknownTopicOrPartition)
+                    || error.is(ErrorCode::TopicAuthorizationFailed) => {}
+            described => {
+                recreated.extend((described?.id.to_string() != original.id).then_some(topic));
+            }
+        }
+    }
+
+    // After a restore or a migration all topics have new ids, including the sink.
+    if query.plan.sink.is_some() && recreated.len() == query.topics.len() {
+        return Ok(Vec::new());
+    }
+
+    let sources = query.plan.sources().into_iter().filter(|it| recreated.contains(&it.topic));
+    let warnings = sources.map(|source| {
+        let effect = match source.kind {
+            SourceKind::Table => "keep rows that the new topic does not have",
+            SourceKind::Stream => "include the earlier topic's records, and lack its unread ones",
+        };
+        format!(
+            "The topic {} was deleted and created again, so the results can {effect}. DROP or \
+             TERMINATE the query, and create it again.",
+            source.topic
+        )
+    });
+    Ok(warnings.collect())
+}
+
+/// The current warnings about a query, each beginning with its id. They name another query only if
+/// it is among the `visible` ones. Those that need committed offsets are left out after `deadline`.
+pub(crate) async fn current(
+    server: &Server,
+    state: &State,
+    query: &PersistentQuery,
+    visible: &[&PersistentQuery],
+    deadline: Instant,
+) -> Vec<String> {
+    let application = state.application(&query.id);
+    let mut warnings = of_stopped_writers(server, state, query, visible);
+    let recreated = timeout_at(deadline, of_recreated_sources(server, query)).await;
+    warnings.extend(recreated.into_iter().flatten().flatten());
 
     let instance = server.persistent.get(&application);
     warnings.extend(instance.iter().flat_map(|it| it.warning_counts.messages()));

@@ -167,3 +167,35 @@ fn lost_offsets_are_an_error() {
         );
     }
 }
+
+#[test]
+fn a_join_finds_the_json_keys_of_a_connector() {
+    const IDS: i32 = 60;
+    let it = Fixture::start(&[("plain", 3), ("wrapped", 3), ("o", 3)]);
+    let start = recent_ms();
+    it.produce((0..IDS).flat_map(|id| {
+        let key = json!({"id": id});
+        let row = |topic| Record::new(topic, json!({"n": id}).to_string()).with_timestamp(start);
+        [
+            row("plain").with_key(key.to_string()),
+            row("wrapped").with_key(json!({"schema": null, "payload": key}).to_string()),
+            row("o").with_timestamp(start + 1),
+        ]
+    }));
+
+    it.run(
+        "CREATE TABLE p (k STRUCT<id INT> PRIMARY KEY, n INT) WITH (kafka_topic='plain', format='JSON');
+         CREATE TABLE w (k STRUCT<id INT> PRIMARY KEY, n INT) WITH (kafka_topic='wrapped', format='JSON');
+         CREATE STREAM o (n INT) WITH (kafka_topic='o', value_format='JSON');
+         CREATE STREAM looked_up WITH (key_format='JSON')
+           AS SELECT p.k, p.n AS n FROM o JOIN p ON STRUCT(id := o.n) = p.k;
+         CREATE TABLE joined AS SELECT p.k, w.n AS n FROM p JOIN w ON p.k = w.k;
+         CREATE TABLE copied AS SELECT * FROM p;",
+    );
+    it.await_rows("SELECT COUNT(*) FROM looked_up;", &format!("[{IDS}]"));
+    it.await_rows("SELECT COUNT(*) FROM joined;", &format!("[{IDS}]"));
+    for id in 0..10 {
+        let query = format!("SELECT n FROM copied WHERE k = STRUCT(id := {id});");
+        it.await_rows(&query, &format!("[{id}]"));
+    }
+}

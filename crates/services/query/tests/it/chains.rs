@@ -28,6 +28,7 @@ fn a_join_waits_for_a_paused_writer_and_says_so_but_not_for_a_terminated_one() {
     it.produce((0..20).map(|n| at(order(n), 2 * n + 1)));
     it.await_warning("CSAS_J_1: The query waits for CTAS_P_0, which is paused.");
     eventually(|| it.query("J")["lag"].clone(), 0);
+    it.await_problem("query-waiting", "J");
 
     it.run("RESUME ALL;");
     it.await_rows("SELECT COUNT(*), SUM(ABS(n - v)) FROM j;", "[20,0]");

@@ -297,6 +297,17 @@ impl Fixture {
     }
 
     #[track_caller]
+    pub fn await_problem(&self, kind: &str, query: &str) {
+        let is_reported = || {
+            let report = self.server.client().send("GET", "/platform", String::new()).json();
+            let services = report["services"].as_array().unwrap().iter();
+            let mut problems = services.flat_map(|it| it["problems"].as_array().unwrap());
+            problems.any(|it| it["kind"] == kind && it["subject"]["name"] == query)
+        };
+        eventually(is_reported, true);
+    }
+
+    #[track_caller]
     pub fn await_warning(&self, part: &str) {
         let found = |all: String| if all.contains(part) { part.to_owned() } else { all };
         eventually(|| found(self.warnings()), part);

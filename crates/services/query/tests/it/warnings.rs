@@ -2,6 +2,8 @@
 //! registry.
 
 use headwater_client::Record;
+use headwater_client::admin::NewTopic;
+use headwater_serdes::block_on;
 use serde_json::json;
 
 use crate::support::*;
@@ -65,4 +67,69 @@ fn a_default_comes_from_the_versions_in_the_registry() {
 
     let missing = it.server.client().post("/sql/query", "SELECT note FROM s;").text();
     assert!(missing.contains("no field for the column NOTE, which is NULL. Occurrences: 1."));
+}
+
+#[test]
+fn a_failed_cast_in_a_persistent_query_is_counted() {
+    let it = Fixture::start(&[("s", 1)]);
+    it.produce(["1", "one", "two"].map(|n| record("s", 0, json!({"n": n}))));
+    it.run(
+        "CREATE STREAM s (n STRING) WITH (kafka_topic='s', value_format='JSON');
+         CREATE STREAM o AS SELECT CAST(n AS INT) AS n FROM s;",
+    );
+    it.await_warning("CSAS_O_0: An expression has failed");
+    it.await_warning("has the reasons. Occurrences: 2.");
+}
+
+#[test]
+fn a_recreated_source_is_a_lasting_problem() {
+    let it = Fixture::start(&[("t", 1)]);
+    it.produce([record("t", 0, json!({"n": 1})).with_key("a")]);
+    it.run(
+        "CREATE TABLE t (k STRING PRIMARY KEY, n INT) WITH (kafka_topic='t', value_format='JSON');
+         CREATE TABLE o AS SELECT * FROM t;",
+    );
+    it.await_rows("SELECT n FROM o;", "[1]");
+    assert_eq!(it.warnings(), "[]");
+
+    it.stop("PAUSE CTAS_O_0;", "CTAS_O_0");
+    let admin = admin(&it.broker);
+    block_on(admin.delete_topic("t")).unwrap();
+    block_on(admin.create_topic(NewTopic { partitions: Some(1), ..NewTopic::new("t") })).unwrap();
+    it.run("RESUME ALL;");
+
+    it.await_warning("CTAS_O_0: The topic t was deleted and created again");
+    it.await_problem("query-inexact", "O");
+}
+
+#[test]
+fn a_query_that_leaves_out_existing_records_by_default_says_so() {
+    let broker = broker().topic("s", 1).start().unwrap();
+    let it = Fixture { server: Server::open(&options(&broker)), broker };
+    it.run("CREATE STREAM s (n INT) WITH (kafka_topic='s', value_format='JSON');");
+    let warns = |statements: &str| {
+        it.run(statements).to_string().contains("leaves out the records that S already has")
+    };
+
+    assert!(!warns("CREATE STREAM a AS SELECT * FROM s;"));
+    it.produce([record("s", 0, json!({"n": 1}))]);
+    assert!(warns("CREATE STREAM b AS SELECT * FROM s;"));
+    assert!(!warns("SET 'auto.offset.reset' = 'latest'; CREATE STREAM c AS SELECT * FROM s;"));
+}
+
+#[test]
+fn a_persistent_query_warns_of_results_that_standard_sql_would_not_give() {
+    let it = Fixture::start(&[("t", 1)]);
+    it.produce([record("t", 0, json!({"g": 1})).with_key("a")]);
+    it.run(
+        "CREATE TABLE t (k STRING PRIMARY KEY, g INT, n INT) WITH (kafka_topic='t', value_format='JSON');
+         CREATE TABLE o AS SELECT * FROM t WHERE NOT (n > 2);",
+    );
+    it.await_warning("CTAS_O_0: For a NULL,");
+
+    for (name, having, warns) in [("kept", "", true), ("removed", "HAVING COUNT(*) > 0", false)] {
+        let created =
+            it.run(&format!("CREATE TABLE {name} AS SELECT g, MAX(n) FROM t GROUP BY g {having};"));
+        assert_eq!(created.to_string().contains("loses its last row"), warns, "{created}");
+    }
 }

@@ -3,6 +3,7 @@
 
 mod collect;
 mod distinct;
+mod exact;
 mod numeric;
 mod ordered;
 mod unbounded;
@@ -20,6 +21,7 @@ use numeric::{Count, Extreme, Moments, Statistic, Sum};
 use ordered::{JoinedText, ValueOfExtreme};
 use unbounded::Percentile;
 
+pub(crate) use exact::without_rounding;
 pub(crate) use unbounded::without_limit;
 
 /// The implementation of one aggregate function call in a query. NULL arguments are passed to its

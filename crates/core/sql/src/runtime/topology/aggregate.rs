@@ -46,8 +46,12 @@ impl Builder {
     pub(super) fn aggregate(&mut self, rows: &Rows, aggregate: &Aggregate) -> Result<Rows> {
         // Reserve a sixteenth of the record size limit for the key and the field names.
         let max_state_bytes = self.limits.sink_bytes.min(self.limits.internal_bytes) / 16 * 15;
-        let aggregation =
-            Arc::new(Aggregation::continuous(aggregate, &self.host, max_state_bytes)?);
+        let mut aggregation = Aggregation::continuous(aggregate, &self.host, max_state_bytes)?;
+        // The stored states of plan formats 1 and 2 have rounded sums.
+        if aggregate.of_table && (self.plan.source_order || self.local.is_some()) {
+            aggregation.keep_exact_sums(aggregate);
+        }
+        let aggregation = Arc::new(aggregation);
         let name = self.name("aggregate");
 
         let mut add = accumulator(&aggregation, |it, states, row, offset| {
