@@ -307,6 +307,7 @@ pub(super) const AREAS: &[Area] = &[
         },
     },
     streams::SQL_PIPELINES,
+    streams::SQL_PIPELINES_ON_NODES,
     streams::LIBRARY,
     streams::SIMULATION,
     Area {

@@ -14,6 +14,18 @@ pub(super) const SQL_PIPELINES: Area = Area {
     },
 };
 
+pub(super) const SQL_PIPELINES_ON_NODES: Area = Area {
+    name: "sql-pipelines-duckdb",
+    what: "generated chains of SQL queries on two servers with pauses and kills, beside DuckDB",
+    build: &[RELEASE],
+    parts: Parts::Counted {
+        total: 300,
+        count: 15,
+        run: "FIRST_SEED=$((from + 1)) SEEDS=$count conformance/services/sql/run headwater \
+              pipelines",
+    },
+};
+
 pub(super) const LIBRARY: Area = Area {
     name: "streams-library",
     what: "instances of the Streams library while they and brokers of either kind are killed",
