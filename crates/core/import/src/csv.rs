@@ -5,7 +5,7 @@ use headwater_csv::{
     most_frequent_delimiter,
 };
 
-use crate::table::{Notation, Row, TableCell};
+use crate::table::{Notation, Row, TableCell, is_blank_row};
 use crate::{Error, ErrorKind, MAX_ITEM_BYTES};
 
 pub(crate) struct Rows {
@@ -47,6 +47,7 @@ fn consistent_delimiter(text: &str, candidates: &'static [char]) -> Option<char>
         .chain(["\""])
         .map_while(|line| rows.push(0, line).ok())
         .flatten()
+        .filter(|(_, cells)| !is_blank_row(cells))
         .take(3)
         .map(|(_, cells)| cells.len())
         .collect();
@@ -76,8 +77,8 @@ impl Rows {
         }
     }
 
-    /// Parses the next line of CSV input. Returns the non-blank rows that this line completes, each
-    /// with the number of the line on which it started.
+    /// Parses the next line of CSV input. Returns the rows that this line completes, each with the
+    /// number of the line on which it started. A blank line is no row.
     pub fn push(&mut self, number: u64, line: &str) -> Result<Vec<Row>, Error> {
         let first_line = self.first_line;
         let rows = self.parse(number, line)?;
@@ -107,8 +108,11 @@ impl Rows {
             let first_line = self.first_line.take().unwrap_or(number);
             match self.parser.parse(&mut rest) {
                 RowState::Complete => {
-                    if self.parser.cells().any(|cell| !cell.trim().is_empty()) {
-                        rows.push((first_line, self.cells()));
+                    let cells = self.cells();
+                    let has_syntax =
+                        cells.len() > 1 || cells.iter().any(|it| it.notation == Notation::Quoted);
+                    if has_syntax || !is_blank_row(&cells) {
+                        rows.push((first_line, cells));
                     }
                     self.parser.clear();
                 }

@@ -144,6 +144,9 @@ pub enum Warning {
     AmbiguousDecimal,
     NullAsText,
     EscapeAsText,
+    BlankRow,
+    NullAsKey,
+    CharacterAsByte,
 }
 
 impl fmt::Display for Warning {
@@ -179,8 +182,8 @@ impl fmt::Display for Warning {
                  again."
             }
             Self::UndecodedSchemaId => {
-                "has a value that begins like a schema id, but was exported without being decoded. \
-                 Such records keep their bytes, although another registry has other ids."
+                "has a key or value that begins like a schema id, but was exported without being \
+                 decoded. Such records keep their bytes, although another registry has other ids."
             }
             Self::AmbiguousDecimal => {
                 "has a decimal in quotes, which is read as digits. If the file is in Avro's JSON \
@@ -188,6 +191,15 @@ impl fmt::Display for Warning {
             }
             Self::NullAsText => {
                 "has a cell NULL or \\N, which is kept as text. If it means null, set it as the \
+                 null text."
+            }
+            Self::BlankRow => "is a row whose cells are all empty. Such rows are left out.",
+            Self::CharacterAsByte => {
+                "has a character outside ASCII in binary data, which is read as one byte and not \
+                 as UTF-8. Write such data in hexadecimal digits, as in 0xC3A9."
+            }
+            Self::NullAsKey => {
+                "has the key NULL or \\N, which is kept as text. If it means null, set it as the \
                  null text."
             }
             Self::EscapeAsText => {

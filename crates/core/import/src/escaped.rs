@@ -8,6 +8,16 @@ use crate::{Error, ErrorKind, MAX_ITEM_BYTES};
 pub(crate) struct EscapedRows {
     /// The first line number and the text of a row that continues on the next line.
     unfinished: Option<(u64, String)>,
+    header: Option<Header>,
+}
+
+/// What the header row shows of the file's layout.
+#[derive(Clone, Copy)]
+struct Header {
+    /// Otherwise a carriage return at the end of a row is data, which MySQL does not escape.
+    ends_with_crlf: bool,
+    /// If so, an empty line is a row with an empty string.
+    has_one_column: bool,
 }
 
 impl EscapedRows {
@@ -27,11 +37,19 @@ impl EscapedRows {
         }
 
         let text = text.strip_suffix('\n').unwrap_or(&text);
-        let text = text.strip_suffix('\r').unwrap_or(text);
+        if self.header.is_none() && matches!(text, "" | "\r") {
+            return Ok(None);
+        }
+
+        let header = *self.header.get_or_insert_with(|| Header {
+            ends_with_crlf: text.ends_with('\r'),
+            has_one_column: !text.contains('\t'),
+        });
+        let text = text.strip_suffix('\r').filter(|_| header.ends_with_crlf).unwrap_or(text);
         if text.matches('\t').count() > MAX_ITEM_BYTES / size_of::<TableCell>() {
             return Err(ErrorKind::TooLong.at(first_line));
         }
-        Ok((!text.is_empty()).then(|| (first_line, cells(text))))
+        Ok((!text.is_empty() || header.has_one_column).then(|| (first_line, cells(text))))
     }
 
     pub fn finish(&mut self) -> Option<Row> {

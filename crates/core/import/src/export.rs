@@ -66,6 +66,12 @@ fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<&'de Raw
     Deserialize::deserialize(deserializer).map(Some)
 }
 
+/// Whether a key or value may be the output of Kafka's `LongSerializer`. Every number from 2^24 to
+/// 2^56 begins like a schema id, and some schema may read its last three bytes.
+pub fn may_be_long(bytes: &[u8]) -> bool {
+    bytes.len() == size_of::<i64>() && bytes[0] == 0
+}
+
 /// Whether the text begins with an exported record.
 pub fn is_export(text: &str) -> bool {
     let first = serde_json::Deserializer::from_str(text).into_iter::<Line<'_>>().next();
@@ -153,7 +159,11 @@ impl Export {
             value_frame.and(value.decoding(record.value.as_deref(), line.value_schema));
 
         let has_id = value_frame.is_some_and(|it| matches!(it.id, SchemaId::Id(1..)));
-        if has_id && !value.has_json() && options.value_schema.is_none() {
+        let key_has_id = key_frame.is_some_and(|it| matches!(it.id, SchemaId::Id(1..)))
+            && record.key.as_deref().is_some_and(|key| !may_be_long(key));
+        if has_id && !value.has_json() && options.value_schema.is_none()
+            || key_has_id && !key.has_json() && options.key_schema.is_none()
+        {
             reader.warnings.add(number, Warning::UndecodedSchemaId);
         }
 

@@ -8,7 +8,7 @@ use serde::de::IgnoredAny;
 use crate::error::Warnings;
 use crate::escaped::EscapedRows;
 use crate::export::{Export, is_export};
-use crate::table::{Row, Table, TableCell};
+use crate::table::{Row, Table, TableCell, is_blank_row};
 use crate::text::Lines;
 use crate::{Error, ErrorKind, Format, KeySource, Options, Record, Schemas, Warning, csv, json};
 
@@ -242,6 +242,15 @@ impl Importer {
             (Item::Text(text), _) => {
                 let record = record_of_text(line, &text, options, &mut self.decimals)?;
                 self.check_decimals(line).map(|()| Some(record))
+            }
+            // Spreadsheets pad a table with such rows, but in a database's file they are data.
+            (Item::Row { cells, .. }, table)
+                if options.format == Some(Format::Csv) && is_blank_row(&cells) =>
+            {
+                if table.is_some() {
+                    warnings.add(line, Warning::BlankRow);
+                }
+                Ok(None)
             }
             (Item::Row { cells, .. }, Some(table)) => {
                 table.record(line, cells, options, warnings).map(Some)

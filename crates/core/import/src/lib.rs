@@ -29,7 +29,7 @@ mod text;
 
 pub use checksum::checksum;
 pub use error::{Error, ErrorKind, Warning};
-pub use export::is_export;
+pub use export::{is_export, may_be_long};
 pub use headwater_schema::DecimalSeparator;
 pub use importer::Importer;
 pub use json::members;

@@ -137,11 +137,20 @@ impl Table {
             cells.resize(self.names.len(), TableCell::default());
         }
 
+        self.restore_binary_cells(line, &mut cells, options, warnings);
         let mut row = self.read(&cells, options);
         let key = match self.key_column.map(|column| row[column]) {
             Some(RowCell::Text(text)) if !text.is_empty() => Some(self.encode_key(text, options)?),
             _ => None,
         };
+
+        let is_null_key = self.key_column.is_some_and(|column| {
+            cells[column].notation == Notation::Bare
+                && matches!(row[column], RowCell::Text("NULL" | "\\N"))
+        });
+        if is_null_key && options.null_text.is_none() {
+            warnings.add(line, Warning::NullAsKey);
+        }
 
         self.skipped.iter().for_each(|column| row[*column] = RowCell::Empty);
         if let Some(warning) = self.database_warning(&cells, &row, options) {
@@ -176,6 +185,30 @@ impl Table {
         }
 
         Ok(Record { line, key, value: Some(value), ..Record::default() })
+    }
+
+    /// A database writes binary data unchanged, so a character outside ASCII stands for its bytes
+    /// in UTF-8. In CSV it may instead be one byte, as in the JSON that readers show.
+    fn restore_binary_cells(
+        &self,
+        line: u64,
+        cells: &mut [TableCell],
+        options: &Options,
+        warnings: &mut Warnings,
+    ) {
+        let Some((_, rows)) = &self.encoder else { return };
+        for (column, cell) in cells.iter_mut().enumerate() {
+            if cell.text.is_ascii() || !rows.is_binary_column(column) {
+                continue;
+            }
+
+            // The key is made from the same text, and would change with it.
+            if options.format == Some(Format::Escaped) && self.key_column != Some(column) {
+                cell.text = cell.text.bytes().map(char::from).collect();
+            } else {
+                warnings.add(line, Warning::CharacterAsByte);
+            }
+        }
     }
 
     fn read<'a>(&self, cells: &'a [TableCell], options: &Options) -> Vec<RowCell<'a>> {
@@ -232,6 +265,10 @@ impl Table {
         let members: Vec<_> = self.names.iter().zip(row).filter_map(member).collect();
         format!("{{{}}}", members.join(","))
     }
+}
+
+pub(crate) fn is_blank_row(cells: &[TableCell]) -> bool {
+    cells.iter().all(|cell| cell.text.trim().is_empty())
 }
 
 fn has_text(cell: RowCell<'_>) -> bool {

@@ -60,7 +60,7 @@ fn files_are_read_as_people_save_them() {
     let object = r#"{"city":"Köln","n":"1,5"}"#;
     for file in [
         "city,n\nKöln,\"1,5\"".as_bytes(),
-        "\u{feff}\r\ncity; n\r\n;\r\nKöln;1,5\r\n\r\n".as_bytes(),
+        "\u{feff}\r\ncity; n\r\n\r\nKöln;1,5\r\n\r\n".as_bytes(),
         "sep=;\rcity;n;\rKöln;1,5;\r".as_bytes(),
         "city, n\nKöln, \"1,5\"\n".as_bytes(),
         &utf16("city\tn\r\nKöln\t1,5\r\n"),
@@ -375,7 +375,7 @@ fn the_exports_of_databases_are_read_as_they_are() {
         (
             Some(Format::Escaped),
             Some("NULL"),
-            "a\tb\tc\td\n\t1\t2024-03-04 09:00:00\tAÿ\nNULL\t0\tNULL\tNULL\n\
+            "a\tb\tc\td\n\t1\t2024-03-04 09:00:00\t0x41FF\nNULL\t0\tNULL\tNULL\n\
              \"x\"\\\t\\\\\\\n\t\\N\t\\N\t\\N",
         ),
     ] {
@@ -426,4 +426,37 @@ fn a_member_with_two_values_is_not_encoded_but_can_be_read() {
         value_schema.expect("a schema").codec.to_json(json.as_bytes(), &mut String::new()),
         Ok(())
     );
+}
+
+#[test]
+fn no_row_or_byte_of_a_database_is_lost_without_a_warning() {
+    let escaped = |options| Options { format: Some(Format::Escaped), ..options };
+    let plain = Options::default;
+
+    assert_eq!(read(plain(), "a; b\r\n;\r\nx;y\r\n"), [r#"- {"a":"x","b":"y"}"#, "2 BlankRow"]);
+    assert_eq!(read(escaped(plain()), "a\n\nx\r\n"), [r#"- {"a":""}"#, r#"- {"a":"x\r"}"#]);
+    assert_eq!(read(escaped(plain()), "a\tb\r\n\t\r\n\r\n"), [r#"- {"a":"","b":""}"#]);
+
+    let binary = avro(json!({"d": "bytes"}));
+    assert_eq!(decoded(escaped(binary.clone()), "d\né\n0x\n"), [r#"{"d":"Ã©"}"#, r#"{"d":""}"#]);
+    assert_eq!(decoded(binary, "d\né\n"), [r#"{"d":"é"}"#, "2 CharacterAsByte"]);
+
+    let by_id = Options {
+        key: Some(KeySource::Field("id".to_owned())),
+        ..avro(json!({"id": ["null", "int"]}))
+    };
+    assert_eq!(decoded(escaped(by_id), "id\nNULL\n"), [r#"{"id":null}"#, "2 NullAsKey"]);
+}
+
+#[test]
+fn an_undecoded_key_with_a_schema_id_gets_a_warning_unless_it_may_be_a_long() {
+    let has_warning = |key: &str| {
+        let line = json!({
+            "topic": "t", "partition": 0, "offset": 0, "timestamp": 0, "key": key, "value": "v",
+            "headers": [],
+        });
+        read(Options::default(), line.to_string()).contains(&"1 UndecodedSchemaId".to_owned())
+    };
+    assert!(has_warning("\0\0\0\0\x01a"));
+    assert!(!has_warning("\0\0\0\0\x01abc"));
 }

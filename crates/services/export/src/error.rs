@@ -53,6 +53,8 @@ pub enum Notice {
     NewLatestVersion(String),
     /// There is no registry, or it does not show the schemas to this user.
     Unchecked,
+    /// A key or value has eight bytes, and the topic's subject has no schema for it.
+    MayBeLong { line: u64 },
 }
 
 impl fmt::Display for Notice {
@@ -65,6 +67,12 @@ impl fmt::Display for Notice {
                 f,
                 "The import registers an exported schema under {subject}, where it becomes the \
                  latest version."
+            ),
+            Self::MayBeLong { line } => write!(
+                f,
+                "Line {line} has a key or value of eight bytes, which may be a binary long or have \
+                 a schema id. Such records keep their bytes. If they have a schema, register it \
+                 under the topic's subject and import them again."
             ),
             Self::Unchecked => f.write_str(
                 "The records keep their schema ids, because no schema registry shows what those \

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_import::{SchemaDefinition, SchemaReference};
+use headwater_import::{SchemaDefinition, SchemaReference, may_be_long};
 use headwater_serdes::{Error, RegistryClient, Result, SchemaId, SchemaText, Version};
 
 use crate::subject::split_context;
@@ -11,8 +11,8 @@ use crate::{MAX_REFERENCE_DEPTH, MAX_VERSIONS};
 /// Gives each schema of one export a label, and defines it once.
 pub struct SchemaExporter {
     registry: RegistryClient,
-    /// The labels by the subject of a reader and a schema id.
-    by_id: BTreeMap<(String, SchemaId), Option<String>>,
+    /// The labels by the subject of a reader, a schema id, and whether that subject must have it.
+    by_id: BTreeMap<(String, SchemaId, bool), Option<String>>,
     /// The labels by subject and version.
     by_version: BTreeMap<(String, i32), String>,
     defined: BTreeSet<String>,
@@ -32,13 +32,17 @@ impl SchemaExporter {
 
     /// The label of the schema that a reader of `subject` finds for `id`. `None` if the registry
     /// fails, in which case an import has to recognize the schema by the record's JSON.
-    pub async fn label(&mut self, subject: &str, id: SchemaId) -> Option<String> {
-        let key = (subject.to_owned(), id);
+    ///
+    /// `bytes` is the key or value. If it may be a binary long, only a schema of `subject` itself
+    /// is evidence of a schema id, so any other gives no label either.
+    pub async fn label(&mut self, subject: &str, id: SchemaId, bytes: &[u8]) -> Option<String> {
+        let needs_own_subject = may_be_long(bytes) && bytes.starts_with(&id.to_prefix());
+        let key = (subject.to_owned(), id, needs_own_subject);
         if let Some(label) = self.by_id.get(&key) {
             return label.clone();
         }
 
-        let label = Box::pin(self.define_id(subject, id)).await.ok();
+        let label = Box::pin(self.define_id(subject, id, needs_own_subject)).await.ok().flatten();
         self.by_id.insert(key, label.clone());
         label
     }
@@ -48,13 +52,21 @@ impl SchemaExporter {
         std::mem::take(&mut self.unwritten)
     }
 
-    async fn define_id(&mut self, subject: &str, id: SchemaId) -> Result<String> {
+    async fn define_id(
+        &mut self,
+        subject: &str,
+        id: SchemaId,
+        needs_own_subject: bool,
+    ) -> Result<Option<String>> {
         let schema = self.registry.schema_in(subject, id).await?;
         let usages = match id {
             SchemaId::Id(id) => self.registry.usages(subject, id).await?,
             SchemaId::Guid(_) => Vec::new(),
         };
         let usage = usages.into_iter().min_by_key(|(name, _)| split_context(name).1 != subject);
+        if needs_own_subject && usage.as_ref().is_none_or(|it| split_context(&it.0).1 != subject) {
+            return Ok(None);
+        }
         let owner = usage.as_ref().map_or(subject, |(name, _)| name);
 
         // With all versions, an import can create the subject in the right order, although the
@@ -65,7 +77,7 @@ impl SchemaExporter {
         }
 
         let version = usage.as_ref().map(|(_, version)| *version);
-        self.define(owner, version, schema.source(), 0).await
+        self.define(owner, version, schema.source(), 0).await.map(Some)
     }
 
     async fn define_version(

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use headwater_import::{Decoding, Record, SchemaDefinition, Schemas};
+use headwater_import::{Decoding, Record, SchemaDefinition, Schemas, may_be_long};
 use headwater_schema::{KEY_ID_HEADER, VALUE_ID_HEADER};
 use headwater_serdes::{
     Frame, Part, Registration, RegistryClient, ResolvedSchema, SchemaId, Version, id_header,
@@ -34,6 +34,9 @@ pub struct SchemaTranslator {
     is_unchecked: bool,
     reported_notices: usize,
     has_reported_unchecked: bool,
+    /// The first line with a key or value that was kept because it may be a binary long.
+    long_line: Option<u64>,
+    has_reported_long: bool,
 }
 
 struct Target {
@@ -71,6 +74,8 @@ impl SchemaTranslator {
             is_unchecked: false,
             reported_notices: 0,
             has_reported_unchecked: false,
+            long_line: None,
+            has_reported_long: false,
         }
     }
 
@@ -99,6 +104,11 @@ impl SchemaTranslator {
 
         if self.is_unchecked && !std::mem::replace(&mut self.has_reported_unchecked, true) {
             notices.push(Notice::Unchecked);
+        }
+        if let Some(line) = self.long_line
+            && !std::mem::replace(&mut self.has_reported_long, true)
+        {
+            notices.push(Notice::MayBeLong { line });
         }
         notices
     }
@@ -139,6 +149,15 @@ impl SchemaTranslator {
             Some(definition) => target.by_definition(&content, &meaning, definition, schemas).await,
             None => target.by_json(&content, &meaning).await,
         };
+
+        if matches!(outcome, Err(ErrorKind::NoMatchingSchema { .. }))
+            && decoding.label.is_none()
+            && may_be_long(bytes)
+            && id_header(part, &record.headers).is_none()
+        {
+            self.long_line.get_or_insert(record.line);
+            return Ok(None);
+        }
 
         // A user who may only write to the topic can still import to the exporting cluster.
         let is_unchecked = is_hidden && outcome.as_ref().is_err_and(ErrorKind::is_denied);

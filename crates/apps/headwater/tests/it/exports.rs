@@ -295,3 +295,59 @@ fn the_first_export_with_schemas_stays_readable() {
     ];
     assert_eq!(target.decoded("pay"), expected);
 }
+
+#[test]
+fn a_binary_long_that_looks_like_a_schema_id_keeps_its_bytes() {
+    let source = Cluster::start();
+    let target = Cluster::start();
+    source.register("other-value", &json!({"schema": "\"string\""}));
+    target.register("other-value", &json!({"schema": "\"int\""}));
+
+    // The number 17,064,290 is also the schema id 1 and the Avro string "ab".
+    let long = "\0\0\0\0\x01\x04ab";
+    source.create("counts");
+    source.produce("counts --key-separator =", &format!("{long}={long}"));
+
+    for (writer, export) in source.exports("counts").iter().enumerate() {
+        for (index, reader) in READERS.into_iter().enumerate() {
+            let copy = format!("counts-{writer}-{index}");
+            target.create(&copy);
+
+            let (is_ok, output) = target.import(reader, &copy, export);
+            assert!(is_ok && output.contains("may be a binary long"), "{copy}: {output}");
+            let bytes = target.0.ok(&format!("consume {copy} --keys --raw"));
+            assert_eq!(bytes, format!("{long}\t{long}\n"), "{copy}");
+        }
+    }
+}
+
+#[test]
+fn an_export_that_cannot_restore_its_records_is_refused_or_gets_a_warning() {
+    let source = Cluster::start();
+    let target = Cluster::start();
+    source.register("t-value", &json!({"schema": "[\"int\"]"}));
+    source.create("t");
+    source.produce("t --schema t-value", "5");
+
+    let csv = source.http("GET", "/api/topics/t/download?format=csv", "").1;
+    let as_hex = source.http("GET", "/api/topics/t/download?format=jsonl&value_format=hex", "").1;
+    let undecoded = ["without being decoded"; 2];
+
+    // The expected text from `produce`, and from the console, which detects the format.
+    for (writer, (export, [of_produce, of_console])) in [
+        (source.0.ok("consume t --format json --raw"), undecoded),
+        (as_hex, undecoded),
+        (source.0.ok("consume t --format json --omit-bytes"), ["select its schema"; 2]),
+        (csv, ["this is not JSON", "Only a JSON Lines download restores records"]),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        let copy = format!("copy-{writer}");
+        target.create(&copy);
+        for (reader, expected) in READERS.into_iter().zip([of_produce, of_produce, of_console]) {
+            let (_, output) = target.import(reader, &copy, &export);
+            assert!(output.contains(expected), "writer {writer}, {reader:?}: {output}");
+        }
+    }
+}

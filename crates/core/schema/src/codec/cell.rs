@@ -38,7 +38,7 @@ pub(super) fn convert(cell: &str, field: FieldInfo, separator: DecimalSeparator)
     let text = cell.trim();
     let types = field.types;
     if types.intersects(Types::BYTES)
-        && let Some(bytes) = read_bytea(cell)
+        && let Some(bytes) = read_hex(cell)
     {
         return Ok(Value::String(bytes));
     }
@@ -81,9 +81,11 @@ pub(super) fn convert(cell: &str, field: FieldInfo, separator: DecimalSeparator)
     })
 }
 
-/// Reads PostgreSQL's form of binary data, `\x00ff`, as a string with one character for each byte.
-fn read_bytea(cell: &str) -> Option<String> {
-    let (pairs, []) = cell.strip_prefix("\\x")?.as_bytes().as_chunks::<2>() else { return None };
+/// Reads binary data as a string with one character for each byte. PostgreSQL writes `\x00ff`, and
+/// the clients of MySQL and MariaDB write `0x00FF` with `--binary-as-hex`.
+fn read_hex(cell: &str) -> Option<String> {
+    let digits = cell.strip_prefix("\\x").or_else(|| cell.strip_prefix("0x"))?;
+    let (pairs, []) = digits.as_bytes().as_chunks::<2>() else { return None };
     let digit = |byte: u8| char::from(byte).to_digit(16);
     pairs.iter().map(|[high, low]| char::from_u32(digit(*high)? << 4 | digit(*low)?)).collect()
 }

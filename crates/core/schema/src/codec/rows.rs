@@ -213,7 +213,13 @@ impl RowEncoder {
 
     /// Whether the field of a column accepts any text, so that a word such as `NULL` is kept.
     pub fn is_text_column(&self, column: usize) -> bool {
-        self.targets.iter().any(|target| target.has_text_column(column))
+        self.targets.iter().any(|target| target.has_column(column, Types::STRING))
+    }
+
+    /// Whether the field of a column holds binary data, of which each character is one byte.
+    #[doc(hidden)]
+    pub fn is_binary_column(&self, column: usize) -> bool {
+        self.targets.iter().any(|target| target.has_column(column, Types::BYTES))
     }
 
     fn encode_row(&self, cells: &mut [RowCell<'_>], out: &mut Vec<u8>) -> Walked {
@@ -246,9 +252,9 @@ fn take_object(
 }
 
 impl Target {
-    fn has_text_column(&self, column: usize) -> bool {
-        self.column == Some(column) && self.field.types.intersects(Types::STRING)
-            || self.nested.iter().any(|target| target.has_text_column(column))
+    fn has_column(&self, column: usize, types: Types) -> bool {
+        self.column == Some(column) && self.field.types.intersects(types)
+            || self.nested.iter().any(|target| target.has_column(column, types))
     }
 
     /// The cell as this field reads it. Databases write `NULL` or `\N`, which has no other meaning

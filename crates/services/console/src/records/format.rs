@@ -210,7 +210,7 @@ impl Decoder {
         let (bytes, header, _) = self.parts(part, stored);
         let id = Frame::read(header, bytes?).ok()?.id;
         let subject = self.subject(part, stored);
-        Handle::current().block_on(self.exporter.as_mut()?.label(&subject, id))
+        Handle::current().block_on(self.exporter.as_mut()?.label(&subject, id, bytes?))
     }
 
     /// The schemas that [`Self::label`] has needed since the last call.

@@ -92,7 +92,8 @@ impl Decoder {
         bytes: &[u8],
     ) -> Option<String> {
         let frame = Frame::read(header_in(part, record.headers()), bytes).ok()?;
-        self.schemas.as_mut()?.label(&topic_subject(schema_topic(record), part), frame.id).await
+        let subject = topic_subject(schema_topic(record), part);
+        self.schemas.as_mut()?.label(&subject, frame.id, bytes).await
     }
 
     /// The schemas that [`Self::label`] has needed since the last call.
