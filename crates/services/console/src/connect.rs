@@ -174,11 +174,18 @@ impl ExternalConnect {
         // Headwater's worker also reports its internal topics and the problems of running tasks.
         let authorization = self.authorization.as_ref();
         let own = remote_reports::fetch(&self.context, "connect", &self.url, authorization).await;
-        if let RemoteReport::Found(report) = own {
-            return *report;
+        let mut report = ServiceReport::default();
+        match own {
+            RemoteReport::Found(report) => return *report,
+            // A second request would wait too, and meanwhile the last healthy report is shown.
+            RemoteReport::TimedOut => {
+                let reason = remote_reports::TIMEOUT_REASON;
+                report.problems.push(Problem::of_service(SERVICE, "is not available", reason));
+                return report;
+            }
+            _ => {}
         }
 
-        let mut report = ServiceReport::default();
         let listing: Listing =
             self.get("/connectors?expand=status&expand=info").await.unwrap_or_else(|error| {
                 report.problems.push(Problem::of_service(

@@ -103,6 +103,7 @@ impl Call {
         let context = &self.console.context;
         let mut report = context.report_for(&self.caller).await?;
         remote_reports::add_to(&mut report, context, self.authorization.as_ref()).await;
+        remote_reports::add_unmonitored(&mut report, &self.kafka).await;
         Ok(report)
     }
 

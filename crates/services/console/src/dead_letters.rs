@@ -47,10 +47,12 @@ struct Count {
 }
 
 impl Count {
-    /// The failure causes of the topic's dead letters. Records that name no source topic are
-    /// excluded, because they are not in a known dead-letter format.
-    fn causes(&self) -> impl Iterator<Item = &Cause> {
-        self.preview.iter().flat_map(|it| &it.causes).filter(|cause| cause.source.is_some())
+    /// The failure causes of the topic's dead letters. A record that names no source topic counts
+    /// only if something is configured to write dead letters there: Connect adds no headers by
+    /// default, whereas a topic's name alone may mislead.
+    fn causes(&self, has_writers: bool) -> impl Iterator<Item = &Cause> {
+        let causes = self.preview.iter().flat_map(|it| &it.causes);
+        causes.filter(move |cause| has_writers || cause.source.is_some())
     }
 
     fn is_current(&self, position: Position) -> bool {
@@ -98,7 +100,8 @@ pub(crate) async fn list(
     let describe = |topic: &TopicMetadata| {
         let count = counts.get(&topic.topic_id);
         let preview = count.and_then(|count| count.preview.as_ref());
-        let causes = || count.into_iter().flat_map(Count::causes);
+        let has_writers = writers.contains_key(name_of(topic));
+        let causes = || count.into_iter().flat_map(|count| count.causes(has_writers));
         DeadLetterTopic {
             topic: name_of(topic).to_owned(),
             waiting: preview.map(|_| causes().map(|cause| cause.letters).sum()),

@@ -8,8 +8,14 @@ use axum::http::{HeaderValue, Request, StatusCode, header};
 use headwater_host::Context;
 use headwater_host::platform::{Problem, Report, ServiceReport};
 
+use crate::kafka::Kafka;
+use crate::{connect, lag};
+
 /// Longer than a process waits for its own services' reports.
 const TIMEOUT: Duration = Duration::from_secs(5);
+pub(crate) const TIMEOUT_REASON: &str = "It did not respond in time.";
+/// The prefixes of the groups of persistent queries, in Headwater and in ksqlDB.
+const QUERY_GROUP_PREFIXES: [&str; 2] = ["_headwater-sql-", "_confluent-ksql-"];
 
 pub(crate) enum RemoteReport {
     Found(Box<ServiceReport>),
@@ -17,6 +23,8 @@ pub(crate) enum RemoteReport {
     Unsupported,
     Denied,
     Unavailable(String),
+    /// The server does not respond in time, as a suspended or deadlocked process does.
+    TimedOut,
 }
 
 /// Reads the report of `service` from the process that serves its API at `url`.
@@ -41,7 +49,7 @@ pub(crate) async fn fetch(
     let response = match tokio::time::timeout(TIMEOUT, context.peers().send(request)).await {
         Ok(Ok(response)) => response,
         Ok(Err(error)) => return RemoteReport::Unavailable(error.to_string()),
-        Err(_) => return RemoteReport::Unavailable("It did not respond in time.".to_owned()),
+        Err(_) => return RemoteReport::TimedOut,
     };
 
     match response.status() {
@@ -49,10 +57,14 @@ pub(crate) async fn fetch(
         status if status.is_server_error() => {
             RemoteReport::Unavailable(format!("It responded with the status {status}."))
         }
-        _ => serde_json::from_slice::<Report>(response.body())
-            .ok()
-            .and_then(|report| report.services.into_iter().find(|it| it.name == service))
-            .map_or(RemoteReport::Unsupported, |report| RemoteReport::Found(Box::new(report))),
+        _ => match serde_json::from_slice::<Report>(response.body()) {
+            // A partial report has no connectors, so it would hide their failures.
+            Ok(report) if report.is_partial && service == "connect" => RemoteReport::Denied,
+            report => report
+                .ok()
+                .and_then(|report| report.services.into_iter().find(|it| it.name == service))
+                .map_or(RemoteReport::Unsupported, |report| RemoteReport::Found(Box::new(report))),
+        },
     }
 }
 
@@ -93,7 +105,15 @@ pub(crate) async fn add_to(
                 continue;
             }
             RemoteReport::Found(remote) => *remote,
+            RemoteReport::Unsupported if service == "sql" => ServiceReport {
+                error: Some("It has no report, so the state of its queries is unknown.".to_owned()),
+                ..ServiceReport::default()
+            },
             RemoteReport::Unsupported => continue,
+            RemoteReport::TimedOut => ServiceReport {
+                problems: vec![Problem::of_service(&name, "is not available", TIMEOUT_REASON)],
+                ..ServiceReport::default()
+            },
             RemoteReport::Denied => ServiceReport {
                 error: Some("It does not accept your credentials.".to_owned()),
                 ..ServiceReport::default()
@@ -104,5 +124,41 @@ pub(crate) async fn add_to(
             },
         };
         report.services.push(ServiceReport { name, ..remote });
+    }
+}
+
+/// Names a Connect cluster or SQL server that has an active group in the cluster, but whose address
+/// the console does not know. Its failures would otherwise look like health.
+pub(crate) async fn add_unmonitored(report: &mut Report, kafka: &Kafka) {
+    let has = |name: &str| report.services.iter().any(|it| it.name == name);
+    let lacks_connect = !has("connect") && !has(connect::SERVICE);
+    let lacks_sql = !has("sql");
+    if !lacks_connect && !lacks_sql {
+        return;
+    }
+
+    // A cluster that cannot list its groups has that problem in the console's own report.
+    let mut groups = lag::list(kafka).await.unwrap_or_default();
+    groups.retain(|group| !matches!(&*group.group_state, "Empty" | "Dead"));
+
+    let workers = groups.iter().find(|it| lacks_connect && it.protocol_type.ends_with("connect"));
+    let query = groups.iter().find(|group| {
+        lacks_sql && QUERY_GROUP_PREFIXES.iter().any(|it| group.group_id.starts_with(it))
+    });
+
+    for (group, name, setting) in
+        [(workers, connect::SERVICE, "connect.url"), (query, "external-sql", "sql.url")]
+    {
+        let Some(group) = group else { continue };
+        let error = format!(
+            "It runs with the group {}, but the console does not know its address. Set \
+             headwater.console.{setting}.",
+            group.group_id
+        );
+        report.services.push(ServiceReport {
+            name: name.to_owned(),
+            error: Some(error),
+            ..ServiceReport::default()
+        });
     }
 }

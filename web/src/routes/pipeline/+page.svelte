@@ -46,6 +46,9 @@
           </Empty>
         {/snippet}
       </Graph>
+      <p class="padded muted">
+        Rates count offsets, which include transaction markers. The rate of a query includes its repartition topics.
+      </p>
       {#if problems.length}
         <h2 class="heading">Problems</h2>
         <section><Problems {problems} /></section>

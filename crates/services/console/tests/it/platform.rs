@@ -194,3 +194,34 @@ fn a_sql_server_in_another_process_is_part_of_the_overview() {
     drop(server);
     wait_until("the overview names the server", || overview().contains("sql is not available"));
 }
+
+#[test]
+fn a_worker_that_accepts_connections_and_never_responds_is_a_problem() {
+    let worker = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", worker.local_addr().unwrap());
+    let world = World::new(TestBroker::builder(), &[("connect.url", &url)]);
+
+    wait_until("the overview names the worker", || {
+        world.get("/overview").text().contains(r#""cause":"It did not respond in time."#)
+    });
+}
+
+#[test]
+fn a_sql_server_without_an_address_is_named_by_its_group() {
+    let world = World::new(TestBroker::builder().topic("t", 1), &[]);
+    assert!(!world.get("/overview").text().contains("sql.url"));
+
+    world.produce([Record::new("t", "a")]);
+    let _consumer = block_on(async {
+        let mut consumer = SharedConsumer::builder(world.broker.bootstrap_servers())
+            .group("_headwater-sql-default_-1")
+            .build()
+            .unwrap();
+        consumer.subscribe(["t"]).await.unwrap();
+        consumer.poll(Duration::from_millis(200)).await.unwrap();
+        consumer
+    });
+    wait_until("the overview names the setting", || {
+        world.get("/overview").text().contains("Set headwater.console.sql.url")
+    });
+}

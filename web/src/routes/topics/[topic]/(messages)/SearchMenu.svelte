@@ -94,5 +94,6 @@
       {format === 'jsonl' ? 'This file can be produced again, byte for byte.' : 'For spreadsheets. No cell runs as a formula.'}
     </p>
     <Field label="Most records"><input type="number" min="1" max="1000000" bind:value={limit} required /></Field>
+    <p class="note">The file ends after this many records, even if the topic has more.</p>
   </Sheet>
 {/if}
