@@ -178,14 +178,40 @@ impl Caller {
             include_topic_authorized_operations: true,
             ..metadata_request(sendable)
         };
-        let admin = self.clients.admin()?;
-        let response =
-            admin.run(async move |admin| admin.call(&Target::Any, &request).await).await??;
-        let reported = response.topics.iter().filter_map(|topic| {
-            Some((topic.name.as_deref()?, Operations(topic.topic_authorized_operations)))
-        });
-        let reported: HashMap<_, _> = reported.collect();
-        Ok(names.iter().map(|name| reported.get(name).copied().unwrap_or_default()).collect())
+        let reported = operations_by_topic(&self.clients, request).await?;
+        Ok(names.iter().map(|name| reported.get(*name).copied().unwrap_or_default()).collect())
+    }
+
+    /// As [`Self::operations_on_topics`], for names that the caller has not asked for. A broker
+    /// audits a denial for each forbidden topic that a request names, but none for those that it
+    /// omits from a listing. So only topics that do not exist are named. `own` are the service's
+    /// clients, which find those.
+    pub(crate) async fn operations_from_listing(
+        &self,
+        names: &[&str],
+        own: &Clients,
+    ) -> Result<Vec<Operations>, HttpError> {
+        if names.is_empty() {
+            return Ok(Vec::new());
+        }
+
+        let listing = |include_topic_authorized_operations| MetadataRequest {
+            topics: None,
+            include_topic_authorized_operations,
+            ..metadata_request(std::iter::empty())
+        };
+        let mut reported = operations_by_topic(&self.clients, listing(true)).await?;
+
+        let mut missing =
+            Vec::from_iter(names.iter().copied().filter(|it| !reported.contains_key(*it)));
+        if !missing.is_empty() {
+            let existing = operations_by_topic(own, listing(false)).await?;
+            missing.retain(|name| !existing.contains_key(*name));
+
+            let operations = self.operations_on_topics(&missing).await?;
+            reported.extend(missing.into_iter().map(str::to_owned).zip(operations));
+        }
+        Ok(names.iter().map(|name| reported.get(*name).copied().unwrap_or_default()).collect())
     }
 
     /// Returns a 403 error unless [`Caller::may`] allows the operation.
@@ -204,6 +230,18 @@ impl Caller {
             format!("User:{} is not authorized for {operation} on {resource}.", self.name());
         Err(HttpError::new(StatusCode::FORBIDDEN, message))
     }
+}
+
+async fn operations_by_topic(
+    clients: &Clients,
+    request: MetadataRequest,
+) -> Result<HashMap<String, Operations>, HttpError> {
+    let admin = clients.admin()?;
+    let response = admin.run(async move |admin| admin.call(&Target::Any, &request).await).await??;
+    let topics = response.topics.into_iter();
+    Ok(topics
+        .filter_map(|it| Some((it.name?, Operations(it.topic_authorized_operations))))
+        .collect())
 }
 
 impl<S: Sync> FromRequestParts<S> for Caller {

@@ -326,7 +326,7 @@ impl Context {
     /// No broker responds with the caller's permissions.
     #[boxed(Send)]
     pub async fn report_for(&self, caller: &Caller) -> Result<Report, HttpError> {
-        reports::restrict(self.common.report().await, caller).await
+        reports::restrict(self.common.report().await, caller, &self.clients).await
     }
 
     /// Withholds from a response of Kafka Connect the errors that can quote records which the caller
@@ -350,7 +350,7 @@ impl Context {
         }
 
         let report = self.common.report().await;
-        reports::visibility(&report, caller)
+        reports::visibility(&report, caller, &self.clients)
             .await?
             .restrict_statuses(&report, connector, &mut json);
         Ok(json.to_string().into())

@@ -17,6 +17,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::caller::Caller;
+use crate::clients::Clients;
 use crate::error::HttpError;
 
 /// How long requests wait for a service's report, measured from when its collection started.
@@ -133,11 +134,15 @@ pub(crate) fn of_host(name: &str, instance: &str, failed_tasks: &[String]) -> Se
     }
 }
 
-pub(crate) async fn restrict(mut report: Report, caller: &Caller) -> Result<Report, HttpError> {
+pub(crate) async fn restrict(
+    mut report: Report,
+    caller: &Caller,
+    own: &Clients,
+) -> Result<Report, HttpError> {
     if !caller.is_authenticated() {
         return Ok(report);
     }
-    let mut visibility = visibility(&report, caller).await?;
+    let mut visibility = visibility(&report, caller, own).await?;
     if report.problems().iter().any(|problem| problem.subject.kind == SubjectKind::Group) {
         let groups = caller
             .clients()
@@ -150,15 +155,25 @@ pub(crate) async fn restrict(mut report: Report, caller: &Caller) -> Result<Repo
     Ok(report)
 }
 
-/// The caller's permissions on the cluster and on the topics of a report.
-pub(crate) async fn visibility(report: &Report, caller: &Caller) -> Result<Visibility, HttpError> {
+/// The caller's permissions on the cluster and on the topics of a report. `own` are the service's
+/// clients.
+pub(crate) async fn visibility(
+    report: &Report,
+    caller: &Caller,
+    own: &Clients,
+) -> Result<Visibility, HttpError> {
     let topics = Vec::from_iter(report.named_topics());
-    let operations = caller.operations_on_topics(&topics).await?;
+    let on_cluster = caller.operations_on_cluster().await?;
+
+    // An administrator is rarely denied a topic, and so is spared the listing of all topics.
+    let operations = match on_cluster.include(AclOperation::Alter) {
+        true => caller.operations_on_topics(&topics).await?,
+        false => caller.operations_from_listing(&topics, own).await?,
+    };
     let allowed = |operation| {
         let topics = topics.iter().zip(&operations).filter(|(_, it)| it.include(operation));
         topics.map(|(topic, _)| (*topic).to_owned()).collect()
     };
-    let on_cluster = caller.operations_on_cluster().await?;
     Ok(Visibility {
         cluster: on_cluster.include(AclOperation::Describe),
         manages_connectors: on_cluster.include(AclOperation::Alter),

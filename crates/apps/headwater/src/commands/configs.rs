@@ -18,8 +18,9 @@ const OWN_SOURCES: [i8; 2] = [1, 8];
 
 #[derive(Debug, clap::Args)]
 pub struct ConfigArguments {
-    name: String,
-    /// The settings to change. Without changes, all settings are shown.
+    pub name: String,
+    /// The settings to change. Without changes, all settings are shown. Times and sizes may have a
+    /// unit, as in 3d or 1GiB.
     #[arg(value_name = "SETTING=VALUE", value_parser = assignment)]
     settings: Vec<(String, String)>,
     /// Return a setting to its default; can be repeated.
@@ -29,7 +30,22 @@ pub struct ConfigArguments {
 
 pub fn assignment(text: &str) -> Result<(String, String), &'static str> {
     let (name, value) = text.split_once('=').ok_or("expected SETTING=VALUE")?;
-    Ok((name.trim().to_owned(), value.to_owned()))
+    let name = name.trim();
+    Ok((name.to_owned(), without_unit(name, value).unwrap_or_else(|| value.to_owned())))
+}
+
+/// Converts a value such as `3d` or `1GiB` to the unit in which its setting's name ends. Any other
+/// value is left for the broker to judge.
+fn without_unit(name: &str, value: &str) -> Option<String> {
+    let units: &[(&str, i64)] = match name.rsplit('.').next()? {
+        "ms" => &[("ms", 1), ("s", 1_000), ("m", 60_000), ("h", 3_600_000), ("d", 86_400_000)],
+        "bytes" => &[("KiB", 1 << 10), ("MiB", 1 << 20), ("GiB", 1 << 30), ("TiB", 1 << 40)],
+        _ => return None,
+    };
+
+    let (count, unit) = value.split_at(value.find(|it: char| !it.is_ascii_digit())?);
+    let (_, factor) = units.iter().find(|(known, _)| *known == unit)?;
+    Some(count.parse::<i64>().ok()?.checked_mul(*factor)?.to_string())
 }
 
 impl ConfigArguments {
@@ -73,6 +89,10 @@ impl ConfigArguments {
         Ok(ExitCode::SUCCESS)
     }
 
+    pub fn has_changes(&self) -> bool {
+        !self.changes().is_empty()
+    }
+
     fn changes(&self) -> Vec<AlterConfig> {
         let set = self
             .settings
@@ -82,5 +102,25 @@ impl ConfigArguments {
         set.chain(unset)
             .map(|(name, operation, value)| AlterConfig { name: name.clone(), operation, value })
             .collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::assignment;
+
+    #[test]
+    fn times_and_sizes_may_have_units() {
+        for (text, expected) in [
+            ("retention.ms=3d", "259200000"),
+            ("retention.ms=-1", "-1"),
+            ("retention.ms=5", "5"),
+            ("retention.bytes=2GiB", "2147483648"),
+            ("retention.bytes=3d", "3d"),
+            ("retention.bytes=99999999999TiB", "99999999999TiB"),
+            ("errors.deadletterqueue.topic.name=3d", "3d"),
+        ] {
+            assert_eq!(assignment(text).expect(text).1, expected);
+        }
     }
 }

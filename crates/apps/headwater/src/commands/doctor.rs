@@ -1,5 +1,6 @@
 //! `headwater doctor`: advice for a Headwater or Apache Kafka cluster.
 
+use std::collections::BTreeMap;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -10,11 +11,19 @@ use headwater_operations::Observer as _;
 use headwater_operations::doctor::{self, Examination, Finding};
 use headwater_platform::{Problem, ProblemKind, Severity, SubjectKind};
 
+use super::groups;
 use crate::failure::Failure;
 use crate::remote::platform::{self, ServicesOption};
 use crate::remote::servers::{ServerOption, ask};
 use crate::remote::watch::Watch;
 use crate::terminal::{OutputFormat, Reporter};
+
+/// Longer than a console waits for its own services and then for those of other processes.
+const REPORT_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// The shortest interval in which a consumer is expected to commit. The default of
+/// `auto.commit.interval.ms` is half of it.
+const MIN_COMMIT_INTERVAL_S: u32 = 10;
 
 /// Arguments of `doctor`.
 #[derive(Debug, clap::Args)]
@@ -38,7 +47,7 @@ pub struct DoctorArguments {
 
 pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
     let mut reporter = Reporter::new(arguments.format);
-    let (facts, servers, sources) = ask(&arguments.server, async |runtime, given| {
+    let (facts, uncommitted, servers, sources) = ask(&arguments.server, async |runtime, given| {
         let sources = arguments
             .urls
             .of_servers(&given["bootstrap.servers"], arguments.server.command_config.as_deref());
@@ -50,8 +59,13 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
 
         let (admin, clock) =
             (Admin::from_properties(&runtime, &given)?, || runtime.wall_clock_ms());
+        let mut uncommitted = BTreeMap::new();
         let gather = async {
             let examination = Examination::begin(&admin, clock).await?;
+            if arguments.interval_s >= MIN_COMMIT_INTERVAL_S {
+                uncommitted = groups::without_commits(&admin).await;
+            }
+
             for second in 0..arguments.interval_s {
                 reporter.progress("seconds", second.into(), arguments.interval_s.into());
                 runtime.sleep(Duration::from_secs(1)).await;
@@ -59,19 +73,32 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
             Ok(examination.finish(&admin, Some(&given["bootstrap.servers"]), clock).await?)
         };
         let mut facts = Watch::of_cluster(&runtime, &given)?.run(gather).await?;
+        if !uncommitted.is_empty() {
+            let later = groups::without_commits(&admin).await;
+            uncommitted.retain(|group, _| later.contains_key(group));
+        }
+        if sources.is_empty() && !arguments.skip_services && has_services(&admin).await {
+            eprintln!(
+                "warning: the cluster's connectors and queries are not checked; name their \
+                 services or the console with --services-url"
+            );
+        }
         admin.close();
 
         facts.add_certificates(&ClientConfig::from_properties(&given)?.0)?;
-        Ok((facts, given["bootstrap.servers"].clone(), sources))
+        Ok((facts, uncommitted, given["bootstrap.servers"].clone(), sources))
     })?;
 
     let mut findings = doctor::examine(&facts);
+    findings.extend(uncommitted.iter().map(|(group, lag)| no_commits(group, *lag, &servers)));
     for skipped in facts.skipped_checks() {
         eprintln!("warning: {skipped}");
     }
 
     if !arguments.skip_services {
-        let platform = sources.read(platform::TIMEOUT);
+        let platform = sources.read(REPORT_TIMEOUT);
+        findings.splice(..0, platform.failures.iter().map(|(url, cause)| no_report(url, cause)));
+
         let (critical, warnings): (Vec<_>, Vec<_>) = platform
             .report
             .problems()
@@ -99,6 +126,41 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
     }
 
     Ok(if findings.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// Whether the cluster has an active group of Headwater's Connect workers or SQL servers.
+async fn has_services(admin: &Admin) -> bool {
+    let groups = admin.list_groups(&[], &[]).await.unwrap_or_default();
+    groups.iter().filter(|it| it.group_state != "Empty").any(|group| {
+        group.protocol_type == "headwater-connect" || group.group_id.starts_with("_headwater-sql-")
+    })
+}
+
+fn no_commits(group: &str, max_lag: i64, servers: &str) -> Finding {
+    Finding {
+        check: "group-without-commits",
+        title: format!("Group {} has members, but has committed no offset", group.escape_debug()),
+        evidence: format!("Its lag may be up to {}.", things(max_lag.unsigned_abs(), "record")),
+        advice: "Unless it has just started or stores its offsets elsewhere, check whether its \
+                 consumers hang. This shows its partitions:"
+            .to_owned(),
+        command: Some(format!(
+            "headwater groups describe {} --server {}",
+            doctor::word(group),
+            doctor::word(servers)
+        )),
+    }
+}
+
+fn no_report(url: &str, cause: &str) -> Finding {
+    Finding {
+        check: "no-services-report",
+        title: format!("The services at {url} give no report"),
+        evidence: format!("The state of their connectors and queries is unknown: {cause}"),
+        advice: "Check that process and its log. --skip-services checks only the cluster."
+            .to_owned(),
+        command: None,
+    }
 }
 
 fn finding_of(problem: &Problem, servers: &str) -> Finding {

@@ -32,8 +32,8 @@ pub struct SqlArguments {
     /// Define a variable, which statements use as ${NAME}.
     #[arg(long, short, value_name = "NAME=VALUE", value_parser = variable)]
     define: Vec<(String, String)>,
-    /// The SQL service. Without it: $KSQL_URL, or the service of the cluster's node on this
-    /// machine.
+    /// The SQL service. Without it: $KSQL_URL, the service of the cluster's node on this machine,
+    /// or in a container the first of $KSQL_LISTENERS.
     #[arg(long)]
     url: Option<String>,
     #[command(flatten)]
@@ -88,7 +88,12 @@ fn target(arguments: &SqlArguments) -> Result<Option<SqlTarget>, Failure> {
             .ok()
             .filter(|url| !url.is_empty() && arguments.server.server.is_none())
     };
-    let Some(url) = arguments.url.clone().or_else(variable).or_else(of_own_node) else {
+    let of_container = || {
+        let listeners = std::env::var("KSQL_LISTENERS").ok().filter(|_| servers.is_none())?;
+        Some(listeners.split(',').next()?.trim().replace("//0.0.0.0:", "//localhost:"))
+    };
+    let url = arguments.url.clone().or_else(variable).or_else(of_own_node).or_else(of_container);
+    let Some(url) = url else {
         return Ok(None);
     };
     let url = if url.contains("://") { url } else { format!("http://{url}") };

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::process::ExitCode;
 
-use headwater_client::admin::{AclResourceType, NewTopic, OffsetSpec, ResourceType};
+use headwater_client::admin::{AclResourceType, NewPartitions, NewTopic, OffsetSpec, ResourceType};
 use headwater_client::config::Properties;
 use headwater_client::{Admin, PartitionIndex, Runtime, TopicPartition};
 use headwater_tools::table::{Cell, Screen, Table};
@@ -66,8 +66,14 @@ pub enum TopicsCommand {
         #[arg(long, short, value_name = "SETTING=VALUE", value_parser = configs::assignment)]
         config: Vec<(String, String)>,
     },
-    /// Show or change the settings of a topic.
-    Config(ConfigArguments),
+    /// Show or change the settings of a topic, or add partitions.
+    Config {
+        #[command(flatten)]
+        config: ConfigArguments,
+        /// Add partitions until the topic has this many.
+        #[arg(long, short, value_name = "COUNT", value_parser = clap::value_parser!(i32).range(1..))]
+        partitions: Option<i32>,
+    },
     /// Show the leader, the replicas and the ISR of each partition.
     #[command(visible_alias = "show")]
     Describe {
@@ -114,7 +120,16 @@ async fn execute(
     let admin = Admin::from_properties(runtime, &given)?;
     match command {
         TopicsCommand::List { all } => list(&admin, server, *all, format).await,
-        TopicsCommand::Config(config) => config.run(&admin, ResourceType::Topic, format).await,
+        TopicsCommand::Config { config, partitions } => {
+            if let Some(total) = *partitions {
+                add_partitions(&admin, &config.name, total).await?;
+                if !config.has_changes() {
+                    let outcome = std::iter::once((config.name.clone(), Ok(())));
+                    return report_outcomes("Configured", format, outcome);
+                }
+            }
+            config.run(&admin, ResourceType::Topic, format).await
+        }
         TopicsCommand::Describe { names } => describe(&admin, names, format).await,
         TopicsCommand::Create { topics, partitions, replication_factor, config } => {
             let wanted = topics.iter().map(|(name, own)| NewTopic {
@@ -147,6 +162,19 @@ async fn execute(
             report_outcomes("Deleted", format, admin.delete_topics(names).await?.into_iter())
         }
     }
+}
+
+async fn add_partitions(admin: &Admin, topic: &str, total: i32) -> Result<(), Failure> {
+    let wanted = NewPartitions { topic: topic.to_owned(), total, assignments: None };
+    for (_, outcome) in admin.create_partitions(vec![wanted], false).await? {
+        outcome.map_err(|error| about_topic(topic, &error))?;
+    }
+
+    eprintln!(
+        "Warning: {topic} now has {total} partitions, so new records may go to other partitions \
+         than earlier ones with the same keys."
+    );
+    Ok(())
 }
 
 /// Prints a line for each topic. The exit code is 0 if all succeeded.

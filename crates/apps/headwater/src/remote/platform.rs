@@ -76,6 +76,8 @@ pub struct Platform {
     pub instances: Vec<(String, Option<i32>)>,
     /// Why a part of the state is unknown.
     pub unknown: Vec<String>,
+    /// The URL of each process that did not respond with a report, and the cause.
+    pub failures: Vec<(String, String)>,
 }
 
 impl ServicesOption {
@@ -153,6 +155,7 @@ impl Sources {
                         platform.report.merge(report);
                     }
                     Err(failure) => {
+                        platform.failures.push((source.url.clone(), failure.to_string()));
                         let hint = if source.expected_cluster.is_some() {
                             " (name the services with --services-url)"
                         } else {
@@ -233,7 +236,18 @@ impl Source {
         }
 
         let body = block_on(client.call("GET", &["platform"], "", None))?;
-        serde_json::from_value(body).map_err(|error| Failure::about("the response", error))
+        let parse = |body| {
+            serde_json::from_value::<Report>(body).map_err(|it| Failure::about("the response", it))
+        };
+        let report = parse(body)?;
+
+        // A console in a process of its own also collects the reports of the other processes.
+        if report.services.iter().all(|it| it.name == "console" || it.name.starts_with("external-"))
+            && report.services.iter().any(|it| it.name == "console")
+        {
+            return parse(block_on(client.call("GET", &["api", "platform"], "", None))?);
+        }
+        Ok(report)
     }
 }
 

@@ -62,6 +62,7 @@ mod scripts;
 mod secured;
 #[cfg(all(feature = "services", debug_assertions))]
 mod services;
+mod short_commands;
 mod status;
 mod storage;
 mod tiered_command;

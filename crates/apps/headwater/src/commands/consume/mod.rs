@@ -246,6 +246,8 @@ impl Reader<'_> {
                 self.watch.run(commit(self.admin, group, next_offsets)).await?;
             }
         }
+
+        self.selection.warn_if_nothing_matched();
         Ok(())
     }
 
@@ -300,7 +302,16 @@ impl Reader<'_> {
             if self.left == 0 {
                 break;
             }
-            next_offsets.insert(record.place(), record.offset() + 1);
+
+            // Records that arrive after the start are shown only with --follow.
+            let place = record.place();
+            let is_new = self.open.get(&place).is_none_or(|end| record.offset() >= *end);
+            if is_new && !self.arguments.follow {
+                self.open.remove(&place);
+                continue;
+            }
+
+            next_offsets.insert(place, record.offset() + 1);
             if !self.selection.contains(&record).await? {
                 continue;
             }

@@ -45,6 +45,9 @@ pub struct Selection {
     until_ms: Option<i64>,
     filter: Filter,
     decoder: Decoder,
+    has_matched: bool,
+    /// The field names in the first JSON object that the filter rejected; `None` until then.
+    first_fields: Option<Vec<String>>,
 }
 
 impl Selection {
@@ -59,7 +62,21 @@ impl Selection {
             filter: Filter::parse(arguments.filter.as_deref().unwrap_or_default())
                 .map_err(|error| Failure::about("--filter", error))?,
             decoder,
+            has_matched: false,
+            first_fields: None,
         })
+    }
+
+    /// Explains an empty result, because an expression with a misspelt field matches no record.
+    pub fn warn_if_nothing_matched(&self) {
+        let Some(fields) = self.first_fields.as_ref().filter(|_| !self.has_matched) else { return };
+        if matches!(self.filter, Filter::Expression(_)) && !fields.is_empty() {
+            let fields = fields.join(", ");
+            eprintln!(
+                "Warning: --filter matched no record. The first value has the fields {:.500}.",
+                fields.escape_debug().to_string()
+            );
+        }
     }
 
     /// Whether the record is in the selected time range and matches the filter. Every record's
@@ -100,6 +117,14 @@ impl Selection {
                 seen.offset, seen.partition
             ))
         };
-        self.filter.matches(&seen).map_err(too_costly)
+        let is_match = self.filter.matches(&seen).map_err(too_costly)?;
+
+        self.has_matched |= is_match;
+        if !self.has_matched && self.first_fields.as_ref().is_none_or(Vec::is_empty) {
+            let json = value.as_deref().or_else(|| str::from_utf8(record.value()?).ok());
+            let members = headwater_import::members(json.unwrap_or_default());
+            self.first_fields = Some(members.into_iter().map(|(name, _)| name).collect());
+        }
+        Ok(is_match)
     }
 }

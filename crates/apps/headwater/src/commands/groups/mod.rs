@@ -1,5 +1,6 @@
 //! `headwater groups`: shows the offsets and the lag of groups.
 
+mod reset;
 mod uncommitted;
 
 use std::collections::BTreeMap;
@@ -72,6 +73,8 @@ pub enum GroupsCommand {
     /// Show or change the settings of a group, such as those of a queue. The group need not exist
     /// yet.
     Config(ConfigArguments),
+    /// Move the committed offsets of a group that has no members.
+    Reset(reset::ResetArguments),
     /// Delete groups that have no members, with their offsets.
     Delete {
         #[arg(required = true)]
@@ -136,7 +139,11 @@ pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
     refuse_name_before_verb(named, arguments.command.is_some())?;
 
     let format = arguments.format;
-    ask(&arguments.server, async |runtime, given| {
+    ask(&arguments.server, async |runtime, mut given| {
+        // The audit log tells a reset from a consumer's commit by this prefix of the client id.
+        if matches!(arguments.command, Some(GroupsCommand::Reset(_))) {
+            given.insert("client.id".to_owned(), "adminclient-headwater".to_owned());
+        }
         let admin = Admin::from_properties(&runtime, &given)?;
 
         let mut settings = given.clone();
@@ -156,6 +163,9 @@ pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
                 }
                 Some(GroupsCommand::Delete { names }) => {
                     return delete(&admin, names, format).await;
+                }
+                Some(GroupsCommand::Reset(reset)) => {
+                    return reset.run(&admin, runtime.wall_clock_ms(), format).await;
                 }
                 Some(GroupsCommand::Describe { name }) => (Some(name), true),
                 Some(GroupsCommand::List { all }) => (None, *all || arguments.all),
@@ -189,6 +199,25 @@ pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
 
         Watch::new(&runtime, &given, Topics::All)?.run(work).await
     })
+}
+
+/// The groups that have members and records to read, but no committed offset at all, each with its
+/// largest possible lag. Sinks and queries are left out, because they commit less often and their
+/// services report their failures.
+pub async fn without_commits(admin: &Admin) -> BTreeMap<String, i64> {
+    let is_of_service = |id: &str| id.starts_with('_') || id.starts_with("connect-");
+
+    let mut found = BTreeMap::new();
+    for group in admin.list_groups(&[], &[]).await.unwrap_or_default() {
+        if group.group_state == "Stable"
+            && !is_of_service(&group.group_id)
+            && offsets(admin, &group).await.is_ok_and(|offsets| offsets.is_empty())
+        {
+            let lag = max_lag(&find_uncommitted(admin, &group, &[]).await);
+            found.extend((lag > 0).then_some((group.group_id, lag)));
+        }
+    }
+    found
 }
 
 fn no_group(name: &str) -> Failure {

@@ -136,6 +136,7 @@ fn offset_resets_and_transaction_aborts_by_tools_are_recorded() {
     platform.ok(
         "kafka-consumer-groups --group g --topic orders --reset-offsets --to-earliest --execute",
     );
+    platform.ok("groups reset h --topic orders --to latest --execute");
     let abort = format!(
         "kafka-transactions --bootstrap-server {} abort --topic orders --partition 0 --producer-id \
          7777 --producer-epoch 0 --coordinator-epoch 0",
@@ -146,8 +147,25 @@ fn offset_resets_and_transaction_aborts_by_tools_are_recorded() {
     assert!(output.status.success(), "{output:?}");
     let log = platform.audit_log_with(&[
         "User:admin|success|OffsetCommit|GROUP g|TOPIC orders partition 0 to offset 0|",
+        "User:admin|success|OffsetCommit|GROUP h|TOPIC orders partition 0 to offset 1|",
         "User:admin|success|WriteTxnMarkers|TOPIC orders partition 0|abort the transaction of \
          producer 7777|",
     ]);
     assert!(!log.contains("ordinary"), "{log}");
+}
+
+#[test]
+fn a_report_causes_no_denial_for_the_topics_that_it_omits() {
+    let platform = Platform::start("--topic orders --topic salaries");
+    platform.add_user("ann", &[]);
+    platform.expect(201, "admin", &create_file_sink("orders"));
+    wait_until("the report has the topic", || {
+        platform.request("admin", "GET /platform").contains(r#""inputs":["orders"]"#)
+    });
+
+    assert!(!platform.expect(200, "ann", "GET /platform").contains("orders"));
+    platform.expect(403, "ann", "GET /api/topics/salaries");
+
+    let log = platform.audit_log_with(&["User:ann|denied|DESCRIBE|TOPIC salaries"]);
+    assert!(!log.contains("denied|DESCRIBE|TOPIC orders"), "{log}");
 }

@@ -1,0 +1,65 @@
+//! The short commands that change a topic's partitions and a group's offsets, and the warnings of
+//! `consume` and `doctor`.
+
+use std::io::Write as _;
+
+use serde_json::{Value, json};
+
+use crate::membership::{User, ended, succeeded};
+
+fn start_with_records(lines: &str) -> User {
+    let user = User::with_own_address();
+    user.ok("start --background --data node --listen HOST:9092 --services off");
+    user.ok("topics create t --config retention.ms=3d");
+
+    let mut producer = user.spawn("produce t");
+    producer.stdin.take().unwrap().write_all(lines.as_bytes()).unwrap();
+    succeeded(producer);
+    user
+}
+
+#[test]
+fn a_group_is_reset_in_all_partitions_and_only_with_execute() {
+    let user = start_with_records("a\nb\n");
+    assert!(user.ok("topics config t").contains("259200000"));
+    assert_eq!(user.ok("consume t --group g"), "a\nb\n");
+    user.ok("topics config t --partitions 2");
+    user.until("topics describe t --format json", r#""partition":1"#);
+
+    assert!(user.ok("groups reset g --to earliest").contains("Nothing was changed"));
+    assert_eq!(user.ok("consume t --group g"), "");
+
+    let plan = user.ok("groups reset g --to 1h --execute --format json");
+    let expected = json!([
+        {"topic": "t", "partition": 0, "old": 2, "new": 0},
+        {"topic": "t", "partition": 1, "old": null, "new": 0},
+    ]);
+    assert_eq!(serde_json::from_str::<Value>(&plan).unwrap(), expected);
+    assert_eq!(user.ok("consume t --group g"), "a\nb\n");
+}
+
+#[test]
+fn an_empty_result_names_what_was_not_seen() {
+    let user = start_with_records("{\"total\":5}\n");
+    assert!(user.ok("consume t --filter value.totl>1").contains("has the fields total"));
+    assert_eq!(user.ok("consume t --filter value.total>1"), "{\"total\":5}\n");
+
+    let doctor = user.spawn("doctor --interval-s 0 --services-url http://HOST:9021");
+    let (is_ok, output) = ended(doctor);
+    assert!(!is_ok && output.contains("give no report"), "{output}");
+}
+
+#[test]
+fn doctor_finds_a_group_that_never_commits() {
+    let user = start_with_records("a\nb\n");
+    let mut consumer = user.spawn(
+        "kafka-console-consumer --bootstrap-server HOST:9092 --topic t --group g --from-beginning \
+         --consumer-property enable.auto.commit=false",
+    );
+    user.until("groups g --format json", "maxLag");
+
+    let (is_ok, output) = ended(user.spawn("doctor --interval-s 10"));
+    consumer.kill().unwrap();
+    consumer.wait().unwrap();
+    assert!(!is_ok && output.contains("Its lag may be up to 2 records."), "{output}");
+}
