@@ -13,7 +13,9 @@ install -D -m 755 "$here/headwater" "$root/usr/local/bin/headwater"
 install -D -m 755 "$here/run" "$root/etc/kafka/docker/run"
 install -D -m 755 "$here/cluster" "$root/etc/kafka/docker/cluster"
 install -D -m 755 "$here/health" "$root/etc/kafka/docker/health"
-install -D -m 755 "$here/cub" "$root/usr/local/bin/cub"
+for command in cub ksql nc; do
+  install -D -m 755 "$here/$command" "$root/usr/local/bin/$command"
+done
 for file in LICENSE THIRD-PARTY-NOTICES.txt; do
   if [ -e "$here/$file" ]; then
     install -D -m 644 "$here/$file" "$root/usr/share/doc/headwater/$file"

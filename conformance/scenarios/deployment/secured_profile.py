@@ -106,7 +106,7 @@ def is_audited(release: Release) -> None:
 
 
 def doctor_names(release: Release, expected: list[str]) -> None:
-    report = json.dumps(json.loads(run(release, "admin", "doctor --interval-s 0 --format json").stdout))
+    report = json.dumps(json.loads(run(release, "admin", "doctor --interval-s 0 --skip-services --format json").stdout))
     found = [check for check, setting in STEPS.items() if check in report and f"{setting}=true" in report]
     must(found == expected, report)
 

@@ -1,5 +1,7 @@
 """The image in each role of a Compose stack, with the variables of Confluent's, Bitnami's, Debezium's and Kafbat's images."""
 import json
+import os
+import signal
 import urllib.error
 import urllib.request
 from typing import Any
@@ -20,7 +22,8 @@ STACK = {
     "debezium": "BOOTSTRAP_SERVERS=broker:9092 GROUP_ID=1 CONFIG_STORAGE_TOPIC=d-configs OFFSET_STORAGE_TOPIC=d-offsets",
     "sql": f"KSQL_BOOTSTRAP_SERVERS=broker:9092 KSQL_LISTENERS=http://0.0.0.0:8088 KSQL_KSQL_SCHEMA_REGISTRY_URL={REGISTRY} KSQL_AUTO_OFFSET_RESET=earliest",
     "rest": f"KAFKA_REST_HOST_NAME=rest KAFKA_REST_BOOTSTRAP_SERVERS=broker:9092 KAFKA_REST_SCHEMA_REGISTRY_URL={REGISTRY}",
-    "ui": f"KAFKA_CLUSTERS_0_NAME=shop KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=broker:9092 KAFKA_CLUSTERS_0_SCHEMAREGISTRY={REGISTRY}",
+    "ui": f"""KAFKA_CLUSTERS_0_NAME=shop KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=broker:9092 KAFKA_CLUSTERS_0_SCHEMAREGISTRY={REGISTRY}
+        KAFKA_CLUSTERS_0_KAFKACONNECT_0_ADDRESS=http://connect:8083 KAFKA_CLUSTERS_0_KSQLDBSERVER=http://sql:8088""",
     "center": "CONTROL_CENTER_BOOTSTRAP_SERVERS=broker:9092 CONTROL_CENTER_KSQL_ONE_URL=http://sql:8088",
     "broker": f"""KAFKA_CFG_NODE_ID=0 KAFKA_CFG_PROCESS_ROLES=controller,broker KAFKA_CFG_CONTROLLER_QUORUM_VOTERS=0@broker:9093
         KAFKA_CFG_LISTENERS=PLAINTEXT://:9092,CONTROLLER://:9093 KAFKA_CFG_ADVERTISED_LISTENERS=PLAINTEXT://:9092
@@ -65,6 +68,35 @@ def records_flow(connect: Container) -> None:
     wait_for(lambda: connect.execute("cat", "/tmp/large").stdout == "Struct{CENTS=500}\n", PATIENCE_S, "the sink writes no record", 0.5)
 
 
+def is_reported(broker: Container, title: str) -> None:
+    """The console's overview has the problem, and so has `doctor`, which reads it from the console."""
+    def titles() -> list[str]:
+        return [problem["title"] for problem in call("http://ui:8080/api/overview")["problems"]]
+
+    wait_for(lambda: any(title in it for it in titles()), PATIENCE_S, f"the overview lacks {title}", 0.5)
+    done = broker.execute("headwater", "doctor", "--interval-s=0", "--server=broker:9092", "--services-url=http://ui:8080")
+    must(done.returncode == 1 and title in done.stdout, done.stdout + done.stderr)
+
+
+def bad_record_is_reported(broker: Container) -> None:
+    sink = {"connector.class": "FileStreamSink", "topics": "orders", "file": "/tmp/orders"}
+    tolerant = {**sink, "errors.tolerance": "all", "errors.deadletterqueue.topic.name": "rejected", "errors.deadletterqueue.topic.replication.factor": 1}
+    for name, config in {"strict": sink, "tolerant": tolerant}.items():
+        call("http://connect:8083/connectors", {"name": name, "config": config})
+    succeeds(broker, "echo not-avro | headwater produce orders --server broker:9092")
+
+    for title in ["Connector strict has failed", "Topic rejected has 1 waiting dead letter", "LARGE"]:
+        is_reported(broker, title)
+
+
+def suspension_is_reported(broker: Container, service: Container, name: str) -> None:
+    os.kill(service.first, signal.SIGSTOP)
+    try:
+        is_reported(broker, f"Service {name} is not available")
+    finally:
+        os.kill(service.first, signal.SIGCONT)
+
+
 def logs(engine: Engine, name: str, text: str) -> None:
     wait_for(lambda: text in (engine.work / f"{name}.log").read_text(), PATIENCE_S, f"{name} does not log {text}")
 
@@ -82,11 +114,20 @@ def scenario(engine: Engine, checks: Checks) -> None:
     for command in [
         "cub kafka-ready -b broker:9092 1 60 && ! cub kafka-ready -b broker:9092 2 0 && cub sr-ready registry 8081 60",
         "nc -z broker 9092 && ! nc -z registry 9092 && test -s /etc/ssl/certs/ca-certificates.crt",
+        "timeout 60 nc broker 9092 && ksql -e 'SHOW STREAMS;' http://sql:8088",
         "curl --fail http://ui:8080/api/topics http://center:9021/api/topics http://debezium:8083/connectors",
         "/usr/bin/kafka-topics --bootstrap-server broker:9092 --create --topic _confluent-ksql-old_command_topic",
     ]:
         checks.check(command, succeeds, stack["broker"], command)
     checks.check("records flow through the proxy, the registry, a query and a sink", records_flow, stack["connect"])
+    checks.check("headwater sql finds its container's service", succeeds, stack["sql"], "headwater sql -e 'SHOW STREAMS;' | grep -q LARGE")
+    checks.check("a console without Connect's address says so", succeeds, stack["broker"], "curl -s http://center:9021/api/overview | grep -q connect.url")
+    checks.check("doctor warns of services that it does not see", succeeds, stack["broker"], "headwater doctor --interval-s 0 -s broker:9092 2>&1 | grep -q 'are not checked'")
+    checks.check("and reads them through a console", succeeds, stack["broker"],
+                 "headwater doctor --interval-s 0 -s broker:9092 --services-url http://center:9021 2>&1 | grep -q connect.url")
+    checks.check("a failed sink, a dead letter and a query that skips a record are reported", bad_record_is_reported, stack["broker"])
+    checks.check("and a worker that hangs", suspension_is_reported, stack["broker"], stack["connect"], "external-connect")
+    checks.check("and a SQL server that hangs", suspension_is_reported, stack["broker"], stack["sql"], "sql")
     start(engine, "old-sql", "KSQL_BOOTSTRAP_SERVERS=broker:9092 KSQL_KSQL_SERVICE_ID=old")
     checks.check("ksqlDB's command topic is reported", logs, engine, "old-sql", "_confluent-ksql-old_command_topic are not taken over")
     for name, variable, cause in [

@@ -187,7 +187,16 @@ pub(super) const AREAS: &[Area] = &[
                lost volume, scaling",
         build: &[RELEASE],
         parts: Parts::Named {
-            names: &["compose", "helm", "helm-secure", "helm-profile", "helm-profile-upgrade"],
+            names: &[
+                "compose",
+                "helm",
+                "helm-secure",
+                "helm-profile",
+                "helm-profile-upgrade",
+                "routes-server",
+                "routes-image",
+                "routes-helm",
+            ],
             run: "conformance/scenarios/deployment/run $part",
         },
     },
