@@ -24,7 +24,7 @@ use crate::kafka::concurrently;
 use crate::remote_reports::{self, RemoteReport};
 
 /// The service name under which an external Kafka Connect cluster appears in the status report.
-pub(crate) const SERVICE: &str = "external-connect";
+pub(crate) const SERVICE: &str = remote_reports::EXTERNAL_CONNECT;
 const HIDDEN: &str = "[hidden]";
 /// Parts of the names of secret settings. Plugins do not always give them the type PASSWORD.
 const SECRET_NAMES: [&str; 11] = [

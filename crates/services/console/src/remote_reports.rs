@@ -9,10 +9,11 @@ use headwater_host::Context;
 use headwater_host::platform::{Problem, Report, ServiceReport};
 
 use crate::kafka::Kafka;
-use crate::{connect, lag};
+use crate::lag;
 
 /// Longer than a process waits for its own services' reports.
 const TIMEOUT: Duration = Duration::from_secs(5);
+pub(crate) const EXTERNAL_CONNECT: &str = "external-connect";
 pub(crate) const TIMEOUT_REASON: &str = "It did not respond in time.";
 /// The prefixes of the groups of persistent queries, in Headwater and in ksqlDB.
 const QUERY_GROUP_PREFIXES: [&str; 2] = ["_headwater-sql-", "_confluent-ksql-"];
@@ -131,7 +132,7 @@ pub(crate) async fn add_to(
 /// the console does not know. Its failures would otherwise look like health.
 pub(crate) async fn add_unmonitored(report: &mut Report, kafka: &Kafka) {
     let has = |name: &str| report.services.iter().any(|it| it.name == name);
-    let lacks_connect = !has("connect") && !has(connect::SERVICE);
+    let lacks_connect = !has("connect") && !has(EXTERNAL_CONNECT);
     let lacks_sql = !has("sql");
     if !lacks_connect && !lacks_sql {
         return;
@@ -147,7 +148,7 @@ pub(crate) async fn add_unmonitored(report: &mut Report, kafka: &Kafka) {
     });
 
     for (group, name, setting) in
-        [(workers, connect::SERVICE, "connect.url"), (query, "external-sql", "sql.url")]
+        [(workers, EXTERNAL_CONNECT, "connect.url"), (query, "external-sql", "sql.url")]
     {
         let Some(group) = group else { continue };
         let error = format!(
