@@ -24,7 +24,7 @@ use crate::kafka::concurrently;
 use crate::remote_reports::{self, RemoteReport};
 
 /// The service name under which an external Kafka Connect cluster appears in the status report.
-pub(crate) const SERVICE: &str = "external-connect";
+pub(crate) const SERVICE: &str = remote_reports::EXTERNAL_CONNECT;
 const HIDDEN: &str = "[hidden]";
 /// Parts of the names of secret settings. Plugins do not always give them the type PASSWORD.
 const SECRET_NAMES: [&str; 11] = [
@@ -174,11 +174,18 @@ impl ExternalConnect {
         // Headwater's worker also reports its internal topics and the problems of running tasks.
         let authorization = self.authorization.as_ref();
         let own = remote_reports::fetch(&self.context, "connect", &self.url, authorization).await;
-        if let RemoteReport::Found(report) = own {
-            return *report;
+        let mut report = ServiceReport::default();
+        match own {
+            RemoteReport::Found(report) => return *report,
+            // A second request would wait too, and meanwhile the last healthy report is shown.
+            RemoteReport::TimedOut => {
+                let reason = remote_reports::TIMEOUT_REASON;
+                report.problems.push(Problem::of_service(SERVICE, "is not available", reason));
+                return report;
+            }
+            _ => {}
         }
 
-        let mut report = ServiceReport::default();
         let listing: Listing =
             self.get("/connectors?expand=status&expand=info").await.unwrap_or_else(|error| {
                 report.problems.push(Problem::of_service(
