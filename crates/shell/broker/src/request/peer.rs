@@ -176,10 +176,11 @@ impl Peer {
         allowed.fold(0, |bits, operation| bits | (1 << operation.code()))
     }
 
-    /// The authorized operations on the cluster; none if the peer may not describe it.
+    /// The authorized operations on the cluster; none if the peer may not describe it. The request
+    /// itself succeeds either way, so that is no denial.
     #[must_use]
     pub fn cluster_operations(&self) -> i32 {
-        let may_describe = self.allows(AclOperation::Describe, Resource::Cluster);
+        let may_describe = self.allows_silently(AclOperation::Describe, Resource::Cluster);
         if may_describe { self.authorized_operations(Resource::Cluster) } else { 0 }
     }
 }

@@ -106,6 +106,28 @@ fn requests_succeed_while_events_cannot_be_written_and_the_excess_is_counted() {
 }
 
 #[test]
+fn a_start_after_a_kill_records_that_events_may_be_missing() {
+    let mut platform = Platform::start("");
+    platform.ok("stop");
+    platform.launch("");
+    platform.ok("topics create before");
+    assert!(!platform.audit_log_with(&["TOPIC before"]).contains("UncleanShutdown"));
+
+    wait_until("the node is killed", || {
+        let (_, list) = platform.run("list", b"");
+        let Some(row) = list.lines().find(|it| it.contains(platform.data.to_str().unwrap())) else {
+            return true;
+        };
+        let pid = row.split_whitespace().nth(2).unwrap();
+        headwater_testkit::kill_command().args(["-KILL", pid]).output().unwrap();
+        false
+    });
+
+    platform.launch("");
+    platform.audit_log_with(&["broker||unknown|UncleanShutdown|"]);
+}
+
+#[test]
 fn the_log_has_effects_instead_of_requests() {
     let platform = Platform::start("--topic orders");
     for _ in 0..3 {

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use headwater_audit::{Category, Event, Outcome};
 use headwater_base::config::node::NodeConfig;
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{TopicIdPartition, Uuid};
@@ -64,6 +65,16 @@ pub(super) async fn register_broker(
     let deadline = broker.runtime.now() + patience;
     let random = Uuid::from_random(broker.runtime.random_u64(), broker.runtime.random_u64());
     let evidence = broker.storage.prepare_registration(&broker.image(), random).await;
+
+    // A broker that was registered before, and left no clean shutdown file, lost its audit queue.
+    if let Some(audit) = &broker.audit
+        && evidence.previous_broker_epoch < 0
+        && broker.image().cluster.broker(broker.node_id).is_some()
+    {
+        let event = Event::new(Category::Change, Outcome::Unknown, "UncleanShutdown");
+        audit.record(event.detail("the last events of this node's previous run may be missing"));
+    }
+
     // Retries use the same request: the controller may have applied one whose response was lost.
     let request =
         request(broker, config, bound, evidence.incarnation, evidence.previous_broker_epoch);
