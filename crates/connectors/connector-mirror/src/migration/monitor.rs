@@ -360,8 +360,12 @@ fn replication_notes(
 /// truncations and offsets deleted before they were mirrored.
 fn describe_history(partition: &TopicPartition, position: &Position, status: &mut Status) {
     // Do not report deleted records of repartition topics, which Kafka Streams deletes as soon as
-    // it has processed them.
-    if position.deleted > 0 && !partition.topic.ends_with("-repartition") {
+    // it has processed them. Those of a foreign-key join have other suffixes.
+    let is_repartition =
+        ["-repartition", "-subscription-registration-topic", "-subscription-response-topic"]
+            .iter()
+            .any(|suffix| partition.topic.ends_with(suffix));
+    if position.deleted > 0 && !is_repartition {
         status.differences.insert(format!(
             "The source deleted {} offsets of {partition} before they were mirrored.",
             position.deleted
