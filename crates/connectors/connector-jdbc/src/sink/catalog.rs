@@ -27,6 +27,8 @@ pub(super) struct ColumnDefinition {
     pub is_insert_only: bool,
     /// Whether the database supplies a value if an INSERT omits the column.
     pub has_default: bool,
+    /// The digits of a second that the column keeps, if it has a time.
+    pub fraction_digits: Option<usize>,
     /// Further column attributes, used only to detect a changed definition.
     details: String,
 }
@@ -59,6 +61,7 @@ impl Definition {
                     is_insert_only: flag(3),
                     has_default: flag(4),
                     details: text(5),
+                    fraction_digits: text(6).parse().ok(),
                 },
             )
         };
@@ -131,14 +134,17 @@ impl Queries {
                 "SELECT attname, ltrim(base.typname, '_'), collisdeterministic, attidentity = 'a',
                    atthasdef OR attidentity <> '' OR t.typdefault IS NOT NULL,
                    concat_ws(' ', attrelid, atttypid, atttypmod, attnotnull, attgenerated,
-                     (SELECT indkey FROM pg_index WHERE indrelid = attrelid AND indisprimary))
+                     (SELECT indkey FROM pg_index WHERE indrelid = attrelid AND indisprimary)),
+                   CASE WHEN base.typname IN ('time', 'timetz', 'timestamp', 'timestamptz')
+                     THEN coalesce(nullif(greatest(atttypmod, t.typtypmod), -1), 6) END
                  FROM pg_attribute JOIN pg_type t ON t.oid = atttypid JOIN pg_type base ON base.oid = coalesce(nullif(t.typbasetype, 0), t.oid)
                    LEFT JOIN pg_collation c ON c.oid = attcollation
                  WHERE attrelid = {oid} AND attnum > 0 AND NOT attisdropped"
             ),
             Dialect::MySql => format!(
                 "SELECT column_name, data_type, RIGHT(collation_name, 4) = '_bin' AND data_type <> 'enum', 0,
-                   column_default IS NOT NULL OR extra LIKE '%auto_increment%', CONCAT_WS(' ', column_type, is_nullable, extra)
+                   column_default IS NOT NULL OR extra LIKE '%auto_increment%', CONCAT_WS(' ', column_type, is_nullable, extra),
+                   datetime_precision
                  FROM information_schema.columns WHERE table_schema = {schema} AND table_name = {name}"
             ),
             Dialect::Sqlite => format!(

@@ -73,6 +73,18 @@ pub(super) fn outdated_default(source: &SinkRecord, table: &TableName, column: &
     .with_remedy(SOURCE_REPAIR)
 }
 
+/// This gap has no position, so an operator who accepts the rounding acknowledges it once.
+pub(super) fn rounded_values(table: &TableName, column: &str) -> Gap {
+    let cause = format!(
+        "The column {column:?} of {table} is less precise than its values, so the database rounds \
+         them. The gauge rounded_values counts them."
+    );
+    Gap::new(GapSubject::Resource(format!("{table}.{column}")), "rounded-values", cause)
+        .with_remedy(
+            "Widen the column. To write the rows again, stop the connector and reset its offsets.",
+        )
+}
+
 /// A gap at the position of a record. It ends when a verification of the sink finds no difference.
 fn gap(subject: GapSubject, kind: &str, cause: String, partition: &Partition, offset: i64) -> Gap {
     Gap::new(subject, kind, cause)

@@ -14,6 +14,7 @@ use super::event::is_change_event;
 use super::settings::{InsertMode, KeyMode, Settings};
 use super::types::{LogicalType, loses_precision};
 use super::values::Encoder;
+use super::widening::{Capacity, Misfit};
 
 const KAFKA_COLUMNS: [&str; 3] = ["__connect_topic", "__connect_partition", "__connect_offset"];
 
@@ -260,6 +261,15 @@ struct Binding {
 }
 
 impl Binding {
+    fn capacity(&self, dialect: Dialect) -> Capacity<'_> {
+        Capacity {
+            dialect,
+            column_type: self.column.column_type,
+            type_name: &self.definition.type_name,
+            fraction_digits: self.definition.fraction_digits,
+        }
+    }
+
     fn is_insert_only(&self) -> bool {
         self.definition.is_insert_only && !self.field.is_key
     }
@@ -290,6 +300,9 @@ pub(super) struct Mapping {
     /// The NOT NULL columns that schema evolution may relax, because the records lack their fields
     /// or declare them optional.
     relaxable: Vec<String>,
+    /// Whether schema evolution may widen columns. Only a change event shows that the source's
+    /// column is wider: the table's owner may want the values of other records rounded.
+    may_widen: bool,
     layout: Arc<Layout>,
 }
 
@@ -346,6 +359,7 @@ impl Mapping {
                 true => relaxable_columns(record, &columns, &layout, table, definition, settings),
                 false => Vec::new(),
             },
+            may_widen: settings.adds_columns && is_change_event(record),
             columns,
             uses_primary_key: key.len() == table.primary_key.len()
                 && key.iter().all(|name| table.primary_key.contains(name)),
@@ -364,7 +378,7 @@ impl Mapping {
                 context.warn(format!("{message}: {}.", list(&names)));
             }
         };
-        if settings.dialect() != Dialect::Sqlite {
+        if settings.dialect() != Dialect::Sqlite && !self.may_widen {
             warn(
                 "The database rounds values in columns that are less precise than their fields",
                 |it| loses_precision(&it.field.schema, it.column.column_type),
@@ -390,6 +404,41 @@ impl Mapping {
                 None => !self.layout.columns.contains(name),
             };
         self.relaxable.iter().filter(needs_null).cloned().collect()
+    }
+
+    /// The columns that cannot hold their values of `change`.
+    fn misfits<'a>(
+        &'a self,
+        change: &'a Change,
+        dialect: Dialect,
+    ) -> impl Iterator<Item = (&'a Binding, Misfit)> {
+        let layout = &change.layout;
+        let is_written =
+            |it: &&Binding| !layout.is_partial || layout.columns.contains(&it.column.name);
+        let cells = self.columns.iter().filter(is_written).zip(&change.cells);
+        cells.filter_map(move |(it, cell)| Some((it, it.capacity(dialect).misfit(cell)?)))
+    }
+
+    /// The columns that schema evolution must widen before `change` is written, with their types.
+    pub(super) fn columns_to_widen(
+        &self,
+        change: &Change,
+        dialect: Dialect,
+    ) -> Vec<(String, String)> {
+        if !self.may_widen {
+            return Vec::new();
+        }
+
+        let widen = |(it, _): (&Binding, Misfit)| {
+            Some((it.column.name.clone(), it.capacity(dialect).wider_type(&it.field.schema)?))
+        };
+        self.misfits(change, dialect).filter_map(widen).collect()
+    }
+
+    /// The columns in which the database stores another value than `change` has.
+    pub(super) fn rounded_columns(&self, change: &Change, dialect: Dialect) -> Vec<String> {
+        let rounded = self.misfits(change, dialect).filter(|(_, it)| *it == Misfit::Rounded);
+        rounded.map(|(it, _)| it.column.name.clone()).collect()
     }
 
     /// Whether [`Self::change`] writes a field's default in place of a null of `row`.

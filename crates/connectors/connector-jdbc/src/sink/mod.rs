@@ -1,6 +1,7 @@
 //! The JDBC sink connector. `event` and `mapping` convert records to row changes, `plan` orders and
 //! groups the changes according to the table metadata from `catalog`, and `writer` executes them.
 
+mod alteration;
 mod catalog;
 mod deferral;
 mod event;
@@ -9,7 +10,6 @@ mod geometry;
 mod losses;
 mod mapping;
 mod plan;
-mod relaxation;
 mod settings;
 mod statement;
 mod tables;
@@ -20,6 +20,7 @@ mod transaction;
 mod types;
 mod values;
 mod verification;
+mod widening;
 mod writer;
 
 use std::time::{Duration, Instant};

@@ -1,4 +1,5 @@
-//! The tables that a task writes: it looks them up, creates them, and adds or relaxes columns.
+//! The tables that a task writes: it looks them up, creates them, and adds, relaxes or widens
+//! columns.
 
 use std::collections::HashMap;
 
@@ -7,8 +8,8 @@ use headwater_connector_api::Context;
 use headwater_database::{Cell, ColumnType, Connection, Dialect, ErrorKind, Table, TableName};
 use tracing::info;
 
+use super::alteration::Alteration;
 use super::mapping::Field;
-use super::relaxation::drop_not_null;
 use super::settings::Settings;
 use super::types::{LogicalType, sql_type};
 use super::values::Encoder;
@@ -138,8 +139,31 @@ impl Tables {
             return Ok(());
         }
 
-        let sql = drop_not_null(connection, name, column).await?;
+        let sql = Alteration::DropNotNull.statement(connection, name, column).await?;
         self.alter(connection, name, &sql, is_done).await.map(drop)
+    }
+
+    /// Gives a column a wider type.
+    pub(super) async fn widen(
+        &mut self,
+        connection: &mut Connection,
+        name: &TableName,
+        column: &str,
+        sql_type: &str,
+    ) -> Result<()> {
+        let sql = Alteration::SetType(sql_type).statement(connection, name, column).await?;
+        self.found.remove(name);
+        match connection.run(&sql).await {
+            Err(error) if error.kind() == ErrorKind::Outage => Err(error.into()),
+            Err(error) => Err(ConnectError::fatal(format!(
+                "The column {column:?} of {name} is too narrow for a value, and {sql} failed: {error}"
+            ))
+            .with_source(error)),
+            Ok(()) => {
+                info!(sql, "changed the target database");
+                Ok(())
+            }
+        }
     }
 
     /// Runs DDL with DEFAULT clauses, and retries without them if it fails: MySQL before 8.0.13

@@ -17,7 +17,7 @@ use tracing::info;
 use super::catalog::has_independent_rows;
 use super::deferral::Deferral;
 use super::event::{Event, SOURCE_FIELD, table_name};
-use super::gaps::{unordered_truncate, unresolved_tombstone};
+use super::gaps::{rounded_values, unordered_truncate, unresolved_tombstone};
 use super::losses::Losses;
 use super::mapping::Change;
 use super::plan::{may_move, plan};
@@ -185,13 +185,29 @@ impl Task {
             return Ok(Some(Change::truncate(index, source, target.table.clone())));
         }
 
-        let mapping = match known {
+        let mut mapping = match known {
             Some(mapping) => mapping,
             None => {
                 target.map(source, row, &mut batch.tables, connection, settings, context).await?
             }
         };
-        let change = mapping.change(index, source, row, settings)?;
+        let mut change = mapping.change(index, source, row, settings)?;
+
+        let narrow = mapping.columns_to_widen(&change, settings.dialect());
+        if !narrow.is_empty() {
+            for (column, sql_type) in &narrow {
+                batch.tables.widen(connection, &target.table, column, sql_type).await?;
+            }
+            target.refresh(connection, settings).await?;
+            mapping =
+                target.map(source, row, &mut batch.tables, connection, settings, context).await?;
+            change = mapping.change(index, source, row, settings)?;
+        }
+
+        for column in mapping.rounded_columns(&change, settings.dialect()) {
+            batch.losses.rounded_values += 1;
+            context.report_gap(rounded_values(&change.layout.table, &column));
+        }
         batch.losses.replaced_nulls +=
             i64::from(row.is_some_and(|row| mapping.replaces_null(row, settings)));
 

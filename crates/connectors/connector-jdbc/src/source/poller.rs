@@ -124,7 +124,7 @@ impl Poller {
             else {
                 return Ok(false);
             };
-            let has_read = self.read(connection, &sql, &order, settings, batches).await?;
+            let has_read = self.read(connection, &sql, &order, settings, context, batches).await?;
             // Poll again immediately if `query.suffix` is set, because it may contain a LIMIT that
             // left rows unread.
             let has_more = settings.mode != Mode::Bulk && !settings.query_suffix.is_empty();
@@ -279,6 +279,7 @@ impl Poller {
         sql: &str,
         order: &Order,
         settings: &Settings,
+        context: &Context,
         batches: &Batches,
     ) -> Result<bool> {
         let (columns, schema) = self.shape.clone().expect("the poll has described the columns");
@@ -288,6 +289,7 @@ impl Poller {
         let mut records = Vec::new();
         let mut bytes = 0;
         let mut newest = None;
+        let mut changed = rows::ChangedValues::default();
         while let Some(mut row) = cursor.next().await? {
             let width = row.len() - key_count;
             let position = order.position(&row[width..])?;
@@ -300,18 +302,20 @@ impl Poller {
 
             let is_full = records.len() >= BATCH_RECORDS || bytes >= BATCH_BYTES;
             if is_full {
+                changed.report(&self.subject, context);
                 self.send(std::mem::take(&mut records), batches).await?;
                 bytes = 0;
             }
 
             newest = Some(position);
             bytes += row.iter().map(Cell::size).sum::<usize>();
-            let value = rows::to_struct(row, &columns, &schema, settings)?;
+            let value = rows::to_struct(row, &columns, &schema, settings, &mut changed)?;
             records.push(Record::new(Arc::clone(&self.topic), SchemaAndValue::NULL, value.into()));
         }
 
         let Some(newest) = newest else { return Ok(false) };
         self.last = newest;
+        changed.report(&self.subject, context);
         self.send(records, batches).await.map(|()| true)
     }
 

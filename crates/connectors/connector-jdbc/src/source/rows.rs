@@ -1,8 +1,11 @@
 //! Converts the rows of a SQL query result to Connect structs.
 
+use std::fmt::Display;
+
 use headwater_connect_data::{
     BigDecimal, ConnectError, Result, Schema, SchemaBuilder, SchemaType, Struct, Value,
 };
+use headwater_connector_api::Context;
 use headwater_database::{Cell, Column, ColumnType, Dialect, Row};
 
 use super::settings::{NumericMapping, Settings};
@@ -67,11 +70,42 @@ fn field(column: ColumnType, settings: &Settings) -> SchemaBuilder {
     })
 }
 
+/// The values that their Connect types cannot hold, and that are changed as the Java connector does.
+#[derive(Default)]
+pub(super) struct ChangedValues {
+    zero_dates: i64,
+    truncated_times: i64,
+}
+
+impl ChangedValues {
+    /// Adds the counts to the task's gauges, and starts again at zero.
+    pub(super) fn report(&mut self, subject: &impl Display, context: &Context) {
+        let Self { zero_dates, truncated_times } = std::mem::take(self);
+        if zero_dates > 0 {
+            context.add_to_gauge("zero_dates", zero_dates);
+            context.warn(format!(
+                "Zero dates of {subject} become null, or 1970-01-01 in a NOT NULL column. The gauge \
+                 zero_dates counts them. To keep them, cast the column to text in a query."
+            ));
+        }
+
+        if truncated_times > 0 {
+            context.add_to_gauge("truncated_times", truncated_times);
+            context.warn(format!(
+                "Times of {subject} are cut to milliseconds. The gauge truncated_times counts them. \
+                 Set timestamp.granularity=micros_long for timestamps, or cast the column to text \
+                 in a query."
+            ));
+        }
+    }
+}
+
 pub(super) fn to_struct(
     row: Row,
     columns: &[Column],
     schema: &Schema,
     settings: &Settings,
+    changed: &mut ChangedValues,
 ) -> Result<Struct> {
     if row.len() != columns.len() {
         return Err(ConnectError::retriable("the columns changed during the poll"));
@@ -84,12 +118,18 @@ pub(super) fn to_struct(
                 column.name, field.schema
             ))
         };
-        values.push(value(cell, column, &field.schema, settings).ok_or_else(unfit)?);
+        values.push(value(cell, column, &field.schema, settings, changed).ok_or_else(unfit)?);
     }
     Ok(Struct::from_values(schema.clone(), values))
 }
 
-fn value(cell: Cell, column: &Column, schema: &Schema, settings: &Settings) -> Option<Value> {
+fn value(
+    cell: Cell,
+    column: &Column,
+    schema: &Schema,
+    settings: &Settings,
+    changed: &mut ChangedValues,
+) -> Option<Value> {
     if cell == Cell::Null {
         return Some(Value::Null);
     }
@@ -97,11 +137,12 @@ fn value(cell: Cell, column: &Column, schema: &Schema, settings: &Settings) -> O
     let dialect = settings.database.dialect();
     Some(match (column.column_type, schema.schema_type()) {
         (ColumnType::Date | ColumnType::Timestamp | ColumnType::Instant, _) => {
-            return date_or_timestamp(&cell, column, settings);
+            return date_or_timestamp(&cell, column, settings, changed);
         }
         (ColumnType::Time, _) => {
             let nanos =
                 time::parse_time(&cell.to_text()?).filter(|nanos| (0..=DAY).contains(nanos))?;
+            changed.truncated_times += i64::from(nanos % MILLISECOND != 0);
             Value::Time((nanos / MILLISECOND) as i32)
         }
         (ColumnType::Decimal(Some((_, scale))), SchemaType::Bytes) => {
@@ -123,7 +164,12 @@ fn value(cell: Cell, column: &Column, schema: &Schema, settings: &Settings) -> O
     })
 }
 
-fn date_or_timestamp(cell: &Cell, column: &Column, settings: &Settings) -> Option<Value> {
+fn date_or_timestamp(
+    cell: &Cell,
+    column: &Column,
+    settings: &Settings,
+    changed: &mut ChangedValues,
+) -> Option<Value> {
     let is_date = column.column_type == ColumnType::Date;
     let is_local = column.column_type == ColumnType::Timestamp;
     let nanos = match cell {
@@ -134,10 +180,13 @@ fn date_or_timestamp(cell: &Cell, column: &Column, settings: &Settings) -> Optio
             Some(local) if is_local => time::to_instant(local, &settings.time_zone),
             Some(nanos) => nanos,
             // MySQL's zero dates become null in a nullable column, and the epoch otherwise.
-            None if settings.database.dialect() == Dialect::MySql && column.is_nullable => {
-                return Some(Value::Null);
+            None if settings.database.dialect() == Dialect::MySql => {
+                changed.zero_dates += 1;
+                if column.is_nullable {
+                    return Some(Value::Null);
+                }
+                0
             }
-            None if settings.database.dialect() == Dialect::MySql => 0,
             None if text == "infinity" => Nanos::MAX,
             None if text == "-infinity" => Nanos::MIN,
             None => return None,
@@ -148,6 +197,10 @@ fn date_or_timestamp(cell: &Cell, column: &Column, settings: &Settings) -> Optio
     Some(match settings.timestamp_unit {
         _ if is_date => Value::Date(count(DAY).clamp(i32::MIN.into(), i32::MAX.into()) as i32),
         Some(unit) => Value::Int64(count(unit)),
-        None => Value::Timestamp(count(MILLISECOND)),
+        None => {
+            let is_finite = !matches!(nanos, Nanos::MIN | Nanos::MAX);
+            changed.truncated_times += i64::from(is_finite && nanos % MILLISECOND != 0);
+            Value::Timestamp(count(MILLISECOND))
+        }
     })
 }

@@ -22,12 +22,12 @@ use super::mapping::{Change, Layout, Operation};
 use super::settings::{Flavor, KeyMode, Settings};
 use super::tombstones::Tombstones;
 use staging::{Staged, Staging};
-use table::VerifiedTable;
+use table::{Unstorable, VerifiedTable};
 
 const BATCH_BYTES: usize = 256 << 10;
 
-/// The value of each column of a record that the table's column types reject. Stored values are
-/// text, so none is equal to it.
+/// The value of each column of a record that the table's column types reject or round. Stored values
+/// are text, so none is equal to it.
 const REJECTED: Value = Value::Boolean(false);
 
 pub(super) struct Targets {
@@ -41,8 +41,7 @@ pub(super) struct Targets {
 
 /// What a record does to its table.
 enum Conversion {
-    /// The record changes a row, and has only markers for these columns.
-    Row(Change, Vec<Arc<str>>),
+    Row(Change, Unstorable),
     Other(Effect),
 }
 
@@ -73,8 +72,8 @@ impl SinkTables for Targets {
 
         let effect = |conversion| match conversion {
             Conversion::Other(effect) => effect,
-            Conversion::Row(change, unavailable) => match staged.remove(&change.index) {
-                Some(row) => self.effect(&change, row, unavailable),
+            Conversion::Row(change, unstorable) => match staged.remove(&change.index) {
+                Some(row) => self.effect(&change, row, unstorable),
                 None => Effect::Invalid,
             },
         };
@@ -196,8 +195,8 @@ impl Targets {
         if !table.has_mapping(record, event.row(), settings) {
             tombstones.learn(record, &name);
         }
-        let (change, unavailable) = table.change(index, source, event.row(), settings)?;
-        Ok(Conversion::Row(change, unavailable))
+        let (change, unstorable) = table.change(index, source, event.row(), settings)?;
+        Ok(Conversion::Row(change, unstorable))
     }
 
     /// Passes changes with one layout through the database, and returns them by their indexes. Of a
@@ -218,12 +217,18 @@ impl Targets {
         Ok(staged)
     }
 
-    fn effect(&mut self, change: &Change, staged: Staged, unavailable: Vec<Arc<str>>) -> Effect {
+    fn effect(&mut self, change: &Change, staged: Staged, unstorable: Unstorable) -> Effect {
+        let Unstorable { unavailable, rounded } = unstorable;
         let layout = &change.layout;
         let table = self.tables.get_mut(&layout.table).expect("the table has converted the change");
         let rejected = &layout.columns[staged.cells.len()..];
 
         let mut row = table.staged_row(change, staged);
+        for (name, value) in &mut row.columns {
+            if rounded.iter().any(|it| **it == **name) {
+                *value = REJECTED;
+            }
+        }
         row.columns.extend(rejected.iter().map(|name| (name.as_str().into(), REJECTED)));
         row.columns.extend(unavailable.into_iter().map(|name| (name, unavailable_value())));
         if change.operation == Operation::Delete { Effect::Delete(row) } else { Effect::Write(row) }

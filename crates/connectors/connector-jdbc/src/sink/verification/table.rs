@@ -32,6 +32,13 @@ struct Shape {
     is_delete: bool,
 }
 
+/// The columns of a change that do not get the source's values.
+pub(super) struct Unstorable {
+    /// The record has only markers for these columns.
+    pub unavailable: Vec<Arc<str>>,
+    pub rounded: Vec<String>,
+}
+
 pub(super) struct VerifiedTable {
     name: Arc<str>,
     table: Table,
@@ -88,15 +95,14 @@ impl VerifiedTable {
         self.mappings.iter().any(|(mapping, _)| mapping.fits(record, row, settings))
     }
 
-    /// Converts a record, and also returns the columns for which it has only markers. A field whose
-    /// column has been dropped is left out.
+    /// Converts a record. A field whose column has been dropped is left out.
     pub(super) fn change(
         &mut self,
         index: usize,
         source: &SinkRecord,
         row: Option<&Struct>,
         settings: &Settings,
-    ) -> Result<(Change, Vec<Arc<str>>)> {
+    ) -> Result<(Change, Unstorable)> {
         let record = &source.record;
         let known = self.mappings.iter().position(|(it, _)| it.fits(record, row, settings));
         if known.is_none() {
@@ -113,7 +119,8 @@ impl VerifiedTable {
             let omitted = shape.columns.iter().filter(|it| !change.layout.columns.contains(it));
             unavailable.extend(omitted.map(|name| Arc::from(name.as_str())));
         }
-        Ok((change, unavailable))
+        let rounded = mapping.rounded_columns(&change, settings.dialect());
+        Ok((change, Unstorable { unavailable, rounded }))
     }
 
     fn add_mapping(

@@ -327,3 +327,62 @@ async fn the_database_limits_the_idle_time_of_a_transaction() {
         assert_eq!(database.rows("SELECT timeout FROM idle").await, [expected]);
     }
 }
+
+/// For each column of a narrow table: its type, a wider field's schema, a value, and its text.
+pub fn wide_values() -> Vec<(&'static str, Schema, Value, &'static str)> {
+    let decimal = |text: &'static str, column| {
+        let value = Value::Decimal(Box::new(text.parse().expect("a number")));
+        (column, SchemaBuilder::decimal(4).build(), value, text)
+    };
+    let micros = SchemaBuilder::new(SchemaType::Int64).name("io.debezium.time.MicroTime").build();
+    let double = Schema::required(SchemaType::Float64);
+    vec![
+        decimal("1.2345", "DECIMAL(6,2)"),
+        ("TIME(3)", micros, 1_123_456_i64.into(), "00:00:01.123456"),
+        ("FLOAT(24)", double, 0.123_456_789_012.into(), "0.123456789012"),
+        ("DATE", SchemaBuilder::timestamp().build(), Value::Timestamp(1000), "1970-01-01 00:00:01"),
+        decimal("123456.5001", "DECIMAL(6,4)"),
+        decimal("7.5001", "INTEGER"),
+        ("INTEGER", Schema::required(SchemaType::Int64), (1_i64 << 40).into(), "1099511627776"),
+    ]
+}
+
+#[tokio::test]
+async fn a_column_is_widened_for_a_value_that_it_cannot_hold() {
+    for (column, schema, value, expected) in wide_values() {
+        for mut database in servers("widened").await {
+            database
+                .run(&format!("CREATE TABLE widened (id BIGINT PRIMARY KEY, v {column})"))
+                .await;
+            let (mut task, context) = start(&database, DEBEZIUM).await;
+            let field = ("v", schema.clone(), value.clone());
+            put(&mut *task, vec![event("widened", "c", 1, vec![field])]).await;
+
+            let stored = database.rows("SELECT v FROM widened").await;
+            assert_eq!(stored[0].trim_end_matches(".000000"), expected, "{column}");
+            assert!(gap_kinds(&context).is_empty(), "{column}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn without_schema_evolution_a_rounded_value_is_a_gap() {
+    for (column, schema, value, _) in wide_values().into_iter().take(4) {
+        for mut database in servers("rounded").await {
+            database
+                .run(&format!("CREATE TABLE rounded (id BIGINT PRIMARY KEY, v {column})"))
+                .await;
+            let (mut task, context) = start(&database, "primary.key.mode=record_key").await;
+            let field = ("v", schema.clone(), value.clone());
+            put(&mut *task, vec![event("rounded", "c", 1, vec![field])]).await;
+
+            assert_eq!(gap_kinds(&context), ["rounded-values"], "{column}");
+            assert_eq!(context.report().gauges.get("rounded_values"), Some(&1));
+        }
+    }
+}
+
+/// The databases whose columns have a precision.
+pub async fn servers(table: &str) -> Vec<TestDatabase> {
+    databases(table).await.into_iter().filter(|it| it.dialect != Dialect::Sqlite).collect()
+}

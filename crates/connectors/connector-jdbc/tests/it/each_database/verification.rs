@@ -6,7 +6,7 @@ use headwater_database::Dialect;
 use headwater_database::testing::TestDatabase;
 use tokio::sync::mpsc;
 
-use super::evolution::{BY_SOURCE, TOAST, at, event, required, tombstone};
+use super::evolution::{BY_SOURCE, TOAST, at, event, required, servers, tombstone, wide_values};
 use super::sink::{DEBEZIUM, keyed, put, row, start};
 use super::{context, databases, properties};
 
@@ -129,5 +129,28 @@ async fn records_from_before_a_change_of_the_key_get_the_present_key() {
         let expected = [(1, "b"), (2, "a"), (2, "a"), (1, "a")];
         assert_eq!(keys, expected.map(|(id, site)| format!(r#"{{"id":"{id}","site":"{site}"}}"#)));
         assert!(scan(&mut *tables).await.iter().any(|row| row.key == keys[0]));
+    }
+}
+
+#[tokio::test]
+async fn a_rounded_value_differs_from_its_record() {
+    for (column, schema, value, _) in wide_values().into_iter().take(4) {
+        for mut database in servers("inexact").await {
+            database
+                .run(&format!("CREATE TABLE inexact (id BIGINT PRIMARY KEY, v {column})"))
+                .await;
+            let record = event("inexact", "c", 1, vec![("v", schema.clone(), value.clone())]);
+            let settings = format!("primary.key.mode=record_key; {BY_SOURCE}");
+            let mut task = start(&DebeziumJdbcSink, &database, &settings).await;
+            put(&mut *task, vec![record.clone()]).await;
+
+            let mut tables = open(&database).await;
+            let effects = tables.effects(&at(0, 0, vec![record])).await.expect("effects");
+            let [Effect::Write(written)] = &effects[..] else { panic!("{effects:?}") };
+            let (sender, mut batches) = mpsc::channel(1);
+            tables.scan(sender).await.expect("a scan");
+            let stored = batches.recv().await.expect("a batch").remove(0);
+            assert_ne!(written.columns, stored.columns, "{column}");
+        }
     }
 }
