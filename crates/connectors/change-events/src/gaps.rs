@@ -32,6 +32,9 @@ pub enum ColumnChange {
     },
     /// The database has converted the values, or events represent them differently.
     Converted(String),
+    /// The column has its first default, which a consumer assumes for the records from before the
+    /// column was added. Their rows have NULL.
+    Defaulted(String),
     /// A label of the column's enum type has another text.
     Relabeled(String),
     /// Some records were written while the column was missing or had another definition.
@@ -45,6 +48,7 @@ impl Display for ColumnChange {
             Self::Reused(name) => write!(f, "{name} has the name of an earlier column"),
             Self::Renamed { old, new } => write!(f, "{old} was renamed to {new}"),
             Self::Converted(name) => write!(f, "{name} was converted"),
+            Self::Defaulted(name) => write!(f, "{name} has a default that older rows lack"),
             Self::Relabeled(name) => write!(f, "a label of {name} was renamed"),
             Self::Redefined(name) => write!(f, "{name} had another definition"),
         }
@@ -113,6 +117,20 @@ pub fn missed_changes(table: &impl Display, cause: String) -> Gap {
 /// The table's changes still do not arrive, so no repair can succeed yet.
 pub fn undelivered(table: &impl Display, cause: String) -> Gap {
     gap(table, MISSED_CHANGES, cause, Repair::Manual)
+}
+
+/// Changes arrive without the values of these generated columns. The condition lasts, so the gap has
+/// no position.
+pub fn unstreamed_columns(table: &impl Display, columns: &[String]) -> Gap {
+    let cause = format!(
+        "The changes of {table} lack its generated columns, so a copy has NULL or a snapshot's \
+         value in them: {}.",
+        list(columns)
+    );
+    gap(table, "generated-columns", cause, Repair::Manual).with_remedy(
+        "Add them to column.exclude.list, and let the destination generate them. PostgreSQL 18 \
+         streams stored ones if the publication has publish_generated_columns.",
+    )
 }
 
 pub fn removed(table: &impl Display) -> Gap {

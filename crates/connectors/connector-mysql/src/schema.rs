@@ -61,6 +61,9 @@ pub struct Definition {
     /// The names that earlier records have for columns that were dropped or renamed.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub former_columns: BTreeSet<String>,
+    /// The columns that were added without a default, and that earlier records lack.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub added_columns: BTreeSet<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub comment: Option<String>,
 }

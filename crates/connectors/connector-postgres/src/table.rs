@@ -35,6 +35,7 @@ pub struct Table {
     key: Option<Projection>,
     value: Projection,
     failures: ConversionFailures,
+    context: Context,
 }
 
 /// The columns that form a record's key or value struct.
@@ -51,6 +52,8 @@ struct Field {
     /// type's zero value.
     absent: Value,
     placeholder: Option<Value>,
+    /// Whether the field has intervals as microseconds.
+    is_duration: bool,
 }
 
 /// Whether a row read from PostgreSQL has all of its table's columns or only those that the
@@ -109,6 +112,7 @@ impl Table {
             value,
             unique_columns: indexes(&key),
             failures: ConversionFailures::new(settings.config.conversion_failures, context),
+            context: context.clone(),
             topic: topic.into(),
             columns,
             id,
@@ -133,6 +137,16 @@ impl Table {
         [&self.value].into_iter().chain(&self.key).find_map(|Projection { schema, fields }| {
             let place = fields.iter().position(|field| field.column == column)?;
             Some(representation(&schema.fields()[place].schema))
+        })
+    }
+
+    /// Whether a column's field of the record's value is optional and declares a default.
+    pub fn has_optional_default(&self, column: usize) -> bool {
+        let mut fields = self.value.fields.iter().zip(self.value.schema.fields());
+        fields.any(|(field, declared)| {
+            field.column == column
+                && declared.schema.is_optional()
+                && declared.schema.default_value().is_some()
         })
     }
 
@@ -165,6 +179,10 @@ impl Table {
     fn project(&self, projection: &Projection, row: &[Cell<'_>]) -> Result<Struct> {
         let mut values = Vec::with_capacity(projection.fields.len());
         for (field, declared) in projection.fields.iter().zip(projection.schema.fields()) {
+            if field.is_duration && row[field.column].text().is_some_and(has_months) {
+                self.count_approximation(&self.columns[field.column]);
+            }
+
             let value = match (row[field.column], &field.placeholder) {
                 (Cell::Unchanged, Some(placeholder)) => {
                     // Do not truncate or hash the placeholder for an unchanged TOAST value, because
@@ -187,6 +205,16 @@ impl Table {
     }
 
     #[cold]
+    fn count_approximation(&self, column: &ColumnDefinition) {
+        self.context.add_to_gauge("approximated_intervals", 1);
+        self.context.warn(format!(
+            "Intervals of {}.{} have months or years, which events count as 30.4375 days a month. \
+             The gauge approximated_intervals counts them. Set interval.handling.mode=string.",
+            self.id, column.name
+        ));
+    }
+
+    #[cold]
     fn unrepresentable(&self, column: &ColumnDefinition) -> Result<Value> {
         let advice = match column.pg_type.name.as_str() {
             _ if column.pg_type.array_delimiter.is_some() => " Arrays must have one dimension.",
@@ -196,6 +224,11 @@ impl Table {
         };
         self.failures.unrepresentable(&self.id, &column.name, advice)
     }
+}
+
+/// Whether the text of an interval, or of an array of them, has a part without a fixed length.
+fn has_months(text: &str) -> bool {
+    text.contains("mon") || text.contains("year")
 }
 
 struct Builder<'a> {
@@ -285,6 +318,8 @@ impl Builder<'_> {
             Some(Mapper::Mask(mask)) => Some(mask.clone()),
             _ => kind.placeholder(&self.settings.config.placeholder),
         };
-        (schema, Field { column: index, kind, mapper, absent, placeholder })
+        let is_duration = schema.value_schema().unwrap_or(&schema).name()
+            == Some("io.debezium.time.MicroDuration");
+        (schema, Field { column: index, kind, mapper, absent, placeholder, is_duration })
     }
 }

@@ -49,6 +49,17 @@ impl Definition {
             table.former_columns.remove(&column.name);
         }
 
+        // CREATE TABLE alters a definition without columns.
+        let is_added = |name: &String| {
+            self.added_columns.contains(name)
+                || (!self.columns.is_empty() && self.position(name).is_none())
+        };
+        let undefaulted = table
+            .columns
+            .iter()
+            .filter(|it| !it.is_required && !it.is_generated && it.default.is_none());
+        table.added_columns = undefaulted.map(|it| it.name.clone()).filter(is_added).collect();
+
         let has_charsets = table.columns.iter().all(|column| column.charset.as_deref() != Some(""));
         has_charsets.then_some(table)
     }

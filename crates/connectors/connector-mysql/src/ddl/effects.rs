@@ -63,6 +63,10 @@ impl Migration<'_> {
         if old.name != name {
             return Some(ColumnChange::Renamed { old: old.name.clone(), new: name });
         }
+        if self.old.added_columns.contains(&name) && !column.is_required && column.default.is_some()
+        {
+            return Some(ColumnChange::Defaulted(name));
+        }
         (is_computed || !keeps_values(old, column, self.sql_mode.is_strict()))
             .then_some(ColumnChange::Converted(name))
     }
@@ -178,6 +182,18 @@ mod tests {
         ] {
             assert_eq!(changes(clauses, SqlMode(0)), "", "{clauses}");
         }
+    }
+
+    #[test]
+    fn the_first_default_of_a_column_that_earlier_records_lack_is_a_change() {
+        let empty = Definition { charset: "latin1".to_owned(), ..Definition::default() };
+        let added = alter(&alter(&empty, COLUMNS).0, "ADD c int").0;
+        let old = &alter(&added, "DROP gone").0;
+        let (new, alterations) = &alter(old, "ALTER c SET DEFAULT 3, ALTER n SET DEFAULT 3");
+        let migration =
+            Migration { old, alterations, sql_mode: STRICT, has_explicit_defaults: true };
+        let changes = Vec::from_iter(new.columns.iter().filter_map(|it| migration.change_of(it)));
+        assert_eq!(changes, [ColumnChange::Defaulted("c".to_owned())]);
     }
 
     #[test]

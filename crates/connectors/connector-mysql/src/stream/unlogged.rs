@@ -101,6 +101,7 @@ pub fn corrected(tracked: &Definition, catalog: &Definition) -> Option<Definitio
     (!is_same && !is_hidden).then(|| Definition {
         columns: catalog.columns.iter().map(|it| agreeing(it).unwrap_or(it).clone()).collect(),
         former_columns: tracked.former_columns.clone(),
+        added_columns: tracked.added_columns.clone(),
         ..catalog.clone()
     })
 }

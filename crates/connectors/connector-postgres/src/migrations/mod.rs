@@ -138,6 +138,10 @@ impl Migrations {
             if rows.after < state.since && rows.key != state.key {
                 report(gaps::keys_moved(&rows.id), session).await?;
             }
+            let unstreamed = state.unstreamed(&rows);
+            if !unstreamed.is_empty() {
+                session.context.report_gap(gaps::unstreamed_columns(&rows.id, &unstreamed));
+            }
             report_changes(&rows.id, &state.changes_around(&rows), session).await?;
         }
         Ok(())
@@ -222,7 +226,14 @@ async fn compare(
         }
     }
 
-    report_changes(&id, &new.changes_since(old, refilled.is_some()), session).await?;
+    let mut changes = new.changes_since(old, refilled.is_some());
+    for name in new.newly_defaulted(old) {
+        // The repair of another change also reads this column.
+        if changes.is_empty() && !queries::has_no_null(&mut session.catalog, &id, name).await? {
+            changes.push(ColumnChange::Defaulted(name.to_owned()));
+        }
+    }
+    report_changes(&id, &changes, session).await?;
 
     // PostgreSQL publishes no TRUNCATE of a partition whose changes are those of its root. A
     // conversion, in contrast, gives every partition a new file.

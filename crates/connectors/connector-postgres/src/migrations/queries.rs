@@ -10,7 +10,7 @@ use crate::catalog::{Catalog, TableId};
 use crate::publication::published_part;
 use crate::session::Session;
 use crate::table::{Columns, Table};
-use crate::wire::Row;
+use crate::wire::{Row, identifier};
 
 /// Keeps a check from waiting for the lock of a long migration, which would stall the stream.
 const NO_WAIT: &str = "SET LOCAL lock_timeout = '100ms'";
@@ -59,6 +59,10 @@ pub async fn versions(catalog: &mut Catalog, oids: &BTreeSet<u32>) -> Result<Ver
         partition_tree(&Vec::from_iter(oids.iter().map(u32::to_string)).join(",")),
         [
             rows_of("pg_attribute", "attrelid = c.oid"),
+            rows_of(
+                "pg_attribute",
+                "attrelid IN (SELECT typrelid FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid WHERE a.attrelid = c.oid)",
+            ),
             rows_of("pg_attrdef", "adrelid = c.oid"),
             rows_of("pg_index", "indrelid = c.oid"),
             rows_of("pg_description", "objoid = c.oid"),
@@ -110,7 +114,9 @@ async fn read_state(session: &mut Session, id: &TableId) -> Result<TableState> {
     // Only the leaves of a partitioned table have missing values.
     let sql = format!(
         "{tree} SELECT attnum, attname, atttypid, xmin, attgenerated <> '', attisdropped,
-           attname IN (SELECT attname FROM pg_attribute JOIN tree ON attrelid = tree.oid WHERE atthasmissing)
+           attname IN (SELECT attname FROM pg_attribute JOIN tree ON attrelid = tree.oid WHERE atthasmissing),
+           (SELECT string_agg(a.attnum::text, ',' ORDER BY a.attnum) FROM pg_type t JOIN pg_attribute a ON a.attrelid = typrelid
+             WHERE t.oid = pg_attribute.atttypid AND a.attnum > 0 AND NOT a.attisdropped)
          FROM pg_attribute WHERE attrelid = {oid} AND attnum > 0 ORDER BY attnum"
     );
     let attributes = catalog.connection.query(&sql).await?;
@@ -123,15 +129,19 @@ async fn read_state(session: &mut Session, id: &TableId) -> Result<TableState> {
         let labels = pg_type.map_or_else(BTreeMap::new, |it| {
             it.enum_oids.iter().copied().zip(it.enum_labels.iter().flatten().cloned()).collect()
         });
+        // ALTER TYPE changes the text of a composite value without rewriting any row.
+        let attributes = row.optional(7).map(|it| format!(" attributes={it}")).unwrap_or_default();
+        let representation = index.and_then(|index| table.representation(index));
         Ok(ColumnState {
             number: row.parse(0)?,
             name: row.text(1).to_owned(),
             type_oid: row.parse(2)?,
-            representation: index.and_then(|index| table.representation(index)),
+            representation: representation.map(|it| it + &attributes),
             labels,
             xmin: row.parse(3)?,
             has_missing_value: row.flag(6),
             is_generated: row.flag(4),
+            has_optional_default: index.is_some_and(|index| table.has_optional_default(index)),
             since,
         })
     };
@@ -153,6 +163,16 @@ async fn read_state(session: &mut Session, id: &TableId) -> Result<TableState> {
 /// Whether the table is known to have no rows.
 pub async fn is_empty(catalog: &mut Catalog, id: &TableId) -> Result<bool> {
     is_true(catalog, &format!("SELECT NOT EXISTS (SELECT FROM {})", id.quoted())).await
+}
+
+/// Whether a column is known to have no NULL. The search is cut short, because it stalls the stream.
+pub async fn has_no_null(catalog: &mut Catalog, id: &TableId, column: &str) -> Result<bool> {
+    let sql = format!(
+        "SET LOCAL statement_timeout = '1s'; SELECT NOT EXISTS (SELECT FROM {} WHERE {} IS NULL)",
+        id.quoted(),
+        identifier(column)
+    );
+    is_true(catalog, &sql).await
 }
 
 /// Whether a table is known to have a row that was written before the transaction `horizon`.

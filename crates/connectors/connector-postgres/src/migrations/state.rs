@@ -52,6 +52,9 @@ pub struct ColumnState {
     /// Whether rows that are older than the column read as its first default (`atthasmissing`).
     pub has_missing_value: bool,
     pub is_generated: bool,
+    /// Whether the column's field is optional and declares a default.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_optional_default: bool,
     /// The end of the WAL at the first check that found the column with this name.
     pub since: u64,
 }
@@ -146,6 +149,25 @@ impl TableState {
         self.captured().filter_map(change).collect()
     }
 
+    /// The columns that have a default since `old`, and that earlier records lack. A consumer reads
+    /// those records with the default, which is wrong for each row that has NULL.
+    pub fn newly_defaulted(&self, old: &Self) -> Vec<&str> {
+        let is_new = |column: &&ColumnState| {
+            old.column(column.number)
+                .is_none_or(|it| !it.has_optional_default && it.since > old.since)
+        };
+        let defaulted = self.captured().filter(|column| column.has_optional_default);
+        defaulted.filter(is_new).map(|column| column.name.as_str()).collect()
+    }
+
+    /// The generated columns that snapshots have, and these rows lack.
+    pub fn unstreamed(&self, rows: &StreamedColumns) -> Vec<String> {
+        // Rows from before a column was added lack it too, whether or not the stream has it later.
+        let existed = |it: &&ColumnState| rows.xid.wrapping_sub(it.xmin) < 1 << 31;
+        let generated = self.captured().filter(|it| it.is_generated).filter(existed);
+        generated.map(|it| it.name.clone()).filter(|name| !rows.types.contains_key(name)).collect()
+    }
+
     /// The changes that no check has seen, because they were undone between two checks, or were
     /// made before the table's first one. Only the streamed rows show them.
     pub fn changes_around(&self, rows: &StreamedColumns) -> Vec<ColumnChange> {
@@ -157,7 +179,12 @@ impl TableState {
         let is_redefined = |column: &&ColumnState| match rows.types.get(&column.name) {
             None if rows.after >= column.since => true,
             _ if rows.after >= self.since || column.since > self.since => false,
-            None => column.has_missing_value || was_rewritten || has_unknown_column,
+            None => {
+                column.has_missing_value
+                    || column.has_optional_default
+                    || was_rewritten
+                    || has_unknown_column
+            }
             Some(type_oid) => {
                 let is_altered_later =
                     column.xmin.wrapping_sub(rows.xid) < MAX_BACKLOG_TRANSACTIONS;

@@ -166,26 +166,42 @@ fn interval_value(text: &str, as_string: bool) -> Option<Value> {
         } = word.parse().ok()?;
     }
 
+    if !as_string {
+        // A month has Debezium's length of 365.25 / 12 days. Its floating-point formula is not used,
+        // because that loses a microsecond of values such as 1.000001 seconds.
+        const MONTH_SECONDS: i128 = 2_629_800;
+        let months = i128::from(years) * 12 + i128::from(months);
+        let seconds = months * MONTH_SECONDS + i128::from(days) * 86_400;
+        let us = seconds * i128::from(SECOND_US) + i128::from(us);
+        return Some(Value::Int64(us.clamp(i64::MIN.into(), i64::MAX.into()) as i64));
+    }
+
     let hours = us / (3600 * SECOND_US);
     let minutes = us / (60 * SECOND_US) % 60;
     let us = us % (60 * SECOND_US);
 
-    if as_string {
-        let seconds = format!(
-            "{}{}.{:06}",
-            if us < 0 { "-" } else { "" },
-            us.abs() / SECOND_US,
-            us.abs() % SECOND_US
-        );
-        let seconds = seconds.trim_end_matches('0').trim_end_matches('.');
-        return Some(format!("P{years}Y{months}M{days}DT{hours}H{minutes}M{seconds}S").into());
-    }
+    let seconds = format!(
+        "{}{}.{:06}",
+        if us < 0 { "-" } else { "" },
+        us.abs() / SECOND_US,
+        us.abs() % SECOND_US
+    );
+    let seconds = seconds.trim_end_matches('0').trim_end_matches('.');
+    Some(format!("P{years}Y{months}M{days}DT{hours}H{minutes}M{seconds}S").into())
+}
 
-    // Convert the interval to microseconds with Debezium's floating-point formula, so that the
-    // rounding matches.
-    let days = (f64::from(years) * 12.0 + f64::from(months)) * (365.25 / 12.0) + f64::from(days);
-    let seconds = (us / SECOND_US) as f64 + (us % SECOND_US) as f64 / 1e6;
-    Some(Value::Int64(
-        ((((days * 24.0 + hours as f64) * 60.0 + minutes as f64) * 60.0 + seconds) * 1e6) as i64,
-    ))
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_interval_keeps_each_microsecond() {
+        for (text, us) in [
+            ("00:00:01.000001", 1_000_001),
+            ("-1 days +00:00:00.000249", -86_399_999_751),
+            ("1 mon", 2_629_800_000_000),
+        ] {
+            assert_eq!(interval_value(text, false), Some(Value::Int64(us)), "{text}");
+        }
+    }
 }

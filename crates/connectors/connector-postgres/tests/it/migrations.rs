@@ -13,8 +13,14 @@ const MASKS: [(&str, &str); 2] = [
 ];
 
 /// Migrations of a table `$`, each with the kinds of its gaps. `$_mood` is the enum type of `m`.
-const CASES: [(&str, &str); 27] = [
-    ("ALTER TABLE $ ADD c int; ALTER TABLE $ ALTER c SET DEFAULT 3", ""),
+const CASES: [(&str, &str); 30] = [
+    ("ALTER TABLE $ ADD c int; ALTER TABLE $ ALTER c SET DEFAULT 3", "altered"),
+    ("ALTER TABLE $ ADD c int; UPDATE $ SET c = 1; ALTER TABLE $ ALTER c SET DEFAULT 3", ""),
+    ("UPDATE $ SET n = NULL; ALTER TABLE $ ALTER n SET DEFAULT 3", ""),
+    (
+        "ALTER TABLE $ ADD c int GENERATED ALWAYS AS (n * 2) STORED; UPDATE $ SET n = 2",
+        "altered generated-columns",
+    ),
     ("ALTER TABLE $ ALTER n SET NOT NULL, ALTER n SET DEFAULT 1, ALTER n SET STATISTICS 5", ""),
     ("ALTER TABLE $ ALTER v TYPE text, DROP n", ""),
     ("CREATE UNIQUE INDEX ON $ (n); ALTER TABLE $ ADD CHECK (n > 0), REPLICA IDENTITY FULL", ""),
