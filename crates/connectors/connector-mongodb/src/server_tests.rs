@@ -232,3 +232,49 @@ async fn a_warning_names_the_topic_partition_and_offset_of_a_skipped_record() {
         "{warnings:?}"
     );
 }
+
+/// Polls a task until it has `count` gaps, and returns their kinds and subjects.
+async fn await_gaps(task: &mut dyn SourceTask, context: &Context, count: usize) -> Vec<String> {
+    for _ in 0..100 {
+        if context.open_gaps().len() < count {
+            task.poll().await.expect("a poll");
+        }
+    }
+    let gaps = context.open_gaps().into_iter().map(|it| it.gap);
+    let mut gaps = Vec::from_iter(gaps.map(|it| format!("{} {}", it.kind, it.subject.name())));
+    gaps.sort();
+    gaps
+}
+
+#[tokio::test]
+#[ignore = "needs MongoDB"]
+async fn changes_without_a_record_for_each_document_are_gaps() {
+    let settings = [
+        ("snapshot.mode", "no_data"),
+        ("startup.mode", "latest"),
+        ("collection.exclude.list", "gaps.staging"),
+        ("cursor.oversize.handling.mode", "skip"),
+        ("cursor.oversize.skip.threshold", "100"),
+    ];
+    let items = Items::new("gaps", &settings).await;
+    let of_debezium =
+        ["missed-changes gaps.items", "missed-changes gaps.other", "skipped-document gaps.items"];
+    let connectors: [(&dyn SourceConnector, &[&str]); 2] =
+        [(&DebeziumSource, &of_debezium), (&MongoSource, &of_debezium[..1])];
+
+    for (connector, expected) in connectors {
+        let context = Context::new("test", 0, FileAccess::Unrestricted);
+        let offsets = SourceOffsets::default();
+        let task = connector.start(&items.properties, &offsets, context.clone()).await;
+        let mut task = task.expect("a task starts");
+
+        items.insert([doc! { "text": "x".repeat(200) }]).await;
+        items.run(doc! { "create": "staging" }).await;
+        let admin = items.database.client().database("admin");
+        let rename = doc! { "renameCollection": "gaps.staging", "to": "gaps.other" };
+        admin.run_command(rename).await.expect("a rename");
+        items.run(doc! { "dropDatabase": 1 }).await;
+
+        assert_eq!(await_gaps(&mut *task, &context, expected.len()).await, expected);
+    }
+}

@@ -3,6 +3,7 @@
 
 mod cursor;
 mod debezium;
+mod gaps;
 mod native;
 mod position;
 mod snapshot;

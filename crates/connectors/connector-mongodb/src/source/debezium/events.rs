@@ -18,10 +18,13 @@ use super::definition::{SourceConfig, UpdateSource};
 use super::fields::FieldRule;
 use crate::connection::{Namespace, invalid_bson};
 use crate::extended_json::{Mode, Style};
-use crate::source::Format;
 use crate::source::position::{
     Position, Resume, SnapshotPosition, from_base64, invalid_offset, to_base64,
 };
+use crate::source::{Format, gaps};
+
+/// The field that marks a change event whose documents were too large.
+pub(super) const OVERSIZED: &str = "headwaterOversized";
 
 const DOCUMENT: Style = Style::compact(Mode::Strict);
 const KEY: Style = Style::compact(Mode::Relaxed);
@@ -80,6 +83,7 @@ struct Event<'a> {
     session: Option<&'a RawDocument>,
     transaction_number: Option<i64>,
     snapshot: Option<SnapshotMarker>,
+    is_oversized: bool,
 }
 
 impl<'a> Event<'a> {
@@ -100,6 +104,7 @@ impl<'a> Event<'a> {
                 }
                 "lsid" => event.session = value.as_document(),
                 "txnNumber" => event.transaction_number = value.as_i64(),
+                OVERSIZED => event.is_oversized = true,
                 _ => {}
             }
         }
@@ -370,13 +375,20 @@ impl Format for Events {
         self.push(&collection, Operation::Read, &event, out)
     }
 
-    fn change(&mut self, event: &RawDocument, out: &mut Vec<Record>) -> Result<()> {
-        let event = Event::parse(event)?;
+    fn change(&mut self, raw: &RawDocument, out: &mut Vec<Record>) -> Result<()> {
+        let event = Event::parse(raw)?;
         let operation = match event.kind {
             "insert" => Operation::Create,
             "update" | "replace" => Operation::Update,
             "delete" => Operation::Delete,
-            _ => return Ok(()),
+            _ => {
+                for (name, gap) in gaps::of_collections(raw) {
+                    if self.collection(&name.database, &name.collection).is_some() {
+                        self.context.report_gap(gap);
+                    }
+                }
+                return Ok(());
+            }
         };
         let names = event
             .namespace
@@ -385,6 +397,12 @@ impl Format for Events {
             ConnectError::fatal("An event has no ns. cursor.pipeline must keep it.")
         })?;
         let Some(collection) = self.collection(database, name) else { return Ok(()) };
+        if event.is_oversized {
+            let reason = "it exceeds cursor.oversize.skip.threshold";
+            self.context.report_gap(gaps::skipped_document(raw, reason));
+            return Ok(());
+        }
+
         if self.expects_post_images && operation == Operation::Update && event.after.is_none() {
             self.context.warn(format!(
                 "An update of {database}.{name} has no post-image. Enable \

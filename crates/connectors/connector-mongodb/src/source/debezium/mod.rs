@@ -14,6 +14,7 @@ use headwater_connector_api::{Context, Problem};
 use mongodb::bson::{Document, Timestamp, doc};
 use mongodb::options::Credential;
 
+use super::gaps::COLLECTION_OPERATIONS;
 use super::stream::{Scope, Split, StreamSpec};
 use super::{SnapshotMode, Source};
 use crate::connection::{Deployment, Namespace, invalid};
@@ -21,6 +22,7 @@ use crate::extended_json::{parse_document, parse_documents};
 pub use definition::SourceConfig;
 use definition::{CaptureScope, MatchMode, Oversize, PipelineOrder, UpdateSource};
 use events::Events;
+use events::OVERSIZED;
 use fields::FieldRules;
 
 const CONNECTION_STRING: &str = "mongodb.connection.string";
@@ -225,9 +227,13 @@ fn match_stage(config: &SourceConfig, settings: &CommonSettings) -> Document {
             }
         }
     }
-    doc! { "$match": { "$and": conditions } }
+
+    // The task filters the events of whole collections, because a rename has two names.
+    let of_collections = doc! { "operationType": { "$in": COLLECTION_OPERATIONS.to_vec() } };
+    doc! { "$match": { "$or": [{ "$and": conditions }, of_collections] } }
 }
 
+/// The stage that removes the documents from an event that is too large, and marks it.
 fn size_stage(config: &SourceConfig) -> Result<Document, Problem> {
     let limit = *config.max_document_bytes;
     if limit == 0 {
@@ -237,11 +243,16 @@ fn size_stage(config: &SourceConfig) -> Result<Document, Problem> {
         ));
     }
     let fits = |field: &str| doc! { "$lte": [{ "$bsonSize": field }, limit] };
-    Ok(doc! {
-        "$match": {
-            "$expr": { "$and": [fits("$fullDocument"), fits("$fullDocumentBeforeChange")] }
-        }
-    })
+    let is_small = doc! { "$and": [fits("$fullDocument"), fits("$fullDocumentBeforeChange")] };
+    let marked = doc! {
+        "_id": "$_id",
+        "operationType": "$operationType",
+        "ns": "$ns",
+        "documentKey": "$documentKey",
+        "clusterTime": "$clusterTime",
+        OVERSIZED: true,
+    };
+    Ok(doc! { "$replaceRoot": { "newRoot": { "$cond": [is_small, "$$ROOT", marked] } } })
 }
 
 #[cfg(test)]

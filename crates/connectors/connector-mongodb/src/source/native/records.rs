@@ -15,9 +15,9 @@ use super::topics::Topics;
 use super::{SourceConfig, copy_stages, only_filters, pipeline};
 use crate::connection::{Namespace, invalid_bson};
 use crate::extended_json::{Mode, Style, parse_document};
-use crate::source::Format;
 use crate::source::position::{Position, Resume, SnapshotPosition, invalid_offset};
 use crate::source::stream::SPLIT_STAGE;
+use crate::source::{Format, gaps};
 
 /// The JSON style of Java's `toJson()`, used for resume tokens and dead letters.
 const PLAIN: Style = Style::spaced(Mode::Relaxed);
@@ -105,6 +105,7 @@ impl Records {
     fn record(
         &mut self,
         topic: &Arc<str>,
+        event: &RawDocument,
         key: &RawDocument,
         value: Option<&RawDocument>,
     ) -> Result<Option<Record>> {
@@ -122,6 +123,8 @@ impl Records {
             }
             Tolerance::Skip => {
                 self.context.warn(format!("A document for the topic {topic} was skipped: {error}"));
+                self.context
+                    .report_gap(gaps::skipped_document(event, "it does not fit the schema"));
                 Ok(None)
             }
             Tolerance::DeadLetter(dead_letters) => {
@@ -226,6 +229,9 @@ impl Format for Records {
 
     fn change(&mut self, event: &RawDocument, out: &mut Vec<Record>) -> Result<()> {
         let Some(topic) = self.topic(event) else { return Ok(()) };
+        // The topic may get the event itself, but no sink applies it to the documents.
+        gaps::of_collections(event).into_iter().for_each(|(_, gap)| self.context.report_gap(gap));
+
         let value = match (self.content, event.get("fullDocument").map_err(invalid_bson)?) {
             (Content::Event, _) => Some(event),
             (_, Some(RawBsonRef::Document(document))) => Some(document),
@@ -243,7 +249,7 @@ impl Format for Records {
                 &token
             }
         };
-        out.extend(self.record(&topic, key, value)?);
+        out.extend(self.record(&topic, event, key, value)?);
         Ok(())
     }
 
