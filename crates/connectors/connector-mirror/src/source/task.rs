@@ -120,6 +120,9 @@ impl MirrorTask {
         if task.flow.is_migration() {
             task.read_limits().await?;
             task.check_copies().await?;
+        } else if let Err(error) = task.warn_of_appending(offsets).await {
+            // MirrorMaker needs no right to describe the target's partitions.
+            tracing::warn!(%error, "cannot tell whether the target's topics already have records");
         }
 
         task.apply_reset_policy(offsets).await?;
@@ -183,6 +186,37 @@ impl MirrorTask {
 
             let kept = if is_recreated || extent.end == 0 { Position::default() } else { stored };
             *self.update(&partition) = Position { target_topic_id: copy.id, ..kept };
+        }
+        Ok(())
+    }
+
+    /// Warns of each target topic that has records before a MirrorMaker connector copies its first.
+    async fn warn_of_appending(&self, offsets: &SourceOffsets) -> Result<()> {
+        let is_new =
+            |it: &&TopicPartition| offsets.get(&source_partition(&self.flow, it)).is_none();
+        let new = Vec::from_iter(self.positions.keys().filter(is_new));
+        if new.is_empty() {
+            return Ok(());
+        }
+
+        let names = BTreeSet::from_iter(new.iter().map(|it| &it.topic));
+        let copies = topics::list_copies(&self.flow, &self.admins, names).await?;
+        let extents = topics::extents(&self.flow, self.admins.of(Cluster::Target), &copies).await?;
+        let risk = match self.flow.naming.is_identity {
+            true => {
+                " If another mirror copies the topic back, records go back and forth without end."
+            }
+            false => "",
+        };
+
+        for remote in new.into_iter().map(|it| self.flow.remote_partition(it)) {
+            if extents.get(&remote).is_some_and(|extent| extent.start < extent.end) {
+                self.flow.context.add_to_gauge("appended_partitions", 1);
+                self.flow.context.warn(format!(
+                    "{} already has records in the target. Those of the source are appended.{risk}",
+                    remote.topic
+                ));
+            }
         }
         Ok(())
     }
