@@ -140,7 +140,10 @@ pub(crate) fn is_fault_of_record(error: &Error) -> bool {
 }
 
 pub(crate) fn connect_error(error: Error) -> ConnectError {
-    match error.retriable() || is_producer_obsolete(&error) {
+    // A partition of a transaction gets OPERATION_NOT_ATTEMPTED if another one has failed, as it does
+    // while a broker restarts. The next attempt succeeds, or gets that partition's error.
+    let is_unattempted = error.is(ErrorCode::OperationNotAttempted);
+    match error.retriable() || is_producer_obsolete(&error) || is_unattempted {
         true => ConnectError::retriable(format!("{error:#}")).with_source(error),
         false => ConnectError::fatal(format!("{error:#}")).with_source(error),
     }

@@ -212,6 +212,7 @@ impl Pipeline {
 
     fn transform(&mut self, record: Record) -> StageResult<Option<Record>> {
         let exact = self.substitutions.as_mut().and_then(|it| it.exactly_transformed(&record));
+        let truncate = self.substitutions.as_ref().and_then(|it| it.gap_if_dropped(&record));
         let transformed = self.transforms.apply(record).map_err(|(class, error)| StageError {
             stage: "TRANSFORMATION",
             class,
@@ -222,6 +223,11 @@ impl Pipeline {
             (&mut self.substitutions, &transformed, &exact)
         {
             substitutions.check_transformed(record, exact);
+        }
+        if let (Some(substitutions), None, Some(gap)) =
+            (&self.substitutions, &transformed, truncate)
+        {
+            substitutions.report(gap);
         }
         Ok(transformed)
     }

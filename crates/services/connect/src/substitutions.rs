@@ -1,6 +1,7 @@
 //! Counts the records whose data a transform or the value converter changes by a default that Java
 //! has too, and warns with the setting that prevents it. A setting that is given is the user's
-//! choice, and causes no warning.
+//! choice, and causes no warning. A change event that is changed or dropped this way is also a gap,
+//! because a copy of its table then differs.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -8,6 +9,7 @@ use std::sync::Arc;
 use headwater_connect_data::transforms::TransformChain;
 use headwater_connect_data::{ConfigDef, Field, Properties, Record, Result, Value};
 use headwater_connector_api::Context;
+use headwater_connector_api::gaps::{Gap, GapSubject, Repair};
 
 const REPLACES_NULL: &str = "replace.null.with.default";
 const IGNORES_DEFAULT: &str = "ignore.default.for.nullables";
@@ -30,9 +32,13 @@ pub(crate) struct Substitutions {
     writes_zero: bool,
     /// Whether the converter drops the names of Debezium's types.
     drops_type_names: bool,
+    /// Whether a transform is `ExtractNewRecordState`, which drops truncate events.
+    drops_truncates: bool,
     context: Context,
     /// The topics and gauges that have had their warning.
     warned: HashSet<(Arc<str>, &'static str)>,
+    /// The topics that have had their gap of replaced nulls.
+    with_gap: HashSet<Arc<str>>,
 }
 
 impl Substitutions {
@@ -55,8 +61,14 @@ impl Substitutions {
             keeps_nulls,
             writes_zero: is_default(LABELS_OPTIONAL) && is_default(WRAPS_OPTIONAL),
             drops_type_names: converter.setting(LABELS_OPTIONAL).is_some(),
+            drops_truncates: connector.iter().any(|(name, class)| {
+                name.starts_with("transforms.")
+                    && name.ends_with(".type")
+                    && class.contains("ExtractNewRecordState")
+            }),
             context,
             warned: HashSet::new(),
+            with_gap: HashSet::new(),
         })
     }
 
@@ -66,6 +78,40 @@ impl Substitutions {
         let (transforms, _) = self.exact_transforms.as_mut()?;
         find_field(&record.value.value, true, &has_replaceable_null)?;
         Some(transforms.apply(record.clone()).ok()??.value.value)
+    }
+
+    /// The gap to [report](Self::report) if the transforms drop `record`, and it is a truncate event.
+    pub(crate) fn gap_if_dropped(&self, record: &Record) -> Option<Gap> {
+        let event = Some(&record.value.value).filter(|_| self.drops_truncates)?;
+        event.get("op").filter(|op| op.as_str() == Some("t"))?;
+
+        let source = event.get("source")?;
+        let text = |name| source.get(name)?.as_str();
+        let table = format!("{}.{}", text("schema").or_else(|| text("db"))?, text("table")?);
+        let cause = format!(
+            "The table {table} was truncated, and ExtractNewRecordState has dropped the event, so \
+             the destination keeps the rows."
+        );
+
+        // Only a sink's records have an offset, and only a source can write deletes.
+        Some(match record.offset.zip(record.partition) {
+            Some((offset, partition)) => {
+                Gap::new(GapSubject::Topic(record.topic.to_string()), "truncated", cause)
+                    .at(format_args!("offset {offset} of {}-{partition}", record.topic))
+                    .with_remedy("Delete the truncated rows from the destination.")
+            }
+            None => {
+                let time = source.get("ts_us").or_else(|| source.get("ts_ms"));
+                Gap::new(GapSubject::Table(table), "truncated", cause)
+                    .at(format_args!("source time {}", time.unwrap_or(&Value::Null)))
+                    .with_remedy("If most of the table's rows are gone, its repair needs --force.")
+                    .repaired_by(Repair::Verification)
+            }
+        })
+    }
+
+    pub(crate) fn report(&self, gap: Gap) {
+        self.context.report_gap(gap);
     }
 
     /// Compares a transformed record with the result of [`Self::exactly_transformed`].
@@ -94,6 +140,7 @@ impl Substitutions {
                     this.keeps_nulls.as_deref().unwrap_or_default()
                 )
             });
+            self.report_replaced_nulls(record);
         } else if let Some(field) = find(self.writes_zero, &has_null_scalar) {
             self.count(CONVERTED_NULLS, &record.topic, |_| {
                 format!(
@@ -112,6 +159,28 @@ impl Substitutions {
                 )
             });
         }
+    }
+
+    /// Reports the gap of a change event whose null the converter replaces. It has no position,
+    /// because it lasts until the setting changes.
+    fn report_replaced_nulls(&mut self, record: &Record) {
+        let name = record.value.value.as_struct().and_then(|value| value.schema().name());
+        let is_change_event = name.is_some_and(|name| name.ends_with(".Envelope"))
+            || record.headers.iter().any(|header| header.key.starts_with("__debezium."));
+        if !is_change_event || !self.with_gap.insert(Arc::clone(&record.topic)) {
+            return;
+        }
+
+        let topic = &record.topic;
+        let cause = format!("Records of {topic} have a column's default where the row has NULL.");
+        let remedy = format!(
+            "Set value.converter and value.converter.{} on the source and its sinks, and run: \
+             headwater connectors verify {} --repair",
+            self.keeps_nulls.as_deref().unwrap_or_default(),
+            self.context.connector_name()
+        );
+        let gap = Gap::new(GapSubject::Topic(topic.to_string()), "replaced-nulls", cause);
+        self.report(gap.with_remedy(remedy));
     }
 
     fn count(&mut self, gauge: &'static str, topic: &Arc<str>, what: impl FnOnce(&Self) -> String) {
@@ -188,7 +257,9 @@ fn find_field<'a>(
 #[cfg(test)]
 mod tests {
     use headwater_client::config::properties;
-    use headwater_connect_data::{Header, SchemaAndValue, converters};
+    use headwater_connect_data::{
+        Header, Schema, SchemaAndValue, SchemaBuilder, Struct, converters,
+    };
     use headwater_connector_api::FileAccess;
     use serde_json::json;
 
@@ -243,8 +314,35 @@ mod tests {
             let report = checked.context.report();
             assert_eq!(report.warnings.len(), expected.len(), "{class}: {report:?}");
             assert!(report.warnings.iter().zip(&expected).all(|(text, part)| text.contains(part)));
+            let replaces_default = after == &null_tier && !expected.is_empty();
+            assert_eq!(checked.context.open_gaps().len(), usize::from(replaces_default));
             assert_eq!(Vec::from_iter(report.gauges.into_values()), vec![2; expected.len()]);
         }
+    }
+
+    #[test]
+    fn a_truncate_event_is_a_gap_of_its_table_if_the_transform_drops_such_events() {
+        let source = SchemaBuilder::structure()
+            .field("db", Schema::string())
+            .field("table", Schema::string());
+        let source = Struct::from_values(source.build(), vec!["shop".into(), "orders".into()]);
+        let envelope = SchemaBuilder::structure()
+            .field("source", source.schema().clone())
+            .field("op", Schema::string());
+        let value = Struct::from_values(envelope.build(), vec![source.into(), "t".into()]);
+        let truncate = Record::new("orders", SchemaAndValue::NULL, value.into());
+
+        let unwraps = properties([
+            ("transforms", "unwrap"),
+            ("transforms.unwrap.type", "io.debezium.transforms.ExtractNewRecordState"),
+        ]);
+        let gap = |connector: &Properties, record: &Record| {
+            substitutions(connector, "StringConverter", &Properties::new()).gap_if_dropped(record)
+        };
+        let subject = gap(&unwraps, &truncate).map(|gap| gap.subject);
+        assert_eq!(subject, Some(GapSubject::Table("shop.orders".to_owned())));
+        assert_eq!(gap(&unwraps, &event(&json!({}))), None);
+        assert_eq!(gap(&Properties::new(), &truncate), None);
     }
 
     #[test]

@@ -19,6 +19,9 @@ pub(crate) struct KnownTopic {
     /// The id of the offsets topic to which this record was written; empty for a file. It has
     /// changed if the offsets were restored or mirrored, which gives every topic a new id.
     pub offsets_topic_id: String,
+    /// The number of partitions, if the topic has the change events of tables.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub partitions: Option<usize>,
 }
 
 /// The known topics, by connector and topic name.
@@ -65,7 +68,11 @@ mod tests {
 
         let mut ids = TopicIds::default();
         ids.apply(&Fields::from_json(&fields).expect("an object"), Some(value.as_bytes()));
-        let known = KnownTopic { topic_id: "a".to_owned(), offsets_topic_id: "b".to_owned() };
+        let known = KnownTopic {
+            topic_id: "a".to_owned(),
+            offsets_topic_id: "b".to_owned(),
+            partitions: None,
+        };
         assert_eq!(ids.of("shop")["orders"], known);
         assert_eq!(entry("shop", "orders", Some(&known)).key, key.as_bytes());
     }

@@ -1,17 +1,20 @@
-//! Reports a gap if a topic that a connector writes or reads is deleted and created again.
+//! Reports a gap if a topic that a connector writes or reads is deleted and created again, or
+//! if a topic of change events gets more partitions.
 //!
 //! A source's offsets do not depend on its topics, and the brokers delete a sink's offsets with the
 //! topic. So the worker stores the id of each topic, and compares it with the present one.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use headwater_base::Uuid;
 use headwater_client::admin::TopicOrigins;
 use headwater_client::shared::SharedAdmin;
-use headwater_connect_data::Result;
+use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::gaps::{Gap, GapSubject, Repair};
+use headwater_connector_api::tables::KEYS_MOVED;
 use headwater_connector_api::{Context, Plugin};
 use tokio::sync::mpsc;
 use tokio::task::AbortHandle;
@@ -38,13 +41,19 @@ pub(super) struct TopicWatch {
     /// The channel needs no bound, because it gets each topic once.
     new_topics: mpsc::UnboundedSender<Arc<str>>,
     checker: Option<AbortHandle>,
+    has_new_partitions: Arc<AtomicBool>,
 }
 
 impl TopicWatch {
     pub(super) fn start(attempt: &Attempt<'_>) -> Result<Self> {
         let worker = &attempt.task.worker;
         let (new_topics, receiver) = mpsc::unbounded_channel();
-        let mut watch = Self { used: HashSet::new(), new_topics, checker: None };
+        let mut watch = Self {
+            used: HashSet::new(),
+            new_topics,
+            checker: None,
+            has_new_partitions: Arc::default(),
+        };
 
         // A command's worker has no way to acknowledge a gap, and a mirror checks its own topics.
         if worker.config.mode == Mode::Embedded {
@@ -68,9 +77,21 @@ impl TopicWatch {
             context: attempt.task.status.context.clone(),
             plugin,
             used: BTreeSet::new(),
+            has_new_partitions: Arc::clone(&watch.has_new_partitions),
         };
         watch.checker = Some(tokio::spawn(checker.run(receiver).in_current_span()).abort_handle());
         Ok(watch)
+    }
+
+    /// Fails with a retriable error if the task's producer may not know all partitions. It would
+    /// otherwise move keys minutes later, when their gap has been repaired.
+    pub(super) fn require_known_partitions(&self) -> Result<()> {
+        match self.has_new_partitions.load(Ordering::SeqCst) {
+            true => {
+                Err(ConnectError::retriable("A topic has new partitions, so the task restarts."))
+            }
+            false => Ok(()),
+        }
     }
 
     pub(super) fn note(&mut self, topic: &Arc<str>) {
@@ -109,10 +130,25 @@ pub(super) fn report(context: &Context, plugin: Plugin, topic: &str, new_id: Uui
         .with_remedy(remedy)
         .repaired_by(repair);
 
-    let id = gap.id();
-    if !context.gaps().iter().any(|it| it.id == id && it.gap.position == gap.position) {
+    if is_new(&gap, context) {
         context.report_gap(gap);
     }
+}
+
+fn is_new(gap: &Gap, context: &Context) -> bool {
+    let id = gap.id();
+    !context.gaps().iter().any(|it| it.id == id && it.gap.position == gap.position)
+}
+
+fn keys_moved(topic: &str, id: Uuid, partitions: usize) -> Gap {
+    let cause = format!(
+        "The topic {topic} has more partitions, so a row's new records can be in another partition \
+         than its earlier ones. A consumer with a backlog can apply them in the wrong order."
+    );
+    Gap::new(GapSubject::Topic(topic.to_owned()), KEYS_MOVED, cause)
+        .at(format_args!("{partitions} partitions of topic id {id}"))
+        .with_remedy("Its repair waits until the sinks have passed the earlier records.")
+        .repaired_by(Repair::Verification)
 }
 
 struct Checker {
@@ -122,6 +158,7 @@ struct Checker {
     plugin: Plugin,
     /// The topics that the task has used since it started.
     used: BTreeSet<String>,
+    has_new_partitions: Arc<AtomicBool>,
 }
 
 impl Checker {
@@ -161,15 +198,31 @@ impl Checker {
         let present = self.present_ids(Vec::from_iter(names)).await?;
         let mut changed = BTreeMap::new();
         let offsets_topic_id = self.offsets_topic_id().await?;
-        for (name, id) in &present {
+        let has_tables = matches!(self.plugin, Plugin::Source(it) if it.tables().is_some());
+        for (name, (id, partitions)) in &present {
             let earlier = known.get(name);
-            let topic =
-                KnownTopic { topic_id: id.to_string(), offsets_topic_id: offsets_topic_id.clone() };
+            let topic = KnownTopic {
+                topic_id: id.to_string(),
+                offsets_topic_id: offsets_topic_id.clone(),
+                partitions: has_tables.then_some(*partitions),
+            };
             if earlier == Some(&topic) {
                 continue;
             }
 
-            if let Some(earlier) = earlier.filter(|it| it.offsets_topic_id == offsets_topic_id)
+            let earlier = earlier.filter(|it| it.offsets_topic_id == offsets_topic_id);
+            if let Some(earlier) = earlier.filter(|it| it.topic_id == topic.topic_id) {
+                // A broker with older metadata can still report the earlier number.
+                if topic.partitions < earlier.partitions {
+                    continue;
+                }
+
+                let gap = keys_moved(name, *id, *partitions);
+                if earlier.partitions.is_some() && is_new(&gap, &self.context) {
+                    self.has_new_partitions.store(true, Ordering::SeqCst);
+                    self.context.report_gap(gap);
+                }
+            } else if let Some(earlier) = earlier
                 && !self.reads_copy_of(name, earlier).await?
             {
                 report(&self.context, self.plugin, name, *id);
@@ -185,12 +238,14 @@ impl Checker {
         Ok(self.used.iter().all(|name| known.contains_key(name) || present.contains_key(name)))
     }
 
-    /// The ids of those of the topics that exist. Brokers before Kafka 2.8 have only the zero id.
-    async fn present_ids(&self, names: Vec<String>) -> Result<BTreeMap<String, Uuid>> {
+    /// The ids and partition counts of those of the topics that exist. Brokers before Kafka 2.8 have
+    /// only the zero id.
+    async fn present_ids(&self, names: Vec<String>) -> Result<BTreeMap<String, (Uuid, usize)>> {
         let described =
             self.admin.run(async move |admin| admin.describe_topics(&names).await).await;
         let described = described.map_err(connect_error)?.map_err(connect_error)?;
-        Ok(described.into_iter().filter_map(|(name, it)| Some((name, it.ok()?.id))).collect())
+        let existing = described.into_iter().filter_map(|(name, it)| Some((name, it.ok()?)));
+        Ok(existing.map(|(name, it)| (name, (it.id, it.partitions.len()))).collect())
     }
 
     async fn offsets_topic_id(&self) -> Result<String> {

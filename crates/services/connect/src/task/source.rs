@@ -159,6 +159,7 @@ impl Running<'_, '_> {
                 Command::Run => {}
             }
 
+            self.topic_watch.require_known_partitions()?;
             self.apply_signal().await?;
             self.serve_barrier().await?;
 
@@ -239,7 +240,6 @@ impl Running<'_, '_> {
         let SourceBatch { records, offsets, boundary, confirm } = batch;
         // Take the repairs first, so that the gaps of all of them are stored.
         let repairs = self.attempt.take_finished_repairs();
-        self.source.wait(self.attempt.store_gaps()).await??;
 
         let mut encoded = EncodedRecords::default();
         let mut failures = Vec::new();
@@ -258,6 +258,9 @@ impl Running<'_, '_> {
                 }
             }
         }
+
+        // Transforms and converters report gaps too.
+        self.source.wait(self.attempt.store_gaps()).await??;
         if failures.is_empty() {
             let is_boundary = (!is_idle).then_some(boundary == Boundary::Commit);
             let repairs = repairs.clone();

@@ -79,12 +79,15 @@ impl OldRecords {
     }
 }
 
-/// The table's topic. If a transform routes its records, they can be in any topic of the source.
+/// The topic of a table, which can be named by either. If a transform routes its records, they can be in any topic of the source.
 async fn topics(worker: &Worker, source: &ConnectorConfig, table: &str) -> Result<Vec<String>> {
     let Plugin::Source(plugin) = source.plugin else { return Ok(Vec::new()) };
     let Some(tables) = plugin.tables() else { return Ok(Vec::new()) };
     let tables = tables.list(source.properties(), &source.context(&worker.config)).await?;
-    let own = tables.iter().find(|it| it.name == table).map(|it| it.blank.topic.to_string());
+    let own = tables
+        .iter()
+        .find(|it| it.name == table || *it.blank.topic == *table)
+        .map(|it| it.blank.topic.to_string());
 
     worker.statuses.refresh().await.map_err(connect_error)?;
     let active = worker.statuses.read(|statuses| statuses.topics.get(source.name()).cloned());
