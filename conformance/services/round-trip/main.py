@@ -43,6 +43,7 @@ class RoundTrip:
         self.workload = Workload(self.numbers, isinstance(database, Postgres), "protobuf" in converter)
         self.migrated = migrated_tables(seed, self.workload.is_postgres, self.numbers)
         self.is_migrated = False
+        self.grown_topic = f"{self.name}.origin.harmless0"
         # Half of the seeds have the guides' settings. The others have the defaults, and an operator who runs the repairs.
         self.follows_guide = (seed + seed // len(CONVERTERS)) % 2 == 0
         (work / self.name).mkdir()
@@ -113,6 +114,7 @@ class RoundTrip:
     def check_reported_gaps(self) -> None:
         """Each migration that changes rows or keys has a gap, and no other has one. TRUNCATE has an event with the guides' settings."""
         reported = {gap["subject"] for gap in self.gaps()}
+        must(self.grown_topic in reported, f"no gap after partitions were added: {self.gaps()}")
         for table in self.migrated:
             is_expected = not table.is_harmless and not (table.name == "truncated" and self.follows_guide)
             must((f"origin.{table.name}" in reported) == is_expected, f"{'no' if is_expected else 'a'} gap after {table.migration.sql}: {self.gaps()}")
@@ -159,6 +161,8 @@ class RoundTrip:
             self.await_equal()
             paused = self.numbers.choice([f"{self.name}-source", f"{self.name}-sink"])
             self.pause(paused)
+            grown = verification.headwater("kafka-topics", "--bootstrap-server", self.bootstrap, "--alter", "--topic", self.grown_topic, "--partitions", "3")
+            must(grown.returncode == 0, grown.stderr)
             self.sql(*workload.widen_column(NARROW[1]), *workload.changes(80), *(workload.prune_tree() for _ in range(6)), workload.respell_keys())
             self.sql(*(table.migrate() for table in self.migrated))
             self.is_migrated = True

@@ -1,7 +1,7 @@
 """DDL from the ALTER TABLE and ALTER TYPE references of PostgreSQL and MySQL. Each migration gets a table of its own, so that no repair hides another's effect.
 
 Left out:
-- New columns and names in the key, and a column type that the copy's column cannot hold. The sink changes neither keys nor types.
+- New columns and names in the key, and a type of another kind, such as text for a number. The sink changes no keys, and only widens types.
 - RENAME TO, SET SCHEMA and DROP TABLE, whose gaps only an acknowledgement ends. The connectors' own tests have them.
 - On PostgreSQL: generated columns, which it does not stream before version 18; attributes of composite types, whose columns events leave out; INHERIT, OF,
   row-level security, rules, triggers, owners, tablespaces, access methods and SET UNLOGGED.
@@ -28,13 +28,14 @@ ADDED = "n s e c"
 TRUNCATE = Migration("TRUNCATE $")
 
 HARMLESS = [
-    Migration("@ ADD c int; @ ALTER c SET DEFAULT 3", ADDED),
+    Migration("@ ADD c int", ADDED),
     Migration("@ ALTER n SET DEFAULT 5; @ ALTER n DROP DEFAULT; @ ALTER s SET DEFAULT 'x'"),
     Migration("@ DROP s", "n e"),
     Migration("@ DROP required"),
     Migration("@ ADD CONSTRAINT positive CHECK (part >= 0); @ DROP CONSTRAINT positive; CREATE INDEX by_n ON $ (n)"),
 ]
 CHANGING = [
+    Migration("@ ADD c int; @ ALTER c SET DEFAULT 3", ADDED),
     Migration("@ ADD c int NOT NULL DEFAULT 1; @ ALTER c SET DEFAULT 0", ADDED),
     Migration("@ RENAME COLUMN s TO c", "n e c"),
     Migration("@ ADD s2 varchar(20); UPDATE $ SET s2 = 'second'; @ DROP s; @ RENAME COLUMN s2 TO s"),
@@ -56,6 +57,7 @@ POSTGRESQL_CHANGING = [
     Migration("@ ADD c int GENERATED ALWAYS AS IDENTITY", ADDED),
     Migration("@ ALTER n TYPE int USING n * 100", is_partitioned=True),
     Migration("@ ALTER s TYPE text USING upper(s)"),
+    Migration("@ ALTER n TYPE bigint USING n * 10000000000"),
     Migration("ALTER TYPE $_mood RENAME VALUE 'ok' TO 'fine'"),
     Migration("@ DETACH PARTITION $_low", is_partitioned=True),
     Migration("TRUNCATE $_low", is_partitioned=True),

@@ -236,6 +236,13 @@ pub(super) const AREAS: &[Area] = &[
         },
     },
     Area {
+        name: "replay",
+        what: "the migration histories of three public applications through change capture and the \
+               JDBC sink, compared with the source database after each migration",
+        build: &[RELEASE],
+        parts: Parts::Named { names: &["all"], run: "conformance/services/replay/run $part" },
+    },
+    Area {
         name: "jdbc",
         what: "100,000 outbox events and a copy of a million rows, while relays, workers, broker \
                and databases are killed",
