@@ -1,5 +1,6 @@
 //! The areas of `./test --full`. A new area is a row.
 
+mod pipeline;
 mod streams;
 
 use super::{Area, Parts};
@@ -309,6 +310,8 @@ pub(super) const AREAS: &[Area] = &[
     streams::SQL_PIPELINES,
     streams::LIBRARY,
     streams::SIMULATION,
+    pipeline::SEEDS,
+    pipeline::LONG,
     Area {
         name: "console",
         what: "the console in Chromium: a million records and 10,000 topics, the pipeline under a \

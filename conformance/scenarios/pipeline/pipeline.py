@@ -1,0 +1,125 @@
+"""The connectors and queries between the shop's tables and the schema `reports`, and the PostgreSQL query that each destination must equal.
+
+    orders ────┬──────────────────────────────────────▶ orders_copy
+               ├─ aggregate ──────────────────────────▶ customer_totals
+    customers ─┴─ foreign-key join ─┬─────────────────▶ order_details
+                                    └─ aggregate ─────▶ region_revenue
+"""
+import json
+from typing import NamedTuple
+
+from nodes import WAIT_S, Cluster
+from shop import Database
+
+from harness.connect import STRING_CONVERTER
+from harness.results import eventually, must
+
+SOURCE, ORDERS, CUSTOMERS = "shop", "shop.public.orders", "shop.public.customers"
+INTEGER_CONVERTER = "org.apache.kafka.connect.converters.IntegerConverter"
+AVRO_CONVERTER = "io.confluent.connect.avro.AvroConverter"
+
+# Without `ksql.source.partitioner`, the manual allows a query to fail when its source gets more partitions.
+TABLES = f"""
+CREATE TABLE IF NOT EXISTS orders (id INT PRIMARY KEY, customer_id INT, cents BIGINT, status STRING) WITH (kafka_topic='{ORDERS}', value_format='AVRO');
+CREATE TABLE IF NOT EXISTS customers (id INT PRIMARY KEY, region STRING) WITH (kafka_topic='{CUSTOMERS}', value_format='AVRO');
+SET 'ksql.source.partitioner' = 'any';
+CREATE TABLE IF NOT EXISTS customer_totals WITH (kafka_topic='customer_totals') AS
+  SELECT customer_id, COUNT(*) AS n, SUM(cents) AS cents FROM orders WHERE status <> 'cancelled' GROUP BY customer_id HAVING COUNT(*) > 0;
+CREATE TABLE IF NOT EXISTS order_details WITH (kafka_topic='order_details') AS
+  SELECT o.id AS id, o.cents AS cents, c.region AS region FROM orders o JOIN customers c ON o.customer_id = c.id;
+CREATE TABLE IF NOT EXISTS region_revenue WITH (kafka_topic='region_revenue') AS
+  SELECT region, COUNT(*) AS n, SUM(cents) AS cents, MAX(cents) AS largest FROM order_details GROUP BY region HAVING COUNT(*) > 0;
+"""
+JOINED = "FROM orders o JOIN customers c ON o.customer_id = c.id"
+
+
+class Destination(NamedTuple):
+    """A table of `reports`, and the sink of the same name. The first column is the key."""
+
+    name: str
+    topic: str
+    key_converter: str
+    columns: str
+    oracle: str
+
+
+COPY = Destination("orders_copy", ORDERS, INTEGER_CONVERTER, "id, customer_id, cents, status", "SELECT id, customer_id, cents, status FROM orders")
+RESULTS = [
+    Destination("customer_totals", "customer_totals", INTEGER_CONVERTER, "customer_id, n, cents",
+                "SELECT customer_id, COUNT(*), SUM(cents) FROM orders WHERE status <> 'cancelled' GROUP BY customer_id"),
+    Destination("order_details", "order_details", INTEGER_CONVERTER, "id, cents, region", f"SELECT o.id, cents, region {JOINED}"),
+    Destination("region_revenue", "region_revenue", STRING_CONVERTER, "region, n, cents, largest",
+                f"SELECT region, COUNT(*), SUM(cents), MAX(cents) {JOINED} GROUP BY region"),
+]
+DESTINATIONS = [COPY, *RESULTS]
+CONNECTORS = [SOURCE, *(destination.name for destination in DESTINATIONS)]
+
+
+class Pipeline:
+    def __init__(self, cluster: Cluster, database: Database, partitions: int) -> None:
+        self.cluster, self.database, self.partitions = cluster, database, partitions
+
+    def source(self) -> dict[str, str]:
+        return {"connector.class": "io.debezium.connector.postgresql.PostgresConnector", "plugin.name": "pgoutput", "slot.name": "shop",
+                "topic.prefix": "shop", "table.include.list": "public.orders,public.customers", "publication.autocreate.mode": "filtered",
+                "database.hostname": self.database.host, "database.port": str(self.database.port), "database.dbname": "postgres",
+                "database.user": "pipeline", "database.password": self.database.password, "status.update.interval.ms": "2000",
+                "transforms": "row,id", "transforms.row.type": "io.debezium.transforms.ExtractNewRecordState",
+                "transforms.row.delete.tombstone.handling.mode": "tombstone",
+                "transforms.id.type": "org.apache.kafka.connect.transforms.ExtractField$Key", "transforms.id.field": "id",
+                "key.converter": INTEGER_CONVERTER, "value.converter": AVRO_CONVERTER}
+
+    def sink(self, destination: Destination) -> dict[str, str]:
+        return {"connector.class": "io.confluent.connect.jdbc.JdbcSinkConnector", "topics": destination.topic,
+                "connection.url": f"jdbc:postgresql://{self.database.host}:{self.database.port}/postgres", "connection.user": "pipeline",
+                "connection.password": self.database.password, "table.name.format": f"reports.{destination.name}", "insert.mode": "upsert",
+                "pk.mode": "record_key", "pk.fields": destination.columns.split(",")[0], "delete.enabled": "true", "auto.create": "true",
+                "auto.evolve": "true", "quote.sql.identifiers": "never", "key.converter": destination.key_converter, "value.converter": AVRO_CONVERTER}
+
+    def apply(self, configs: dict[str, dict[str, str]]) -> None:
+        files = [self.cluster.work / f"{name}.json" for name in configs]
+        for file, (name, config) in zip(files, configs.items()):
+            file.write_text(json.dumps({"name": name, "config": config}))
+        self.cluster.insist("connectors", "apply", *files)
+
+    def apply_source(self) -> None:
+        self.apply({SOURCE: self.source()})
+
+    def apply_sinks(self) -> None:
+        self.apply({destination.name: self.sink(destination) for destination in DESTINATIONS})
+
+    def create_topics(self, *topics: str) -> None:
+        self.cluster.command("topics", "create", *topics, "--partitions", self.partitions, "--config", "cleanup.policy=compact")
+
+    def create(self) -> None:
+        self.create_topics(ORDERS, CUSTOMERS)
+        self.apply_source()
+        for topic in (ORDERS, CUSTOMERS):
+            eventually(lambda: self.cluster.request("GET", f"/registry/subjects/{topic}-value/versions"), WAIT_S, 0.5)
+        self.cluster.insist("sql", "-e", TABLES)
+        self.apply_sinks()
+
+    def recreate_queries(self) -> None:
+        """The manual's remedy for a query that has lost its input: create it again, and then its readers."""
+        for destination in RESULTS:
+            self.cluster.insist("connectors", "stop", destination.name)
+        drops = [f"DROP TABLE IF EXISTS {destination.name} DELETE TOPIC;" for destination in reversed(RESULTS)]
+        self.cluster.insist("sql", "-e", " ".join([*drops, "DROP TABLE IF EXISTS orders;"]))
+        self.cluster.insist("sql", "-e", TABLES)
+        for destination in RESULTS:
+            self.refill(destination.name)
+
+    def refill(self, sink: str) -> None:
+        """The manual's remedy for a sink: stop it, and write its topic again into an empty table."""
+        self.cluster.insist("connectors", "stop", sink)
+        eventually(lambda: self.cluster.request("DELETE", f"/connect/connectors/{sink}/offsets"), WAIT_S, 1)
+        self.database.sql(f"TRUNCATE reports.{sink}")
+        self.cluster.insist("connectors", "resume", sink)
+
+    def must_equal_oracle(self, destination: Destination) -> None:
+        found = f"SELECT {destination.columns} FROM reports.{destination.name}"
+        rows = self.database.sql(f"SELECT 'extra', * FROM ({found} EXCEPT ALL {destination.oracle}) a UNION ALL "
+                                 f"SELECT 'missing', * FROM ({destination.oracle} EXCEPT ALL {found}) b ORDER BY 2, 1")
+        extra = sum(row[0] == "extra" for row in rows)
+        must(not rows, f"{destination.name} has {extra} extra rows and lacks {len(rows) - extra}: {'; '.join(map(' '.join, rows[:8]))}")
+        must(self.database.sql(f"{found} LIMIT 1"), f"{destination.name} and its oracle are both empty")
