@@ -10,6 +10,7 @@ from world import World
 
 # The session timeout of the services is 10 s, so only the longer faults move tasks.
 DURATIONS_S = [3, 8, 14, 20]
+SHORT_DURATION_S = 6
 # The load runs undisturbed for this long before each round.
 PAUSE_S = 4
 
@@ -54,7 +55,7 @@ class Planner:
         return self.round(self.pick(*node_kinds), self.pick(Kind.OUTAGE, Kind.CHANGE))
 
     def short(self) -> list[Round]:
-        return [self.recoverable(Kind.ENDS_NODE), self.recoverable(Kind.DISTURBS_NODE)]
+        return [self.recoverable(kind)._replace(seconds=SHORT_DURATION_S) for kind in (Kind.ENDS_NODE, Kind.DISTURBS_NODE)]
 
     def normal(self) -> list[Round]:
         """Half of the seeds have no unrecoverable fault, and so may report no gap at all."""
