@@ -7,6 +7,7 @@ from typing import Any
 from faults import QUERIES
 from nodes import run
 from pipeline import CONNECTORS, SOURCE
+from shop import FIRST_PASSWORD
 from world import World
 
 from harness.paths import HEADWATER
@@ -14,6 +15,7 @@ from harness.results import must
 
 # The doctor's advice about the shape of this workload, which is no alarm.
 ADVICE = {"imbalance", "tiny-batches", "idle-consumers", "hot-partition"}
+TASK_FAILURE = "a connector or task has failed and needs a restart"
 
 
 class Alarms:
@@ -66,6 +68,14 @@ class Alarms:
             must(status["tasks"], f"{name} has no task")
             for part in (status["connector"], *status["tasks"]):
                 must(part["state"] == "RUNNING", f"{name} is {part['state']}: {part.get('trace')}")
+
+    def must_have_logged_no_failure(self) -> None:
+        """A later fault can restart a failed task, so the statuses at rest do not show every failure."""
+        failures = [line for node in self.cluster.nodes for line in node.said().splitlines() if TASK_FAILURE in line]
+        if self.world.database.password != FIRST_PASSWORD:
+            # A task can connect between the change of the password and that of its settings.
+            failures = [line for line in failures if "password authentication failed" not in line]
+        must(not failures, f"{len(failures)} failures: {[line.partition(TASK_FAILURE)[2][:300] for line in failures]}")
 
     def must_have_healthy_nodes(self) -> None:
         for node in self.cluster.nodes:

@@ -64,6 +64,7 @@ def unexcused_alarms(world: World) -> None:
     world.cluster.request("PUT", f"/connect/connectors/{name}/config", world.pipeline.sink(COPY._replace(name=name, topic=JOBS)))
     must_fail(alarms.must_have_no_gap, "planted")
     must_fail(alarms.must_run_all_connectors, f"{name} is FAILED")
+    must_fail(alarms.must_have_logged_no_failure, name)
     must_fail(alarms.must_have_healthy_nodes, name)
     must_fail(alarms.must_have_no_finding, "connector-failed")
 

@@ -92,6 +92,7 @@ class Seed:
         self.settles("the store agrees with its metadata", partial(verify_store, world.cluster))
 
         self.settles("all connectors run", alarms.must_run_all_connectors)
+        self.check("no task has failed during the run", alarms.must_have_logged_no_failure)
         self.settles("no gap is open", alarms.must_have_no_gap)
         self.settles("no node has a lasting alarm", alarms.must_have_healthy_nodes)
         self.settles("the doctor has no lasting finding", alarms.must_have_no_finding)

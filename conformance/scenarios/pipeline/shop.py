@@ -9,8 +9,9 @@ from harness.results import eventually
 
 REGIONS = ["north", "south", "east", "west", "süd-ost"]
 STATUSES = ["new", "paid", "shipped", "cancelled"]
-SCHEMA = """
-CREATE USER pipeline REPLICATION PASSWORD 'secret-0';
+FIRST_PASSWORD = "secret-0"
+SCHEMA = f"""
+CREATE USER pipeline REPLICATION PASSWORD '{FIRST_PASSWORD}';
 CREATE TABLE customers (id INT PRIMARY KEY, region TEXT NOT NULL);
 CREATE TABLE orders (id INT PRIMARY KEY, customer_id INT NOT NULL, cents BIGINT NOT NULL, status TEXT NOT NULL);
 GRANT SELECT ON customers, orders TO pipeline;
@@ -24,7 +25,7 @@ class Database(PostgreSQL):
 
     def __init__(self, network: Namespaces) -> None:
         super().__init__()
-        self.host, self.password = network.host(CLIENTS), "secret-0"
+        self.host, self.password = network.host(CLIENTS), FIRST_PASSWORD
 
     def unprivileged(self) -> list[str]:
         # The test is root in its user namespace, which has no other user.
