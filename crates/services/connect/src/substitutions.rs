@@ -311,11 +311,14 @@ mod tests {
             let mut checked = substitutions(&Properties::new(), class, &given);
             (0..2).for_each(|_| checked.check_serialized(&event(after)));
 
-            let report = checked.context.report();
+            // A report also lists each open gap as a warning.
+            let gaps = checked.context.open_gaps();
+            let mut report = checked.context.report();
+            report.warnings.retain(|text| gaps.iter().all(|it| !text.starts_with(&it.gap.cause)));
             assert_eq!(report.warnings.len(), expected.len(), "{class}: {report:?}");
             assert!(report.warnings.iter().zip(&expected).all(|(text, part)| text.contains(part)));
             let replaces_default = after == &null_tier && !expected.is_empty();
-            assert_eq!(checked.context.open_gaps().len(), usize::from(replaces_default));
+            assert_eq!(gaps.len(), usize::from(replaces_default));
             assert_eq!(Vec::from_iter(report.gauges.into_values()), vec![2; expected.len()]);
         }
     }
