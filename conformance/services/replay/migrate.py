@@ -4,9 +4,13 @@ Each line of the standard input applies the next migration, and is answered with
 The applications are imported by name, because they are not installed where this file's types are checked.
 """
 import os
+import re
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from importlib import import_module
+from typing import TypeVar
+
+T = TypeVar("T")
 
 # Starts a line of the standard error that names a table whose rows a migration has refused.
 EMPTIED = "emptied "
@@ -14,6 +18,21 @@ MAX_ATTEMPTS = 30
 DJANGO = [f"django.contrib.{name}" for name in ("admin", "auth", "contenttypes", "sessions", "messages", "staticfiles")]
 WAGTAIL = ["wagtail", "taggit", *(f"wagtail.{name}" for name in ("admin", "documents", "embeds", "images", "search", "snippets", "users")),
            *(f"wagtail.contrib.{name}" for name in ("forms", "redirects", "search_promotions", "simple_translation"))]
+
+
+def apply(migration: Callable[[], T], port: str) -> T:
+    """Runs a migration. If it assumes an empty table, or a rule that generated rows do not follow, that table is emptied first."""
+    for _ in range(MAX_ATTEMPTS):
+        try:
+            return migration()
+        except Exception as error:  # each framework has its own IntegrityError
+            table = re.search(r'(?:relation|on table) "(\w+)"', str(error))
+            if type(error).__name__ != "IntegrityError" or not table:
+                raise
+            print(f"{EMPTIED}{table[1]}")
+            with import_module("psycopg").connect(host="127.0.0.1", port=port, user="postgres") as connection:
+                connection.execute(f'TRUNCATE "{table[1]}" CASCADE')
+    return migration()
 
 
 def django(port: str, settings: dict[str, object]) -> Iterator[str]:
@@ -26,17 +45,7 @@ def django(port: str, settings: dict[str, object]) -> Iterator[str]:
     executor.recorder.ensure_schema()
     state = import_module("django.db.migrations.state").ProjectState(real_apps=executor.loader.unmigrated_apps)
     for migration, _ in executor.migration_plan(executor.loader.graph.leaf_nodes()):
-        for attempts_left in reversed(range(MAX_ATTEMPTS)):
-            try:
-                state = executor.apply_migration(state.clone(), migration)
-                break
-            except db.IntegrityError as error:
-                # The migration assumes an empty table, or a rule that generated rows do not follow.
-                if not attempts_left:
-                    raise
-                table = error.__cause__.diag.table_name
-                print(f"{EMPTIED}{table} for {migration}")
-                db.connection.cursor().execute(f'TRUNCATE "{table}" CASCADE')
+        state = apply(lambda: executor.apply_migration(state.clone(), migration), port)
         yield str(migration)
 
 
@@ -56,7 +65,7 @@ def prefect(port: str) -> Iterator[str]:
     # Prefect's Alembic environment must run in a worker thread of an event loop.
     with import_module("anyio.from_thread").start_blocking_portal() as portal:
         for script in reversed(list(scripts.walk_revisions())):
-            portal.call(import_module("anyio.to_thread").run_sync, commands.alembic_upgrade, script.revision)
+            apply(lambda: portal.call(import_module("anyio.to_thread").run_sync, commands.alembic_upgrade, script.revision), port)
             yield os.path.basename(script.path).removesuffix(".py")
 
 
