@@ -83,7 +83,7 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
     outcome.and(drained)
 }
 
-/// Wraps a source task so that, after it has returned an error, only its `stop` method is called.
+/// Wraps a source task so that, after an error or a dropped poll, only its `stop` method is called.
 struct GuardedTask {
     task: Box<dyn SourceTask>,
     has_failed: bool,
@@ -93,6 +93,22 @@ impl GuardedTask {
     fn note<T>(&mut self, outcome: Result<T>) -> Result<T> {
         self.has_failed |= outcome.is_err();
         outcome
+    }
+
+    /// Polls the task, or returns `None` if `overdue` completes first.
+    async fn poll_until(
+        &mut self,
+        overdue: impl Future<Output = ()>,
+    ) -> Result<Option<SourceBatch>> {
+        tokio::select! {
+            polled = self.task.poll() => self.note(polled).map(Some),
+            () = overdue => {
+                // The dropped poll may have left a request unanswered on the task's connection,
+                // and the next call would read its response.
+                self.has_failed = true;
+                Ok(None)
+            }
+        }
     }
 
     /// Awaits the Kafka operation `work`, periodically sending keep-alives on the source's
@@ -168,11 +184,7 @@ impl Running<'_, '_> {
                 stop_requested(&mut command).await;
                 sleep(LAST_POLL).await;
             };
-            let polled = tokio::select! {
-                polled = self.source.task.poll() => polled,
-                () = overdue => return Ok(()),
-            };
-            let batch = self.source.note(polled)?;
+            let Some(batch) = self.source.poll_until(overdue).await? else { return Ok(()) };
 
             let is_idle = batch.records.is_empty() && batch.offsets.is_empty();
             self.has_records |= !batch.records.is_empty();
@@ -347,4 +359,34 @@ impl Running<'_, '_> {
 
 fn writer_ended() -> ConnectError {
     ConnectError::retriable("The task's producer has ended.")
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::pending;
+
+    use headwater_connector_api::async_trait;
+
+    use super::*;
+
+    struct SlowQuery;
+
+    #[async_trait]
+    impl SourceTask for SlowQuery {
+        async fn poll(&mut self) -> Result<SourceBatch> {
+            pending().await
+        }
+
+        async fn keep_alive(&mut self) -> Result<()> {
+            Err(ConnectError::fatal("the response belongs to another query"))
+        }
+    }
+
+    #[tokio::test]
+    async fn a_task_is_not_called_after_its_poll_was_dropped() {
+        let mut source = GuardedTask { task: Box::new(SlowQuery), has_failed: false };
+
+        assert!(matches!(source.poll_until(async {}).await, Ok(None)));
+        assert!(source.keep_alive().await.is_ok());
+    }
 }
