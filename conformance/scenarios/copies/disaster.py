@@ -24,7 +24,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from confluent_kafka import Producer, ShareConsumer, TopicPartition
+from confluent_kafka import KafkaError, Producer, ShareConsumer, TopicPartition
 from workers import TIMEOUT_S, Worker, client, command, consumer, create, read, running
 
 from harness.connect import STRING_CONVERTER
@@ -139,7 +139,11 @@ class Platform:
         with contextlib.closing(reader):
             reader.assign([TopicPartition(topic, 0)])
             while not stop.is_set():
-                if batch := [message for message in reader.consume(500, 0.05) if not message.error()]:
+                messages = reader.consume(500, 0.05)
+                for error in (it.error() for it in messages):
+                    if error and error.code() != KafkaError._PARTITION_EOF:
+                        print(f"a consumer of {topic}: {error}", flush=True)
+                if batch := [message for message in messages if not message.error()]:
                     yield batch
 
     def copy_exactly_once(self, name: str, source: str, targets: Sequence[str], stop: threading.Event) -> None:
@@ -205,7 +209,9 @@ class Platform:
                  for topic in ("sales", "left", "right", "latest", "done")}
         must([value for _, value in found["sales"]] == sales, f"sales has {len(found['sales'])} records")
         for topic in ("left", "right"):
-            must(Counter(found[topic]) == Counter(copied), f"{topic} has {len(found[topic])} of {len(copied)} records")
+            if Counter(found[topic]) != Counter(copied):
+                # A group with lag has a stalled client. Without lag, records are lost.
+                raise AssertionError(f"{topic} has {len(found[topic])} of {len(copied)} records\n{command('groups').stdout}")
         must(dict(found["latest"]) == dict(copied), "the compacted topic has other values")
         must({value for _, value in found["done"]} == set(sales), "jobs were skipped")
         must(set((self.files / "out").read_text().splitlines()) == set(sales), "the sink's file lacks lines")
