@@ -1,6 +1,7 @@
 //! The areas of `./test --full`. A new area is a row.
 
 mod pipeline;
+mod simulation;
 mod streams;
 
 use super::{Area, Parts};
@@ -502,75 +503,11 @@ pub(super) const AREAS: &[Area] = &[
             run: "conformance/scenarios/crowd/run $part 1000",
         },
     },
-    Area {
-        name: "seeds",
-        what: "2,000 rounds of each seeded test, crate by crate",
-        build: &[],
-        parts: Parts::Named {
-            names: &[
-                "protocol",
-                "records",
-                "log",
-                "replica",
-                "raft",
-                "controller",
-                "group",
-                "transaction",
-                "security",
-                "quota",
-                "schema",
-                "subjects",
-                "csv",
-                "client",
-                "broker",
-            ],
-            run: "HEADWATER_SEEDS=2000 cargo test --quiet -p headwater-$part -- --skip reference",
-        },
-    },
-    Area {
-        name: "clusters",
-        what: "seeds of whole clusters in the simulation",
-        build: &[SIMULATION],
-        parts: Parts::Counted {
-            total: 2_000,
-            count: 200,
-            run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --clusters --from $from \
-                  --seeds $count",
-        },
-    },
-    Area {
-        name: "tiered-clusters",
-        what: "seeds of simulated clusters with tiered storage",
-        build: &[SIMULATION],
-        parts: Parts::Counted {
-            total: 1_000,
-            count: 200,
-            run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --clusters --tiered --from \
-                  $from --seeds $count",
-        },
-    },
-    Area {
-        name: "tiered-hazards",
-        what: "tiered seeds with small disks, lost objects, old timestamps and switches of tiering",
-        build: &[SIMULATION],
-        parts: Parts::Counted {
-            total: 1_000,
-            count: 200,
-            run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --clusters --tiered --hazards \
-                  --from $from --seeds $count",
-        },
-    },
-    Area {
-        name: "shares",
-        what: "seeds of a share group in a simulated cluster",
-        build: &[SIMULATION],
-        parts: Parts::Counted {
-            total: 1_000,
-            count: 200,
-            run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --shares --from $from --seeds \
-                  $count",
-        },
-    },
+    simulation::SEEDS,
+    simulation::CLUSTERS,
+    simulation::TIERED_CLUSTERS,
+    simulation::TIERED_HAZARDS,
+    simulation::SHARES,
     Area {
         name: "mixed",
         what: "clusters of Headwater and Apache Kafka",

@@ -1,0 +1,77 @@
+//! The areas that run many seeds of the simulation.
+
+use super::{Area, Parts, SIMULATION};
+
+pub(super) const SEEDS: Area = Area {
+    name: "seeds",
+    what: "2,000 rounds of each seeded test, crate by crate",
+    build: &[],
+    parts: Parts::Named {
+        names: &[
+            "protocol",
+            "records",
+            "log",
+            "replica",
+            "raft",
+            "controller",
+            "group",
+            "transaction",
+            "security",
+            "quota",
+            "schema",
+            "subjects",
+            "csv",
+            "client",
+            "broker",
+        ],
+        run: "HEADWATER_SEEDS=2000 cargo test --quiet -p headwater-$part -- --skip reference",
+    },
+};
+
+pub(super) const CLUSTERS: Area = Area {
+    name: "clusters",
+    what: "seeds of whole clusters in the simulation",
+    build: &[SIMULATION],
+    parts: Parts::Counted {
+        total: 2_000,
+        count: 200,
+        run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --clusters --from $from \
+              --seeds $count",
+    },
+};
+
+pub(super) const TIERED_CLUSTERS: Area = Area {
+    name: "tiered-clusters",
+    what: "seeds of simulated clusters with tiered storage",
+    build: &[SIMULATION],
+    parts: Parts::Counted {
+        total: 1_000,
+        count: 200,
+        run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --clusters --tiered --from \
+              $from --seeds $count",
+    },
+};
+
+pub(super) const TIERED_HAZARDS: Area = Area {
+    name: "tiered-hazards",
+    what: "tiered seeds with small disks, lost objects, old timestamps and switches of tiering",
+    build: &[SIMULATION],
+    parts: Parts::Counted {
+        total: 1_000,
+        count: 200,
+        run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --clusters --tiered --hazards \
+              --from $from --seeds $count",
+    },
+};
+
+pub(super) const SHARES: Area = Area {
+    name: "shares",
+    what: "seeds of a share group in a simulated cluster",
+    build: &[SIMULATION],
+    parts: Parts::Counted {
+        total: 1_000,
+        count: 200,
+        run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --shares --from $from --seeds \
+              $count",
+    },
+};
