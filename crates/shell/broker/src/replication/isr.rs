@@ -1,7 +1,7 @@
 //! Requests ISR changes for all partitions that this node leads, batched into one AlterPartition
 //! (`AlterPartitionManager`). `core/replica` decides on the changes and interprets the responses.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -46,6 +46,7 @@ pub(crate) async fn run(broker: Arc<Broker>) {
 
         let eligible = eligible(&broker);
         let now_ms = broker.runtime.now().as_millis() as i64;
+        let mut added = Vec::new();
         for partition in broker.partitions.all() {
             if let Some((epoch, proposal)) = partition.propose_isr(&eligible, now_ms) {
                 let isr: Vec<i32> = proposal.isr.keys().map(|node| node.0).collect();
@@ -53,9 +54,15 @@ pub(crate) async fn run(broker: Arc<Broker>) {
                 let expands = isr.len() > before.len();
                 let change = if expands { "expanding" } else { "shrinking" };
                 tracing::info!(partition = %partition.name, ?isr, ?before, "{change} ISR");
-                proposed.push(Proposed { partition, epoch, proposal, expands });
+                added.push(Proposed { partition, epoch, proposal, expands });
             }
         }
+
+        // A partition proposes again only after the metadata has settled its earlier proposal. A
+        // request must not have both, because the response identifies its results by partition.
+        let renewed: BTreeSet<_> = added.iter().map(|it| it.partition.id).collect();
+        proposed.retain(|it| !renewed.contains(&it.partition.id));
+        proposed.append(&mut added);
 
         if !proposed.is_empty() {
             let answer = send_alter_partition(&broker, &proposed).await;
