@@ -42,6 +42,7 @@ pub const KNOWN: &[&str] = &[
     "headwater_broker::schemas_follower",
     "headwater_broker::share",
     "headwater_broker::silent_brokers",
+    "headwater_broker::storage_follower",
     "headwater_broker::tls",
     "headwater_storage",
     "headwater_storage::cleaner",

@@ -68,7 +68,7 @@ pub(super) async fn register_broker(
 
     // A broker that was registered before, and left no clean shutdown file, lost its audit queue.
     if let Some(audit) = &broker.audit
-        && evidence.previous_broker_epoch < 0
+        && broker.data.previous_broker_epoch().is_none()
         && broker.image().cluster.broker(broker.node_id).is_some()
     {
         let event = Event::new(Category::Change, Outcome::Unknown, "UncleanShutdown");
