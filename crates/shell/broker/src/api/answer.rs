@@ -2,9 +2,12 @@
 
 use std::pin::Pin;
 
+use std::task::{Context, Poll, Waker};
+
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::header::write_response_header;
 use headwater_protocol::{Gap, Message, Writer};
+use headwater_runtime::sync::yield_now;
 
 use super::Reply;
 use crate::metrics::requests::ErrorTally;
@@ -70,9 +73,32 @@ impl ResponseEncoder {
         Reply::Now(self.answer(message))
     }
 
+    /// Responds immediately if `message` resolves without waiting, and otherwise when it does.
+    #[must_use]
+    pub fn when_ready<M: Message>(self, message: impl Future<Output = M> + 'static) -> Reply {
+        let mut response = Box::pin(async move { self.answer(&message.await) });
+        match response.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
+            Poll::Ready(response) => Reply::Now(response),
+            Poll::Pending => Reply::Later(response),
+        }
+    }
+
     /// Responds when `message` resolves.
     #[must_use]
     pub fn later<M: Message>(self, message: impl Future<Output = M> + 'static) -> Reply {
         Reply::Later(Box::pin(async move { self.answer(&message.await) }))
     }
+}
+
+/// Collects the entries of a response, and yields after every `step` of them. A request may name
+/// hundreds of thousands of resources, and must not stall the other connections of its core.
+pub(super) async fn collect_in_steps<T>(entries: impl Iterator<Item = T>, step: usize) -> Vec<T> {
+    let mut collected = Vec::with_capacity(entries.size_hint().0);
+    for entry in entries {
+        collected.push(entry);
+        if collected.len() % step == 0 {
+            yield_now().await;
+        }
+    }
+    collected
 }

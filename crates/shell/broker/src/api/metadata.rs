@@ -22,7 +22,9 @@ use headwater_protocol::messages::metadata_request::MetadataRequest;
 use headwater_protocol::messages::metadata_response::{
     MetadataResponse, MetadataResponseBroker, MetadataResponsePartition, MetadataResponseTopic,
 };
+use headwater_runtime::sync::yield_now;
 
+use super::answer::collect_in_steps;
 use super::authorization::UNASKED;
 use super::topic_names::is_listed_as_internal;
 use super::{ApiHandler, Close, Reply, Request, Row};
@@ -33,6 +35,8 @@ pub const ROW: Row = Row { key: ApiKey::Metadata, decides: ApiHandler::Broker(ha
 
 /// The most topics that one request may auto-create.
 const MAX_AUTO_CREATED: usize = 1_000;
+/// The number of topics that are described before other connections get a turn.
+const TOPICS_PER_STEP: usize = 2_000;
 /// The first version in which topics can be asked for by id.
 const TOPIC_IDS_FROM: i16 = 12;
 /// The first version that supports LISTENER_NOT_FOUND.
@@ -44,15 +48,17 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let missing = missing_topics(request, &message, &image);
     let peer = Rc::clone(request.peer);
     let version = request.version;
-    if missing.is_empty() {
-        return Ok(request.answerer.now(&answer(request.broker, &image, &peer, version, &message)));
-    }
     let broker = Arc::clone(request.broker);
+    if missing.is_empty() {
+        let response = async move { answer(&broker, &image, &peer, version, &message).await };
+        return Ok(request.answerer.when_ready(response));
+    }
+
     Ok(request.answerer.later(async move {
         broker.auto_create(missing.clone()).await;
         let image = broker.image();
         super::audit::record_auto_creation(&broker, &peer, &missing);
-        answer(&broker, &image, &peer, version, &message)
+        answer(&broker, &image, &peer, version, &message).await
     }))
 }
 
@@ -88,7 +94,7 @@ fn missing_topics(request: &Request<'_>, message: &MetadataRequest, image: &Imag
     missing.into_iter().filter(|name| !is_listed_as_internal(name)).map(str::to_owned).collect()
 }
 
-fn answer(
+async fn answer(
     broker: &Broker,
     image: &Image,
     peer: &Peer,
@@ -104,20 +110,33 @@ fn answer(
         topic_answer(topic, image, listener, version, topic_operations(&topic.name))
     };
     let creates = creates_topics(broker, version, message);
+    // The services ask for a user's rights on names that are no topics, such as subjects. Nothing
+    // is withheld then, so that is not recorded as a denial.
+    let may_know = |name: &str, exists: bool| {
+        if message.include_topic_authorized_operations && !creates && !exists {
+            peer.allows_silently(AclOperation::Describe, Resource::Topic(name))
+        } else {
+            may_describe(peer, name)
+        }
+    };
 
-    let topics = match RequestedTopics::of(message, version) {
+    // Decoding and sorting the names of a large request each take a long step.
+    if message.topics.as_ref().is_some_and(|topics| topics.len() > TOPICS_PER_STEP) {
+        yield_now().await;
+    }
+
+    let topics: Box<dyn Iterator<Item = _>> = match RequestedTopics::of(message, version) {
         RequestedTopics::All => {
             let may_see = |topic: &&Arc<TopicImage>| {
                 peer.allows_silently(AclOperation::Describe, Resource::Topic(&topic.name))
             };
-            image.topics.iter().filter(may_see).map(found).collect()
+            Box::new(image.topics.iter().filter(may_see).map(found))
         }
-        RequestedTopics::Names(names) => names
-            .into_iter()
-            .map(|name| match image.topics.by_name(name) {
+        RequestedTopics::Names(names) => {
+            Box::new(names.into_iter().map(|name| match image.topics.by_name(name) {
                 // Check authorization first, so that the response does not reveal whether an
                 // unauthorized topic exists.
-                _ if !may_describe(peer, name) => unauthorized(Some(name), Uuid::ZERO),
+                topic if !may_know(name, topic.is_some()) => unauthorized(Some(name), Uuid::ZERO),
                 Some(topic) => found(topic),
                 None if creates && !may_create(peer, name) => MetadataResponseTopic {
                     is_internal: is_listed_as_internal(name),
@@ -128,18 +147,18 @@ fn answer(
                     topic_authorized_operations: topic_operations(name),
                     ..missing_name(name)
                 },
-            })
-            .collect(),
-        RequestedTopics::Ids(ids) => ids
-            .into_iter()
-            .map(|id| match image.topics.by_id(id) {
+            }))
+        }
+        RequestedTopics::Ids(ids) => {
+            Box::new(ids.into_iter().map(|id| match image.topics.by_id(id) {
                 Some(topic) if !may_describe(peer, &topic.name) => unauthorized(None, id),
                 Some(topic) => found(topic),
                 None => missing_id(id),
-            })
-            .collect(),
+            }))
+        }
         RequestedTopics::Invalid => return invalid(message),
     };
+    let topics = collect_in_steps(topics, TOPICS_PER_STEP).await;
 
     MetadataResponse {
         brokers: brokers(image, listener),

@@ -11,6 +11,9 @@ mod entry;
 mod nodes;
 mod resources;
 
+use std::rc::Rc;
+use std::sync::Arc;
+
 use headwater_base::{AclOperation, ErrorCode};
 use headwater_controller::{ApiError, topic_name};
 use headwater_metadata::ResourceType;
@@ -22,16 +25,33 @@ use headwater_protocol::messages::describe_configs_response::{
     DescribeConfigsResourceResult, DescribeConfigsResponse, DescribeConfigsResult,
 };
 
+use super::answer::collect_in_steps;
 use super::authorization::check_config;
 use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
+use crate::request::Peer;
 use crate::shared_server::SharedServer;
 
 pub const ROW: Row = Row { key: ApiKey::DescribeConfigs, decides: ApiHandler::Both(handle) };
+
+/// The number of resources that are described before other connections get a turn.
+const RESOURCES_PER_STEP: usize = 50;
 
 type Entries = Vec<DescribeConfigsResourceResult>;
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DescribeConfigsRequest = request.decode(body)?;
+    let (server, peer) = (Arc::clone(request.server), Rc::clone(request.peer));
+    let version = request.version;
+
+    Ok(request.answerer.when_ready(async move { answer(&server, &peer, version, &message).await }))
+}
+
+async fn answer(
+    server: &SharedServer,
+    peer: &Peer,
+    version: i16,
+    message: &DescribeConfigsRequest,
+) -> DescribeConfigsResponse {
     let is_known = |resource: &DescribeConfigsResource| {
         matches!(
             ResourceType(resource.resource_type),
@@ -48,8 +68,8 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     let result = |resource: &DescribeConfigsResource| {
         let kind = ResourceType(resource.resource_type);
         let configs = if all_known {
-            check_config(request.peer, AclOperation::DescribeConfigs, kind, &resource.resource_name)
-                .and_then(|()| describe(request.server, resource))
+            check_config(peer, AclOperation::DescribeConfigs, kind, &resource.resource_name)
+                .and_then(|()| describe(server, resource))
         } else {
             Err(ApiError::with_default_message(ErrorCode::InvalidRequest))
         };
@@ -66,7 +86,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
                 {
                     configs.retain(|entry| keys.contains(&entry.name));
                 }
-                configs.iter_mut().for_each(|entry| trim(entry, &message, request.version));
+                configs.iter_mut().for_each(|entry| trim(entry, message, version));
                 result.configs = configs;
             }
             Err(error) => {
@@ -77,8 +97,8 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
         result
     };
 
-    let results = message.resources.iter().map(result).collect();
-    Ok(request.answerer.now(&DescribeConfigsResponse { throttle_time_ms: 0, results }))
+    let results = collect_in_steps(message.resources.iter().map(result), RESOURCES_PER_STEP).await;
+    DescribeConfigsResponse { throttle_time_ms: 0, results }
 }
 
 /// Clears the fields that were not requested or that the version lacks.
