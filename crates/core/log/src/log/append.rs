@@ -320,7 +320,7 @@ impl Log {
         headers: &[BatchHeader],
         first: &BatchHeader,
         last: &BatchHeader,
-        update: Update,
+        mut update: Update,
         now_ms: i64,
     ) -> Result<Appended, AppendError> {
         debug_assert!(
@@ -372,6 +372,8 @@ impl Log {
             self.sync.epochs_changed();
         }
 
+        self.last_write_ms = now_ms;
+        update.note_write(now_ms, self.config.producer_id_expiration_ms);
         let aborted = self.producers.commit(update, self.log_end_offset);
         if !aborted.is_empty()
             && let Err(error) = self.add_aborted(&segment, &aborted)

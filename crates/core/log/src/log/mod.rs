@@ -69,6 +69,8 @@ pub struct Log {
     keeps_prefix: bool,
     /// When the active segment was created or opened, in milliseconds.
     active_since_ms: i64,
+    /// When the log was last appended to or opened. No batch was written later.
+    last_write_ms: i64,
     epochs: LeaderEpochs,
     /// Whether an update of the leader epoch checkpoint is deferred until the next append.
     epochs_wait: bool,

@@ -225,6 +225,7 @@ impl Log {
             log_end_offset: Offset::ZERO,
             keeps_prefix: false,
             active_since_ms: now_ms,
+            last_write_ms: now_ms,
             epochs: LeaderEpochs::default(),
             epochs_wait: false,
             producers: ProducerState::default(),

@@ -114,6 +114,7 @@ impl Log {
         }
 
         aborted.append(&mut state.commit(Update::default(), end));
+        state.note_replayed(from, self.last_write_ms, self.config.producer_id_expiration_ms);
         Ok((state, aborted))
     }
 

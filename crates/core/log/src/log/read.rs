@@ -148,7 +148,7 @@ impl Log {
     #[must_use]
     pub fn sealed(&self) -> Log {
         let mut sealed =
-            Log::empty(self.disk.clone(), &self.dir, self.config.clone(), self.active_since_ms);
+            Log::empty(self.disk.clone(), &self.dir, self.config.clone(), self.last_write_ms);
         let mut segments = Vec::clone(&self.segments);
         sealed.log_end_offset = segments.pop().map_or(self.log_end_offset, |active| active.base());
         sealed.log_start_offset = self.log_start_offset.min(sealed.log_end_offset);

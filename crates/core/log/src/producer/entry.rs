@@ -65,6 +65,8 @@ pub struct ProducerEntry {
     pub coordinator_epoch: i32,
     /// Timestamp of the producer's last batch or marker, in milliseconds.
     pub last_timestamp: i64,
+    /// When the broker wrote the last batch, if that was long after its timestamp; otherwise −1.
+    pub(super) backfilled_ms: i64,
     /// First offset of the producer's open transaction.
     pub transaction_first_offset: Option<Offset>,
     pub(super) batches: [BatchMetadata; BATCHES_TO_RETAIN],
@@ -83,6 +85,7 @@ impl Default for ProducerEntry {
             epoch: ProducerEpoch::NONE,
             coordinator_epoch: -1,
             last_timestamp: -1,
+            backfilled_ms: -1,
             transaction_first_offset: None,
             batches: [NOTHING; BATCHES_TO_RETAIN],
             count: 0,
@@ -152,6 +155,7 @@ impl ProducerEntry {
         self.batches[usize::from(self.count)] = batch;
         self.count += 1;
         self.last_timestamp = batch.timestamp;
+        self.backfilled_ms = -1;
     }
 
     /// The retained batch with exactly the sequence numbers of `batch`, if `batch` has the current
@@ -164,12 +168,26 @@ impl ProducerEntry {
         self.batches().iter().find(|known| known.has_sequences_of(batch)).copied()
     }
 
+    /// Notes that the producer's last batch was written at about `now_ms`. Apache Kafka counts the
+    /// expiration from the batch's timestamp alone, and so forgets a producer of old records while
+    /// it is still retrying.
+    pub(super) fn note_write(&mut self, now_ms: i64, expiration_ms: i64) {
+        if now_ms.saturating_sub(self.last_timestamp) > expiration_ms / 2 {
+            self.backfilled_ms = now_ms;
+        }
+    }
+
+    /// The time from which the producer counts as idle.
+    pub(super) fn idle_since_ms(&self) -> i64 {
+        self.last_timestamp.max(self.backfilled_ms)
+    }
+
     /// Whether the producer has been idle for `expiration_ms`. A producer with an open transaction
     /// never expires.
     #[must_use]
     pub fn is_expired(&self, now_ms: i64, expiration_ms: i64) -> bool {
         self.transaction_first_offset.is_none()
-            && now_ms.saturating_sub(self.last_timestamp) >= expiration_ms
+            && now_ms.saturating_sub(self.idle_since_ms()) >= expiration_ms
     }
 }
 

@@ -38,6 +38,15 @@ pub(crate) struct Update {
     completed: Vec<CompletedTransaction>,
 }
 
+impl Update {
+    /// Notes that the append's batches are written at `now_ms`.
+    pub(crate) fn note_write(&mut self, now_ms: i64, expiration_ms: i64) {
+        for pending in &mut self.pending {
+            pending.entry.note_write(now_ms, expiration_ms);
+        }
+    }
+}
+
 impl ProducerState {
     /// An empty producer state at `offset`.
     #[must_use]
@@ -252,6 +261,16 @@ impl ProducerState {
         let entry = self.producers.get_mut(&id)?;
         entry.complete(before);
         Some(entry)
+    }
+
+    /// Counts the batches from offset `from` on as written at `latest_ms`, because the log does not
+    /// store when a replayed batch was written.
+    pub(crate) fn note_replayed(&mut self, from: Offset, latest_ms: i64, expiration_ms: i64) {
+        for entry in self.producers.values_mut() {
+            if entry.last_batch().is_some_and(|batch| batch.last_offset >= from) {
+                entry.note_write(latest_ms, expiration_ms);
+            }
+        }
     }
 
     /// Removes producers that have been idle for `expiration_ms`.

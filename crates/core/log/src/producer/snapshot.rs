@@ -43,7 +43,7 @@ pub fn encode<'a>(
         out.extend(entry.last_sequence().to_be_bytes());
         out.extend(batch.map_or(-1, |batch| batch.last_offset.0).to_be_bytes());
         out.extend(batch.map_or(0, |batch| batch.offset_delta).to_be_bytes());
-        out.extend(entry.last_timestamp.to_be_bytes());
+        out.extend(entry.idle_since_ms().to_be_bytes());
         out.extend(entry.coordinator_epoch.to_be_bytes());
         out.extend(entry.transaction_first_offset.map_or(-1, |offset| offset.0).to_be_bytes());
     }

@@ -177,6 +177,45 @@ fn r6_idle_producers_expire() {
 }
 
 #[test]
+fn r6_a_producer_of_old_records_expires_by_the_time_of_its_last_write() {
+    let config = || LogConfig { producer_id_expiration_ms: 1000, ..LogConfig::default() };
+    let old = || records(1).at(NOW - 5000).of(1, 0, 0);
+
+    for stop in ["none", "clean", "crash"] {
+        let disk = MemDisk::new();
+        let mut log = create(&disk, config());
+        append(&mut log, old());
+
+        if stop == "clean" {
+            log.close().unwrap();
+            log = open(&disk, config(), OpenContext::clean(NOW + 500)).0;
+        } else if stop == "crash" {
+            let crashed = OpenContext { clean_shutdown: false, ..OpenContext::clean(NOW) };
+            log = open(&disk, config(), OpenContext { recovery_point: Offset::ZERO, ..crashed }).0;
+        }
+
+        log.expire_producers(NOW + 999);
+        assert_eq!(duplicate_of(client(&mut log, old())), (0, 0), "{stop}");
+        log.expire_producers(NOW + 1000);
+        assert!(log.producers().is_empty(), "{stop}");
+    }
+}
+
+#[test]
+fn r6_an_exported_snapshot_keeps_a_producer_of_old_records() {
+    let disk = MemDisk::new();
+    let mut log =
+        create(&disk, LogConfig { producer_id_expiration_ms: 1000, ..LogConfig::default() });
+    append(&mut log, records(1).at(NOW - 5000).of(1, 0, 0));
+    append(&mut log, records(1));
+
+    // No snapshot is stored at this offset, so the export replays the batches.
+    let exported = log.export_part(Offset::ZERO, Offset(1)).unwrap().unwrap();
+    let entries = headwater_log::producer::snapshot::decode(&exported.indexes.producer_snapshot);
+    assert!(!entries.unwrap()[0].1.is_expired(NOW + 999, 1000));
+}
+
+#[test]
 fn r6_transactions_hold_the_last_stable_offset() {
     let disk = MemDisk::new();
     let mut log = create(&disk, LogConfig::default());

@@ -21,9 +21,8 @@ use crate::workload::topics::NewTopic;
 
 /// The space of a small disk, which is less than a topic's producers write.
 const SMALL_DISK_BYTES: u64 = 120_000;
-/// The age of a backfill's records. It is below `producer.id.expiration.ms`, which also counts from
-/// a record's timestamp.
-pub(in crate::cluster) const BACKFILL_AGE_MS: i64 = 2 * 3_600_000;
+/// The age of a backfill's records. It exceeds `producer.id.expiration.ms`.
+pub(in crate::cluster) const BACKFILL_AGE_MS: i64 = 48 * 3_600_000;
 /// On average, an object is lost, or tiering is switched, in one of this many steps of a run.
 const STEPS_PER_EVENT: u64 = 40;
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
