@@ -1,11 +1,11 @@
 //! Requests ISR changes for all partitions that this node leads, batched into one AlterPartition
 //! (`AlterPartitionManager`). `core/replica` decides on the changes and interprets the responses.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Uuid};
+use headwater_base::{ErrorCode, LeaderEpoch, NodeId, TopicIdPartition, Uuid};
 use headwater_protocol::messages::alter_partition_request as request;
 use headwater_protocol::messages::alter_partition_response::{
     AlterPartitionResponse, PartitionData,
@@ -29,7 +29,9 @@ struct Proposed {
 
 /// Proposes ISR changes to the controller, for as long as the node runs.
 pub(crate) async fn run(broker: Arc<Broker>) {
-    let mut proposed: Vec<Proposed> = Vec::new();
+    // A partition proposes again only after the metadata has settled its earlier proposal, which is
+    // then replaced. A request must not have both: the response identifies results by partition.
+    let mut proposed: BTreeMap<TopicIdPartition, Proposed> = BTreeMap::new();
     let mut images = broker.quorum.images();
     let mut brokers = images.get().cluster.clone();
 
@@ -46,7 +48,6 @@ pub(crate) async fn run(broker: Arc<Broker>) {
 
         let eligible = eligible(&broker);
         let now_ms = broker.runtime.now().as_millis() as i64;
-        let mut added = Vec::new();
         for partition in broker.partitions.all() {
             if let Some((epoch, proposal)) = partition.propose_isr(&eligible, now_ms) {
                 let isr: Vec<i32> = proposal.isr.keys().map(|node| node.0).collect();
@@ -54,19 +55,13 @@ pub(crate) async fn run(broker: Arc<Broker>) {
                 let expands = isr.len() > before.len();
                 let change = if expands { "expanding" } else { "shrinking" };
                 tracing::info!(partition = %partition.name, ?isr, ?before, "{change} ISR");
-                added.push(Proposed { partition, epoch, proposal, expands });
+                proposed.insert(partition.id, Proposed { partition, epoch, proposal, expands });
             }
         }
 
-        // A partition proposes again only after the metadata has settled its earlier proposal. A
-        // request must not have both, because the response identifies its results by partition.
-        let renewed: BTreeSet<_> = added.iter().map(|it| it.partition.id).collect();
-        proposed.retain(|it| !renewed.contains(&it.partition.id));
-        proposed.append(&mut added);
-
         if !proposed.is_empty() {
             let answer = send_alter_partition(&broker, &proposed).await;
-            proposed.retain(|it| it.answered(&broker, &answer) == Verdict::Retry);
+            proposed.retain(|_, it| it.answered(&broker, &answer) == Verdict::Retry);
         }
     }
 }
@@ -81,10 +76,10 @@ pub(crate) fn eligible(broker: &Broker) -> EligibleBrokers {
 /// Sends the proposed ISR changes to the controller in one AlterPartition request.
 async fn send_alter_partition(
     broker: &Broker,
-    proposed: &[Proposed],
+    proposed: &BTreeMap<TopicIdPartition, Proposed>,
 ) -> Result<AlterPartitionResponse, ErrorCode> {
     let mut topics: BTreeMap<Uuid, Vec<request::PartitionData>> = BTreeMap::new();
-    for Proposed { partition, epoch, proposal, .. } in proposed {
+    for Proposed { partition, epoch, proposal, .. } in proposed.values() {
         let state = |(node, epoch): (&NodeId, &i64)| request::BrokerState {
             broker_id: node.0,
             broker_epoch: *epoch,
