@@ -8,6 +8,7 @@ use headwater_base::{LeaderEpoch, Offset};
 use headwater_runtime::Tick;
 use headwater_storage::partition::LogView;
 use headwater_tier::RemoteSegment;
+use headwater_tier::layout::ObjectKind;
 use headwater_tier::policy::{self, Cleanup};
 
 use super::copy::{Copier, Reason};
@@ -21,6 +22,8 @@ use crate::segments;
 /// The maximum number of remote segments deleted between two uploads. Otherwise a large deletion
 /// could delay uploads until the local disk is full.
 const DELETIONS_PER_ROUND: usize = 16;
+/// The number of task intervals between two probes of a replica's latest remote-only segment.
+const PROBE_INTERVALS: u32 = 120;
 
 struct Transfers<'a> {
     context: &'a Context,
@@ -29,6 +32,8 @@ struct Transfers<'a> {
     local_retention: LocalRetention<'a>,
     /// The end of the copied records in the last round.
     tiered_end: Offset,
+    /// When [`Transfers::probe_latest_segment`] last had a response from the store.
+    probed: Option<Tick>,
     /// Since when this leader has had too few in-sync replicas.
     under_min_isr_since: Option<Tick>,
     /// The leader epoch and wall-clock time at which this replica saw that tiering was disabled.
@@ -44,6 +49,7 @@ pub(super) async fn run(context: Arc<Context>, replica: Arc<Replica>) {
         copier: Copier::new(&context, &replica),
         local_retention: LocalRetention::new(&context, &replica),
         tiered_end: Offset::ZERO,
+        probed: None,
         under_min_isr_since: None,
         disabled_since: None,
     };
@@ -94,6 +100,10 @@ impl Transfers<'_> {
         }
 
         let checked = self.check_store(&tiers).await;
+        if checked.is_ok() {
+            self.probe_latest_segment(&tiers).await;
+        }
+
         let retained = self.local_retention.apply(&tiers, &self.copier).await;
         let retained = retained.and_then(|has_copied| checked.map(|()| has_copied));
         if tiers.local.leader_epoch.is_none() {
@@ -135,6 +145,31 @@ impl Transfers<'_> {
                 Err(RemoteError::Shared(error))
             }
         }
+    }
+
+    /// Reports an unreadable offset if the store lacks the latest segment that is not on this disk.
+    /// A store that was emptied, or restored from an old copy, may still have its markers.
+    async fn probe_latest_segment(&mut self, tiers: &Tiers) {
+        let (context, now) = (self.context, self.context.runtime.now());
+        let period = context.values().task_interval.saturating_mul(PROBE_INTERVALS);
+        if self.probed.is_some_and(|probed| now.since(probed) < period) {
+            return;
+        }
+
+        let offset = tiers.local.local_start + -1;
+        let span = tiers.remote.span_at(offset).filter(|_| offset >= tiers.local.offsets.start);
+        if let Some(span) = span.filter(|_| self.replica.partition.settings().tier.is_enabled) {
+            let _permit = context.confirmations.acquire(1).await;
+            match segments::get(context, &span.segment, ObjectKind::Manifest, None).await {
+                Ok(_) => {}
+                Err(error) if error.is_damage() => {
+                    self.replica.report_read(context, Some((offset, Arc::new(error))));
+                }
+                // The check of the store reports an outage.
+                Err(_) => return,
+            }
+        }
+        self.probed = Some(now);
     }
 
     fn still_leads(&self, local: &LogView) -> bool {

@@ -64,6 +64,28 @@ fn a_follower_uploads_a_lost_segment_that_the_leader_lacks() {
 }
 
 #[test]
+fn a_store_that_has_lost_its_segments_but_not_its_markers_is_reported_without_a_consumer() {
+    let tiered = Tiered::filled(&[2]);
+    let store = &tiered.three.store;
+    let intact = store.with_bucket(|bucket| bucket.objects.clone());
+
+    for is_restarted in [true, false] {
+        store.with_bucket(|bucket| bucket.objects.retain(|key, _| !key.contains("/0000000000")));
+        if is_restarted {
+            tiered.stop(2);
+            tiered.start(&[2]);
+        }
+        tiered.three.sim.run_for(if is_restarted { 20 } else { 140 } * TASK_INTERVAL);
+        assert!(tiered.reports(2, "00000000000000000040-"));
+
+        let segments = intact.clone().into_iter().filter(|(key, _)| key.contains("/0000000000"));
+        store.with_bucket(|bucket| bucket.objects.extend(segments));
+        tiered.three.sim.run_for(20 * TASK_INTERVAL);
+        assert!(!tiered.reports(2, "00000000000000000040-"));
+    }
+}
+
+#[test]
 fn an_object_with_other_records_at_the_same_offsets_is_not_a_copy() {
     let tiered = Tiered::in_both_tiers(&[2]);
     tiered.create_tiered("other", &[2]);
