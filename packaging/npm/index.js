@@ -58,7 +58,7 @@ async function startBroker({ topics = [], faults = [], settings = {} } = {}) {
     const [port] = await Promise.race([once(createInterface({ input: broker.stdout }), 'line'), closed.then(() => [])])
     if (!port) throw new Error(`The broker did not start: ${log.trim()}`)
     const bootstrapServers = `127.0.0.1:${port}`
-    const [{ services }] = JSON.parse(await run(env, ['list', '--format', 'json']))
+    const [{ services, metrics }] = JSON.parse(await run(env, ['list', '--format', 'json']))
     const schemaRegistryUrl = `${services}/registry`
     // Inherited values would send the commands of `run` to the developer's own servers.
     Object.assign(env, { BOOTSTRAP_SERVERS: bootstrapServers, SCHEMA_REGISTRY_URL: schemaRegistryUrl })
@@ -68,7 +68,13 @@ async function startBroker({ topics = [], faults = [], settings = {} } = {}) {
       await run(env, ['topics', 'create', `${name}:${partitions}`])
       return name
     }
-    return { bootstrapServers, schemaRegistryUrl, consoleUrl: services, createTopic, run: run.bind(null, env), log: () => log, stop }
+    const injectedFaults = async () => {
+      if (!metrics) throw new Error('Faults are counted in the metrics, and headwater.metrics.listener is off.')
+      const text = await (await fetch(`http://${metrics}/metrics`)).text()
+      const samples = text.matchAll(/^headwater_faults_injected_total\{rule="(.*)"\} (\d+)$/gm)
+      return Object.fromEntries([...samples].map(([, rule, count]) => [rule, Number(count)]))
+    }
+    return { bootstrapServers, schemaRegistryUrl, consoleUrl: services, createTopic, injectedFaults, run: run.bind(null, env), log: () => log, stop }
   } catch (error) {
     await stop()
     throw error

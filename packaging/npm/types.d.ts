@@ -15,6 +15,8 @@ export interface Broker {
   createTopic(partitions?: number): Promise<string>
   /** Runs a `headwater` command against this broker, and returns its output. */
   run(args: string[], stdin?: string): Promise<string>
+  /** How many faults each rule has injected so far. */
+  injectedFaults(): Promise<Record<string, number>>
   /** What the broker has logged. */
   log(): string
   /** Stops the broker and deletes its data. Until then it keeps the event loop alive, like a server. */

@@ -13,6 +13,7 @@ test('a broker has fresh topics, a registry and faults', async (t) => {
   await assert.rejects(broker.run(['produce', topic], 'refused'), /policy/i)
   await broker.run(['produce', topic], 'tea')
   assert.equal(await broker.run(['consume', topic]), 'tea\n')
+  assert.deepEqual(await broker.injectedFaults(), { 'produce:1x:POLICY_VIOLATION': 1 })
   assert.deepEqual(await (await fetch(`${broker.schemaRegistryUrl}/subjects`)).json(), [])
 })
 

@@ -23,6 +23,7 @@ def test_a_marker_starts_a_broker_with_faults(headwater, headwater_session, boot
     assert bootstrap_servers != headwater_session.bootstrap_servers
     with pytest.raises(HeadwaterError, match="(?i)policy"):
         headwater.run("produce", kafka_topic, stdin="tea")
+    assert headwater.injected_faults() == {"produce:100%:POLICY_VIOLATION": 1}
 
 
 def test_a_failed_start_names_its_cause():

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import subprocess
 import tempfile
+import urllib.request
 import uuid
 from collections.abc import Iterable, Mapping
 from importlib import metadata
@@ -15,6 +17,7 @@ __all__ = ["Broker", "HeadwaterError", "binary"]
 
 _START = ["start", "--ephemeral", "--with-parent", "--quiet", "--listen", "127.0.0.1:0", "--services", "127.0.0.1:0", "--port-file", "-"]
 _STOP_TIMEOUT_S = 30
+_INJECTED = re.compile(r'^headwater_faults_injected_total\{rule="(.*)"\} (\d+)$', re.MULTILINE)
 
 
 class HeadwaterError(RuntimeError):
@@ -67,7 +70,9 @@ class Broker:
         if not port:
             raise HeadwaterError(f"The broker did not start: {self.log()}")
         self.bootstrap_servers = self._environment["BOOTSTRAP_SERVERS"] = f"127.0.0.1:{port}"
-        self.console_url = json.loads(self.run("list", "--format", "json"))[0]["services"]
+        node = json.loads(self.run("list", "--format", "json"))[0]
+        self._metrics_address = node.get("metrics")
+        self.console_url = node["services"]
         self.schema_registry_url = f"{self.console_url}/registry"
         # Inherited values would send the commands of `run` to the developer's own servers.
         self._environment.update(SCHEMA_REGISTRY_URL=self.schema_registry_url, KAFKA_CONNECT_URL=f"{self.console_url}/connect",
@@ -85,6 +90,15 @@ class Broker:
         name = f"test-{uuid.uuid4().hex[:12]}"
         self.run("topics", "create", f"{name}:{partitions}")
         return name
+
+    def injected_faults(self) -> dict[str, int]:
+        """How many faults each rule has injected so far."""
+        if not self._metrics_address:
+            raise HeadwaterError("Faults are counted in the metrics, and headwater.metrics.listener is off.")
+        # A proxy from the environment cannot reach the loopback address.
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with opener.open(f"http://{self._metrics_address}/metrics") as response:
+            return {rule: int(count) for rule, count in _INJECTED.findall(response.read().decode())}
 
     def log(self) -> str:
         """What the running broker has logged."""

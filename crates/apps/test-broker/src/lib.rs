@@ -23,10 +23,11 @@ mod format;
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::mpsc;
+use std::sync::{Arc, mpsc};
 use std::thread::JoinHandle;
 
 use headwater_base::config::node::{NodeConfig, start_properties};
+use headwater_broker::faults::Faults;
 use headwater_broker::node::{self, Node};
 use headwater_client::admin::NewTopic;
 use headwater_client::{Admin, config::properties};
@@ -95,9 +96,9 @@ impl Builder {
             .name("test-broker".to_owned())
             .spawn(live)
             .map_err(Error::of)?;
-        let address =
+        let (address, faults) =
             is_ready.recv().map_err(|_| Error("the broker's thread panicked".to_owned()))??;
-        Ok(TestBroker { address, stop: Some(stop), thread: Some(thread), _folder: folder })
+        Ok(TestBroker { address, faults, stop: Some(stop), thread: Some(thread), _folder: folder })
     }
 
     fn config(&self, root: &str) -> Result<NodeConfig, Error> {
@@ -115,7 +116,7 @@ impl Builder {
         &self,
         config: NodeConfig,
         stopped: oneshot::Receiver<()>,
-        ready: &mpsc::SyncSender<Result<String, Error>>,
+        ready: &mpsc::SyncSender<Result<(String, Arc<Faults>), Error>>,
     ) -> Result<(), Error> {
         format::format(&config).map_err(Error::of)?;
         let ground = RealGround::start(&RealConfig { data_cores: config.cores() });
@@ -123,7 +124,7 @@ impl Builder {
             let node = node::start(&runtime, config).await.map_err(Error::of)?;
             match self.prepare(&runtime, &node).await {
                 Ok(address) => {
-                    let _ = ready.send(Ok(address));
+                    let _ = ready.send(Ok((address, Arc::clone(&node.broker().limits.faults))));
                     // Run until the stop signal arrives or its sender is dropped.
                     let _ = stopped.await;
                 }
@@ -166,6 +167,7 @@ impl Builder {
 #[derive(Debug)]
 pub struct TestBroker {
     address: String,
+    faults: Arc<Faults>,
     stop: Option<oneshot::Sender<()>>,
     thread: Option<JoinHandle<()>>,
     /// The broker's temporary directory, which must be dropped last.
@@ -191,6 +193,12 @@ impl TestBroker {
     #[must_use]
     pub fn bootstrap_servers(&self) -> &str {
         &self.address
+    }
+
+    /// How many faults each rule of [`Builder::fault`] has injected so far.
+    #[must_use]
+    pub fn injected_faults(&self) -> BTreeMap<String, u64> {
+        self.faults.injected().into_iter().map(|(rule, count)| (rule.to_owned(), count)).collect()
     }
 }
 

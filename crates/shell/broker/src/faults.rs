@@ -3,12 +3,15 @@
 //!
 //! A rule is `API:HOW OFTEN:WHAT`, such as `produce:1%:NOT_ENOUGH_REPLICAS`, `fetch:5%:200ms` or
 //! `produce:1x:drop`, where `2x` means the first two requests. The first rule that triggers
-//! applies. Rules affect only broker listeners, not controller listeners.
+//! applies. `produce/TOPIC` selects the Produce requests that write to a topic. Rules affect only
+//! broker listeners, not controller listeners.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use headwater_base::ErrorCode;
+use headwater_controller::topic_name;
 use headwater_protocol::ApiKey;
 use headwater_protocol::api::Listener;
 
@@ -36,9 +39,12 @@ pub struct Faults(Vec<Rule>);
 
 #[derive(Debug)]
 struct Rule {
+    text: String,
     key: ApiKey,
+    topic: Option<String>,
     how_often: Frequency,
     what: FaultAction,
+    injected: AtomicU64,
 }
 
 #[derive(Debug)]
@@ -79,11 +85,17 @@ impl Faults {
         self.0.is_empty()
     }
 
-    /// The fault for the next request of an API, if any. `random` returns a uniformly distributed
-    /// number.
-    pub fn strike(&self, key: ApiKey, random: impl Fn() -> u64) -> Option<FaultAction> {
+    /// The fault for the next request of an API, if any. `has_topic` returns whether the request
+    /// writes to a topic, and `random` returns a uniformly distributed number.
+    pub fn strike(
+        &self,
+        key: ApiKey,
+        has_topic: impl Fn(&str) -> bool,
+        random: impl Fn() -> u64,
+    ) -> Option<FaultAction> {
         let strikes = |rule: &&Rule| {
             rule.key == key
+                && rule.topic.as_deref().is_none_or(&has_topic)
                 && match &rule.how_often {
                     Frequency::Share(millionths) => random() % 1_000_000 < *millionths,
                     Frequency::Left(left) => {
@@ -92,7 +104,20 @@ impl Faults {
                     }
                 }
         };
-        self.0.iter().find(strikes).map(|rule| rule.what)
+
+        let rule = self.0.iter().find(strikes)?;
+        rule.injected.fetch_add(1, Ordering::Relaxed);
+        Some(rule.what)
+    }
+
+    /// The number of faults that each rule has injected. Equal rules share one count.
+    #[must_use]
+    pub fn injected(&self) -> BTreeMap<&str, u64> {
+        let mut counts = BTreeMap::new();
+        for rule in &self.0 {
+            *counts.entry(rule.text.as_str()).or_default() += rule.injected.load(Ordering::Relaxed);
+        }
+        counts
     }
 }
 
@@ -102,7 +127,16 @@ fn rule(text: &str) -> Result<Rule, BadRule> {
     let [api, how_often, what] = parts[..] else {
         return Err(bad("expected API:HOW OFTEN:WHAT, such as produce:1%:NOT_ENOUGH_REPLICAS"));
     };
+
+    let (api, topic) = api.split_once('/').map_or((api, None), |(api, topic)| (api, Some(topic)));
     let key = find_api(api).ok_or_else(|| bad("this API is not served to clients"))?;
+    if let Some(topic) = topic {
+        if key != ApiKey::Produce {
+            return Err(bad("only a rule for produce can name a topic"));
+        }
+        topic_name::validate(topic).map_err(|error| bad(&error.to_string()))?;
+    }
+
     let how_often =
         how_often_of(how_often).ok_or_else(|| bad("how often is 1% or, for the first two, 2x"))?;
     let what = what_of(what).ok_or_else(|| {
@@ -113,7 +147,9 @@ fn rule(text: &str) -> Result<Rule, BadRule> {
             "this API can be late or dropped, but cannot return an error of your choice",
         ));
     }
-    Ok(Rule { key, how_often, what })
+
+    let topic = topic.map(str::to_owned);
+    Ok(Rule { text: text.to_owned(), key, topic, how_often, what, injected: AtomicU64::new(0) })
 }
 
 /// Finds an API by name, in any of the forms `JoinGroup`, `join-group` and `join_group`.
@@ -163,7 +199,7 @@ mod tests {
             "fetch:1x:2s",
         ];
         let faults = Faults::parse(all).expect("valid");
-        let strike = |key| faults.strike(key, || 999_999);
+        let strike = |key| faults.strike(key, |_| false, || 999_999);
         assert_eq!(
             strike(ApiKey::Produce),
             Some(FaultAction::Refused(ErrorCode::NotEnoughReplicas))
@@ -180,7 +216,8 @@ mod tests {
         );
         assert_eq!(strike(ApiKey::Heartbeat), None);
         let half = Faults::parse(["produce:50%:drop"]).expect("valid");
-        let strikes = (0..1_000).filter(|it| half.strike(ApiKey::Produce, || it * 1_000).is_some());
+        let strikes = (0..1_000)
+            .filter(|it| half.strike(ApiKey::Produce, |_| false, || it * 1_000).is_some());
         assert_eq!(strikes.count(), 500);
     }
 
@@ -188,6 +225,8 @@ mod tests {
     fn invalid_rules_are_explained() {
         let cases = [
             ("produce:1%", "expected API:HOW OFTEN:WHAT"),
+            ("fetch/orders:1%:drop", "only a rule for produce"),
+            ("produce/:1%:drop", "empty"),
             ("vote:1%:drop", "not served to clients"),
             ("produce:1:drop", "how often"),
             ("produce:101%:drop", "how often"),

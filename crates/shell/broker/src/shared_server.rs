@@ -49,7 +49,7 @@ pub struct Limits {
     /// resolved. They can change while the node runs.
     pub max_connections_overrides: ArcSwap<BTreeMap<IpAddr, usize>>,
     /// `headwater.faults`: the fault injection rules.
-    pub faults: Faults,
+    pub faults: Arc<Faults>,
 }
 
 impl Limits {

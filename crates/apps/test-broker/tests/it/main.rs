@@ -42,7 +42,8 @@ async fn order(runtime: Runtime, address: String) -> Result<(usize, String), Err
 fn two_brokers_in_one_process() {
     let busy = TestBroker::builder()
         .topic("orders", 3)
-        .fault("produce:2x:NOT_ENOUGH_REPLICAS")
+        .fault("produce/payments:1x:POLICY_VIOLATION")
+        .fault("produce/orders:2x:NOT_ENOUGH_REPLICAS")
         .start()
         .unwrap();
     let other = TestBroker::start().unwrap();
@@ -51,6 +52,14 @@ fn two_brokers_in_one_process() {
     let address = busy.bootstrap_servers().to_owned();
     let seen = headwater_client::run(|runtime| order(runtime, address)).unwrap();
     assert_eq!(seen, (3, "one coffee".to_owned()), "the producer tried again");
+
+    assert_eq!(
+        Vec::from_iter(busy.injected_faults()),
+        [
+            ("produce/orders:2x:NOT_ENOUGH_REPLICAS".to_owned(), 2),
+            ("produce/payments:1x:POLICY_VIOLATION".to_owned(), 0)
+        ]
+    );
 }
 
 #[test]

@@ -4,6 +4,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use headwater_metadata::Image;
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse;
 use headwater_protocol::messages::end_txn_response::EndTxnResponse;
@@ -55,7 +56,8 @@ pub fn dispatch(
         return super::dispatch(server, peer, header, body);
     }
     let answerer = header.answerer;
-    let what = shared.limits.faults.strike(answerer.key, || shared.runtime.random_u64());
+    let has_topic = |topic: &str| writes_to(&answerer, body, topic, &shared.image());
+    let what = shared.limits.faults.strike(answerer.key, has_topic, || shared.runtime.random_u64());
     if let Some(FaultAction::Refused(error)) = what
         && let Some(refuse) = refusal(answerer.key)
         && answerer.key.has_version(answerer.version)
@@ -70,6 +72,14 @@ pub fn dispatch(
         }
         _ => Ok(reply),
     }
+}
+
+/// Whether a Produce request has records for a topic, which it identifies by name or by id.
+fn writes_to(answerer: &ResponseEncoder, body: &[u8], name: &str, image: &Image) -> bool {
+    let id = image.topics.by_name(name).map(|topic| topic.id);
+    read::<ProduceRequest>(answerer, body).is_ok_and(|request| {
+        request.topic_data.iter().any(|topic| topic.name == name || Some(topic.topic_id) == id)
+    })
 }
 
 fn late(reply: Reply, by: Duration) -> Reply {

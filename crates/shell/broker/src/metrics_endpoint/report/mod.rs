@@ -3,6 +3,7 @@
 
 mod audit;
 mod directories;
+mod faults;
 mod groups;
 mod integrity;
 mod lag;
@@ -87,6 +88,7 @@ pub async fn write(observed: &Observed, format: Format, sink: &mut impl Sink) ->
         transactions::write(&mut out.text, &open);
         quotas::write(&mut out.text, broker);
         audit::write(&mut out.text, broker);
+        faults::write(&mut out.text, broker);
         requests::write(&mut out.text, &broker.metrics, &mut look);
     }
     out.flush().await?;

@@ -1,5 +1,7 @@
 //! The limits of requests and connections, from the configuration.
 
+use std::sync::Arc;
+
 use arc_swap::ArcSwap;
 use headwater_base::config::node::NodeConfig;
 use headwater_runtime::Runtime;
@@ -25,7 +27,7 @@ pub(super) async fn limits(runtime: &Runtime, config: &NodeConfig) -> Result<Lim
     })
 }
 
-fn faults(config: &NodeConfig) -> Result<Faults, BadRule> {
+fn faults(config: &NodeConfig) -> Result<Arc<Faults>, BadRule> {
     let rules = config.faults();
     if !rules.is_empty() {
         tracing::warn!(
@@ -33,5 +35,5 @@ fn faults(config: &NodeConfig) -> Result<Faults, BadRule> {
             "fault injection is enabled on this node, for testing clients"
         );
     }
-    Faults::parse(rules.iter().map(String::as_str))
+    Faults::parse(rules.iter().map(String::as_str)).map(Arc::new)
 }
