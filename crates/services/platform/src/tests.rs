@@ -149,6 +149,27 @@ fn every_form_of_a_connectors_status_withholds_its_errors() {
 }
 
 #[test]
+fn warnings_and_the_errors_of_repairs_need_read_too() {
+    let report = with_sink("a:1", json!({"state": "RUNNING"}), json!({}));
+    let reader = Visibility { readable: ["used".to_owned()].into(), ..Default::default() };
+    let shows = |caller: &Visibility, mut body: serde_json::Value| {
+        caller.restrict_statuses(&report, Some("s"), &mut body);
+        body.to_string().contains("secret")
+    };
+    let task = |topic| json!({"warnings": ["a", "secret"], "skipped_record": {"topic": topic}});
+
+    for body in [
+        json!({"connector": {"warnings": ["secret"]}}),
+        json!({"tasks": [task("used")]}),
+        json!({"gaps": [{"repair_error": "secret"}]}),
+    ] {
+        assert!(shows(&reader, body.clone()), "{body}");
+        assert!(!shows(&Visibility::default(), body.clone()), "{body}");
+    }
+    assert!(!shows(&reader, task("other")));
+}
+
+#[test]
 fn a_kind_has_one_name() {
     for kind in ProblemKind::ALL {
         assert_eq!(json!(kind), kind.name());

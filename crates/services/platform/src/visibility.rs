@@ -1,6 +1,7 @@
 //! Filters the services' reports by the caller's permissions. Reports are collected with the
 //! services' own principal, so they are reduced to what the caller could learn through other
-//! requests. The error of a connector or query can quote a record, so it needs READ.
+//! requests. The errors of a connector or query, and a connector's warnings, can quote a record, so
+//! they need READ.
 
 use std::collections::BTreeSet;
 
@@ -11,6 +12,7 @@ use crate::{Job, Problem, ProblemKind, Report, Severity, Subject, SubjectKind};
 const NEEDS_CLUSTER: &str = "The details need DESCRIBE on the cluster.";
 /// The text that replaces an error for a caller who may not read the records that it can quote.
 pub const NEEDS_READ: &str = "The error can quote records, so it needs READ on their topics.";
+const WARNING_NEEDS_READ: &str = "The warning can quote records, so it needs READ on their topics.";
 
 /// A caller's permissions on the cluster, and on the topics and groups of a report.
 #[derive(Debug, Default)]
@@ -43,14 +45,21 @@ impl Visibility {
         topics.peek().is_some() && topics.all(|topic| self.readable.contains(topic))
     }
 
-    /// Replaces the errors that the caller may not read in a response of Kafka Connect. `body` is
-    /// the status of `connector` or of one of its tasks, or without a name a listing of connectors.
+    /// Replaces the errors and warnings that the caller may not read in a response of Kafka
+    /// Connect. `body` has the gaps or the status of `connector`, or the status of one of its tasks.
+    /// Without a name, it is a listing of connectors.
     pub fn restrict_statuses(&self, report: &Report, connector: Option<&str>, body: &mut Value) {
         let jobs = Vec::from_iter(report.jobs().cloned());
         for (name, run) in runs_with_errors(connector, body) {
-            let topic = run["failed_record"]["topic"].as_str();
-            if self.may_read_error(&jobs, &SubjectKind::Connector.named(name), topic) {
+            let subject = SubjectKind::Connector.named(name);
+            let topics = ["failed_record", "skipped_record"].map(|it| run[it]["topic"].as_str());
+            let may_read = |topic| self.may_read_error(&jobs, &subject, topic);
+            if may_read(topics[0]) && may_read(topics[1].or(topics[0])) {
                 continue;
+            }
+
+            if let Some(Value::Array(warnings)) = run.get_mut("warnings") {
+                warnings.fill(WARNING_NEEDS_READ.into());
             }
             for field in ERROR_FIELDS {
                 if run[field].is_string() {
@@ -61,16 +70,16 @@ impl Visibility {
     }
 }
 
-/// The fields of a connector's or task's status that hold an error.
-const ERROR_FIELDS: [&str; 2] = ["trace", "retrying"];
+/// The fields that hold an error, in a gap or in the status of a connector or task.
+const ERROR_FIELDS: [&str; 3] = ["trace", "retrying", "repair_error"];
 
 /// Whether [`Visibility::restrict_statuses`] could change `body`.
 pub fn has_connector_errors(connector: Option<&str>, body: &mut Value) -> bool {
     !runs_with_errors(connector, body).is_empty()
 }
 
-/// The statuses of connectors and tasks that have an error, each with its connector's name. They
-/// stay JSON, because a Java worker's response can have fields and states that are unknown here.
+/// The statuses and gaps that have an error or a warning, each with its connector's name. They stay
+/// JSON, because a Java worker's response can have fields and states that are unknown here.
 fn runs_with_errors<'a>(
     connector: Option<&'a str>,
     body: &'a mut Value,
@@ -85,7 +94,7 @@ fn runs_with_errors<'a>(
 
     let mut runs = Vec::new();
     while let Some((name, value)) = pending.pop() {
-        if ERROR_FIELDS.iter().any(|field| value[field].is_string()) {
+        if value["warnings"].is_array() || ERROR_FIELDS.iter().any(|it| value[it].is_string()) {
             runs.push((name, value));
             continue;
         }

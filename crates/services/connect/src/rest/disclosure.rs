@@ -1,5 +1,5 @@
-//! Handles the responses that can disclose secrets: statuses, whose errors can quote records, and
-//! configurations, which have passwords.
+//! Handles the responses that can disclose secrets: statuses and gaps, whose errors and warnings
+//! can quote records, and configurations, which have passwords.
 
 use axum::body::{Body, to_bytes};
 use axum::extract::{MatchedPath, RawPathParams, Request};
@@ -38,7 +38,8 @@ pub(super) async fn control(
         response.extensions_mut().insert(Effect::Disclosure);
     }
 
-    if !caller.is_authenticated() || path != "/connectors" && !path.ends_with("/status") {
+    let can_quote = path == "/connectors" || path.ends_with("/status") || path.ends_with("/gaps");
+    if !caller.is_authenticated() || !can_quote {
         return Ok(response);
     }
     let (mut parts, body) = response.into_parts();
