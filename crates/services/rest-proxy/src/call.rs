@@ -15,6 +15,7 @@ use crate::encoded::Expansion;
 use crate::error::{Error, ErrorKind, Result};
 use crate::instances::Instances;
 use crate::settings;
+use crate::warnings::Warnings;
 
 /// The most records in one produce request. It bounds the memory for their results.
 pub(crate) const MAX_RECORDS: usize = 50_000;
@@ -33,6 +34,7 @@ pub(crate) struct Proxy {
     pub context: Context,
     pub instances: Arc<Instances>,
     pub expansion: Expansion,
+    pub warnings: Arc<Warnings>,
 }
 
 pub(crate) struct Call {

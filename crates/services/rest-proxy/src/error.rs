@@ -92,7 +92,12 @@ impl From<headwater_client::Error> for Error {
             ClientError::Config => ErrorKind::BadRequest,
             _ => ErrorKind::Kafka,
         };
-        kind.with(format!("{error:#}"))
+
+        // A broker can send an empty message, as in a response to FindCoordinator.
+        match (format!("{error:#}"), error.kind()) {
+            (message, ClientError::Api(code)) if message.is_empty() => kind.with(code.message()),
+            (message, _) => kind.with(message),
+        }
     }
 }
 

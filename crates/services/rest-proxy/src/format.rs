@@ -10,13 +10,14 @@ use headwater_client::Record;
 use headwater_client::shared::ConsumerRecord;
 use headwater_host::Caller;
 use headwater_serdes::{
-    AvroStyle, Encoder, Frame, IdPlacement, JsonOptions, Part, Registration, RegistryClient,
-    ResolvedSchema, SchemaId, SchemaText, SchemaType, Version, id_header,
+    AvroStyle, Encoder, Frame, IdPlacement, JsonOptions, Part, RecordCodec, Registration,
+    RegistryClient, ResolvedSchema, SchemaId, SchemaText, SchemaType, Version, id_header,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
 
 use crate::error::{ErrorKind, Result};
+use crate::warnings::Warnings;
 
 /// The most pairs of subject and schema id that are remembered as valid for one caller.
 const MAX_CHECKED_IDS: usize = 1_000;
@@ -111,6 +112,28 @@ pub(crate) struct UsedSchema {
     encoder: Encoder,
 }
 
+impl UsedSchema {
+    fn encode(&self, json: &str, record: &mut Record, warnings: &Warnings) -> Result<Vec<u8>> {
+        let codec = self.encoder.codec();
+        Ok(self.encoder.frame(json.len(), &mut record.headers, |out| {
+            // A refusal would break valid clients, because bytes can look like digits.
+            if codec.encode_json(json, out)?.has_ambiguous && has_quoted_decimal(codec, json) {
+                warnings.of_ambiguous_decimal(&record.topic);
+            }
+            Ok(())
+        })?)
+    }
+}
+
+/// Whether the strings in the Avro decimals of `json` may be meant as numbers. The plain style reads
+/// them so, but refuses one with more digits after the point than its scale.
+fn has_quoted_decimal(codec: &RecordCodec, json: &str) -> bool {
+    let is_fraction = |text: &str| text.contains('.') && text.parse::<f64>().is_ok();
+    let plain = JsonOptions { avro_style: AvroStyle::Plain, ..json_options() };
+    json.split('"').any(is_fraction)
+        || codec.clone().with_options(plain).from_json(json, &mut Vec::new()).is_ok()
+}
+
 /// Converts the keys or the values of a request to bytes.
 #[derive(Clone, Serialize)]
 pub(crate) struct Serializer {
@@ -165,7 +188,12 @@ impl Serializer {
 
     /// Serializes `data` as the record's key or value, and returns its size. Pass `None` for a JSON
     /// null.
-    pub(crate) fn write(&self, data: Option<&RawValue>, record: &mut Record) -> Result<usize> {
+    pub(crate) fn write(
+        &self,
+        data: Option<&RawValue>,
+        record: &mut Record,
+        warnings: &Warnings,
+    ) -> Result<usize> {
         let Some(json) = data.map(RawValue::get) else { return Ok(0) };
         let name = part_name(self.part);
         let string = || {
@@ -173,7 +201,7 @@ impl Serializer {
                 .map_err(|_| ErrorKind::Conversion.with(format!("The {name} is not a string.")))
         };
         let bytes = match (&self.schema, self.format) {
-            (Some(schema), _) => schema.encoder.encode(json, &mut record.headers)?,
+            (Some(schema), _) => schema.encode(json, record, warnings)?,
             (None, Format::Binary) => from_base64(name, &string()?)?,
             (None, Format::String) => string()?.into_bytes(),
             (None, Format::Json) => compact(json)?,

@@ -1,25 +1,29 @@
 //! One consumer instance: which records its client has received, its membership in the group, and
 //! its credentials.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_client::config::RenewableToken;
 use headwater_client::consumer::{ConsumerEvent, LogPosition, Offsets};
 use headwater_client::shared::{ConsumerRecord, ConsumerRecords, SharedConsumer};
 use headwater_client::{ErrorCode, TopicPartition};
-use headwater_host::Abandoned;
+use headwater_host::{Abandoned, AclOperation, Caller};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use crate::error::{ErrorKind, Result};
 use crate::format::Format;
+use crate::warnings::Warnings;
 
 /// How long a request for records waits for the first assignment, in addition to its timeout.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long the next request waits for a connection to take the previous response. After that, the
 /// response's records are returned again.
 const RECEIPT_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long an instance that gives up its partitions waits for their committed offsets.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Clone)]
 pub(crate) enum Subscription {
@@ -50,6 +54,13 @@ struct Delivery {
     rest: Undelivered,
 }
 
+/// The group of an instance that commits manually, and starts at the end of a partition without a
+/// committed offset. Until its first commit, only the instance knows where the group is.
+pub(crate) struct GroupAtLatest {
+    pub name: String,
+    pub warnings: Arc<Warnings>,
+}
+
 pub(crate) struct Instance {
     pub consumer: SharedConsumer,
     pub format: Format,
@@ -58,6 +69,9 @@ pub(crate) struct Instance {
     token: Option<RenewableToken>,
     /// Whether the current request has replaced `token`.
     is_renewed: bool,
+    /// The user's groups in all tokens so far; `None` if they have differed.
+    user_groups: Option<Vec<String>>,
+    group_at_latest: Option<GroupAtLatest>,
     /// The positions before the consumer lost its partitions, as when its token expires.
     lost_positions: Offsets,
     subscription: Subscription,
@@ -75,7 +89,9 @@ pub(crate) struct Instance {
 impl Instance {
     pub(crate) fn new(
         consumer: SharedConsumer,
+        caller: &Caller,
         token: Option<RenewableToken>,
+        group_at_latest: Option<GroupAtLatest>,
         format: Format,
         default_timeout: Duration,
     ) -> Instance {
@@ -85,6 +101,8 @@ impl Instance {
             default_timeout,
             token,
             is_renewed: false,
+            user_groups: Some(caller.groups().to_vec()),
+            group_at_latest,
             lost_positions: Offsets::new(),
             subscription: Subscription::None,
             membership: Membership::Settled,
@@ -97,7 +115,11 @@ impl Instance {
     }
 
     /// Prepares the instance for a request that has authenticated with `token`, or without one.
-    pub(crate) async fn begin_request(&mut self, token: Option<&str>) -> Result<()> {
+    pub(crate) async fn begin_request(
+        &mut self,
+        caller: &Caller,
+        token: Option<&str>,
+    ) -> Result<()> {
         self.longest_pause = self.longest_pause.max(self.idle_time());
         self.last_used = Instant::now();
 
@@ -106,8 +128,26 @@ impl Instance {
         if let Some((current, newest)) = renewal {
             current.replace(newest)?;
         }
+        self.user_groups.take_if(|groups| groups != caller.groups());
 
         self.rewind().await
+    }
+
+    /// Requires READ on the topics if the user's groups have changed. The consumer's connections
+    /// keep the rights of an earlier token until they authenticate again.
+    pub(crate) async fn require_read(&mut self, caller: &Caller, topics: Vec<&str>) -> Result<()> {
+        if self.user_groups.is_some() {
+            return Ok(());
+        }
+
+        let topics = Vec::from_iter(BTreeSet::from_iter(topics));
+        let allowed = caller.may_on_topics(AclOperation::Read, &topics).await;
+        let allowed = allowed.map_err(|error| ErrorKind::Retriable.with(error))?;
+        match topics.iter().zip(allowed).find(|(_, is_allowed)| !is_allowed) {
+            Some((topic, _)) => Err(ErrorKind::Authorization
+                .with(format!("Not authorized to access topics: [{topic}]"))),
+            None => Ok(()),
+        }
     }
 
     pub(crate) fn idle_time(&self) -> Duration {
@@ -168,9 +208,24 @@ impl Instance {
             return Ok(false);
         }
         self.rewind().await?;
+        self.warn_of_lost_positions(self.consumer.assignment().await?).await;
         self.membership = Membership::Left;
         self.consumer.unsubscribe().await?;
         Ok(true)
+    }
+
+    /// Warns if the next owner of one of these partitions will skip to its end.
+    async fn warn_of_lost_positions(&mut self, partitions: Vec<TopicPartition>) {
+        let Some(group) = self.group_at_latest.as_ref().filter(|_| !partitions.is_empty()) else {
+            return;
+        };
+
+        let lookup = tokio::time::timeout(LOOKUP_TIMEOUT, self.consumer.committed(&partitions));
+        if let Ok(Ok(offsets)) = lookup.await
+            && offsets.iter().any(|(_, committed)| matches!(committed, Ok(None)))
+        {
+            group.warnings.of_lost_position(&group.name);
+        }
     }
 
     /// Fails if the instance has left its group, so that others may own its partitions.
@@ -178,7 +233,8 @@ impl Instance {
         match self.membership {
             Membership::Left => Err(ErrorKind::IllegalState.with(
                 "The consumer instance was idle during a rebalance, and has left its group. \
-                 Uncommitted records are delivered again. Request records to join again.",
+                 The group continues at its committed offsets, or by auto.offset.reset where it \
+                 has none. Request records to join again.",
             )),
             Membership::Settled | Membership::Joining => Ok(()),
         }
@@ -216,14 +272,23 @@ impl Instance {
 
         let is_joining = self.membership == Membership::Joining;
         let mut deadline = Instant::now() + if is_joining { JOIN_TIMEOUT } else { timeout };
+        let mut denial = None;
         loop {
             let remaining = deadline.saturating_duration_since(Instant::now());
             let poll = abandoned.run_until_cancelled(self.consumer.poll_event(remaining));
-            let Some(event) = poll.await else { return Ok(Vec::new()) };
+            let Some(event) = poll.await else {
+                return match denial {
+                    Some(denial) => self.report(denial).await,
+                    None => Ok(Vec::new()),
+                };
+            };
             match event {
                 Ok(ConsumerEvent::Records(batch)) => {
                     let records = Vec::from_iter(ConsumerRecords::from(batch));
                     self.undelivered = first_offsets(&records);
+                    if let Some(denial) = denial {
+                        return self.report(denial).await;
+                    }
                     self.membership = Membership::Settled;
                     return Ok(records);
                 }
@@ -235,13 +300,20 @@ impl Instance {
                     }
                 }
                 Ok(ConsumerEvent::Lost(_)) => self.lost_positions.append(&mut positions),
-                Ok(ConsumerEvent::Revoking(_)) => {}
+                Ok(ConsumerEvent::Revoking(partitions)) => {
+                    self.warn_of_lost_positions(partitions).await;
+                }
                 // A broker has refused an earlier token. That stops a group member until it
                 // subscribes again.
                 Err(error) if self.is_renewed && error.is(ErrorCode::SaslAuthenticationFailed) => {
                     if self.is_subscribed() {
                         self.subscribe(self.subscription.clone()).await?;
                     }
+                }
+                // The consumer queues a denial for each retry. Take them all, or requests would
+                // keep failing long after the ACLs have been corrected.
+                Err(error) if is_denial(&error) => {
+                    (denial, deadline) = (Some(error), Instant::now())
                 }
                 Err(error) => return self.report(error).await,
             }
@@ -274,7 +346,14 @@ impl Instance {
                  created are no longer valid.",
             ));
         }
-        let Some(discontinuity) = error.discontinuity() else { return Err(error.into()) };
+        let Some(discontinuity) = error.discontinuity() else {
+            // An error such as a denied group stops a member until it subscribes again, so later
+            // polls would succeed without records. Subscribing has no effect on a running member.
+            if self.is_subscribed() {
+                self.subscribe(self.subscription.clone()).await?;
+            }
+            return Err(error.into());
+        };
 
         tracing::warn!(%discontinuity, "the position of a consumer instance is no longer valid");
         self.consumer.resume_after(discontinuity).await?;
@@ -355,8 +434,13 @@ impl Instance {
 
     pub(crate) async fn close(mut self) -> Result<()> {
         self.rewind().await?;
+        self.warn_of_lost_positions(self.consumer.assignment().await?).await;
         Ok(self.consumer.close().await?)
     }
+}
+
+fn is_denial(error: &headwater_client::Error) -> bool {
+    error.is(ErrorCode::TopicAuthorizationFailed) || error.is(ErrorCode::GroupAuthorizationFailed)
 }
 
 fn first_offsets(records: &[ConsumerRecord]) -> Undelivered {

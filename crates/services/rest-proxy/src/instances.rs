@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::{Arc, Once, PoisonError};
 use std::time::Duration;
 
-use headwater_host::Context;
+use headwater_host::{Caller, Context};
 use tokio::sync::{Mutex, OwnedMappedMutexGuard, OwnedMutexGuard};
 use tokio::task::JoinSet;
 
@@ -86,12 +86,13 @@ impl Instances {
     pub(crate) async fn lock(
         &self,
         id: &InstanceId,
+        caller: &Caller,
         token: Option<&str>,
     ) -> Result<LockedInstance> {
         let slot = self.slots().get(id).cloned().ok_or_else(not_found)?;
         let mut instance = OwnedMutexGuard::try_map(slot.lock_owned().await, Option::as_mut)
             .map_err(|_| not_found())?;
-        instance.begin_request(token).await?;
+        instance.begin_request(caller, token).await?;
         Ok(instance)
     }
 

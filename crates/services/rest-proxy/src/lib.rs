@@ -9,6 +9,7 @@
 //! | `instance.rs` | one consumer instance: delivery, group membership and credentials |
 //! | `instances.rs` | all consumer instances: ownership, limits and expiry |
 //! | `settings.rs` | the settings, and those that are passed to Kafka clients |
+//! | `warnings.rs` | the counted warnings |
 //!
 //! **Invariants**
 //! - Every request to a broker has the caller's own credentials, so the ACLs are the only
@@ -26,6 +27,7 @@ mod instances;
 mod settings;
 mod v2;
 mod v3;
+mod warnings;
 
 use std::sync::Arc;
 
@@ -60,8 +62,13 @@ fn start(context: Context) -> Router {
     });
     settings::warn_of_limits(context.settings());
 
+    let warnings = Arc::new(warnings::Warnings::default());
+    let counted = Arc::clone(&warnings);
+    context.add_metrics(move |text| counted.write_metrics(text));
+
     let instances = Arc::new(instances::Instances::new(context.clone()));
-    let proxy = call::Proxy { context, instances, expansion: encoded::Expansion::default() };
+    let expansion = encoded::Expansion::default();
+    let proxy = call::Proxy { context, instances, expansion, warnings };
     v2::routes().merge(v3::routes()).fallback(not_implemented).with_state(proxy)
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher as _, RandomState};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Json;
@@ -9,6 +10,7 @@ use axum::body::Bytes;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use headwater_client::config::{Credentials, RenewableToken};
+use headwater_client::consumer::ResetPolicy;
 use headwater_client::{PartitionIndex, TopicPartition};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -16,7 +18,7 @@ use serde_json::Value;
 use crate::call::Call;
 use crate::error::{ErrorKind, Result};
 use crate::format::Format;
-use crate::instance::{Instance, Subscription};
+use crate::instance::{GroupAtLatest, Instance, Subscription};
 use crate::instances::{InstanceId, LockedInstance};
 use crate::settings::of_clients;
 
@@ -32,7 +34,7 @@ pub(super) fn instance_id(call: &Call, (group, name): (String, String)) -> Insta
 }
 
 pub(super) async fn lock(call: &Call, Path(path): InstancePath) -> Result<LockedInstance> {
-    call.proxy.instances.lock(&instance_id(call, path), call.bearer_token()).await
+    call.proxy.instances.lock(&instance_id(call, path), &call.caller, call.bearer_token()).await
 }
 
 #[derive(Serialize)]
@@ -43,7 +45,7 @@ pub(super) struct Created {
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct PartitionName {
-    topic: String,
+    pub topic: String,
     partition: i32,
 }
 
@@ -122,21 +124,24 @@ pub(super) async fn create(
         }
     }
 
-    let mut consumer =
-        builder.build().map_err(|error| ErrorKind::InvalidConsumerConfig.with(error))?;
+    let config = builder.config().map_err(|error| ErrorKind::InvalidConsumerConfig.with(error))?;
+    let group_at_latest = (config.auto_commit_ms.is_none() && config.reset == ResetPolicy::Latest)
+        .then(|| GroupAtLatest { name: group.clone(), warnings: Arc::clone(&call.proxy.warnings) });
+
+    let mut consumer = builder.build()?;
     consumer.report_discontinuities().await?;
 
     let base_uri = call.url(&["consumers", &group, "instances", &name]);
     call.proxy.instances.insert(
         instance_id(&call, (group, name.clone())),
-        Instance::new(consumer, token, format, timeout),
+        Instance::new(consumer, &call.caller, token, group_at_latest, format, timeout),
     )?;
     Ok(Json(Created { instance_id: name, base_uri }))
 }
 
 pub(super) async fn delete(call: Call, Path(path): InstancePath) -> Result<StatusCode> {
     let mut instance = call.proxy.instances.remove(&instance_id(&call, path)).await?;
-    instance.begin_request(call.bearer_token()).await?;
+    instance.begin_request(&call.caller, call.bearer_token()).await?;
     instance.close().await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -54,12 +54,18 @@ pub(super) struct OffsetList {
 pub(super) async fn commit(call: Call, path: InstancePath, body: Bytes) -> Result<StatusCode> {
     let request =
         if body.is_empty() { OffsetList::default() } else { serde_json::from_slice(&body)? };
-    let instance = lock(&call, path).await?;
+    let mut instance = lock(&call, path).await?;
     instance.check_membership()?;
     let Some(processed) = request.offsets else {
+        let assigned = instance.consumer.assignment().await?;
+        instance.require_read(&call.caller, assigned.iter().map(|it| &*it.topic).collect()).await?;
         instance.consumer.commit().await?;
         return Ok(StatusCode::OK);
     };
+
+    let topics = processed.iter().map(|it| &*it.name.topic).collect();
+    instance.require_read(&call.caller, topics).await?;
+
     let mut offsets = Offsets::new();
     for it in processed {
         let next = it.offset.checked_add(1).filter(|next| *next >= 0);

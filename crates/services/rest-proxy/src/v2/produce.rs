@@ -115,8 +115,8 @@ async fn produce(call: &Call, topic: &str, partition: Option<i32>, body: &[u8]) 
             partition: partition.or(new.partition),
             ..Record::default()
         };
-        keys.write(new.key, &mut record)
-            .and_then(|_| values.write(new.value, &mut record))
+        keys.write(new.key, &mut record, &call.proxy.warnings)
+            .and_then(|_| values.write(new.value, &mut record, &call.proxy.warnings))
             .map_err(|error| error.kind.with(format!("records[{index}]: {}", error.message)))?;
         encoded.add(&record)?;
         records.push(Ok(record));

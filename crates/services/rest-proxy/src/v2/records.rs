@@ -104,6 +104,8 @@ pub(super) async fn fetch(
         }
         polled => polled?,
     };
+    let topics = Vec::from_iter(records.iter().map(|record| &*record.topic));
+    instance.require_read(&call.caller, topics).await?;
 
     let mut fetched = Vec::new();
     let mut bytes = 0;

@@ -269,7 +269,8 @@ impl Converter<'_> {
             }
         };
 
-        Ok(Some(WrittenData { size: serializer.write(Some(&json), record)?, serializer }))
+        let size = serializer.write(Some(&json), record, &self.call.proxy.warnings)?;
+        Ok(Some(WrittenData { size, serializer }))
     }
 
     async fn serializer(&self, part: Part, data: &Data<()>) -> Result<Serializer> {

@@ -96,6 +96,37 @@ fn a_rebalance_continues_without_a_crashed_client() {
 }
 
 #[test]
+fn giving_up_a_partition_at_latest_without_a_commit_is_counted() {
+    let proxy = Proxy::start(&[
+        ("consumer.instance.rebalance.timeout.ms", "500"),
+        ("consumer.heartbeat.interval.ms", "100"),
+        ("consumer.enable.auto.commit", "false"),
+    ]);
+    let join = |name: &str| {
+        proxy.send("POST /consumers/g", "", json!({"name": name, "format": "json"}), 200);
+        let instance = format!("/consumers/g/instances/{name}");
+        proxy.send(&format!("POST {instance}/subscription"), "", json!({"topics": ["t"]}), 204);
+        wait_for("a record", || {
+            proxy.produce([0]);
+            (proxy.fetch(&instance, "timeout=100", "value") != json!([])).then_some(())
+        });
+        instance
+    };
+
+    join("crashed");
+    assert_eq!(proxy.counter("lost_positions"), 0);
+    let replacement = join("replacement");
+    assert_eq!(proxy.counter("lost_positions"), 1);
+    proxy.send(&format!("DELETE {replacement}"), "", Null, 204);
+    assert_eq!(proxy.counter("lost_positions"), 2);
+
+    let careful = join("careful");
+    proxy.send(&format!("POST {careful}/offsets"), "", Null, 200);
+    proxy.send(&format!("DELETE {careful}"), "", Null, 204);
+    assert_eq!(proxy.counter("lost_positions"), 2);
+}
+
+#[test]
 fn the_servers_consumer_settings_are_defaults() {
     let proxy = Proxy::start(&[
         ("consumer.auto.offset.reset", "earliest"),

@@ -83,6 +83,14 @@ impl Proxy {
         error["message"].as_str().unwrap().to_owned()
     }
 
+    /// The value of a counter of the proxy.
+    #[track_caller]
+    fn counter(&self, name: &str) -> u64 {
+        let metrics = request("GET", &format!("{}/metrics", self.host.url()), &self.headers, "");
+        let prefix = format!("headwater_rest_{name}_total ");
+        metrics.body.lines().find_map(|line| line.strip_prefix(&prefix)).unwrap().parse().unwrap()
+    }
+
     /// Creates a REST consumer instance that reads the topic `t` from the beginning, and returns
     /// its URL path.
     #[track_caller]

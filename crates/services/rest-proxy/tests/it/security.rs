@@ -1,7 +1,12 @@
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE_NO_PAD, Engine as _};
-use headwater_client::config::properties;
+use headwater_client::Admin;
+use headwater_client::admin::{
+    AccessControlEntry, AclBinding, AclOperation, AclPermissionType, AclResourceType, PatternType,
+    ResourcePattern,
+};
+use headwater_client::config::{Properties, properties};
 use headwater_host::Options;
 use headwater_test_broker::TestBroker;
 use serde_json::Value::Null;
@@ -37,18 +42,51 @@ fn start_secured() -> Proxy {
         )
         .set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
         .set("super.users", "User:admin;User:ANONYMOUS")
+        .set("headwater.oauth.groups.claim.name", "groups")
         .start()
         .unwrap();
     let mut options = Options::new(broker.bootstrap_servers())
+        .set("headwater.services.bearer.groups.claim.name", "groups")
         .set("headwater.rest.max.consumer.instances", "4")
         .set("headwater.rest.consumer.heartbeat.interval.ms", "200");
-    let jaas = format!("{PLAIN};");
-    options.client.extend(properties([
+    options.client.extend(admin_properties(&broker));
+    Proxy::open(broker, options)
+}
+
+fn admin_properties(broker: &TestBroker) -> Properties {
+    properties([
+        ("bootstrap.servers", broker.bootstrap_servers()),
         ("security.protocol", "SASL_PLAINTEXT"),
         ("sasl.mechanism", "PLAIN"),
-        ("sasl.jaas.config", &jaas),
-    ]));
-    Proxy::open(broker, options)
+        ("sasl.jaas.config", &format!("{PLAIN};")),
+    ])
+}
+
+fn allow(
+    proxy: &Proxy,
+    principal: &str,
+    operation: AclOperation,
+    resource_type: AclResourceType,
+    name: &str,
+) {
+    let acl = AclBinding {
+        pattern: ResourcePattern {
+            resource_type,
+            name: name.to_owned(),
+            pattern_type: PatternType::Literal,
+        },
+        entry: AccessControlEntry {
+            principal: principal.to_owned(),
+            host: "*".to_owned(),
+            operation,
+            permission_type: AclPermissionType::Allow,
+        },
+    };
+    let properties = admin_properties(&proxy._broker);
+    let created = headwater_client::run(async |runtime| {
+        Admin::from_properties(&runtime, &properties)?.create_acls(vec![acl]).await
+    });
+    created.unwrap().remove(0).1.unwrap();
 }
 
 fn credentials(user_info: &str) -> Vec<String> {
@@ -56,9 +94,14 @@ fn credentials(user_info: &str) -> Vec<String> {
 }
 
 fn token(expiry: SystemTime) -> Vec<String> {
+    token_of("admin", &[], expiry)
+}
+
+fn token_of(user: &str, groups: &[&str], expiry: SystemTime) -> Vec<String> {
     let seconds = expiry.duration_since(UNIX_EPOCH).unwrap().as_secs_f64();
-    let [header, claims] = [json!({"alg": "none"}), json!({"sub": "admin", "exp": seconds})]
-        .map(|part| BASE64_URL_SAFE_NO_PAD.encode(part.to_string()));
+    let [header, claims] =
+        [json!({"alg": "none"}), json!({"sub": user, "groups": groups, "exp": seconds})]
+            .map(|part| BASE64_URL_SAFE_NO_PAD.encode(part.to_string()));
     vec![format!("Authorization: Bearer {header}.{claims}.")]
 }
 
@@ -127,4 +170,72 @@ fn an_instance_outlives_the_token_that_created_it() {
         assert_eq!(proxy.next_values(instance), json!([value]));
     }
     proxy.send(&format!("POST {instance}/offsets"), "", Null, 200);
+}
+
+#[test]
+fn each_poll_fails_until_the_group_is_allowed() {
+    let mut proxy = start_secured();
+    proxy.headers = credentials("admin:a");
+    proxy.produce([0]);
+    allow(&proxy, "User:guest", AclOperation::Read, AclResourceType::Topic, "t");
+
+    proxy.headers = credentials("guest:g");
+    let instance = proxy.subscribe("g", "json");
+    let poll = format!("GET {instance}/records");
+    for _ in 0..3 {
+        assert!(proxy.fails(&poll, "", Null, 40301).to_lowercase().contains("group"));
+    }
+
+    allow(&proxy, "User:guest", AclOperation::Read, AclResourceType::Group, "g");
+    headwater_testkit::wait_until("the record", || {
+        proxy.raw(&poll, "", "").body.contains(r#""value":0"#)
+    });
+}
+
+#[test]
+fn earlier_denials_of_a_topic_do_not_fail_later_polls() {
+    let mut proxy = start_secured();
+    proxy.headers = credentials("admin:a");
+    proxy.produce([0]);
+    allow(&proxy, "User:guest", AclOperation::Describe, AclResourceType::Topic, "t");
+    allow(&proxy, "User:guest", AclOperation::Read, AclResourceType::Group, "g");
+
+    proxy.headers = credentials("guest:g");
+    let poll = format!("GET {}/records", proxy.subscribe("g", "json"));
+    proxy.fails(&poll, "", Null, 40301);
+    // The consumer retries its fetch in the meantime.
+    std::thread::sleep(Duration::from_secs(2));
+
+    allow(&proxy, "User:guest", AclOperation::Read, AclResourceType::Topic, "t");
+    let mut failures = 0;
+    headwater_testkit::wait_until("the record", || {
+        let response = proxy.raw(&poll, "", "");
+        failures += u32::from(response.status != 200);
+        response.body.contains(r#""value":0"#)
+    });
+    assert!(failures < 8, "{failures}");
+}
+
+#[test]
+fn an_instance_does_not_keep_the_rights_of_an_earlier_token() {
+    let mut proxy = start_secured();
+    proxy.headers = credentials("admin:a");
+    proxy.produce([0]);
+    allow(&proxy, "Group:ops", AclOperation::Read, AclResourceType::Topic, "t");
+    allow(&proxy, "User:*", AclOperation::Read, AclResourceType::Group, "g");
+
+    let expiry = SystemTime::now() + Duration::from_secs(3_600);
+    proxy.headers = token_of("tina", &["ops"], expiry);
+    let instance = proxy.subscribe("g", "json");
+    assert_eq!(proxy.next_values(&instance), json!([0]));
+
+    proxy.headers = credentials("admin:a");
+    proxy.produce([1]);
+    proxy.headers = token_of("tina", &["sales"], expiry);
+    proxy.fails(&format!("GET {instance}/records"), "", Null, 40301);
+    proxy.fails(&format!("POST {instance}/offsets"), "", Null, 40301);
+
+    // The refused request has taken no record.
+    proxy.headers = token_of("tina", &["ops", "sales"], expiry);
+    assert_eq!(proxy.next_values(&instance), json!([1]));
 }

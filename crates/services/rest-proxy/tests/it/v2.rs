@@ -259,3 +259,30 @@ fn a_record_that_consumers_would_misread_or_that_outgrows_the_limit_is_refused()
     proxy.fails(&long_name, "json", json!({"records": [{"value": 1}]}), 40401);
     assert_eq!(proxy.get("/topics/t/partitions/0/offsets")["end_offset"], 0);
 }
+
+#[test]
+fn a_decimal_in_quotes_is_counted_if_it_fits_the_precision_as_bytes() {
+    let proxy = Proxy::start(&[]);
+    let decimal = json!({"type": "bytes", "logicalType": "decimal", "precision": 18, "scale": 2});
+    let fields =
+        json!([{"name": "id", "type": "string"}, {"name": "n", "type": ["null", decimal]}]);
+    let schema = json!({"type": "record", "name": "R", "fields": fields}).to_string();
+
+    for (amount, total) in [
+        (json!(12.5), 0),
+        (json!("\u{4}\u{e2}"), 0),
+        (json!("N "), 0),
+        (json!("12.50"), 1),
+        (json!("1250"), 2),
+        (json!("-1.505"), 3),
+    ] {
+        let records = json!([{"value": {"id": "7", "n": {"bytes": amount}}}]);
+        proxy.send(
+            "POST /topics/t",
+            "avro",
+            json!({"value_schema": schema, "records": records}),
+            200,
+        );
+        assert_eq!(proxy.counter("ambiguous_decimals"), total, "{amount}");
+    }
+}
