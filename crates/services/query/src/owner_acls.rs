@@ -65,7 +65,9 @@ impl OwnedQuery<'_> {
             acl.entry.host == "*"
                 && (self.is_named(acl) || self.is_included(acl) && !self.owner.is_administrator)
         };
-        self.needed_rights().find_map(|(operation, topic)| {
+        // No client can use a topic that it may not describe.
+        let described = self.needed_rights().map(|(_, topic)| (AclOperation::Describe, topic));
+        self.needed_rights().chain(described).find_map(|(operation, topic)| {
             let acl = denials.iter().filter(applies).find(|acl| decides(acl, operation, topic))?;
             Some(format!(
                 "Its owner User:{} is denied {operation} on topic {topic} by an ACL for {}. It \
@@ -115,12 +117,22 @@ impl Denials {
         state
     }
 
-    /// Refuses to RESUME one query that would stay paused.
-    pub(crate) fn check_resume(&self, state: &Arc<State>, command: &Command) -> Result<()> {
-        let Change::SetPaused(Some(id), false) = &command.change else { return Ok(()) };
-        match self.apply(Arc::clone(state)).denied.get(id) {
+    /// Refuses to RESUME one query that would stay paused. For RESUME ALL, returns a warning.
+    pub(crate) fn check_resume(
+        &self,
+        state: &Arc<State>,
+        command: &Command,
+    ) -> Result<Option<String>> {
+        let Change::SetPaused(id, false) = &command.change else { return Ok(None) };
+        let state = self.apply(Arc::clone(state));
+        let Some(id) = id else {
+            let warning = "A query whose owner is denied stays paused. See SHOW QUERIES EXTENDED.";
+            return Ok((!state.denied.is_empty()).then(|| warning.to_owned()));
+        };
+
+        match state.denied.get(id) {
             Some(reason) => Err(Failure::statement(format!("{id} cannot be resumed. {reason}"))),
-            None => Ok(()),
+            None => Ok(None),
         }
     }
 }

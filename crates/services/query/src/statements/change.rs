@@ -98,7 +98,9 @@ impl Execution<'_> {
             after.apply(&prepared.command)?;
             let may_hide = self.authorize_name(&state, &prepared.command).await?;
             self.authorize(&state, &after, &prepared).await?;
-            self.call.server.denials.check_resume(&state, &prepared.command)?;
+            if let Some(text) = self.call.server.denials.check_resume(&state, &prepared.command)? {
+                self.host.warn(text);
+            }
             let owner = match prepared.command.query() {
                 Some(_) => Owner::of(&self.call.caller).await?,
                 None => None,

@@ -64,9 +64,11 @@ impl<'a> AclNames<'a> {
 
     /// The topics whose DENY applies to a subject that names no topic for certain. The title of a
     /// JSON Schema can be any text, so `hr-salary-changed` may belong to `hr` or to `hr-salary`.
+    /// So may `hr-salary-Changed`, whose last word is a record name without a namespace.
     fn possible_topics(self) -> impl Iterator<Item = &'a str> {
         let own = match self {
             Self::Own(own) | Self::Ambiguous { own, .. } => own,
+            Self::Record { topic, own } if !own[topic.len()..].contains('.') => topic,
             Self::Topic(_) | Self::Record { .. } => "",
         };
         own.match_indices('-').map(move |(at, _)| &own[..at]).filter(|it| is_topic_name(it))
@@ -76,7 +78,7 @@ impl<'a> AclNames<'a> {
     fn to_check(self, operation: AclOperation) -> Vec<&'a str> {
         match self {
             Self::Topic(topic) => vec![topic],
-            Self::Record { topic, own } => vec![topic, own],
+            Self::Record { topic, own } => self.possible_topics().chain([topic, own]).collect(),
             Self::Own(own) | Self::Ambiguous { own, .. } => {
                 let is_change = operation != AclOperation::Describe;
                 self.possible_topics().chain(is_change.then_some(own)).collect()
@@ -108,9 +110,9 @@ struct Facts<'a> {
     allowed: BTreeSet<&'a str>,
     /// The topic ACLs of the caller and the caller's groups, for any host.
     acls: Vec<AclBinding>,
-    /// The refused topics that exist.
+    /// The topics that exist, among those whose existence matters.
     existing: BTreeSet<String>,
-    /// The refused topics that the registry itself may not describe.
+    /// The topics among those that the registry itself may not describe.
     hidden: BTreeSet<String>,
 }
 
@@ -121,7 +123,8 @@ impl Facts<'_> {
         let is_read = self.operation == AclOperation::Describe;
         let allows = |name: &str| self.allowed.contains(name);
 
-        if let Some(topic) = names.possible_topics().find(|it| self.denies(it)) {
+        let is_certain = matches!(names, AclNames::Record { topic, .. } if self.may_exist(topic));
+        if !is_certain && let Some(topic) = self.denied_possible_topic(names) {
             return Denied(topic);
         }
 
@@ -137,9 +140,9 @@ impl Facts<'_> {
             AclNames::Record { topic, own } => {
                 // Require an ALLOW that does not match the topic. One that matches it has been
                 // overridden there, even if the registry cannot see by what.
-                let may_exist = self.existing.contains(topic) || self.hidden.contains(topic);
                 let is_granted = self.has_literal_grant(own)
-                    || !may_exist && self.grants(own).any(|acl| !matches_name(acl, topic));
+                    || !self.may_exist(topic)
+                        && self.grants(own).any(|acl| !matches_name(acl, topic));
                 if allows(own) && is_granted { Allowed } else { Missing(topic) }
             }
 
@@ -150,6 +153,14 @@ impl Facts<'_> {
                 if is_foreign { Missing(topic) } else { Allowed }
             }
         }
+    }
+
+    fn denied_possible_topic<'a>(&self, names: AclNames<'a>) -> Option<&'a str> {
+        names.possible_topics().find(|it| self.denies(it))
+    }
+
+    fn may_exist(&self, topic: &str) -> bool {
+        self.existing.contains(topic) || self.hidden.contains(topic)
     }
 
     /// Whether the broker refuses `name`, and a DENY explains that.
@@ -214,7 +225,7 @@ impl Call {
             }
         }
 
-        // A topic's existence matters only where the subject's own name is allowed without it.
+        // A topic's existence matters where the subject's own name is allowed without it.
         let mut topics = BTreeSet::new();
         for names in &subjects {
             if let AclNames::Record { topic, own } | AclNames::Ambiguous { topic, own } = *names
@@ -228,6 +239,15 @@ impl Call {
         let acls = self.caller_acls(&refused).await?;
         let mut facts =
             Facts { operation, allowed, acls, existing: BTreeSet::new(), hidden: BTreeSet::new() };
+
+        // It also decides whether a DENY on a shorter name reaches a record's subject.
+        for names in &subjects {
+            if let AclNames::Record { topic, .. } = *names
+                && facts.denied_possible_topic(*names).is_some()
+            {
+                topics.insert(topic.to_owned());
+            }
+        }
         self.find_topics(Vec::from_iter(topics), &mut facts).await?;
 
         Ok(subjects.into_iter().map(|names| facts.decide(names)).collect())

@@ -35,6 +35,7 @@ fn a_deny_pauses_a_query_and_a_removed_owner_is_reported() {
     let explained = platform.expect(200, "ann", "SHOW QUERIES EXTENDED;");
     assert!(explained.contains("PAUSED") && explained.contains(reason), "{explained}");
     assert!(platform.expect(400, "admin", "RESUME CSAS_COPY_0;").contains(reason));
+    assert!(platform.expect(200, "admin", "RESUME ALL;").contains("stays paused"));
 
     // The pause holds from the first moment after a restart.
     platform.ok("stop");
@@ -45,6 +46,10 @@ fn a_deny_pauses_a_query_and_a_removed_owner_is_reported() {
 
     platform.ok(&format!("kafka-acls --remove --force {deny}"));
     copies(&platform, "COPY", 2);
+
+    let deny = "--deny-principal User:ann --operation Describe --topic hr";
+    platform.ok(&format!("kafka-acls --add {deny}"));
+    reports(&platform, "User:ann is denied DESCRIBE on topic hr");
 
     platform.ok("kafka-acls --remove --force --topic hr");
     platform.audit_log_with(&["success|DeleteAcls|TOPIC hr|ALLOW User:ann to READ from *|"]);

@@ -69,6 +69,7 @@ fn a_deny_on_a_topic_protects_its_subjects_on_every_route() {
         "hr-Salary",
         "hr-salary",
         "hr-salary-changed",
+        "hr-Salary-Changed",
         "hr-Salary.v1.0",
         "hr-key",
         "hr-value",
@@ -96,6 +97,10 @@ fn a_deny_on_a_topic_protects_its_subjects_on_every_route() {
     for route in ["", "/ids"] {
         platform.expect(403, "denied", &format!("GET /registry/schemas/guids/{guid}{route}"));
     }
+
+    // The DENY does not reach the subjects of another topic whose name begins alike.
+    platform.ok("topics create hr-public");
+    platform.expect(200, "denied", &register("hr-public-Notice", r#""int""#));
 }
 
 #[test]
