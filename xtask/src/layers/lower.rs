@@ -10,6 +10,7 @@ pub(super) const ROWS: &[Row] = &[
         others: &["fancy-regex", "regex", "regex-syntax"],
     },
     Row { folder: "crates/types/csv", ours: &[], others: &[] },
+    Row { folder: "crates/types/streams-formats", ours: &[], others: &["base64"] },
     Row { folder: "crates/types/base", ours: &["java"], others: &[] },
     Row { folder: "crates/types/protocol", ours: &["base"], others: &[] },
     Row {

@@ -91,7 +91,17 @@ pub(super) const ROWS: &[Row] = &[
     // A backup has record batches, and a manifest in JSON with their SHA-256 sums.
     Row {
         folder: "crates/services/operations",
-        ours: &["base", "protocol", "records", "tier", "tls", "client", "health", "redrive"],
+        ours: &[
+            "base",
+            "protocol",
+            "records",
+            "tier",
+            "tls",
+            "client",
+            "health",
+            "redrive",
+            "streams-formats",
+        ],
         others: &[
             "base64",
             "data-encoding",
@@ -331,7 +341,7 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         folder: "crates/connectors/connector-mirror",
-        ours: &["connect-data", "connector-api", "client", "aws", "base"],
+        ours: &["connect-data", "connector-api", "client", "aws", "base", "streams-formats"],
         others: &["regex", "tokio", "tracing"],
     },
     Row {
@@ -441,8 +451,17 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/apps/tools",
         ours: &[
-            "java", "csv", "base", "protocol", "records", "log", "login", "group", "runtime",
+            "java",
+            "csv",
+            "base",
+            "protocol",
+            "records",
+            "log",
+            "login",
+            "group",
+            "runtime",
             "client",
+            "streams-formats",
         ],
         others: &["base64", "jiff", "comfy-table", "tracing"],
     },

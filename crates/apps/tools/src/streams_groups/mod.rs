@@ -3,7 +3,7 @@
 
 mod delete;
 mod describe;
-pub(crate) mod internal_topics;
+mod internal_topics;
 mod options;
 mod reset;
 mod topology;

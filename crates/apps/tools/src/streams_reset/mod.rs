@@ -11,13 +11,13 @@ mod positions;
 use headwater_base::ErrorCode;
 use headwater_client::admin::{GroupDescription, MemberToRemove};
 use headwater_client::{Admin, Error, ErrorKind};
+use headwater_streams_formats::is_internal_topic;
 
 use crate::cluster::{admin_config, client_properties, with_admin};
 use crate::console::{Console, Stop, Thrown};
 use crate::java::{hash_order, string_hash};
 use crate::jopt::OptionSet;
 use crate::streams_groups::describe_group;
-use crate::streams_groups::internal_topics::is_named_internal;
 
 struct Reset<'a> {
     admin: &'a Admin,
@@ -178,7 +178,7 @@ impl Reset<'_> {
             [self.options.values("input-topics")?, self.options.values("intermediate-topics")?]
                 .concat();
         topics
-            .retain(|topic| !users.contains(topic) && is_named_internal(topic, &self.application));
+            .retain(|topic| !users.contains(topic) && is_internal_topic(topic, &self.application));
 
         let specified = self.options.values("internal-topics")?;
         if !specified.iter().all(|topic| topics.contains(topic)) {

@@ -6,6 +6,7 @@ use std::time::Duration;
 use headwater_client::TopicPartition;
 use headwater_client::admin::OffsetSpec;
 use headwater_connector_api::{Properties, Result, SourceOffsets, now_ms};
+use headwater_streams_formats::is_repartition_topic;
 
 use super::settings::Comparison;
 use super::{Progress, Status, context, fail_on_warning, omissions, partition_mismatch};
@@ -360,12 +361,8 @@ fn replication_notes(
 /// truncations and offsets deleted before they were mirrored.
 fn describe_history(partition: &TopicPartition, position: &Position, status: &mut Status) {
     // Do not report deleted records of repartition topics, which Kafka Streams deletes as soon as
-    // it has processed them. Those of a foreign-key join have other suffixes.
-    let is_repartition =
-        ["-repartition", "-subscription-registration-topic", "-subscription-response-topic"]
-            .iter()
-            .any(|suffix| partition.topic.ends_with(suffix));
-    if position.deleted > 0 && !is_repartition {
+    // it has processed them.
+    if position.deleted > 0 && !is_repartition_topic(&partition.topic) {
         status.differences.insert(format!(
             "The source deleted {} offsets of {partition} before they were mirrored.",
             position.deleted

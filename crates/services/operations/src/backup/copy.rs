@@ -7,6 +7,7 @@ use futures_util::stream::FuturesUnordered;
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_client::config::Properties;
 use headwater_client::{Consumer, ErrorCode, Runtime, TopicPartition};
+use headwater_streams_formats::is_repartition_topic;
 
 use super::cut::Cut;
 use super::records::RecordWriter;
@@ -79,7 +80,11 @@ impl Run<'_> {
         let stored = self.stored(name);
         stored.start_offset = log.start;
         stored.end_offset = log.end;
-        let next = stored.next_offset.unwrap_or(if is_repartition(name) { 0 } else { log.start });
+        let next = stored.next_offset.unwrap_or(if is_repartition_topic(&name.topic) {
+            0
+        } else {
+            log.start
+        });
         // Resume directly after the last copied record. Later offsets have no known leader epoch,
         // so a truncation may have reassigned them to new records.
         let first = stored.last_record.map_or(next, |(end, _)| end.min(next)).max(log.start);
@@ -216,7 +221,7 @@ impl Run<'_> {
     }
 
     fn note_gap(&mut self, name: &TopicPartition, Range { start, end }: Range<i64>) {
-        if start < end && is_repartition(name) {
+        if start < end && is_repartition_topic(&name.topic) {
             self.stored(name).purged_before = end;
         } else if start < end {
             self.stored(name).gaps.push((start, end));
@@ -241,14 +246,6 @@ impl Run<'_> {
         }
         Ok(())
     }
-}
-
-/// Whether a Streams application deletes the topic's records once it has processed them. The two
-/// topics of a foreign-key join are repartition topics with other suffixes.
-pub(super) fn is_repartition(name: &TopicPartition) -> bool {
-    ["-repartition", "-subscription-registration-topic", "-subscription-response-topic"]
-        .iter()
-        .any(|suffix| name.topic.ends_with(suffix))
 }
 
 /// Creates a `read_committed` consumer without a group and with `auto.offset.reset=none`, so that

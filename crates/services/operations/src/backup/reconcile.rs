@@ -6,8 +6,9 @@ use std::collections::BTreeMap;
 use headwater_client::TopicPartition;
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_client::consumer::{DiscontinuityKind, LogPosition, PositionCheck};
+use headwater_streams_formats::is_repartition_topic;
 
-use super::copy::{consumer, is_repartition};
+use super::copy::consumer;
 use super::directory::check_length;
 use super::manifest::{Partition, Topic, Verified};
 use super::records::for_each_record;
@@ -65,7 +66,7 @@ impl Run<'_> {
     /// Starts a new version of a topic if the records of a partition show that its backup cannot
     /// be continued.
     async fn compare_records(&mut self, name: &TopicPartition) -> Result<()> {
-        if !is_repartition(name) && self.was_restored_in_place(name).await? {
+        if !is_repartition_topic(&name.topic) && self.was_restored_in_place(name).await? {
             let earlier = self.start_again(name)?;
             self.notes.insert(format!(
                 "{name} was emptied and restored, so it was copied again. The earlier version is \
