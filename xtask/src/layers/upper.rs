@@ -102,15 +102,7 @@ pub(super) const ROWS: &[Row] = &[
             "redrive",
             "streams-formats",
         ],
-        others: &[
-            "base64",
-            "data-encoding",
-            "futures-util",
-            "ring",
-            "serde",
-            "serde_json",
-            "thiserror",
-        ],
+        others: &["data-encoding", "futures-util", "ring", "serde", "serde_json", "thiserror"],
     },
     Row {
         folder: "crates/services/demo",

@@ -17,6 +17,7 @@ use super::periods::Periods;
 use super::records::{RecordReader, for_each_record};
 use super::replay::{Replayed, foreign_records};
 use super::settings::segment_period_ms;
+use super::upload_backlog::Append;
 use super::uploads::Uploads;
 use crate::Observer;
 use crate::error::{Error, Result};
@@ -84,9 +85,9 @@ impl ExactRestore<'_> {
             let periods = Periods::new(segment_period_ms(topic), self.runtime.wall_clock_ms());
             let append = async |buffer: &mut CopyBuffer| {
                 for chunk in buffer.take().into_iter().flat_map(|chunk| periods.split(chunk)) {
-                    let (end, bytes) = (chunk.offsets.end, chunk.bytes.len() as u64);
+                    let append = Append::of(&chunk, self.runtime.wall_clock_ms());
                     log.append_chunk(chunk).await?;
-                    uploads.appended(&name, end, bytes, &say_once).await?;
+                    uploads.appended(&name, append, &say_once).await?;
                 }
                 Ok(())
             };

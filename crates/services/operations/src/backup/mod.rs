@@ -37,6 +37,7 @@ mod scan;
 pub(crate) mod settings;
 mod topics;
 mod transfer;
+mod upload_backlog;
 mod uploads;
 mod verify;
 

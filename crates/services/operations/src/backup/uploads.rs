@@ -2,7 +2,7 @@
 //! disks.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
@@ -10,6 +10,7 @@ use headwater_client::{Admin, Runtime, TopicPartition};
 use headwater_health::words::size;
 
 use super::manifest::Topic;
+use super::upload_backlog::{Append, Backlog, UploadRule};
 use crate::error::{Error, Result};
 use crate::inventory::{Inventory, TopicSettings, offsets};
 
@@ -24,18 +25,10 @@ const STALL_TIMEOUT: Duration = Duration::from_mins(30);
 pub(super) struct Uploads<'a> {
     runtime: &'a Runtime,
     admin: &'a Admin,
-    /// The `segment.bytes` of each topic that the cluster uploads.
-    segment_bytes: BTreeMap<String, u64>,
+    /// The topics that the cluster uploads.
+    rules: BTreeMap<String, UploadRule>,
     max_pending_bytes: u64,
     backlogs: RefCell<BTreeMap<TopicPartition, Backlog>>,
-}
-
-/// The appends to a partition that are not known to be uploaded.
-#[derive(Default)]
-struct Backlog {
-    /// The end offset and the size of each append.
-    appends: VecDeque<(i64, u64)>,
-    bytes: u64,
 }
 
 impl<'a> Uploads<'a> {
@@ -45,23 +38,20 @@ impl<'a> Uploads<'a> {
         topics: &[&Topic],
     ) -> Result<Self> {
         let names = Vec::from_iter(topics.iter().map(|topic| topic.name.clone()));
-        let mut segment_bytes = BTreeMap::new();
-        for (name, settings) in TopicSettings::of_readable(admin, &names, None).await? {
-            let is_disabled = settings.values.get("remote.log.copy.disable");
-            if settings.is_tiered() && is_disabled.is_none_or(|it| it != "true") {
-                segment_bytes.extend(settings.number("segment.bytes").map(|it| (name, it as u64)));
-            }
-        }
+        let settings = TopicSettings::of_readable(admin, &names, None).await?;
+        let rules = BTreeMap::from_iter(
+            settings.into_iter().filter_map(|(name, it)| Some((name, UploadRule::of(&it)?))),
+        );
 
         let mut max_pending_bytes = DEFAULT_MAX_PENDING_BYTES;
-        if !segment_bytes.is_empty()
+        if !rules.is_empty()
             && let Ok(Inventory { directories, .. }) = Inventory::of(admin).await
             && let Some(free) =
                 directories.values().flatten().filter_map(|it| it.usable_bytes).min()
         {
             max_pending_bytes = free / FREE_SPACE_DIVISOR;
         }
-        Ok(Self { runtime, admin, segment_bytes, max_pending_bytes, backlogs: RefCell::default() })
+        Ok(Self { runtime, admin, rules, max_pending_bytes, backlogs: RefCell::default() })
     }
 
     /// Counts an append, and waits while too many bytes await their upload. `say` is called when a
@@ -69,19 +59,11 @@ impl<'a> Uploads<'a> {
     pub(super) async fn appended(
         &self,
         name: &TopicPartition,
-        end_offset: i64,
-        bytes: u64,
+        append: Append,
         say: &dyn Fn(&str),
     ) -> Result<()> {
-        if !self.segment_bytes.contains_key(&name.topic) {
-            return Ok(());
-        }
-        {
-            let mut backlogs = self.backlogs.borrow_mut();
-            let backlog = backlogs.entry(name.clone()).or_default();
-            backlog.appends.push_back((end_offset, bytes));
-            backlog.bytes += bytes;
-        }
+        let Some(&rule) = self.rules.get(&name.topic) else { return Ok(()) };
+        self.backlogs.borrow_mut().entry(name.clone()).or_insert(Backlog::new(rule)).push(append);
 
         let mut deadline = self.runtime.now() + STALL_TIMEOUT;
         while self.pending_bytes() > self.max_pending_bytes {
@@ -102,25 +84,17 @@ impl<'a> Uploads<'a> {
         Ok(())
     }
 
-    /// The bytes in closed segments that are not known to be uploaded.
+    /// The bytes whose upload is due, and not known to be complete.
     fn pending_bytes(&self) -> u64 {
-        self.backlogs.borrow().iter().map(|(name, it)| self.closed_bytes(name, it)).sum()
-    }
-
-    /// A lower bound of the bytes outside a partition's active segment, which is never uploaded.
-    /// That segment has at most `segment.bytes`, or else only the last append.
-    fn closed_bytes(&self, name: &TopicPartition, backlog: &Backlog) -> u64 {
-        let last = backlog.appends.back().map_or(0, |(_, bytes)| *bytes);
-        let first = backlog.appends.front().map_or(0, |(_, bytes)| *bytes);
-        // The uploaded offsets can end inside the first append.
-        backlog.bytes.saturating_sub(self.segment_bytes[&name.topic].max(last) + first)
+        let now_ms = self.runtime.wall_clock_ms();
+        self.backlogs.borrow().values().map(|it| it.due_bytes(now_ms)).sum()
     }
 
     /// Removes the appends that are uploaded, and returns whether there were any.
     async fn forget_uploaded(&self) -> Result<bool> {
         let waiting = Vec::from_iter(
             (self.backlogs.borrow().iter())
-                .filter(|(name, it)| self.closed_bytes(name, it) > 0)
+                .filter(|(_, it)| it.due_bytes(self.runtime.wall_clock_ms()) > 0)
                 .map(|(name, _)| name.clone()),
         );
         let spec = OffsetSpec::LatestTiered;
@@ -129,14 +103,7 @@ impl<'a> Uploads<'a> {
         let mut backlogs = self.backlogs.borrow_mut();
         let mut has_progress = false;
         for (name, last) in tiered {
-            let backlog = backlogs.entry(name).or_default();
-            while let Some(&(end, bytes)) = backlog.appends.front()
-                && end <= last.offset + 1
-            {
-                backlog.appends.pop_front();
-                backlog.bytes -= bytes;
-                has_progress = true;
-            }
+            has_progress |= backlogs.get_mut(&name).is_some_and(|it| it.forget(last.offset + 1));
         }
         Ok(has_progress)
     }

@@ -1,4 +1,4 @@
-//! Tests the restore of a tiered topic that is larger than the broker's disk.
+//! Tests the restore of a tiered topic onto a broker with a small disk.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Command, Stdio};
@@ -14,13 +14,13 @@ const RECORDS: i64 = 400;
 struct OnSmallDisk(Child);
 
 impl OnSmallDisk {
-    fn start(user: &User, port: u16) -> Self {
+    fn start(user: &User, port: u16, options: &str) -> Self {
         let script = format!(
             "mkdir disk && mount -t tmpfs -o size=32m none disk && exec \"$0\" start --quiet \
              --data disk/data --listen {}:{port} --services off --tiered-storage store \
              --override remote.log.manager.task.interval.ms=100 \
              --override offsets.topic.num.partitions=1 \
-             --override rlmm.config.remote.log.metadata.topic.num.partitions=1",
+             --override rlmm.config.remote.log.metadata.topic.num.partitions=1 {options}",
             user.host
         );
         let child = Command::new("unshare")
@@ -50,7 +50,7 @@ fn a_restore_waits_for_uploads_instead_of_filling_the_disk() {
     source.send("none", (0..RECORDS).map(|_| Record::new("events", vec![0; 100_000])));
     source.ok("backup saved");
 
-    let _process = OnSmallDisk::start(&user, 9093);
+    let _process = OnSmallDisk::start(&user, 9093, "");
     let target = Node { user: &user, port: 9093 };
     user.until("kafka-cluster cluster-id --bootstrap-server HOST:9093", "Cluster ID");
     let [store, away] = ["store", "away"].map(|name| user.folder.path().join(name));
@@ -70,4 +70,26 @@ fn a_restore_waits_for_uploads_instead_of_filling_the_disk() {
     assert!(lines.any(|line| line.contains("Restored 1 topic with 400 records")));
     assert!(restore.wait().unwrap().success());
     assert_eq!(target.values("events").len() as i64, RECORDS);
+}
+
+#[test]
+#[ignore = "needs user namespaces"]
+fn a_restore_does_not_wait_for_uploads_that_the_copy_lag_holds_back() {
+    let user = User::with_own_address();
+    let source = Node::start(&user, 9092, &[]);
+    // This is more than a quarter of the target's disk.
+    source.send("none", (0..130).map(|_| Record::new("events", vec![0; 100_000])));
+    source.ok("backup saved");
+
+    let _process = OnSmallDisk::start(&user, 9093, "--override log.remote.copy.lag.ms=3600000");
+    user.until("kafka-cluster cluster-id --bootstrap-server HOST:9093", "Cluster ID");
+    let mut restore = user.spawn(
+        "restore saved --execute -b HOST:9093 --set remote.storage.enable=true --set \
+         segment.bytes=1048576",
+    );
+    let mut lines = BufReader::new(restore.stdout.take().unwrap()).lines().map(Result::unwrap);
+    let outcome = lines.find(|line| line.contains("Waiting for") || line.contains("Restored"));
+    restore.kill().unwrap();
+    restore.wait().unwrap();
+    assert!(outcome.unwrap().contains("Restored 1 topic with 130 records"));
 }
