@@ -44,6 +44,27 @@ pub(crate) fn has_members(group: &GroupListing) -> bool {
     !matches!(group.state.as_str(), "Empty" | "Dead" | "")
 }
 
+pub(crate) fn is_share_group(group: &GroupListing) -> bool {
+    group.kind.eq_ignore_ascii_case("share")
+}
+
+/// Says what it means that the share groups among `groups` are not mirrored, if there are any.
+pub(crate) fn share_groups_note(groups: &[GroupListing]) -> Option<String> {
+    let ids =
+        Vec::from_iter(groups.iter().filter(|it| is_share_group(it)).map(|it| it.id.as_str()));
+    let subject = match ids.len() {
+        0 => return None,
+        1 => "1 share group is".to_owned(),
+        count => format!("{count} share groups are"),
+    };
+    Some(format!(
+        "{subject} not mirrored: {}. In the target, a share group starts at its \
+         share.auto.offset.reset, which by default skips the records that it has not processed. \
+         Let it reach lag 0 before it switches, or use `headwater mirror --exact`.",
+        ids.join(", ")
+    ))
+}
+
 /// What to do if an open transaction is committing one of a group's offsets.
 #[derive(Clone, Copy)]
 pub(crate) enum PendingOffsets {

@@ -10,10 +10,13 @@ use headwater_client::{ErrorCode, TopicPartition};
 use headwater_connector_api::{
     Context, Fields, Result, SourceBatch, SourceTask, async_trait, now_ms,
 };
+use headwater_streams_formats::without_topic_ids;
 
 use super::locator::Locator;
 use super::store::{CheckpointMap, Checkpoints, Syncs};
-use super::{PendingOffsets, group_offsets, has_members, list_groups};
+use super::{
+    PendingOffsets, group_offsets, has_members, is_share_group, list_groups, share_groups_note,
+};
 use crate::cluster::Cluster;
 use crate::flow::{Extent, Flow, Timer, internal_record};
 use crate::formats::Checkpoint;
@@ -50,13 +53,42 @@ struct Round {
     extents: BTreeMap<TopicPartition, Extent>,
 }
 
+/// Removes the source's topic ids from an offset's metadata. A consumer or a Streams application
+/// would otherwise mistake the target's topics for recreated ones.
+fn portable_metadata(committed: CommittedOffset) -> String {
+    if LogPosition::from(&committed).topic_id.is_zero() {
+        without_topic_ids(&committed.metadata).unwrap_or(committed.metadata)
+    } else {
+        String::new()
+    }
+}
+
+/// Lists the selected groups whose offsets can be translated, and reports the share groups.
+async fn translated_groups(
+    flow: &Flow,
+    filter: &GroupFilter,
+    admins: &Admins,
+) -> Result<Vec<GroupListing>> {
+    let groups = list_groups(filter, admins.of(Cluster::Source)).await?;
+    let (omitted, translated): (Vec<_>, Vec<_>) = groups.into_iter().partition(is_share_group);
+
+    flow.context.set_gauge("omitted_share_groups", omitted.len() as i64);
+    // A migration's monitor has the same message among its notes.
+    if !flow.config.topics.is_migration
+        && let Some(message) = share_groups_note(&omitted)
+    {
+        flow.context.warn(message);
+    }
+    Ok(translated)
+}
+
 impl CheckpointTask {
     pub(super) async fn start(config: CheckpointConfig, context: &Context) -> Result<Self> {
         let flow = Flow::new(&config.flow, context);
         let admins = Admins::new(&flow)?;
         let emitted =
             std::mem::take(&mut *Checkpoints::open(&flow, &config.replicas).await?.state());
-        let groups = list_groups(&config.groups, admins.of(Cluster::Source)).await?;
+        let groups = translated_groups(&flow, &config.groups, &admins).await?;
         tracing::info!(
             groups = groups.len(),
             checkpoints = emitted.len(),
@@ -85,7 +117,7 @@ impl CheckpointTask {
         let flow = &self.flow;
         let target = self.admins.of(Cluster::Target);
         if self.refresh_timer.take() {
-            self.groups = list_groups(&self.group_filter, self.admins.of(Cluster::Source)).await?;
+            self.groups = translated_groups(flow, &self.group_filter, &self.admins).await?;
         }
         if self.groups.is_empty() {
             return Ok(());
@@ -134,17 +166,12 @@ impl CheckpointTask {
                 }
             };
 
-            // Drop offset metadata that has the source's topic id, or a consumer would mistake the
-            // target topic for a recreated one.
-            let has_topic_id = !LogPosition::from(&committed).topic_id.is_zero();
-            let metadata = if has_topic_id { String::new() } else { committed.metadata };
-
             checkpoints.push(Checkpoint {
                 group: key.0,
                 target: key.1,
                 upstream,
                 downstream,
-                metadata,
+                metadata: portable_metadata(committed),
             });
         }
 

@@ -9,7 +9,9 @@ use headwater_connector_api::Result;
 
 use super::monitor::{MirroredPartition, Monitor};
 use super::{GroupState, Status};
-use crate::checkpoint::{PendingOffsets, group_offsets, has_members, list_groups};
+use crate::checkpoint::{
+    PendingOffsets, group_offsets, has_members, is_share_group, list_groups, share_groups_note,
+};
 use crate::cluster::Cluster;
 
 impl Monitor {
@@ -22,10 +24,16 @@ impl Monitor {
         let active_in_target =
             BTreeSet::from_iter(in_target.into_iter().filter(has_members).map(|it| it.id));
 
-        for group in
-            self.admins.source.list_groups().await.map_err(|error| Cluster::Source.error(error))?
-        {
-            if !self.group_filter.accepts(&group.id) || group.kind.eq_ignore_ascii_case("share") {
+        let in_source =
+            self.admins.source.list_groups().await.map_err(|error| Cluster::Source.error(error))?;
+        let (mut selected, excluded): (Vec<_>, Vec<_>) =
+            in_source.into_iter().partition(|group| self.group_filter.accepts(&group.id));
+        selected.sort_by(|left, right| left.id.cmp(&right.id));
+        status.omitted_groups.extend(excluded.into_iter().map(|group| group.id));
+        status.notes.extend(share_groups_note(&selected));
+
+        for group in selected {
+            if is_share_group(&group) {
                 status.omitted_groups.insert(group.id);
                 continue;
             }

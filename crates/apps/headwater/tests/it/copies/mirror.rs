@@ -5,9 +5,10 @@ use std::io::{BufRead as _, BufReader};
 use std::process::Child;
 
 use headwater_client::Record;
+use headwater_client::admin::CommittedOffset;
 use headwater_testkit::eventually;
 
-use super::{Node, exits, numbers};
+use super::{Node, exits, numbers, partition};
 use crate::membership::{User, says};
 
 const MIRROR: &str = "mirror --from HOST:9092 --to HOST:9093";
@@ -243,4 +244,29 @@ fn records_in_the_target_are_reported_and_stop_schemas_and_an_opposite_mirror() 
     let backward = "mirror --from HOST:9093 --to HOST:9092 --topic orders --until-ready";
     says(&exits(&user, 1, backward), &["They would go back and forth without end"]);
     assert_eq!(source.values("orders"), numbers(0..3));
+}
+
+#[test]
+fn share_groups_are_counted_and_streams_offsets_lose_their_topic_ids() {
+    /// The metadata of Kafka Streams, in Base64: version 2, a time, and no named numbers.
+    const STANDARD: &str = "AgAAAAAAAAAAAAAAAA==";
+    /// The same with the start of Headwater's extension.
+    const EXTENDED: &str = "AgAAAAAAAAAAAAAAAAEHBwcH";
+
+    let user = User::with_own_address();
+    let (source, target) = Node::pair(&user, &[]);
+    source.fill("jobs", 0..10);
+    source
+        .ok("kafka-configs --alter --group workers --add-config share.auto.offset.reset=earliest");
+    source.ok("kafka-console-share-consumer --topic jobs --group workers --timeout-ms 60000 \
+               --max-messages 1");
+    source.client(async |_, admin| {
+        let offset = CommittedOffset { metadata: EXTENDED.to_owned(), ..4.into() };
+        admin.alter_group_offsets("app", vec![(partition("jobs"), offset)]).await?.remove(0).1
+    });
+
+    says(&user.ok(UNTIL_READY), &["1 share group is not mirrored: workers. In the target"]);
+    assert_eq!(target.committed("app", "jobs").metadata, STANDARD);
+    let output = user.ok(&format!("{UNTIL_READY} --group app"));
+    assert!(!output.contains("share group is"), "{output}");
 }
