@@ -25,6 +25,7 @@ from pathlib import Path
 from typing import Any
 
 from confluent_kafka import KafkaError, Producer, ShareConsumer, TopicPartition
+from transactions import KafkaPythonTransactions, LibrdkafkaTransactions
 from workers import TIMEOUT_S, Worker, client, command, consumer, create, read, running
 
 from harness.connect import STRING_CONVERTER
@@ -148,19 +149,16 @@ class Platform:
 
     def copy_exactly_once(self, name: str, source: str, targets: Sequence[str], stop: threading.Event) -> None:
         choices, reader = random.Random(f"{self.seed} {name}"), consumer(self.bootstrap, name)
-        producer = Producer({**client(self.bootstrap), "transactional.id": name, "transaction.timeout.ms": 600_000, "compression.type": "lz4"})
-        producer.init_transactions(TIMEOUT_S)
-        for batch in self.batches(reader, source, stop):
-            for end in [producer.abort_transaction] * (choices.random() < 0.2) + [producer.commit_transaction]:
-                producer.begin_transaction()
-                for message in batch:
-                    for target in targets:
-                        # Each key of `latest` is written ten times in a row, so a key that a restore lacks is not written again.
-                        producer.produce(target, message.value(), message.key() or f"{name} {json.loads(message.value())['amount'] // 10}")
-                producer.flush(TIMEOUT_S)
-                producer.send_offsets_to_transaction([TopicPartition(source, 0, batch[-1].offset() + 1)], reader.consumer_group_metadata(), TIMEOUT_S)
-                time.sleep(choices.random() * 0.05)
-                end(TIMEOUT_S)
+        producer = KafkaPythonTransactions(self.bootstrap, name) if self.peers else LibrdkafkaTransactions(self.bootstrap, name, reader)
+        with contextlib.closing(producer):
+            for batch in self.batches(reader, source, stop):
+                # Each key of `latest` is written ten times in a row, so a key that a restore lacks is not written again.
+                records = [(target, message.key() or f"{name} {json.loads(message.value())['amount'] // 10}".encode(), message.value())
+                           for message in batch for target in targets]
+                for commits in [False] * (choices.random() < 0.2) + [True]:
+                    producer.write(records, source, batch[-1].offset() + 1)
+                    time.sleep(choices.random() * 0.05)
+                    producer.end(commits)
 
     def copy_at_least_once(self, stop: threading.Event) -> None:
         reader, producer = consumer(self.bootstrap, "dispatcher"), Producer(client(self.bootstrap))
