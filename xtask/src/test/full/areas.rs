@@ -508,6 +508,7 @@ pub(super) const AREAS: &[Area] = &[
     simulation::TIERED_CLUSTERS,
     simulation::TIERED_HAZARDS,
     simulation::SHARES,
+    simulation::EXACT_MIRROR,
     Area {
         name: "mixed",
         what: "clusters of Headwater and Apache Kafka",

@@ -10,6 +10,7 @@ mod cores;
 mod damaged_leaders;
 mod damaged_replicas;
 mod exact_copies;
+mod exact_mirror;
 mod failover_times;
 mod failure_rows;
 mod follower_moves;

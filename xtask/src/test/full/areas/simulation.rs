@@ -1,6 +1,6 @@
 //! The areas that run many seeds of the simulation.
 
-use super::{Area, Parts, SIMULATION};
+use super::{Area, CHECKED, Parts, SIMULATION};
 
 pub(super) const SEEDS: Area = Area {
     name: "seeds",
@@ -73,5 +73,17 @@ pub(super) const SHARES: Area = Area {
         count: 200,
         run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --shares --from $from --seeds \
               $count",
+    },
+};
+
+pub(super) const EXACT_MIRROR: Area = Area {
+    name: "exact-mirror",
+    what: "seeds of the exact mirror between two simulated clusters",
+    build: &[CHECKED],
+    parts: Parts::Counted {
+        total: 1_000,
+        count: 500,
+        run: "HEADWATER_FIRST_SEED=$from HEADWATER_SEEDS=$count xtask/cargo-checked test --test \
+              simulation exact_mirror::",
     },
 };
