@@ -135,6 +135,24 @@ pub(super) fn report(context: &Context, plugin: Plugin, topic: &str, new_id: Uui
     }
 }
 
+/// The topics of which `topic` is an exact copy. Without DESCRIBE_CONFIGS a copy counts as a
+/// recreated topic, as it does for a consumer.
+pub(super) async fn origins_of(
+    admin: &SharedAdmin,
+    topic: &str,
+) -> headwater_client::Result<TopicOrigins> {
+    let settings = match admin.topic_config(topic).await {
+        Err(error) if error.retriable() => return Err(error),
+        settings => settings.unwrap_or_default(),
+    };
+    let setting = settings.into_iter().find(|entry| entry.name == TopicOrigins::SETTING);
+    Ok(TopicOrigins::parse(&setting.and_then(|it| it.value).unwrap_or_default()))
+}
+
+pub(super) fn is_copy_of(origins: &TopicOrigins, id: Uuid) -> bool {
+    origins.nearest() == Some(id) || origins.end_offset(id, 0).is_some()
+}
+
 fn is_new(gap: &Gap, context: &Context) -> bool {
     let id = gap.id();
     !context.gaps().iter().any(|it| it.id == id && it.gap.position == gap.position)
@@ -265,13 +283,6 @@ impl Checker {
             return Ok(false);
         };
 
-        // Without DESCRIBE_CONFIGS a copy counts as a recreated topic, as it does for a consumer.
-        let settings = match self.admin.topic_config(topic).await {
-            Err(error) if error.retriable() => return Err(connect_error(error)),
-            settings => settings.unwrap_or_default(),
-        };
-        let setting = settings.into_iter().find(|entry| entry.name == TopicOrigins::SETTING);
-        let origins = TopicOrigins::parse(&setting.and_then(|it| it.value).unwrap_or_default());
-        Ok(origins.nearest() == Some(id) || origins.end_offset(id, 0).is_some())
+        Ok(is_copy_of(&origins_of(&self.admin, topic).await.map_err(connect_error)?, id))
     }
 }

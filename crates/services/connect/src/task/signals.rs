@@ -14,6 +14,7 @@ use tokio::time::{Instant, sleep};
 use tracing::Instrument as _;
 
 use super::Attempt;
+use super::recreated_topics::{is_copy_of, origins_of};
 use crate::clients::{ClientSettings, connect_error};
 
 const POLL_TIMEOUT: Duration = Duration::from_secs(1);
@@ -149,22 +150,39 @@ impl Reader {
         Ok(())
     }
 
+    /// Where to read a topic whose id is not that of the stored position.
+    async fn offsets_in_new_topic(&self) -> headwater_client::Result<BTreeMap<i32, i64>> {
+        let name = &self.topic.name;
+        if let Ok(earlier_id) = self.position.topic_id.parse() {
+            let origins = origins_of(&self.admin, name).await?;
+            if is_copy_of(&origins, earlier_id) {
+                // New signals can have the offsets after the copied ones.
+                let copied = self.position.offsets.iter().map(|(&partition, &offset)| {
+                    let end = origins.end_offset(earlier_id, partition);
+                    (partition, end.map_or(offset, |end| end.min(offset)))
+                });
+                return Ok(copied.collect());
+            }
+
+            self.context.warn(format!(
+                "The signal topic {name} was recreated, or copied with other offsets. Any signals \
+                 that were copied into it are applied again."
+            ));
+        }
+
+        if self.topic.group.is_empty() {
+            return Ok(BTreeMap::new());
+        }
+        let committed = self.admin.last_committed_offsets(&self.topic.group).await?;
+        let committed = committed.into_iter().filter(|(partition, _)| partition.topic == *name);
+        Ok(committed.map(|(key, it)| (key.partition.0, it.offset)).collect())
+    }
+
     async fn assign(&mut self) -> headwater_client::Result<()> {
         let described = self.admin.describe_topic(&self.topic.name).await?;
         let topic_id = described.id.to_string();
         if self.position.topic_id != topic_id {
-            let committed = match self.topic.group.is_empty() {
-                true => Vec::new(),
-                false => {
-                    Vec::from_iter(self.admin.last_committed_offsets(&self.topic.group).await?)
-                }
-            };
-            let committed =
-                committed.into_iter().filter(|(partition, _)| partition.topic == described.name);
-            self.position = Position {
-                topic_id,
-                offsets: committed.map(|(key, it)| (key.partition.0, it.offset)).collect(),
-            };
+            self.position = Position { offsets: self.offsets_in_new_topic().await?, topic_id };
         }
 
         let partition = |index| TopicPartition {
@@ -186,7 +204,68 @@ impl Reader {
 
 #[cfg(test)]
 mod tests {
+    use headwater_base::Uuid;
+    use headwater_client::Record;
+    use headwater_client::admin::{NewTopic, TopicOrigins};
+    use headwater_client::shared::SharedProducer;
+    use headwater_connector_api::FileAccess;
+    use headwater_test_broker::TestBroker;
+
     use super::*;
+
+    /// The first signal that a task gets after it has stored `offset` of the topic `topic_id`, and
+    /// whether it has a warning.
+    async fn first_signal(servers: &str, topic_id: Uuid, offset: i64) -> (Vec<u8>, bool) {
+        let context = Context::new("shop", 0, FileAccess::within("/nonexistent"));
+        let (sender, mut receiver) = mpsc::channel(1);
+        let reader = Reader {
+            admin: SharedAdmin::builder(servers).build().expect("an admin client"),
+            consumer: SharedConsumer::builder(servers)
+                .commit_by_hand()
+                .build()
+                .expect("a consumer"),
+            context: context.clone(),
+            topic: SignalTopic {
+                name: "signals".to_owned(),
+                key: "shop".to_owned(),
+                position: None,
+                group: String::new(),
+            },
+            position: Position { topic_id: topic_id.to_string(), offsets: [(0, offset)].into() },
+            sender,
+        };
+
+        tokio::select! {
+            () = reader.run() => unreachable!("the reader does not end"),
+            signal = receiver.recv() => {
+                (signal.expect("a signal").value, !context.report().warnings.is_empty())
+            }
+        }
+    }
+
+    #[tokio::test]
+    async fn an_exact_copy_of_the_topic_repeats_and_skips_no_signal() {
+        let broker = TestBroker::start().expect("a broker");
+        let servers = broker.bootstrap_servers();
+        let [origin, other] = [Uuid(7), Uuid(8)];
+        let origins = TopicOrigins::default().of_copy(origin, &[2]).to_string();
+        let configs = vec![(TopicOrigins::SETTING.to_owned(), Some(origins))];
+        let admin = SharedAdmin::builder(servers).build().expect("an admin client");
+        admin
+            .create_topic(NewTopic { configs, ..NewTopic::new("signals") })
+            .await
+            .expect("a topic");
+
+        let producer = SharedProducer::builder(servers).build().expect("a producer");
+        for value in ["applied", "pending", "after the copy"] {
+            let record = Record::new("signals", value).with_key("shop").with_partition(0);
+            producer.send(record).await.expect("an acknowledgement");
+        }
+
+        assert_eq!(first_signal(servers, origin, 1).await, (b"pending".to_vec(), false));
+        assert_eq!(first_signal(servers, origin, 3).await, (b"after the copy".to_vec(), false));
+        assert_eq!(first_signal(servers, other, 1).await, (b"applied".to_vec(), true));
+    }
 
     #[test]
     fn the_stored_format_is_read() {
