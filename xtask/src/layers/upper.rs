@@ -91,16 +91,18 @@ pub(super) const ROWS: &[Row] = &[
     // A backup has record batches, and a manifest in JSON with their SHA-256 sums.
     Row {
         folder: "crates/services/operations",
-        ours: &["base", "protocol", "records", "tier", "tls", "client", "health", "redrive"],
-        others: &[
-            "base64",
-            "data-encoding",
-            "futures-util",
-            "ring",
-            "serde",
-            "serde_json",
-            "thiserror",
+        ours: &[
+            "base",
+            "protocol",
+            "records",
+            "tier",
+            "tls",
+            "client",
+            "health",
+            "redrive",
+            "streams-formats",
         ],
+        others: &["data-encoding", "futures-util", "ring", "serde", "serde_json", "thiserror"],
     },
     Row {
         folder: "crates/services/demo",
@@ -331,7 +333,7 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         folder: "crates/connectors/connector-mirror",
-        ours: &["connect-data", "connector-api", "client", "aws", "base"],
+        ours: &["connect-data", "connector-api", "client", "aws", "base", "streams-formats"],
         others: &["regex", "tokio", "tracing"],
     },
     Row {
@@ -441,8 +443,17 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/apps/tools",
         ours: &[
-            "java", "csv", "base", "protocol", "records", "log", "login", "group", "runtime",
+            "java",
+            "csv",
+            "base",
+            "protocol",
+            "records",
+            "log",
+            "login",
+            "group",
+            "runtime",
             "client",
+            "streams-formats",
         ],
         others: &["base64", "jiff", "comfy-table", "tracing"],
     },
