@@ -193,8 +193,8 @@ pub(super) async fn start(
     if let Some(partition) = offsets::find_lost(server, application, query).await? {
         return Err(QueryError::temporary(format!(
             "The group {group} has no committed offset for {partition}, so the query would process \
-             records twice. The offsets have expired or were deleted. Set them with \
-             kafka-consumer-groups --reset-offsets, or DROP the query and create it again."
+             records twice. The offsets have expired, were deleted or were not in a backup. Set \
+             them with kafka-consumer-groups --reset-offsets, or DROP the query and create it again."
         )));
     }
 

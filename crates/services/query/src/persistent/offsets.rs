@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_client::TopicPartition;
-use headwater_client::admin::CommittedOffset;
+use headwater_client::admin::{CommittedOffset, TopicOrigins};
 use headwater_host::{CancellationToken, TaskResult};
 use headwater_sql::{PersistentQuery, ProcessingError, ProcessingErrorKind, SourceKind};
 use tokio::sync::watch;
@@ -61,9 +61,30 @@ pub(crate) async fn commit_start_offsets(
     Ok(admin.alter_group_offsets(&server.name(application), offsets).await?)
 }
 
+/// If a topic was restored with its offsets from the one on which a query was created, returns the
+/// offset up to which each of that topic's partitions was restored.
+pub(super) async fn restored_ends(
+    server: &Server,
+    query: &PersistentQuery,
+    topic: &str,
+) -> Result<Option<Vec<i64>>> {
+    let settings = match server.context.clients().admin()?.topic_config(topic).await {
+        // Without DESCRIBE_CONFIGS, a restored topic looks like any recreated one.
+        Err(error) if !error.retriable() => return Ok(None),
+        settings => settings?,
+    };
+    let setting = settings.into_iter().find(|it| it.name == TopicOrigins::SETTING);
+    let origins = TopicOrigins::parse(&setting.and_then(|it| it.value).unwrap_or_default());
+
+    Ok(query.topics.get(topic).and_then(|original| {
+        let id = original.id.parse().ok()?;
+        (0..original.end_offsets.len() as i32).map(|index| origins.end_offset(id, index)).collect()
+    }))
+}
+
 /// Finds an input partition for which the query's consumer group has lost its committed offset. A
 /// recreated topic also has no committed offsets, but is not reported: the query reads it from
-/// offset 0.
+/// offset 0. A stream that was restored is reported, because the query may have read its records.
 pub(super) async fn find_lost(
     server: &Server,
     application: &str,
@@ -96,6 +117,13 @@ pub(super) async fn find_lost(
         if admin.describe_topic(&source.topic).await?.id.to_string() == original.id {
             return Ok(missing.pop());
         }
+        if source.kind == SourceKind::Stream
+            && let Some(ends) = restored_ends(server, query, &source.topic).await?
+            && let Some(lost) = missing.iter().find(|it| ends[it.partition.0 as usize] > 0)
+        {
+            return Ok(Some(lost.clone()));
+        }
+
         // The source topic was recreated, which explains why the query has no committed offsets.
         // Warn anyway: only the original topic id is known, so the offsets may instead have been
         // lost after an earlier recreation.

@@ -9,7 +9,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::creation::is_exactly_once;
 use super::launch::closes_idle_partitions;
-use super::offsets::committed;
+use super::offsets::{committed, restored_ends};
 use crate::catalog::State;
 use crate::failure::Result;
 use crate::mutex::lock;
@@ -104,19 +104,33 @@ pub(crate) async fn of_recreated_sources(
         return Ok(Vec::new());
     }
 
-    let sources = query.plan.sources().into_iter().filter(|it| recreated.contains(&it.topic));
-    let warnings = sources.map(|source| {
+    let mut warnings = Vec::new();
+    for source in query.plan.sources().into_iter().filter(|it| recreated.contains(&it.topic)) {
+        let topic = &source.topic;
+        if let Some(ends) = restored_ends(server, query, topic).await? {
+            // A backup with a record from after the query's creation also has its offsets, and the
+            // restore has compared them with its state.
+            let at_creation = &query.topics[topic].end_offsets;
+            if ends.iter().zip(at_creation).all(|(restored, earlier)| restored <= earlier) {
+                warnings.push(format!(
+                    "The topic {topic} was restored from a backup that may be older than the \
+                     query, so the results can include records twice. Unless the restore or you \
+                     have set the query's offsets, DROP or TERMINATE it, and create it again."
+                ));
+            }
+            continue;
+        }
+
         let effect = match source.kind {
             SourceKind::Table => "keep rows that the new topic does not have",
             SourceKind::Stream => "include the earlier topic's records, and lack its unread ones",
         };
-        format!(
-            "The topic {} was deleted and created again, so the results can {effect}. DROP or \
-             TERMINATE the query, and create it again.",
-            source.topic
-        )
-    });
-    Ok(warnings.collect())
+        warnings.push(format!(
+            "The topic {topic} was deleted and created again, so the results can {effect}. DROP or \
+             TERMINATE the query, and create it again."
+        ));
+    }
+    Ok(warnings)
 }
 
 /// The current warnings about a query, each beginning with its id. They name another query only if

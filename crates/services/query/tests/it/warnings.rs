@@ -1,8 +1,8 @@
 //! Tests where the warnings about distorted results are shown, and schema resolution with a real
 //! registry.
 
-use headwater_client::Record;
-use headwater_client::admin::NewTopic;
+use headwater_client::admin::{NewTopic, TopicOrigins};
+use headwater_client::{PartitionIndex, Record, TopicPartition};
 use headwater_serdes::block_on;
 use serde_json::json;
 
@@ -100,6 +100,43 @@ fn a_recreated_source_is_a_lasting_problem() {
 
     it.await_warning("CTAS_O_0: The topic t was deleted and created again");
     it.await_problem("query-inexact", "O");
+}
+
+#[test]
+fn a_restored_source_is_a_problem_only_for_a_query_that_the_backup_lacks() {
+    let it = Fixture::start(&[("s", 1)]);
+    let produce = |count| it.produce((0..count).map(|_| record("s", 0, json!({"n": 1}))));
+    it.run(
+        "CREATE STREAM s (n INT) WITH (kafka_topic='s', value_format='JSON');
+         CREATE STREAM early AS SELECT * FROM s;",
+    );
+    produce(3);
+    it.run("CREATE STREAM late AS SELECT * FROM s;");
+    it.await_rows("SELECT COUNT(*) FROM early;", "[3]");
+    for id in ["CSAS_EARLY_0", "CSAS_LATE_1"] {
+        it.stop(&format!("PAUSE {id};"), id);
+    }
+
+    // These are the steps of a restore from a backup that was taken between the two statements.
+    let admin = admin(&it.broker);
+    let origins =
+        TopicOrigins::default().of_copy(block_on(admin.describe_topic("s")).unwrap().id, &[3]);
+    block_on(admin.delete_topic("s")).unwrap();
+    block_on(admin.create_topic(NewTopic { partitions: Some(1), ..NewTopic::new("s") })).unwrap();
+    produce(3);
+    let origins = origins.to_string();
+    block_on(admin.set_topic_config("s", &[(TopicOrigins::SETTING, Some(origins.as_str()))]))
+        .unwrap();
+    let group = it.query("EARLY")["consumerGroupId"].clone();
+    let end = (TopicPartition { topic: "s".to_owned(), partition: PartitionIndex(0) }, 3.into());
+    block_on(admin.alter_group_offsets(group.as_str().unwrap(), vec![end])).unwrap();
+
+    it.run("RESUME ALL;");
+    produce(1);
+    it.await_rows("SELECT COUNT(*) FROM early;", "[4]");
+    it.await_error("LATE", "has no committed offset for s-0");
+    it.await_warning("CSAS_LATE_1: The topic s was restored from a backup");
+    assert!(!it.warnings().contains("CSAS_EARLY_0: The topic"));
 }
 
 #[test]
