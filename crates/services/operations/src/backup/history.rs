@@ -6,11 +6,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use headwater_client::Uuid;
+use headwater_client::admin::TopicOrigins;
 use serde::{Deserialize, Serialize};
 
+use super::commit_metadata::portable;
 use super::directory::BackupDirectory;
 use super::manifest::{Acl, Commit, Manifest, Quota, SavedRun, Settings, Topic};
 use crate::error::{Error, Result};
+use crate::exact;
+use crate::groups::Group;
 use crate::share_state::Deliveries;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -67,17 +72,83 @@ impl TopicState {
         self.partitions.iter().map(|it| it.end_offset).collect()
     }
 
+    pub(super) fn consumer_groups(&self) -> impl Iterator<Item = Group> {
+        let ids = self.partitions.iter().flat_map(|it| it.commits.keys());
+        ids.map(|id| Group { id: id.clone(), is_share: false })
+    }
+
+    /// The number of offsets after a consumer group's committed ones.
+    pub(super) fn lag(&self, group: &str) -> i64 {
+        let lag = |it: &PartitionState| {
+            (it.end_offset - it.commits.get(group).map_or(0, |commit| commit.offset)).max(0)
+        };
+        self.partitions.iter().map(lag).sum()
+    }
+
     /// Gives a topic the settings and group offsets of this state. Its records do not change.
     pub(super) fn apply(&self, topic: &mut Topic) {
         topic.settings.clone_from(&self.settings);
         topic.inherited_settings.clone_from(&self.inherited_settings);
+
+        let readers = BTreeSet::from_iter(self.consumer_groups().map(|it| it.id));
+        let share_readers = BTreeSet::from_iter(
+            self.partitions.iter().flat_map(|it| it.share_starts.keys().cloned()),
+        );
         for (index, stored) in topic.partitions.iter_mut().enumerate() {
-            let state = self.partitions.get(index).cloned().unwrap_or_default();
+            let mut state = self.partitions.get(index).cloned().unwrap_or_default();
+
+            // Clients commit nothing for an empty partition, and a partition may have been added
+            // since. A group that went on to read it had processed none of its records.
+            let offset = stored.first_offset();
+            if state.end_offset <= offset {
+                let start = |id: &String| (id.clone(), Commit { offset, metadata: String::new() });
+                for (saved, later, readers) in [
+                    (&mut state.commits, &stored.commits, &readers),
+                    (&mut state.share_starts, &stored.share_starts, &share_readers),
+                ] {
+                    let mut starts = BTreeMap::from_iter(
+                        later.keys().filter(|id| readers.contains(*id)).map(start),
+                    );
+                    starts.append(saved);
+                    *saved = starts;
+                }
+            }
+
             stored.commits = state.commits;
             stored.share_starts = state.share_starts;
             stored.share_deliveries = state.share_deliveries;
         }
     }
+
+    /// Gives this state of the topic `origin` to a topic that was restored from it with its offsets.
+    pub(super) fn apply_to_copy(&self, origin: Uuid, copy: &mut Topic) {
+        let origins = exact::origins(&copy.settings);
+        self.apply(copy);
+        copy.settings.insert(TopicOrigins::SETTING.to_owned(), origins.to_string());
+
+        for (index, stored) in (0..).zip(&mut copy.partitions) {
+            // The copy has other records after this offset.
+            let end = origins.end_offset(origin, index).unwrap_or(0);
+            for commit in stored.commits.values_mut().chain(stored.share_starts.values_mut()) {
+                let saved = portable(commit.offset, &commit.metadata, origin);
+                *commit = Commit { offset: saved.offset.min(end), metadata: saved.metadata };
+            }
+            stored.share_deliveries.clear();
+        }
+    }
+}
+
+/// The state of the topics that the last run found.
+pub(super) fn topic_states(manifest: &Manifest) -> TopicStates {
+    let existing = manifest.topics.iter().filter(|it| it.missing_since_ms.is_none());
+    existing.map(|it| (it.selector(), TopicState::of(it))).collect()
+}
+
+/// The name and the id in a topic's [selector](Topic::selector).
+pub(super) fn name_and_id(selector: &str) -> Option<(&str, Uuid)> {
+    // A name cannot have an `@`, and an id cannot have a period.
+    let (name, version) = selector.split_once('@')?;
+    Some((name, version.split('.').next()?.parse().ok()?))
 }
 
 /// Writes the files with the state that a manifest has, and adds its run to `runs` unless nothing
@@ -88,13 +159,11 @@ pub(super) fn save_run(
     cut_ms: i64,
     runs: &mut Vec<SavedRun>,
 ) -> Result<()> {
-    let existing = manifest.topics.iter().filter(|it| it.missing_since_ms.is_none());
-    let topics = TopicStates::from_iter(existing.map(|it| (it.selector(), TopicState::of(it))));
     let run = SavedRun {
         start_ms: manifest.time_ms,
         cut_ms,
         cluster: directory.write_state(&ClusterState::of(manifest))?,
-        topics: directory.write_state(&topics)?,
+        topics: directory.write_state(&topic_states(manifest))?,
     };
 
     if runs.last().is_none_or(|last| last.files() != run.files()) {

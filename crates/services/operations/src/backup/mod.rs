@@ -40,6 +40,7 @@ mod transfer;
 mod upload_backlog;
 mod uploads;
 mod verify;
+mod versions;
 
 pub use plan::{RestoreOptions, RestorePlan, TopicRestore};
 pub use restore::restore;

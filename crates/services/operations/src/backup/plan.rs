@@ -12,6 +12,7 @@ use super::contents::Contents;
 use super::directory::{BackupDirectory, file_path};
 use super::manifest::{Manifest, Partition, Topic};
 use super::saved_state::SavedState;
+use super::versions::{doubt, was_replaced};
 use crate::error::{Error, Result};
 use crate::planner::{Change, Choices};
 
@@ -88,8 +89,12 @@ pub(super) struct Selection {
 }
 
 impl Selection {
-    pub(super) fn new(manifest: &Manifest, options: &RestoreOptions) -> Result<Self> {
-        let topics = select(manifest, options)?;
+    pub(super) fn new(
+        directory: &BackupDirectory,
+        manifest: &Manifest,
+        options: &RestoreOptions,
+    ) -> Result<Self> {
+        let topics = select(directory, manifest, options)?;
         let is_partial = !options.topics.is_empty();
         let selected =
             BTreeMap::from_iter(topics.iter().map(|topic| (&topic.name, topic.selector())));
@@ -115,6 +120,9 @@ impl Selection {
                  then.\n{}",
                 notes.join("\n")
             )));
+        }
+        if let Some(time_ms) = options.until_ms.or(options.state_ms) {
+            notes.extend(topics.iter().filter_map(|topic| doubt(manifest, topic, time_ms)));
         }
         if let Some(until_ms) = options.until_ms {
             notes.extend(
@@ -322,14 +330,21 @@ fn retention_note(topic: &Topic, is_exact: bool) -> Option<String> {
 
 /// For each topic name, selects the topic that existed at the restore time. Topics deleted by then
 /// are restored only if explicitly named.
-fn select<'a>(manifest: &'a Manifest, options: &RestoreOptions) -> Result<Vec<&'a Topic>> {
+fn select<'a>(
+    directory: &BackupDirectory,
+    manifest: &'a Manifest,
+    options: &RestoreOptions,
+) -> Result<Vec<&'a Topic>> {
     let until_ms = options.until_ms.or(options.state_ms).unwrap_or(i64::MAX);
     let mut chosen = BTreeMap::<&str, &Topic>::new();
     // Skip Apache Kafka's remote log metadata topic, which earlier releases backed up: it is valid
     // only in its own cluster.
     let restorable = || manifest.topics.iter().filter(|topic| topic.name != METADATA_TOPIC);
     for topic in restorable() {
-        if chosen.get(topic.name.as_str()).is_none_or(|old| was_replaced(old, topic, until_ms)) {
+        if chosen
+            .get(topic.name.as_str())
+            .is_none_or(|old| was_replaced(directory, old, topic, until_ms))
+        {
             chosen.insert(&topic.name, topic);
         }
     }
@@ -362,27 +377,22 @@ fn select<'a>(manifest: &'a Manifest, options: &RestoreOptions) -> Result<Vec<&'
     Ok(named.into_values().collect())
 }
 
-fn was_replaced(old: &Topic, new: &Topic, until_ms: i64) -> bool {
-    let first_ms = |topic: &Topic| topic.files().map(|file| file.first_timestamp).min();
-    // Estimate when the topic was recreated from the new topic's first record timestamp, but only
-    // if that is after the old topic was last seen. A topic restored from a backup has records from
-    // before its creation.
-    let created_ms =
-        first_ms(new).filter(|ms| *ms >= old.last_seen_ms && Some(*ms) > first_ms(old));
-    old.missing_since_ms.into_iter().chain(created_ms).any(|ms| ms <= until_ms)
-}
-
 #[cfg(test)]
 mod tests {
     use super::super::manifest::RecordFile;
     use super::*;
+
+    fn no_files() -> BackupDirectory {
+        BackupDirectory::for_reading(std::path::Path::new(""))
+    }
 
     #[test]
     fn remote_log_metadata_is_not_restored() {
         let topics =
             [METADATA_TOPIC, "t"].map(|name| Topic { name: name.to_owned(), ..Topic::default() });
         let manifest = Manifest { topics: topics.into(), ..Manifest::default() };
-        let selected = select(&manifest, &RestoreOptions::default()).expect("no topic is named");
+        let selected =
+            select(&no_files(), &manifest, &RestoreOptions::default()).expect("no topic is named");
         assert_eq!(Vec::from_iter(selected.iter().map(|it| it.name.as_str())), ["t"]);
     }
 
@@ -412,7 +422,7 @@ mod tests {
                 until_ms,
                 ..RestoreOptions::default()
             };
-            select(&manifest, &options)
+            select(&no_files(), &manifest, &options)
                 .expect("known topics")
                 .iter()
                 .map(|it| it.id.as_str())
@@ -427,11 +437,32 @@ mod tests {
 
     fn notes(manifest: &Manifest, until_ms: Option<i64>) -> String {
         let options = RestoreOptions { until_ms, ..RestoreOptions::default() };
-        Selection::new(manifest, &options)
+        Selection::new(&no_files(), manifest, &options)
             .expect("a topic is selected")
             .plan(manifest, 1, &Change::default())
             .notes
             .join("\n")
+    }
+
+    #[test]
+    fn the_plan_names_a_later_topic_that_may_have_existed_at_the_chosen_time() {
+        let topic = |id: &str, last_seen_ms, missing_since_ms| {
+            let files = vec![RecordFile { first_timestamp: 10, ..RecordFile::default() }];
+            Topic {
+                name: "a".to_owned(),
+                id: id.to_owned(),
+                last_seen_ms,
+                missing_since_ms,
+                partitions: vec![Partition { files, ..Partition::default() }],
+                ..Topic::default()
+            }
+        };
+        let topics = vec![topic("old", 100, Some(300)), topic("new", 300, None)];
+        let manifest = Manifest { time_ms: 300, topics, ..Manifest::default() };
+
+        let warning = "If the later one existed then, select it with --topic a@new";
+        let warns = [50, 200, 350].map(|ms| notes(&manifest, Some(ms)).contains(warning));
+        assert_eq!(warns, [false, true, false]);
     }
 
     #[test]

@@ -109,7 +109,7 @@ impl<'a> Restore<'a> {
         observer: &mut dyn Observer,
         show: impl FnOnce(&RestorePlan, &mut dyn Observer),
     ) -> Result<RestorePlan> {
-        let mut selection = Selection::new(&self.manifest, self.options)?;
+        let mut selection = Selection::new(&self.directory, &self.manifest, self.options)?;
         let brokers = self.admin.describe_cluster(false).await?.brokers.len();
         let existing = self.check_targets(&mut selection).await?;
         // Verify all backup files first, so that damage cannot leave a topic half restored.
@@ -478,6 +478,9 @@ impl<'a> Restore<'a> {
         for topic in selection.unfinished() {
             settings::set_segments(&self.admin, topic).await?;
             settings::enable_tiering(&self.admin, topic).await?;
+        }
+        if selection.renumbering_cause.is_none() {
+            settings::limit_segments(&self.admin, selection.unfinished()).await?;
         }
 
         let mut marks = Vec::new();

@@ -3,13 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_client::admin::AclBinding;
-use headwater_health::words::{some_of, things};
+use headwater_health::words::some_of;
 
 use super::directory::BackupDirectory;
-use super::history::{ClusterState, TopicStates};
+use super::history::{ClusterState, TopicStates, name_and_id, topic_states};
 use super::manifest::{Manifest, Partition, SavedRun, Topic};
 use super::plan::RestoreOptions;
 use crate::error::{Error, Result};
+use crate::exact;
+use crate::groups::Group;
 use crate::planner::groups::is_changelog;
 
 #[derive(Default)]
@@ -21,6 +23,11 @@ pub(super) struct SavedState {
     pub deleted_acls: BTreeSet<AclBinding>,
     /// The end offsets of the changelog topics at the time of the restored group offsets.
     pub changelogs: BTreeMap<String, Vec<i64>>,
+    /// The state of all topics in the chosen run.
+    pub topics: TopicStates,
+    /// The groups that have offsets in each restored topic in the last run, if an earlier one is
+    /// chosen.
+    pub later_groups: BTreeMap<String, BTreeSet<Group>>,
     pub notes: Vec<String>,
 }
 
@@ -72,6 +79,8 @@ impl SavedState {
         {
             state.rewind(manifest, &states, time_ms, topics);
         }
+
+        state.topics = if states.is_empty() { topic_states(manifest) } else { states };
         Ok(state)
     }
 
@@ -83,9 +92,7 @@ impl SavedState {
         acls.extend(self.deleted_acls.iter().cloned().map(Into::into));
         self.cluster = ClusterState { acls, ..earlier };
 
-        // A selector is `NAME@ID`, and a topic's name cannot have that character.
-        let named =
-            topics.iter().filter_map(|(selector, it)| Some((selector.split_once('@')?.0, it)));
+        let named = topics.iter().filter_map(|(selector, it)| Some((name_and_id(selector)?.0, it)));
         self.changelogs = named
             .filter(|(name, _)| is_changelog(name))
             .map(|(name, it)| (name.to_owned(), it.end_offsets()))
@@ -105,36 +112,36 @@ impl SavedState {
         time_ms: i64,
         topics: &mut [Topic],
     ) {
-        let mut without_offsets = BTreeSet::new();
         for topic in topics {
             let later = groups(topic);
             // Format 1 does not have the time of each topic.
             let seen_ms =
                 if topic.last_seen_ms > 0 { topic.last_seen_ms } else { manifest.time_ms };
+            let origins = exact::origins(&topic.settings);
+            let original = states.iter().find_map(|(selector, state)| {
+                let (name, id) = name_and_id(selector)?;
+                (name == topic.name && origins.end_offset(id, 0).is_some()).then_some((id, state))
+            });
+
             if let Some(state) = states.get(&topic.selector()) {
                 state.apply(topic);
-                without_offsets.extend(&later - &groups(topic));
+                self.later_groups.insert(topic.name.clone(), later);
+            } else if let Some((id, state)) = original {
+                state.apply_to_copy(id, topic);
+                self.later_groups.insert(topic.name.clone(), later);
             } else if seen_ms > time_ms && !later.is_empty() {
                 topic.partitions.iter_mut().for_each(|it| it.share_deliveries.clear());
                 self.notes.push(format!(
                     "No run before that time has {}, so its groups get later offsets, and skip \
                      the records that they had not processed then: {}. Reset their offsets.",
                     topic.name,
-                    some_of(&Vec::from_iter(later.iter().map(String::as_str)))
+                    some_of(&Vec::from_iter(later.iter().map(|it| it.id.as_str())))
                 ));
             }
-        }
-
-        if !without_offsets.is_empty() {
-            self.notes.push(format!(
-                "In some topics, {} had no offsets at that run, so auto.offset.reset applies: {}.",
-                things(without_offsets.len() as u64, "group"),
-                some_of(&Vec::from_iter(without_offsets.iter().map(String::as_str)))
-            ));
         }
     }
 }
 
-fn groups(topic: &Topic) -> BTreeSet<String> {
-    topic.partitions.iter().flat_map(Partition::groups).map(|(group, _)| group.id).collect()
+pub(super) fn groups(topic: &Topic) -> BTreeSet<Group> {
+    topic.partitions.iter().flat_map(Partition::groups).map(|(group, _)| group).collect()
 }

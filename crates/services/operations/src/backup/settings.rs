@@ -8,7 +8,7 @@ use headwater_client::{Admin, ErrorCode};
 use super::manifest::{Settings, Topic};
 use crate::error::{Error, Result};
 use crate::exact::{MARK, is_copy_setting};
-use crate::inventory::{REMOTE_STORAGE, TopicSettings};
+use crate::inventory::{Inventory, REMOTE_STORAGE, TopicSettings};
 
 /// The temporary topic settings during a restore, under which a broker does not modify, reject or
 /// delete records.
@@ -32,6 +32,13 @@ const INHERITED: [&str; 5] = [
     SEGMENT_MS,
 ];
 const SEGMENT_MS: &str = "segment.ms";
+const SEGMENT_BYTES: &str = "segment.bytes";
+const DEFAULT_SEGMENT_BYTES: u64 = 1 << 30;
+/// The room that a lowered segment has besides the topic's largest batch, since an append has more.
+const SEGMENT_MARGIN_BYTES: u64 = 2 << 20;
+/// The part of the fullest log directory's free space that the active segments of tiered topics
+/// may take.
+const ACTIVE_SPACE_DIVISOR: u64 = 4;
 /// Each limit of a tiered topic's disks, with the limit that applies if it is -2.
 const LOCAL_RETENTION: [(&str, &str); 2] =
     [("local.retention.ms", "retention.ms"), ("local.retention.bytes", "retention.bytes")];
@@ -122,7 +129,7 @@ fn trial_topic() -> NewTopic {
 /// because they may not fit on the local disks. If the cluster rejects the setting, [`restore`]
 /// reports that later.
 pub(super) async fn enable_tiering(admin: &Admin, topic: &Topic) -> Result<()> {
-    if !topic.settings.get(REMOTE_STORAGE).is_some_and(|it| it.eq_ignore_ascii_case("true")) {
+    if !is_tiered(topic) {
         return Ok(());
     }
 
@@ -131,6 +138,41 @@ pub(super) async fn enable_tiering(admin: &Admin, topic: &Topic) -> Result<()> {
         Some(set(local, topic.setting(local).filter(|it| *it != "-2").or(topic.setting(total))?))
     });
     set_if_accepted(admin, topic, limits.chain([set(REMOTE_STORAGE, "true")]).collect()).await
+}
+
+fn is_tiered(topic: &Topic) -> bool {
+    topic.settings.get(REMOTE_STORAGE).is_some_and(|it| it.eq_ignore_ascii_case("true"))
+}
+
+/// Lowers `segment.bytes` of the tiered topics if their active segments, which are never uploaded,
+/// could fill a disk. [`restore`] resets it.
+pub(super) async fn limit_segments<'t>(
+    admin: &Admin,
+    topics: impl Iterator<Item = &'t Topic>,
+) -> Result<()> {
+    let tiered = Vec::from_iter(topics.filter(|it| is_tiered(it)));
+    if tiered.is_empty() {
+        return Ok(());
+    }
+
+    // The user may lack the right to read the free space.
+    let directories = Inventory::of(admin).await.unwrap_or_default().directories;
+    let free = directories.values().flatten().filter_map(|it| it.usable_bytes).min();
+    let Some(room) = free.map(|it| it / ACTIVE_SPACE_DIVISOR) else { return Ok(()) };
+
+    let partitions: u64 = tiered.iter().map(|it| it.partitions.len() as u64).sum();
+    let defaults = defaults(admin).await?;
+    for topic in tiered {
+        let number = |name: &str| {
+            topic.setting(name).or(defaults.get(name).map(String::as_str))?.parse::<u64>().ok()
+        };
+        let smallest = number("max.message.bytes").unwrap_or(0) + SEGMENT_MARGIN_BYTES;
+        let limit = (room / partitions).max(smallest);
+        if limit < number(SEGMENT_BYTES).unwrap_or(DEFAULT_SEGMENT_BYTES) {
+            set_if_accepted(admin, topic, vec![set(SEGMENT_BYTES, &limit.to_string())]).await?;
+        }
+    }
+    Ok(())
 }
 
 /// The period of record timestamps that one restored segment covers, if the topic deletes records
@@ -147,7 +189,7 @@ pub(super) fn segment_period_ms(topic: &Topic) -> Option<i64> {
 
 /// Makes a topic's segments roll and free their space as the source's did, before its records are restored.
 pub(super) async fn set_segments(admin: &Admin, topic: &Topic) -> Result<()> {
-    let own = ["segment.bytes", "file.delete.delay.ms"].into_iter();
+    let own = [SEGMENT_BYTES, "file.delete.delay.ms"].into_iter();
     let own = own.filter_map(|name| Some(set(name, topic.settings.get(name)?)));
     let period = segment_period_ms(topic).map(|ms| set(SEGMENT_MS, &ms.to_string()));
     for change in own.chain(period) {
@@ -204,7 +246,7 @@ pub(crate) async fn replace<'s>(
 
     // Also delete the temporary restore settings that the broker did not report, because its
     // metadata may be stale.
-    let temporary = WHILE_FILLED.iter().map(|(name, _)| *name).chain([SEGMENT_MS]);
+    let temporary = WHILE_FILLED.iter().map(|(name, _)| *name).chain([SEGMENT_MS, SEGMENT_BYTES]);
     let local = LOCAL_RETENTION.iter().map(|(name, _)| *name).filter(|_| present.is_tiered());
     let temporary = Vec::from_iter(temporary.chain(local).map(str::to_owned));
     for name in present.overridden.into_iter().chain(temporary) {

@@ -116,8 +116,8 @@ impl Mirror<'_> {
             }
         }
 
-        let acls = self.plan_cluster_state(&mut plan, &groups).await;
-        let change = self.plan_change(&groups, acls).await?;
+        let (acls, wider_allows) = self.plan_cluster_state(&mut plan, &groups).await;
+        let change = self.plan_change(&groups, acls, wider_allows).await?;
         plan.notes.extend(change.notes);
         plan.blockers.extend(change.blockers);
         plan.acls = change.new_acls.iter().map(ToString::to_string).collect();
@@ -149,12 +149,13 @@ impl Mirror<'_> {
         Ok(())
     }
 
-    /// Reads the source's quotas and group settings into the plan, and returns the ACLs to copy.
+    /// Reads the source's quotas and group settings into the plan, and returns the result of
+    /// [`Self::select_acls`].
     async fn plan_cluster_state(
         &self,
         plan: &mut SwitchPlan,
         mirrored: &[MirroredGroup],
-    ) -> Vec<AclBinding> {
+    ) -> (Vec<AclBinding>, Vec<AclBinding>) {
         let SwitchPlan { state, notes, groups, .. } = plan;
         let omissions = cluster_state::save(&self.clusters.source, state).await;
         notes.extend(omissions.into_iter().map(|it| it.message));
@@ -165,7 +166,8 @@ impl Mirror<'_> {
         });
 
         let count = state.acls.len();
-        let acls = self.select_acls(state.acls.drain(..).map(AclBinding::from).collect(), mirrored);
+        let (acls, wider_allows) =
+            self.select_acls(state.acls.drain(..).map(AclBinding::from).collect(), mirrored);
         if self.options.is_partial {
             let acls = things((count - acls.len()) as u64, "other ACL");
             let quotas = things(std::mem::take(&mut state.quotas).len() as u64, "quota");
@@ -175,7 +177,7 @@ impl Mirror<'_> {
         }
 
         plan.quotas = state.quotas.len();
-        acls
+        (acls, wider_allows)
     }
 
     fn blockers(&self, plan: &SwitchPlan, groups: &[MirroredGroup]) -> BTreeSet<String> {

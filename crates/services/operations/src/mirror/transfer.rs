@@ -2,38 +2,50 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_client::admin::AclBinding;
+use headwater_client::admin::{AclBinding, IsolationLevel, OffsetSpec};
 
 use super::groups::MirroredGroup;
 use super::{Clusters, Mirror};
-use crate::error::{Error, Result};
+use crate::error::{Error, Result, all};
+use crate::groups::Group;
 use crate::inventory::partition;
+use crate::partition_log::PartitionLog;
 use crate::planner::acls::Resources;
-use crate::planner::groups::is_changelog;
+use crate::planner::groups::{is_changelog, repartition_reader};
 use crate::planner::schemas::not_compared;
-use crate::planner::{self, Change, Operation, Transfer, TransferredTopic};
+use crate::planner::{self, Backlog, Change, Lag, Operation, Transfer, TransferredTopic};
 use crate::registry::{Registry, SCHEMAS_TOPIC};
 
+/// Up to this lag, a partition is read to see whether the lag consists only of transaction markers
+/// and aborted records.
+const MAX_INSPECTED_LAG: i64 = 10_000;
+
 impl Mirror<'_> {
-    /// Of the source's ACLs, those that are copied.
+    /// Of the source's ACLs, those that are copied, and the wider ALLOWs that are left out.
     pub(super) fn select_acls(
         &self,
         mut acls: Vec<AclBinding>,
         groups: &[MirroredGroup],
-    ) -> Vec<AclBinding> {
+    ) -> (Vec<AclBinding>, Vec<AclBinding>) {
         let schemas = self.schemas.as_ref().map(|_| SCHEMAS_TOPIC);
         let resources = Resources {
             topics: self.topics.keys().map(String::as_str).chain(schemas).collect(),
             groups: groups.iter().map(|it| it.group.id.as_str()).collect(),
         };
-        acls.retain(|acl| !self.options.is_partial || resources.need(acl));
-        acls
+        if !self.options.is_partial {
+            return (acls, Vec::new());
+        }
+
+        let wider_allows = acls.iter().filter(|acl| resources.leave_out(acl)).cloned().collect();
+        acls.retain(|acl| resources.need(acl));
+        (acls, wider_allows)
     }
 
     pub(super) async fn plan_change(
         &self,
         groups: &[MirroredGroup],
         acls: Vec<AclBinding>,
+        wider_allows: Vec<AclBinding>,
     ) -> Result<Change> {
         let Clusters { runtime, source, target, .. } = &self.clusters;
         let pending = self.topics.iter().filter(|(_, it)| !it.is_promoted && it.failure.is_none());
@@ -46,12 +58,12 @@ impl Mirror<'_> {
             )
         }));
 
-        let mut unread = None;
+        let mut unread = Vec::new();
         let mut schemas = None;
         if !topics.is_empty() && !(self.options.has_topic)(SCHEMAS_TOPIC) {
             match Registry::of_cluster(runtime, source).await {
                 Err(Error::Client(error)) if !error.retriable() => {
-                    unread = Some(not_compared("source", &error));
+                    unread.push(not_compared("source", &error));
                 }
                 registry => schemas = registry?,
             }
@@ -59,23 +71,68 @@ impl Mirror<'_> {
 
         let lag = |group: &MirroredGroup| {
             let offsets = group.source.offsets.iter();
-            offsets.map(|(name, it)| self.partitions[name].source.end - it.offset).sum()
+            let offsets = offsets.map(|(name, it)| self.partitions[name].source.end - it.offset);
+            Lag { offsets: offsets.sum(), ..Lag::default() }
         };
+        let groups = BTreeMap::from_iter(groups.iter().map(|it| (it.group.clone(), lag(it))));
+
+        let mut backlogs = Vec::new();
+        for topic in &self.omitted_topics {
+            let Some(group) = repartition_reader(topic, &groups) else { continue };
+            match self.backlog(group, topic).await {
+                Ok(backlog) => backlogs.extend(backlog),
+                Err(error) => unread.push(format!(
+                    "Group {} may have unprocessed records in {topic}, which is not selected and \
+                     could not be read: {error}",
+                    group.id
+                )),
+            }
+        }
+
         let changelogs = self.omitted_topics.iter().filter(|name| is_changelog(name));
         let transfer = Transfer {
             operation: Operation::SwitchOver,
             topics,
-            groups: groups.iter().map(|it| (it.group.clone(), lag(it))).collect(),
+            groups,
+            known_groups: None,
+            backlogs,
             changelogs: changelogs.map(|name| (name.as_str(), Vec::new())).collect(),
             is_same_cluster: false,
             possibly_deleted_acls: self.acls_of_earlier_switches(&acls),
             acls,
+            wider_allows,
             schemas,
         };
 
         let mut change = planner::plan(runtime, target, &transfer, self.options.choices).await?;
         change.notes.extend(unread);
         Ok(change)
+    }
+
+    /// What a group has not processed in one of the source's topics, if anything.
+    async fn backlog(&self, group: &Group, topic: &str) -> Result<Option<Backlog>> {
+        let Clusters { runtime, source, .. } = &self.clusters;
+        let committed = group.offsets(source, &BTreeMap::new()).await?;
+        let described = all(source.describe_topics(&[topic.to_owned()]).await?)?.pop();
+        let Some((_, description)) = described else { return Ok(None) };
+
+        let topic_id = description.id;
+        let mut offsets = 0;
+        for name in description.partitions.iter().map(|it| partition(topic, it.index)) {
+            let log = PartitionLog { runtime, admin: source, name: &name, topic_id };
+            let start =
+                log.list_offset(OffsetSpec::Earliest, IsolationLevel::ReadCommitted).await?;
+            let end = log.list_offset(OffsetSpec::Latest, IsolationLevel::ReadCommitted).await?;
+            let next = committed.get(&name).map_or(start, |it| it.offset.max(start));
+            if end - next > MAX_INSPECTED_LAG
+                || (next < end && log.digest(next..end).await?.records > 0)
+            {
+                offsets += end - next;
+            }
+        }
+
+        let backlog = Backlog { group: group.clone(), topic: topic.to_owned(), topic_id, offsets };
+        Ok((offsets > 0).then_some(backlog))
     }
 
     /// The ACLs that an earlier switch-over has created, unless it was interrupted.

@@ -9,7 +9,7 @@ use headwater_client::admin::{
     ResourcePattern,
 };
 use headwater_client::{Admin, ErrorCode};
-use headwater_health::words::things;
+use headwater_health::words::{some_of, things};
 
 use super::{AclChoice, Change, Choices, Transfer};
 use crate::error::Result;
@@ -25,20 +25,53 @@ pub(crate) struct Resources<'a> {
 impl Resources<'_> {
     /// Whether an ACL must be transferred with these resources: it names one of them literally, or
     /// it is a DENY that matches one. A wider ALLOW would also open the target's other resources.
-    pub(crate) fn need(&self, AclBinding { pattern, entry }: &AclBinding) -> bool {
+    pub(crate) fn need(&self, acl: &AclBinding) -> bool {
+        self.match_any(&acl.pattern) && !is_wider_allow(acl)
+    }
+
+    /// Whether an ACL applies to one of these resources, but is not transferred with them.
+    pub(crate) fn leave_out(&self, acl: &AclBinding) -> bool {
+        self.match_any(&acl.pattern) && is_wider_allow(acl)
+    }
+
+    fn match_any(&self, pattern: &ResourcePattern) -> bool {
         let names = match pattern.resource_type {
             AclResourceType::Topic => &self.topics,
             AclResourceType::Group => &self.groups,
             _ => return false,
         };
         let name = pattern.name.as_str();
-        let is_deny = entry.permission_type == AclPermissionType::Deny;
         match pattern.pattern_type {
-            PatternType::Literal if name == WILDCARD => is_deny && !names.is_empty(),
+            PatternType::Literal if name == WILDCARD => !names.is_empty(),
             PatternType::Literal => names.contains(name),
-            _ => is_deny && names.range(name..).next().is_some_and(|it| it.starts_with(name)),
+            _ => names.range(name..).next().is_some_and(|it| it.starts_with(name)),
         }
     }
+}
+
+fn is_wider_allow(AclBinding { pattern, entry }: &AclBinding) -> bool {
+    entry.permission_type != AclPermissionType::Deny
+        && (pattern.pattern_type != PatternType::Literal || pattern.name == WILDCARD)
+}
+
+/// Whether an ALLOW gives every client all rights, as a cluster without an authorizer does.
+fn allows_everything(AclBinding { entry, .. }: &AclBinding) -> bool {
+    entry.principal == "User:*" && entry.host == WILDCARD && entry.operation == AclOperation::All
+}
+
+fn applies_to(acl: &AclBinding, topic: &str) -> bool {
+    Resources { topics: [topic].into(), groups: BTreeSet::new() }.match_any(&acl.pattern)
+}
+
+/// The transferred topics that only the ALLOWs that are left out close to some clients.
+fn closed_by_wider_allows<'t>(transfer: &Transfer<'t>) -> Vec<&'t str> {
+    let is_closed = |topic: &&str| {
+        let mut allows = transfer.wider_allows.iter().filter(|it| applies_to(it, topic)).peekable();
+        allows.peek().is_some()
+            && !allows.any(allows_everything)
+            && !transfer.acls.iter().any(|it| applies_to(it, topic))
+    };
+    transfer.topics.keys().copied().filter(is_closed).collect()
 }
 
 pub(crate) async fn describe_acls(admin: &Admin) -> headwater_client::Result<Vec<AclBinding>> {
@@ -60,31 +93,76 @@ pub(super) async fn plan(
     choices: Choices,
     change: &mut Change,
 ) -> Result<()> {
-    if transfer.acls.is_empty() {
+    if transfer.acls.is_empty() && transfer.wider_allows.is_empty() {
         return Ok(());
     }
-    let count = things(transfer.acls.len() as u64, "ACL");
     if choices.acls == Some(AclChoice::Skip) {
+        let count = things((transfer.acls.len() + transfer.wider_allows.len()) as u64, "ACL");
         change.notes.push(format!("Left out because of --acls skip: {count}."));
         return Ok(());
     }
 
+    let count = things(transfer.acls.len() as u64, "ACL");
     match describe_acls(target).await {
-        Ok(present) => compare(transfer, &BTreeSet::from_iter(present), choices, change),
-        Err(error) if error.is(ErrorCode::SecurityDisabled) => change.lacks(
-            transfer.operation,
-            format!(
-                "The target has no authorizer, so {count} cannot be created, and every client can \
-                 read and write the topics."
-            ),
-            "Enable it, or add --acls skip.",
-        ),
+        Ok(present) => {
+            let present = BTreeSet::from_iter(present);
+            compare(transfer, &present, choices, change);
+            check_wider_allows(transfer, &present, change);
+        }
+        Err(error) if error.is(ErrorCode::SecurityDisabled) => {
+            let closed = closed_by_wider_allows(transfer);
+            let effect = if !transfer.acls.is_empty() {
+                format!("{count} cannot be created, and every client can read and write the topics")
+            } else if !closed.is_empty() {
+                format!(
+                    "every client can read and write {}, unlike in the source",
+                    some_of(&closed)
+                )
+            } else {
+                return Ok(());
+            };
+            change.lacks(
+                transfer.operation,
+                format!("The target has no authorizer, so {effect}."),
+                "Enable it, or add --acls skip.",
+            );
+        }
+        Err(error)
+            if error.is(ErrorCode::ClusterAuthorizationFailed) && transfer.acls.is_empty() =>
+        {
+            change.notes.extend(transfer.wider_allows.iter().map(not_copied));
+        }
         Err(error) if error.is(ErrorCode::ClusterAuthorizationFailed) => change
             .blockers
             .push(format!("The user needs ALTER on the target cluster to create {count}; {SKIP}.")),
         Err(error) => return Err(error.into()),
     }
     Ok(())
+}
+
+fn not_copied(acl: &AclBinding) -> String {
+    format!("Not copied, because it also covers other resources: {acl}")
+}
+
+/// Names the wider ALLOWs that the target lacks, and the topics that have no ACL without them.
+fn check_wider_allows(
+    transfer: &Transfer<'_>,
+    present: &BTreeSet<AclBinding>,
+    change: &mut Change,
+) {
+    let missing = transfer.wider_allows.iter().filter(|it| !present.contains(it));
+    change.notes.extend(missing.map(not_copied));
+
+    let mut topics = closed_by_wider_allows(transfer);
+    topics.retain(|topic| !present.iter().any(|it| applies_to(it, topic)));
+    // This is no refusal, because brokers hide the value of the setting that decides.
+    if !topics.is_empty() {
+        change.notes.push(format!(
+            "The target has no ACL for {}, so only super users have access, or every client if the \
+             brokers have allow.everyone.if.no.acl.found=true. Create the ACLs that are not copied.",
+            some_of(&topics)
+        ));
+    }
 }
 
 fn compare(
@@ -191,6 +269,11 @@ mod tests {
             };
             let expected = topics.iter().any(|topic| filter(topic).matches(&acl));
             assert_eq!(resources.need(&acl), expected, "seed {seed}: {acl} for {topics:?}");
+
+            let applies = topics.iter().any(|topic| {
+                AclBindingFilter { pattern_type: PatternType::Match, ..filter(topic) }.matches(&acl)
+            });
+            assert_eq!(resources.leave_out(&acl), applies && !expected, "seed {seed}: {acl}");
         }
     }
 }

@@ -2,37 +2,66 @@
 //!
 //! A Streams application or a SQL query has its state in the topics `GROUP-STORE-changelog`. It
 //! counts records twice if that state is newer than its offsets, and omits records if it is missing.
+//! Its repartition topics have the records that it has read, but not yet added to its state.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_client::Admin;
-use headwater_client::admin::{IsolationLevel, OffsetSpec, TopicDescription};
-use headwater_health::words::things;
+use headwater_client::admin::{IsolationLevel, OffsetSpec, TopicDescription, TopicOrigins};
+use headwater_health::words::{some_of, things};
+use headwater_streams_formats::is_repartition_topic;
 
-use super::{Change, Choices, GroupStart, Operation, Transfer};
+use super::{Backlog, Change, Choices, GroupStart, Lag, Operation, Transfer};
 use crate::error::Result;
+use crate::exact;
 use crate::groups::{self, Group};
-use crate::inventory::{offsets, partition};
+use crate::inventory::{TopicSettings, offsets, partition};
 
 /// The prefix of the groups of Headwater's SQL queries.
 const QUERY_PREFIX: &str = "_headwater-sql-";
+const EXCLUDE: &str = "To leave the group out, add it to --set groups.exclude.";
 
 pub(crate) fn is_changelog(topic: &str) -> bool {
     topic.ends_with("-changelog")
 }
 
-/// The group that has its state in this topic. The longest id wins, because the changelogs of
-/// `app-v2` also begin with `app-`.
+/// The group that has its state in this topic.
 fn owner<'g, T>(topic: &str, groups: &'g BTreeMap<Group, T>) -> Option<&'g Group> {
-    let stem = topic.strip_suffix("-changelog")?;
-    stem.rmatch_indices('-').find_map(|(end, _)| {
-        Some(groups.get_key_value(&Group { id: stem[..end].to_owned(), is_share: false })?.0)
+    application(topic.strip_suffix("-changelog")?, groups)
+}
+
+/// The group that reads this topic, if it is a repartition topic.
+pub(crate) fn repartition_reader<'g, T>(
+    topic: &str,
+    groups: &'g BTreeMap<Group, T>,
+) -> Option<&'g Group> {
+    application(topic, groups).filter(|_| is_repartition_topic(topic))
+}
+
+/// The group whose id begins the name of an internal topic. The longest id wins, because the topics
+/// of `app-v2` also begin with `app-`.
+fn application<'g, T>(name: &str, groups: &'g BTreeMap<Group, T>) -> Option<&'g Group> {
+    name.rmatch_indices('-').find_map(|(end, _)| {
+        Some(groups.get_key_value(&Group { id: name[..end].to_owned(), is_share: false })?.0)
     })
 }
 
 /// Whether one of the transferred groups has its state in this topic.
-pub(super) fn has_state_in(transfer: &Transfer<'_>, topic: &str) -> bool {
+fn has_state_in(transfer: &Transfer<'_>, topic: &str) -> bool {
     owner(topic, &transfer.groups).is_some()
+}
+
+/// Whether the plan for the groups depends on this topic of the target.
+pub(super) fn depends_on(transfer: &Transfer<'_>, topic: &str) -> bool {
+    has_state_in(transfer, topic)
+        || (transfer.known_groups.is_some() && is_changelog(topic))
+        || transfer.backlogs.iter().any(|it| it.topic == topic)
+}
+
+/// The queries of a cluster are not mirrored, so the target of a switch-over does not use their
+/// groups.
+fn is_used(transfer: &Transfer<'_>, group: &Group) -> bool {
+    transfer.operation == Operation::Restore || !group.id.starts_with(QUERY_PREFIX)
 }
 
 pub(super) async fn plan(
@@ -42,7 +71,8 @@ pub(super) async fn plan(
     choices: Choices,
     change: &mut Change,
 ) -> Result<()> {
-    if transfer.groups.is_empty() && !transfer.topics.keys().any(|name| is_changelog(name)) {
+    let mut names = transfer.topics.keys().copied().chain(existing.keys().map(String::as_str));
+    if transfer.groups.is_empty() && !names.any(is_changelog) {
         return Ok(());
     }
 
@@ -54,11 +84,14 @@ pub(super) async fn plan(
     }
 
     check_missing_state(transfer, existing, change);
+    check_backlogs(target, transfer, existing, change).await?;
     if transfer.operation == Operation::Restore {
         check_older_state(transfer, &present, change);
+        check_unknown_state(target, transfer, existing, &present, change).await?;
+
         let newer = newer_state(target, transfer, existing).await?;
-        for (group, lag) in transfer.groups.iter().filter(|(_, lag)| **lag > 0) {
-            plan_start(group, *lag, newer.get(group), choices, change);
+        for (group, lag) in &transfer.groups {
+            plan_start(group, lag, newer.get(group), choices, change);
         }
     }
     Ok(())
@@ -74,11 +107,8 @@ fn check_missing_state(
     change: &mut Change,
 ) {
     for topic in transfer.changelogs.keys() {
-        // The queries of a cluster are not mirrored, so a target does not use their groups.
-        let is_used = |group: &&Group| {
-            transfer.operation == Operation::Restore || !group.id.starts_with(QUERY_PREFIX)
-        };
-        if let Some(Group { id, .. }) = owner(topic, &transfer.groups).filter(is_used)
+        if let Some(group @ Group { id, .. }) = owner(topic, &transfer.groups)
+            && is_used(transfer, group)
             && !transfer.topics.contains_key(topic)
             && !existing.contains_key(*topic)
         {
@@ -88,10 +118,79 @@ fn check_missing_state(
                     "Group {id} would continue without its state, unless --topic also selects \
                      {topic}."
                 ),
-                "To leave the group out, add it to --set groups.exclude.",
+                EXCLUDE,
             );
         }
     }
+}
+
+/// Reports the backlogs whose topic the target has neither as the original nor as a copy.
+async fn check_backlogs(
+    target: &Admin,
+    transfer: &Transfer<'_>,
+    existing: &BTreeMap<String, TopicDescription>,
+    change: &mut Change,
+) -> Result<()> {
+    let names = transfer.backlogs.iter().map(|it| it.topic.clone());
+    let names = Vec::from_iter(names.filter(|name| existing.contains_key(name)));
+    let settings =
+        TopicSettings::of_readable(target, &names, Some(&[TopicOrigins::SETTING])).await?;
+
+    for Backlog { group, topic, topic_id, offsets } in &transfer.backlogs {
+        let is_original = existing.get(topic).is_some_and(|it| it.id == *topic_id);
+        let is_copy = (settings.get(topic))
+            .is_some_and(|it| exact::origins(&it.values).end_offset(*topic_id, 0).is_some());
+        if !is_original && !is_copy && is_used(transfer, group) {
+            let finding = format!(
+                "Group {} would never process {} of its repartition topic, unless --topic also \
+                 selects {topic}.",
+                group.id,
+                things(offsets.cast_unsigned(), "offset")
+            );
+            change.lacks(transfer.operation, finding, EXCLUDE);
+        }
+    }
+    Ok(())
+}
+
+/// Warns of the state of applications that had no offsets at the time of the backup. It is no
+/// refusal, because deleting a topic has removed the evidence of who read it.
+async fn check_unknown_state(
+    target: &Admin,
+    transfer: &Transfer<'_>,
+    existing: &BTreeMap<String, TopicDescription>,
+    present: &BTreeMap<Group, bool>,
+    change: &mut Change,
+) -> Result<()> {
+    let Some(known) = &transfer.known_groups else { return Ok(()) };
+    let mut is_known = BTreeMap::from_iter(present.keys().map(|it| (it.clone(), false)));
+    is_known.extend(known.iter().chain(transfer.groups.keys()).map(|it| (it.clone(), true)));
+
+    let unknown = existing.iter().filter(|(name, _)| {
+        is_changelog(name)
+            && !transfer.topics.contains_key(name.as_str())
+            && owner(name, &is_known).is_none_or(|group| !is_known[group])
+    });
+    let partitions = Vec::from_iter(
+        unknown.flat_map(|(name, it)| it.partitions.iter().map(|it| partition(name, it.index))),
+    );
+
+    // An offline partition of an unrelated application must not stop the restore.
+    let requests = partitions.into_iter().map(|name| (name, OffsetSpec::Latest));
+    let ends = target
+        .list_offsets_of_existing_topics(requests.collect(), IsolationLevel::ReadUncommitted)
+        .await;
+    let used = ends.iter().filter(|(_, end)| !end.as_ref().is_ok_and(|it| it.offset == 0));
+    let names = BTreeSet::from_iter(used.map(|(name, _)| name.topic.as_str()));
+    if !names.is_empty() {
+        change.notes.push(format!(
+            "The backup has no offsets for the applications or queries that have state in {}. One \
+             that has read a restored topic would count its records twice. Before it starts, reset \
+             its state, or set its offsets with kafka-consumer-groups --reset-offsets.",
+            Vec::from_iter(names).join(", ")
+        ));
+    }
+    Ok(())
 }
 
 /// Reports the changelogs that are restored without the offsets of their groups. `present` says
@@ -121,7 +220,9 @@ async fn newer_state<'t>(
     transfer: &'t Transfer<'_>,
     existing: &BTreeMap<String, TopicDescription>,
 ) -> Result<BTreeMap<&'t Group, String>> {
-    let kept = existing.iter().filter(|(name, _)| !transfer.topics.contains_key(name.as_str()));
+    let kept = existing.iter().filter(|(name, _)| {
+        has_state_in(transfer, name) && !transfer.topics.contains_key(name.as_str())
+    });
     let kept = Vec::from_iter(
         kept.flat_map(|(name, it)| it.partitions.iter().map(|it| partition(name, it.index))),
     );
@@ -159,14 +260,16 @@ async fn newer_state<'t>(
 
 fn plan_start(
     group: &Group,
-    lag: i64,
+    lag: &Lag,
     newer_state: Option<&String>,
     choices: Choices,
     change: &mut Change,
 ) {
     let id = &group.id;
-    let offsets = things(lag.cast_unsigned(), "offset");
-    match (newer_state, choices.stateful_groups) {
+    // A Streams application reads a partition without a committed offset from its start.
+    let total = lag.offsets + lag.uncommitted.values().sum::<i64>();
+    let offsets = things(total.cast_unsigned(), "offset");
+    match (newer_state.filter(|_| total > 0), choices.stateful_groups) {
         (Some(cause), None) => change.blockers.push(format!(
             "Group {id} would process {offsets} twice, because {cause}. Add --stateful-groups end \
              if it had processed all restored records, or --stateful-groups saved to repeat them."
@@ -177,11 +280,30 @@ fn plan_start(
                 "Group {id} continues at the end, {offsets} after its saved offsets."
             ));
         }
-        _ => change.notes.push(format!(
-            "Group {id} continues {offsets} before the end, and repeats those that it has \
-             processed since."
-        )),
+        _ => change.notes.extend(saved_start_notes(group, lag)),
     }
+}
+
+/// Describes what a group repeats or may skip if it continues at its saved offsets.
+fn saved_start_notes(Group { id, is_share }: &Group, lag: &Lag) -> impl Iterator<Item = String> {
+    let repeated = (lag.offsets > 0).then(|| {
+        format!(
+            "Group {id} continues {} before the end, and repeats those that it has processed since.",
+            things(lag.offsets.cast_unsigned(), "offset")
+        )
+    });
+
+    let names = Vec::from_iter(lag.uncommitted.keys().map(ToString::to_string));
+    let setting = if *is_share { "share.auto.offset.reset" } else { "auto.offset.reset" };
+    let skipped = (!names.is_empty()).then(|| {
+        format!(
+            "Group {id} has no saved offset in {}, so {setting} applies: with latest it skips {}. \
+             Set its offsets there before it starts.",
+            some_of(&Vec::from_iter(names.iter().map(String::as_str))),
+            things(lag.uncommitted.values().sum::<i64>().cast_unsigned(), "offset")
+        )
+    });
+    repeated.into_iter().chain(skipped)
 }
 
 #[cfg(test)]

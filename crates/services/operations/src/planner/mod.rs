@@ -6,8 +6,8 @@
 //!
 //! | File | What the selected topics depend on |
 //! | --- | --- |
-//! | `acls.rs` | the DENY rules that match them, and the ACLs that the target has |
-//! | `groups.rs` | their groups' members, and the changelogs that must match the groups' offsets |
+//! | `acls.rs` | the ACLs that match them, and the ACLs that the target has |
+//! | `groups.rs` | their groups' members, and the internal topics that must match the groups' offsets |
 //! | `schemas.rs` | the meaning of their schema ids |
 
 pub(crate) mod acls;
@@ -17,7 +17,7 @@ pub(crate) mod schemas;
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_client::admin::{AclBinding, TopicDescription};
-use headwater_client::{Admin, Runtime};
+use headwater_client::{Admin, Runtime, TopicPartition, Uuid};
 
 use crate::error::{Error, Result, all};
 use crate::groups::Group;
@@ -64,7 +64,12 @@ pub(crate) struct Transfer<'a> {
     /// The topics that are still to be completed.
     pub topics: BTreeMap<&'a str, TransferredTopic<'a>>,
     /// The groups whose offsets are set, each with its lag in those topics.
-    pub groups: BTreeMap<Group, i64>,
+    pub groups: BTreeMap<Group, Lag>,
+    /// The groups that had offsets in any topic at the time of those offsets. It is `None` unless
+    /// the target may be the source itself, where applications can have started since.
+    pub known_groups: Option<BTreeSet<Group>>,
+    /// What the groups have yet to process in the repartition topics that are not selected.
+    pub backlogs: Vec<Backlog>,
     /// The source's changelog topics, selected or not, with their end offsets at the time of the
     /// groups' offsets. A switch-over gives no offsets, because it moves no group back in time.
     pub changelogs: BTreeMap<&'a str, Vec<i64>>,
@@ -72,10 +77,30 @@ pub(crate) struct Transfer<'a> {
     pub is_same_cluster: bool,
     /// The ACLs to have in the target.
     pub acls: Vec<AclBinding>,
+    /// The prefixed and wildcard ALLOWs that match the topics or the groups, and are left out.
+    pub wider_allows: Vec<AclBinding>,
     /// Those of `acls` that may have been deleted on purpose if the target lacks them.
     pub possibly_deleted_acls: BTreeSet<AclBinding>,
     /// The source's schemas, unless they are transferred too.
     pub schemas: Option<Registry>,
+}
+
+/// The transferred offsets that a group has not committed.
+#[derive(Debug, Default)]
+pub(crate) struct Lag {
+    /// The number of offsets after the group's committed ones.
+    pub offsets: i64,
+    /// The partitions of the group's topics that have records but no committed offset, each with
+    /// its number of offsets.
+    pub uncommitted: BTreeMap<TopicPartition, i64>,
+}
+
+/// The part of a repartition topic that its application has not processed.
+pub(crate) struct Backlog {
+    pub group: Group,
+    pub topic: String,
+    pub topic_id: Uuid,
+    pub offsets: i64,
 }
 
 pub(crate) struct TransferredTopic<'a> {
@@ -113,7 +138,7 @@ pub(crate) async fn plan(
 ) -> Result<Change> {
     let mut names = Vec::from_iter(target.list_topics(false).await?.into_iter().map(|it| it.name));
     names.retain(|name| {
-        transfer.topics.contains_key(name.as_str()) || groups::has_state_in(transfer, name)
+        transfer.topics.contains_key(name.as_str()) || groups::depends_on(transfer, name)
     });
     let mut existing = BTreeMap::new();
     if !names.is_empty() {

@@ -64,6 +64,83 @@ fn a_run_after_an_accident_does_not_replace_the_earlier_state() {
 }
 
 #[test]
+fn a_group_skips_no_partition_that_was_empty_or_missing_at_the_chosen_run() {
+    let user = User::with_own_address();
+    let node = Node::start(&user, 9092, &[]);
+    let topics = ["added", "empty", "unread"];
+    for (topic, count) in topics.into_iter().zip([1, 2, 2]) {
+        node.ok(&format!("kafka-topics --create --topic {topic} --partitions {count}"));
+        node.fill(topic, 0..2);
+        node.commit("billing", topic, 2);
+    }
+    node.fill_second("unread", 3);
+    node.ok("backup saved");
+
+    node.ok("kafka-topics --alter --topic added --partitions 2");
+    for topic in topics {
+        node.fill_second(topic, 5);
+        node.commit_second("billing", topic, 5);
+    }
+    let good_ms = this_moment();
+    node.ok("backup saved");
+    for topic in topics {
+        node.ok(&format!("topics delete {topic}"));
+    }
+
+    says(
+        &node.ok(&format!("restore saved --until {good_ms} --execute")),
+        &["Group billing has no saved offset in unread-1,", "with latest it skips 8 offsets"],
+    );
+    assert_eq!(
+        topics.map(|topic| node.committed_pair("billing", topic)),
+        [[Some(2), Some(0)], [Some(2), Some(0)], [Some(2), None]]
+    );
+}
+
+#[test]
+fn a_group_that_only_a_later_run_has_is_checked_for_newer_state() {
+    let user = User::with_own_address();
+    let node = Node::start(&user, 9092, &[]);
+    node.fill("sales", 0..10);
+    node.ok("backup saved");
+    let good_ms = this_moment();
+    node.fill("counts-store-changelog", 0..10);
+    node.commit("counts", "sales", 10);
+    node.ok("backup saved");
+    node.ok("topics delete sales");
+
+    let restore = format!("restore saved --topic sales --until {good_ms} --execute");
+    says(&node.exits(1, &restore), &["Group counts would process 10 offsets twice"]);
+    node.ok(&format!("{restore} --stateful-groups end"));
+    assert_eq!(node.committed("counts", "sales").offset, 10);
+}
+
+#[test]
+fn a_time_after_an_earlier_restore_selects_the_restored_topic() {
+    let user = User::with_own_address();
+    let node = Node::start(&user, 9092, &[]);
+    node.fill("orders", 0..10);
+    node.commit("billing", "orders", 4);
+    node.ok("backup saved");
+    let first_ms = this_moment();
+    node.ok("topics delete orders");
+    node.ok(&format!("restore saved --until {first_ms} --execute"));
+
+    node.fill("orders", 10..60);
+    let second_ms = this_moment();
+    node.fill("orders", 60..65);
+    node.commit("billing", "orders", 65);
+    node.ok("backup saved");
+
+    for (until_ms, end) in [(second_ms, 60), (first_ms, 10)] {
+        node.ok("topics delete orders");
+        node.ok(&format!("restore saved --topic orders --until {until_ms} --execute"));
+        assert_eq!(node.values("orders"), numbers(0..end));
+        assert_eq!(node.committed("billing", "orders").offset, 4);
+    }
+}
+
+#[test]
 fn the_plan_counts_the_records_of_the_chosen_time_and_those_that_expire() {
     let user = User::with_own_address();
     let node = Node::start(

@@ -193,6 +193,35 @@ impl<'a> Node<'a> {
         });
     }
 
+    /// Writes `count` records to partition 1 of a topic.
+    fn fill_second(self, topic: &str, count: usize) {
+        self.client(async |runtime, _| {
+            let producer = Producer::from_properties(runtime, &self.properties(&[]))?;
+            for _ in 0..count {
+                producer.send(Record::new(topic, "").with_partition(1)).await?;
+            }
+            Ok(())
+        });
+    }
+
+    fn commit_second(self, group: &str, topic: &str, offset: i64) {
+        self.client(async |_, admin| {
+            let name = TopicPartition { partition: PartitionIndex(1), ..partition(topic) };
+            admin.alter_group_offsets(group, vec![(name, offset.into())]).await?.remove(0).1
+        });
+    }
+
+    /// A group's offsets in the first two partitions of a topic.
+    fn committed_pair(self, group: &str, topic: &str) -> [Option<i64>; 2] {
+        [0, 1].map(|index| {
+            let name = TopicPartition { partition: PartitionIndex(index), ..partition(topic) };
+            let committed = self.client(async |_, admin| {
+                admin.list_group_offsets(group, Some(&[name]), false).await?.remove(0).1
+            });
+            committed.map(|it| it.offset)
+        })
+    }
+
     fn committed(self, group: &str, topic: &str) -> CommittedOffset {
         self.client(async |_, admin| {
             admin.list_group_offsets(group, Some(&[partition(topic)]), false).await?.remove(0).1

@@ -70,6 +70,93 @@ fn a_group_with_newer_state_or_with_members_stops_a_restore() {
 }
 
 #[test]
+fn a_restore_reports_state_for_which_the_backup_has_no_offsets() {
+    let user = User::with_own_address();
+    let node = Node::start(&user, 9092, &[]);
+    node.ok("kafka-topics --create --topic sales --partitions 2");
+    for topic in ["sales", "visits", "counts-store-changelog", "other-store-changelog"] {
+        node.fill(topic, 0..10);
+    }
+    node.fill_second("sales", 3);
+    node.commit("counts", "sales", 10);
+    node.commit("other", "visits", 10);
+    node.ok("backup saved");
+    for changelog in ["counts", "other", "new"].map(|it| format!("{it}-store-changelog")) {
+        node.fill(&changelog, 10..13);
+    }
+    node.create("unused-store-changelog", &[]);
+    node.ok("topics delete sales");
+
+    let restore = "restore saved --topic sales --execute";
+    says(
+        &node.exits(1, restore),
+        &["Group counts would process 3 offsets twice", "have state in new-store-changelog. One"],
+    );
+    node.ok(&format!("{restore} --stateful-groups end"));
+    assert_eq!(node.committed_pair("counts", "sales"), [Some(10), Some(3)]);
+}
+
+#[test]
+fn a_topic_that_only_a_wider_allow_protects_is_not_opened() {
+    let allow =
+        "kafka-acls --add --allow-principal User:hr --topic hr. --resource-pattern-type prefixed";
+    let switch = "--topic hr.salaries --switch";
+    let user = User::with_own_address();
+    let source = Node::start(&user, 9092, &SECURED);
+    source.fill("hr.salaries", 0..1);
+    source.ok(allow);
+    source.ok("backup saved");
+
+    for (settings, code, finding) in [
+        (&[][..], 1, "no authorizer, so every client can read and write hr.salaries"),
+        (&SECURED[..], 0, "no ACL for hr.salaries, so only super users"),
+    ] {
+        let target = Node::start(&user, 9093, settings);
+        says(&mirror(&user, code, switch), &[finding]);
+        says(&target.ok("restore saved --topic hr.salaries"), &[finding]);
+        mirror(&user, 0, &format!("{switch} --acls skip"));
+        if code == 0 {
+            says(&mirror(&user, 0, switch), &["it also covers other resources", "User:hr"]);
+            target.ok(allow);
+            assert!(!mirror(&user, 0, switch).contains("User:hr"));
+        }
+        user.ok("stop 9093");
+        std::fs::remove_dir_all(user.folder.path().join("9093")).unwrap();
+    }
+}
+
+#[test]
+fn a_group_does_not_move_without_the_backlog_of_its_repartition_topic() {
+    let user = User::with_own_address();
+    let (source, target) = Node::pair(&user, &[]);
+    let repartition = "counts-store-repartition";
+    source.fill("sales", 0..10);
+    source.create(repartition, &[]);
+    source.transact(async |runtime, _| {
+        let mut producer = source.transactional(runtime, "counts").await?;
+        let transaction = producer.begin().await?;
+        for value in numbers(0..10) {
+            transaction.send(Record::new(repartition, value)).await?;
+        }
+        transaction.commit().await
+    });
+    source.commit("counts", "sales", 10);
+    source.commit("counts", repartition, 6);
+    source.ok("backup saved");
+
+    let finding = "unless --topic also selects counts-store-repartition";
+    says(&mirror(&user, 1, "--topic sales --switch --execute"), &[finding]);
+    says(&target.ok("restore saved --topic sales"), &[finding]);
+    mirror(&user, 0, "--topic sales --topic counts-.* --switch");
+
+    // Only the transaction's marker follows this offset.
+    source.commit("counts", repartition, 10);
+    mirror(&user, 0, "--topic sales --switch");
+    source.ok("topics delete sales");
+    assert!(!source.ok("restore saved --topic sales").contains(finding));
+}
+
+#[test]
 fn a_topic_with_more_partitions_or_an_invalid_setting_stops_a_restore() {
     let user = User::with_own_address();
     let node = Node::start(&user, 9092, &[]);
