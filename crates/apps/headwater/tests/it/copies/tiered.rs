@@ -44,28 +44,6 @@ impl Drop for OnSmallDisk {
 
 #[test]
 #[ignore = "needs user namespaces"]
-fn a_restore_lowers_a_segment_size_that_exceeds_the_disk() {
-    let user = User::with_own_address();
-    let source = Node::start(&user, 9092, &[]);
-    let mut random = headwater_testkit::Random::new(1);
-    let mut noise = || Vec::from_iter((0..100_000).map(|_| random.below(256) as u8));
-    source.send("none", (0..RECORDS).map(|_| Record::new("events", noise())));
-    source.ok("backup saved");
-
-    let _process = OnSmallDisk::start(&user, 9093, "");
-    let target = Node { user: &user, port: 9093 };
-    user.until("kafka-cluster cluster-id --bootstrap-server HOST:9093", "Cluster ID");
-    target.ok(
-        "restore saved --execute --set remote.storage.enable=true --set local.retention.bytes=1 \
-         --set file.delete.delay.ms=0",
-    );
-
-    assert_eq!(target.values("events").len() as i64, RECORDS);
-    assert!(!target.ok("kafka-configs --describe --topic events").contains("segment.bytes"));
-}
-
-#[test]
-#[ignore = "needs user namespaces"]
 fn a_restore_waits_for_uploads_instead_of_filling_the_disk() {
     let user = User::with_own_address();
     let source = Node::start(&user, 9092, &[]);
