@@ -24,8 +24,8 @@ use headwater_log::checkpoint::parse_partition_metadata;
 use headwater_log::disk::read_whole;
 use headwater_log::{Log, LogError, OpenContext, dir, names};
 use headwater_metadata::directory::is_reserved;
-use headwater_runtime::IoPool;
 use headwater_runtime::sync::{Notify, Permits, lock, oneshot};
+use headwater_runtime::{IoPool, Runtime};
 
 use crate::data::DirectoryAssignment;
 use crate::folders;
@@ -88,6 +88,7 @@ pub struct Move {
     /// The future replica's log; `None` once the move has ended.
     log: Mutex<Option<Log>>,
     over: AtomicBool,
+    runtime: Runtime,
 }
 
 /// Why a replica's move between log directories did not complete.
@@ -282,10 +283,10 @@ fn begin(
     let id = partition.id;
     target.replica_came();
     let log = Mutex::new(Some(log));
-    let moving = Arc::new(Move { partition, target, folder, log, over: AtomicBool::new(false) });
+    let (over, runtime) = (AtomicBool::new(false), storage.runtime.clone());
+    let moving = Arc::new(Move { partition, target, folder, log, over, runtime: runtime.clone() });
     let before = storage.moves.running().insert(id, Arc::clone(&moving));
     let of_task = Arc::clone(storage);
-    let runtime = storage.runtime.clone();
     runtime.spawn_on(runtime.control_core(), "move", move |_| async move {
         if let Some(before) = before {
             // Two requests to move this partition raced: cancel the earlier move.

@@ -21,7 +21,7 @@ pub(super) fn align(moving: &Move) -> Result<(), Failure> {
         }
         let end =
             moving.partition.end_of_copied_epoch(log.latest_epoch()).min(log.log_end_offset());
-        log.truncate_to(end, 0)
+        log.truncate_to(end, moving.runtime.wall_clock_ms())
     })
 }
 
@@ -35,27 +35,28 @@ pub(super) fn step(moving: &Move) -> Result<Option<u64>, Failure> {
         return Err(Failure::Aborted(AbortCause::PartitionOffline));
     }
 
+    let now_ms = moving.runtime.wall_clock_ms();
     with_log(moving, |log| match copied {
         Copied::Nothing | Copied::Closed => Ok(None),
-        Copied::BeginsAt(start) => log.truncate_fully_and_start_at(start, 0).map(|()| Some(0)),
+        Copied::BeginsAt(start) => log.truncate_fully_and_start_at(start, now_ms).map(|()| Some(0)),
         Copied::BeginsAfter(prefix) => {
             // Reload the settings, because tiering may have been enabled or disabled during the
             // move.
             log.set_config(moving.partition.log_config());
             if log.is_tiered() {
-                log.restart_after(*prefix, 0).map(|()| Some(0))
+                log.restart_after(*prefix, now_ms).map(|()| Some(0))
             } else {
                 Ok(Some(0))
             }
         }
-        Copied::EndsAt(end) => log.truncate_to(end, 0).map(|()| Some(0)),
+        Copied::EndsAt(end) => log.truncate_to(end, now_ms).map(|()| Some(0)),
         Copied::PartsAt(common) => {
             let own = log
                 .end_offset_for_epoch(common.epoch)
                 .map(|(epoch, offset)| LogEnd { offset, epoch });
-            log.truncate_to(truncation_offset(own, common), 0).map(|()| Some(0))
+            log.truncate_to(truncation_offset(own, common), now_ms).map(|()| Some(0))
         }
-        Copied::Batches(bytes) => match log.append_as_follower(&bytes, 0) {
+        Copied::Batches(bytes) => match log.append_as_follower(&bytes, now_ms) {
             Ok(_) => Ok(Some(bytes.len() as u64)),
             Err(AppendError::Log(error)) => Err(error),
             Err(other) => Err(LogError::Io {
@@ -105,7 +106,8 @@ pub(super) fn finish(moving: &Move) -> Result<Swapped, Failure> {
         renamed = true;
 
         let topic_id = Some(partition.id.topic_id);
-        let context = OpenContext { topic_id, log_start_offset: start, ..OpenContext::clean(0) };
+        let clean = OpenContext::clean(moving.runtime.wall_clock_ms());
+        let context = OpenContext { topic_id, log_start_offset: start, ..clean };
         Log::open(Arc::clone(&target.disk), &name, partition.log_config(), &context)
             .map(|(log, _)| log)
     };
@@ -133,8 +135,8 @@ fn undo_switch(moving: &Move, renamed: bool) -> Option<Log> {
         target.fail(&format!("cannot take back the exchange of {name}: {error}"));
         return None;
     }
-    let context =
-        OpenContext { topic_id: Some(moving.partition.id.topic_id), ..OpenContext::clean(0) };
+    let clean = OpenContext::clean(moving.runtime.wall_clock_ms());
+    let context = OpenContext { topic_id: Some(moving.partition.id.topic_id), ..clean };
     match Log::open(
         Arc::clone(&target.disk),
         &moving.folder,
