@@ -14,6 +14,8 @@ pub(crate) struct Rows {
     parser: RowParser,
     /// The line on which the unfinished row starts.
     first_line: Option<u64>,
+    /// Whether the first row has one cell; `None` before that row.
+    has_one_column: Option<bool>,
     /// Whether to skip the next line because it is Excel's delimiter declaration, such as `sep=;`.
     skips_line: bool,
     /// The lines of the header row, until it is complete. `None` if the file declares its
@@ -72,13 +74,15 @@ impl Rows {
             candidates,
             parser,
             first_line: None,
+            has_one_column: None,
             skips_line: declared.is_some(),
             header: declared.is_none().then(String::new),
         }
     }
 
     /// Parses the next line of CSV input. Returns the rows that this line completes, each with the
-    /// number of the line on which it started. A blank line is no row.
+    /// number of the line on which it started. A blank line is a row only in a table of one column,
+    /// where databases write NULL so.
     pub fn push(&mut self, number: u64, line: &str) -> Result<Vec<Row>, Error> {
         let first_line = self.first_line;
         let rows = self.parse(number, line)?;
@@ -102,6 +106,13 @@ impl Rows {
         if std::mem::take(&mut self.skips_line) {
             return Ok(rows);
         }
+
+        // The parser skips an empty line.
+        let is_empty = self.first_line.is_none() && line.trim_matches(['\r', '\n']).is_empty();
+        if is_empty && self.has_one_column == Some(true) {
+            rows.push((number, vec![TableCell::default()]));
+        }
+
         let line = [line, missing_line_break(line)].concat();
         let mut rest = line.as_str();
         while !rest.is_empty() {
@@ -111,7 +122,8 @@ impl Rows {
                     let cells = self.cells();
                     let has_syntax =
                         cells.len() > 1 || cells.iter().any(|it| it.notation == Notation::Quoted);
-                    if has_syntax || !is_blank_row(&cells) {
+                    if has_syntax || !is_blank_row(&cells) || self.has_one_column == Some(true) {
+                        self.has_one_column.get_or_insert(cells.len() == 1);
                         rows.push((first_line, cells));
                     }
                     self.parser.clear();
@@ -136,6 +148,15 @@ impl Rows {
     pub fn finish(&self) -> Result<(), Error> {
         self.first_line.map_or(Ok(()), |line| Err(ErrorKind::UnclosedQuote.at(line)))
     }
+}
+
+/// Whether a line has a quote that only a backslash escapes. In CSV, a quote after a backslash is
+/// doubled or ends its cell.
+pub(crate) fn has_escaped_quote(line: &str, delimiter: char) -> bool {
+    line.split("\\\"").skip(1).any(|rest| {
+        rest.trim_start_matches(' ')
+            .starts_with(|next| !['"', '\r', '\n', delimiter].contains(&next))
+    })
 }
 
 fn missing_line_break(line: &str) -> &'static str {

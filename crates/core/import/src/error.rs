@@ -147,6 +147,13 @@ pub enum Warning {
     BlankRow,
     NullAsKey,
     CharacterAsByte,
+    TextAsBase64,
+    NullAsEmpty,
+    BackslashInCsv,
+    ArrayAsRecord,
+    UnknownMessage,
+    NullAsTombstone,
+    Truncated,
 }
 
 impl fmt::Display for Warning {
@@ -197,6 +204,33 @@ impl fmt::Display for Warning {
             Self::CharacterAsByte => {
                 "has a character outside ASCII in binary data, which is read as one byte and not \
                  as UTF-8. Write such data in hexadecimal digits, as in 0xC3A9."
+            }
+            Self::TextAsBase64 => {
+                "has text in a Protobuf field of bytes, which is read as Base64. Write other \
+                 binary data in hexadecimal digits, as in 0xC3A9."
+            }
+            Self::NullAsEmpty => {
+                "shows that the file has empty cells with and without quotes, and both become \
+                 empty strings. If those without quotes mean null, set an empty null text."
+            }
+            Self::BackslashInCsv => {
+                "seems to have the backslash escapes of MySQL's INTO OUTFILE, which CSV keeps as \
+                 text. Export without FIELDS, and choose the format database-text."
+            }
+            Self::ArrayAsRecord => {
+                "begins a JSON array, which becomes one record. Select a schema to get a record \
+                 for each element."
+            }
+            Self::UnknownMessage => {
+                "was exported without its bytes, and so does not name its Protobuf message. Such \
+                 records become the selected message."
+            }
+            Self::NullAsTombstone => {
+                "has a null, which the schema could also encode. Without exported bytes it becomes \
+                 a tombstone, or a record without a key."
+            }
+            Self::Truncated => {
+                "ends a download that stopped at its limit. The topic has more records."
             }
             Self::NullAsKey => {
                 "has the key NULL or \\N, which is kept as text. If it means null, set it as the \

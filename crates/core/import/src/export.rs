@@ -5,7 +5,7 @@
 //! a checksum of both. A fourth has the label of the schema. Only `consume` includes the topic.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use headwater_schema::{Frame, KEY_ID_HEADER, RecordError, SchemaId, VALUE_ID_HEADER};
+use headwater_schema::{Frame, KEY_ID_HEADER, RecordError, SchemaId, SchemaType, VALUE_ID_HEADER};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 
@@ -47,6 +47,8 @@ struct Line<'a> {
     #[serde(borrow)]
     headers: Vec<Header<'a>>,
     transaction: Option<String>,
+    #[serde(default)]
+    truncated: bool,
 }
 
 #[derive(Deserialize)]
@@ -104,6 +106,9 @@ impl Export {
             .map_err(|error| ErrorKind::InvalidExport(json_problem(&error)))?;
         line.schemas.into_iter().try_for_each(|definition| self.schemas.add(definition))?;
 
+        if line.truncated {
+            warnings.add(number, Warning::Truncated);
+        }
         if line.transaction.as_deref() == Some("aborted") {
             warnings.add(number, Warning::Aborted);
             return Ok(None);
@@ -240,14 +245,17 @@ impl Reader<'_> {
         // Never encode a JSON null with the schema, because it may represent a tombstone.
         let json = content.json.filter(|json| json.get() != "null");
         let is_string = json.is_some_and(|json| json.get().starts_with('"'));
-        if let Some(json) =
-            json.filter(|_| self.is_of_consume && !is_string && content.base64.is_none())
-        {
-            return schema
-                .ok_or(ErrorKind::SchemaNeeded)?
-                .encode(json.get())
-                .map(Some)
-                .map_err(kind);
+        let lacks_bytes = self.is_of_consume && content.base64.is_none();
+        if let Some(json) = json.filter(|_| lacks_bytes && !is_string) {
+            let schema = schema.ok_or(ErrorKind::SchemaNeeded)?;
+            if schema.codec.kind() == SchemaType::Protobuf {
+                self.warnings.add(self.number, Warning::UnknownMessage);
+            }
+            return schema.encode(json.get()).map(Some).map_err(kind);
+        }
+
+        if lacks_bytes && json.is_none() && schema.is_some_and(|it| it.encode("null").is_ok()) {
+            self.warnings.add(self.number, Warning::NullAsTombstone);
         }
 
         if let Some(schema) = schema

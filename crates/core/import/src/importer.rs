@@ -201,6 +201,9 @@ impl Importer {
                 let rows = self.rows.get_or_insert_with(|| csv::Rows::new(line, self.delimiters));
                 let completed = rows.push(number, line)?;
                 let delimiter = rows.delimiter;
+                if csv::has_escaped_quote(line, delimiter) {
+                    self.warnings.add(number, Warning::BackslashInCsv);
+                }
                 self.add_rows(completed, delimiter);
             }
             Some(Format::Escaped) => {
@@ -240,6 +243,12 @@ impl Importer {
                 self.export.record(line, &text, options, warnings)
             }
             (Item::Text(text), _) => {
+                // `sqlite3 -json` writes a table so.
+                if options.value_schema.is_none() && text.starts_with("[{") && text.contains("\n{")
+                {
+                    warnings.add(line, Warning::ArrayAsRecord);
+                }
+
                 let record = record_of_text(line, &text, options, &mut self.decimals)?;
                 self.check_decimals(line).map(|()| Some(record))
             }

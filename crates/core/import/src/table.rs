@@ -45,6 +45,30 @@ pub(crate) struct Table {
     has_empty_strings: bool,
     /// Whether a backslash may be an escape that was not read as one.
     may_have_escapes: bool,
+    seen: SeenCells,
+}
+
+/// The kinds of cells so far that show which program wrote a CSV file.
+#[derive(Default)]
+struct SeenCells {
+    bare_empty: bool,
+    quoted_empty: bool,
+    /// `\N` without quotes.
+    escaped_null: bool,
+    /// A backslash before another one or before a line break.
+    escape: bool,
+}
+
+impl SeenCells {
+    fn add(&mut self, cell: &TableCell) {
+        let is_bare = cell.notation == Notation::Bare;
+        match cell.text.as_str() {
+            "" if is_bare => self.bare_empty = true,
+            "" => self.quoted_empty = true,
+            "\\N" if is_bare => self.escaped_null = true,
+            text => self.escape |= text.contains("\\\\") || text.contains("\\\n"),
+        }
+    }
 }
 
 impl Table {
@@ -95,6 +119,7 @@ impl Table {
             separator,
             has_empty_strings: is_escaped || header.iter().any(|it| it.notation == Notation::Bare),
             may_have_escapes: delimiter == '\t' && !is_escaped,
+            seen: SeenCells::default(),
         };
 
         let Some(schema) = &options.value_schema else {
@@ -137,6 +162,10 @@ impl Table {
             cells.resize(self.names.len(), TableCell::default());
         }
 
+        if options.format == Some(Format::Csv) {
+            self.check_dialect(line, &cells, options, warnings);
+        }
+
         self.restore_binary_cells(line, &mut cells, options, warnings);
         let mut row = self.read(&cells, options);
         let key = match self.key_column.map(|column| row[column]) {
@@ -153,7 +182,7 @@ impl Table {
         }
 
         self.skipped.iter().for_each(|column| row[*column] = RowCell::Empty);
-        if let Some(warning) = self.database_warning(&cells, &row, options) {
+        for warning in self.database_warnings(&cells, &row, options) {
             warnings.add(line, warning);
         }
 
@@ -185,6 +214,25 @@ impl Table {
         }
 
         Ok(Record { line, key, value: Some(value), ..Record::default() })
+    }
+
+    /// Warns once the cells so far show a convention of a database that CSV does not have.
+    fn check_dialect(
+        &mut self,
+        line: u64,
+        cells: &[TableCell],
+        options: &Options,
+        warnings: &mut Warnings,
+    ) {
+        cells.iter().for_each(|cell| self.seen.add(cell));
+        let SeenCells { bare_empty, quoted_empty, escaped_null, escape } = self.seen;
+
+        if bare_empty && quoted_empty && self.encoder.is_none() && options.null_text.is_none() {
+            warnings.add(line, Warning::NullAsEmpty);
+        }
+        if escaped_null && escape && !self.may_have_escapes {
+            warnings.add(line, Warning::BackslashInCsv);
+        }
     }
 
     /// A database writes binary data unchanged, so a character outside ASCII stands for its bytes
@@ -222,27 +270,40 @@ impl Table {
         cells.iter().map(read).collect()
     }
 
-    /// Detects a database's NULL or escape that is being imported as text.
-    fn database_warning(
+    /// Detects a database's NULL, escape or binary data that is being read as something else.
+    fn database_warnings(
         &self,
         cells: &[TableCell],
         row: &[RowCell<'_>],
         options: &Options,
-    ) -> Option<Warning> {
+    ) -> Vec<Warning> {
         let is_text = |column| self.encoder.as_ref().is_none_or(|it| it.1.is_text_column(column));
 
-        cells.iter().zip(row).enumerate().find_map(|(column, (cell, read))| match read {
-            RowCell::Text(text) if cell.notation == Notation::Bare => match *text {
-                "NULL" | "\\N" if options.null_text.is_none() && is_text(column) => {
-                    Some(Warning::NullAsText)
+        let is_base64 = |column, text: &str| {
+            self.encoder.as_ref().is_some_and(|it| it.1.is_base64_column(column))
+                && !matches!(text, "" | "NULL")
+                && !matches!(text.get(..2), Some("0x" | "\\x"))
+        };
+
+        let warnings =
+            cells.iter().zip(row).enumerate().filter_map(|(column, (cell, read))| match read {
+                RowCell::Text(text)
+                    if options.format == Some(Format::Escaped) && is_base64(column, text) =>
+                {
+                    Some(Warning::TextAsBase64)
                 }
-                _ if self.may_have_escapes && ESCAPES.iter().any(|it| text.contains(it)) => {
-                    Some(Warning::EscapeAsText)
-                }
+                RowCell::Text(text) if cell.notation == Notation::Bare => match *text {
+                    "NULL" | "\\N" if options.null_text.is_none() && is_text(column) => {
+                        Some(Warning::NullAsText)
+                    }
+                    _ if self.may_have_escapes && ESCAPES.iter().any(|it| text.contains(it)) => {
+                        Some(Warning::EscapeAsText)
+                    }
+                    _ => None,
+                },
                 _ => None,
-            },
-            _ => None,
-        })
+            });
+        warnings.collect()
     }
 
     fn encode_key(&self, cell: &str, options: &Options) -> Result<Vec<u8>, ErrorKind> {

@@ -1,6 +1,8 @@
 //! Converts the text of a CSV cell to a JSON value. Spreadsheets format numbers and dates by
 //! locale, so an ambiguous cell is rejected.
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+
 use super::parse;
 use crate::error::Quoted;
 use crate::record::fields::{FieldInfo, TimeField, Types};
@@ -37,10 +39,13 @@ pub enum DecimalSeparator {
 pub(super) fn convert(cell: &str, field: FieldInfo, separator: DecimalSeparator) -> Walked<Value> {
     let text = cell.trim();
     let types = field.types;
-    if types.intersects(Types::BYTES)
+    if types.intersects(Types::BYTES | Types::BASE64)
         && let Some(bytes) = read_hex(cell)
     {
-        return Ok(Value::String(bytes));
+        return Ok(Value::String(match types.intersects(Types::BASE64) {
+            true => BASE64_STANDARD.encode(bytes),
+            false => bytes.into_iter().map(char::from).collect(),
+        }));
     }
 
     if types.intersects(Types::STRING) {
@@ -81,13 +86,13 @@ pub(super) fn convert(cell: &str, field: FieldInfo, separator: DecimalSeparator)
     })
 }
 
-/// Reads binary data as a string with one character for each byte. PostgreSQL writes `\x00ff`, and
-/// the clients of MySQL and MariaDB write `0x00FF` with `--binary-as-hex`.
-fn read_hex(cell: &str) -> Option<String> {
+/// Reads binary data in hexadecimal digits. PostgreSQL writes `\x00ff`, and the clients of MySQL
+/// and MariaDB write `0x00FF` with `--binary-as-hex`.
+fn read_hex(cell: &str) -> Option<Vec<u8>> {
     let digits = cell.strip_prefix("\\x").or_else(|| cell.strip_prefix("0x"))?;
     let (pairs, []) = digits.as_bytes().as_chunks::<2>() else { return None };
     let digit = |byte: u8| char::from(byte).to_digit(16);
-    pairs.iter().map(|[high, low]| char::from_u32(digit(*high)? << 4 | digit(*low)?)).collect()
+    pairs.iter().map(|[high, low]| u8::try_from(digit(*high)? << 4 | digit(*low)?).ok()).collect()
 }
 
 /// The number with a decimal point and without thousands separators; `None` if the text is no

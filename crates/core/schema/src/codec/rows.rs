@@ -222,6 +222,12 @@ impl RowEncoder {
         self.targets.iter().any(|target| target.has_column(column, Types::BYTES))
     }
 
+    /// Whether the field of a column holds binary data, of which the text is Base64.
+    #[doc(hidden)]
+    pub fn is_base64_column(&self, column: usize) -> bool {
+        self.targets.iter().any(|target| target.has_column(column, Types::BASE64))
+    }
+
     fn encode_row(&self, cells: &mut [RowCell<'_>], out: &mut Vec<u8>) -> Walked {
         let text_bytes = cells.iter().map(|cell| cell.text().len() + 8).sum();
         check_length(text_bytes)?;
@@ -261,10 +267,12 @@ impl Target {
     /// unless the field accepts text or symbols.
     fn read<'a>(&self, cell: RowCell<'a>) -> RowCell<'a> {
         let types = self.field.types;
-        let is_typed =
-            types.intersects(Types::BOOLEAN | Types::NUMBER | Types::ARRAY | Types::OBJECT);
+        let is_typed = types.intersects(
+            Types::BOOLEAN | Types::NUMBER | Types::ARRAY | Types::OBJECT | Types::BASE64,
+        );
         match cell {
             _ if types.intersects(Types::STRING) => cell,
+            RowCell::Text("") if types.intersects(Types::BASE64) => cell,
             RowCell::Text(text) if text.trim().is_empty() => RowCell::Empty,
             RowCell::Text("NULL" | "\\N") if is_typed => RowCell::Null,
             _ => cell,

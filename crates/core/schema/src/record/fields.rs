@@ -7,7 +7,7 @@ use crate::value::decimal::Decimal;
 
 /// A set of JSON types.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Types(u8);
+pub(crate) struct Types(u16);
 
 impl Types {
     pub const NULL: Self = Self(1);
@@ -21,6 +21,8 @@ impl Types {
     pub const OBJECT: Self = Self(64);
     /// Set beside `STRING` if a string can only be Avro bytes.
     pub const BYTES: Self = Self(128);
+    /// A Protobuf field of bytes, whose JSON is Base64.
+    pub const BASE64: Self = Self(256);
 
     pub fn intersects(self, other: Self) -> bool {
         self.0 & other.0 != 0

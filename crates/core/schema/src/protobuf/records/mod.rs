@@ -220,7 +220,8 @@ impl Messages {
             Kind::String { .. } => Types::STRING,
             Kind::Integer(_) | Kind::Enum(_) => Types::INTEGER,
             Kind::Float | Kind::Double => Types::NUMBER,
-            Kind::Bytes | Kind::Undefined(_) => Types::default(),
+            Kind::Bytes => Types::BASE64,
+            Kind::Undefined(_) => Types::default(),
             Kind::Message(id) | Kind::Group(id) => match self.messages[*id].special {
                 Some(Special::Wrapper) => self.cell_types(&self.messages[*id].fields[0].kind),
                 Some(Special::Value) => {

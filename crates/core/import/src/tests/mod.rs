@@ -1,10 +1,12 @@
 //! End-to-end tests of the importer with realistic files.
 
-use headwater_schema::{Schema, SchemaId, SchemaType};
+use headwater_schema::{Frame, Schema, SchemaId, SchemaType};
 use headwater_testkit::{Random, seeds};
 use serde_json::json;
 
 use super::*;
+
+mod databases;
 
 fn schema(text: &str) -> Option<RegisteredSchema> {
     let codec = Schema::parse(SchemaType::Json, text, &[])
@@ -311,7 +313,10 @@ fn decoded(options: Options, file: &str) -> Vec<String> {
         match importer.next_record() {
             Ok(Some(record)) => {
                 let mut json = String::new();
-                codec.to_json(&record.value.expect("a value")[5..], &mut json).expect("valid");
+                let value = record.value.expect("a value");
+                let frame = Frame::read(None, &value).expect("a schema id");
+                let (codec, content) = codec.open(&frame).expect("a message");
+                codec.to_json(content, &mut json).expect("valid");
                 lines.push(json);
             }
             Ok(None) => return [lines, drain(&mut importer)].concat(),
