@@ -164,10 +164,29 @@ impl Caller {
         Ok(operations.into_iter().map(|it| it.include(operation)).collect())
     }
 
-    pub(crate) async fn operations_on_topics(
+    /// [`Caller::may_on_topics`] for the topics by which a list is filtered. The broker audits no
+    /// denial for those that exist, because the caller has not asked for them. `own` are the
+    /// service's clients.
+    ///
+    /// # Errors
+    /// No broker responds.
+    #[boxed(Send)]
+    pub async fn may_on_listed_topics(
         &self,
+        operation: AclOperation,
         names: &[&str],
-    ) -> Result<Vec<Operations>, HttpError> {
+        own: &Clients,
+    ) -> Result<Vec<bool>, HttpError> {
+        if names.is_empty() {
+            return Ok(Vec::new());
+        }
+
+        let on_cluster = self.operations_on_cluster().await?;
+        let operations = self.operations_from_listing(names, on_cluster, own).await?;
+        Ok(operations.into_iter().map(|it| it.include(operation)).collect())
+    }
+
+    async fn operations_on_topics(&self, names: &[&str]) -> Result<Vec<Operations>, HttpError> {
         if !self.is_authenticated() || names.is_empty() {
             return Ok(vec![Operations::ALL; names.len()]);
         }
@@ -189,10 +208,12 @@ impl Caller {
     pub(crate) async fn operations_from_listing(
         &self,
         names: &[&str],
+        on_cluster: Operations,
         own: &Clients,
     ) -> Result<Vec<Operations>, HttpError> {
-        if names.is_empty() {
-            return Ok(Vec::new());
+        // An administrator is rarely denied a topic, and so is spared the listing of all topics.
+        if names.is_empty() || on_cluster.include(AclOperation::Alter) {
+            return self.operations_on_topics(names).await;
         }
 
         let listing = |include_topic_authorized_operations| MetadataRequest {

@@ -165,11 +165,7 @@ pub(crate) async fn visibility(
     let topics = Vec::from_iter(report.named_topics());
     let on_cluster = caller.operations_on_cluster().await?;
 
-    // An administrator is rarely denied a topic, and so is spared the listing of all topics.
-    let operations = match on_cluster.include(AclOperation::Alter) {
-        true => caller.operations_on_topics(&topics).await?,
-        false => caller.operations_from_listing(&topics, own).await?,
-    };
+    let operations = caller.operations_from_listing(&topics, on_cluster, own).await?;
     let allowed = |operation| {
         let topics = topics.iter().zip(&operations).filter(|(_, it)| it.include(operation));
         topics.map(|(topic, _)| (*topic).to_owned()).collect()

@@ -36,7 +36,8 @@ pub(super) async fn list(call: Call) -> Result<Json<Vec<SavedSearch>>> {
     };
     let searches = spawn_blocking(move || read(&directory.join(FILE))).await??;
     let topics: Vec<_> = searches.iter().map(|search| search.topic.as_str()).collect();
-    let readable = call.caller.may_on_topics(AclOperation::Read, &topics).await?;
+    let own = call.console.context.clients();
+    let readable = call.caller.may_on_listed_topics(AclOperation::Read, &topics, own).await?;
     Ok(Json(
         searches
             .into_iter()

@@ -222,13 +222,23 @@ impl Call {
         Ok(self.caller.require(operation, Resource::Topic(topic)).await?)
     }
 
+    /// The caller's permissions on topics that decide what a listing shows. A refusal is no denial.
+    pub(crate) async fn may_on_listed_topics(
+        &self,
+        operation: AclOperation,
+        topics: &[&str],
+    ) -> Result<Vec<bool>> {
+        let own = self.server.context.clients();
+        Ok(self.caller.may_on_listed_topics(operation, topics, own).await?)
+    }
+
     /// The catalog's topics that the caller may describe. Listings omit the objects that use any
     /// other topic.
     pub(crate) async fn visible_topics(&self, state: &State) -> Result<BTreeSet<String>> {
         let mut topics: Vec<&str> =
             state.catalog.sources().map(|source| source.topic.as_str()).collect();
         topics.push(&self.server.processing_log.topic);
-        let allowed = self.caller.may_on_topics(AclOperation::Describe, &topics).await?;
+        let allowed = self.may_on_listed_topics(AclOperation::Describe, &topics).await?;
         Ok(topics
             .into_iter()
             .zip(allowed)

@@ -59,7 +59,7 @@ pub(super) async fn visible_statement<'a>(
     // owner.
     let Some(ownership) = state.owners.sources.get(&source.name) else { return Ok("") };
     let topics: Vec<&str> = ownership.read_topics.iter().map(String::as_str).collect();
-    let allowed = call.caller.may_on_topics(AclOperation::Describe, &topics).await?;
+    let allowed = call.may_on_listed_topics(AclOperation::Describe, &topics).await?;
     Ok(if allowed.contains(&false) { "" } else { &source.statement })
 }
 

@@ -13,7 +13,7 @@ use headwater_host::{AclOperation, Resource};
 use headwater_subjects::{Deleted, Entry, Error, Reference, Registry, Subject, VersionSelector};
 
 use super::call::Call;
-use super::permissions::Permission;
+use super::permissions::{Permission, Purpose};
 use crate::failure::Failure;
 
 /// The setting that enables strict ACLs for subjects. It is a broker setting, so that all registry
@@ -107,9 +107,27 @@ impl Call {
         self.require_read(&subject).await.map(|()| subject)
     }
 
-    /// The items whose subjects the caller may read.
-    pub(super) async fn readable<T>(
+    /// The items of a list whose subjects the caller may read.
+    pub(super) async fn listed<T>(
         &self,
+        items: Vec<T>,
+        subject: impl Fn(&T) -> &Subject,
+    ) -> Result<Vec<T>, Failure> {
+        self.filter(Purpose::Listing, items, subject).await
+    }
+
+    /// The items that a request needs and whose subjects the caller may read.
+    async fn readable<T>(
+        &self,
+        items: Vec<T>,
+        subject: impl Fn(&T) -> &Subject,
+    ) -> Result<Vec<T>, Failure> {
+        self.filter(Purpose::Access, items, subject).await
+    }
+
+    async fn filter<T>(
+        &self,
+        purpose: Purpose,
         items: Vec<T>,
         subject: impl Fn(&T) -> &Subject,
     ) -> Result<Vec<T>, Failure> {
@@ -118,7 +136,7 @@ impl Call {
         }
 
         let subjects = Vec::from_iter(items.iter().map(&subject));
-        let permissions = self.permissions(AclOperation::Describe, &subjects).await?;
+        let permissions = self.permissions_for(purpose, AclOperation::Describe, &subjects).await?;
         let allowed = Vec::from_iter(permissions.into_iter().map(|it| it == Permission::Allowed));
 
         Ok(items.into_iter().zip(allowed).filter_map(|(item, keep)| keep.then_some(item)).collect())

@@ -22,10 +22,8 @@ pub(super) async fn list(call: Call) -> Reply {
     };
     call.json(
         &call.page(
-            call.readable(state.associations(&filter).collect(), |association| {
-                &association.subject
-            })
-            .await?,
+            call.listed(state.associations(&filter).collect(), |association| &association.subject)
+                .await?,
         ),
     )
 }

@@ -30,6 +30,15 @@ pub(super) enum Permission<'a> {
     Denied(&'a str),
 }
 
+/// Why permissions are checked.
+#[derive(Clone, Copy)]
+pub(super) enum Purpose {
+    /// The request needs the subjects, so a refusal is a denial in the audit log.
+    Access,
+    /// The refused subjects are left out of a list.
+    Listing,
+}
+
 /// The topic names whose ACLs apply to a subject.
 #[derive(Clone, Copy)]
 enum AclNames<'a> {
@@ -195,6 +204,15 @@ impl Call {
         operation: AclOperation,
         subjects: &[&'a Subject],
     ) -> Result<Vec<Permission<'a>>, Failure> {
+        self.permissions_for(Purpose::Access, operation, subjects).await
+    }
+
+    pub(super) async fn permissions_for<'a>(
+        &self,
+        purpose: Purpose,
+        operation: AclOperation,
+        subjects: &[&'a Subject],
+    ) -> Result<Vec<Permission<'a>>, Failure> {
         if !self.caller.is_authenticated() {
             return Ok(vec![Permission::Allowed; subjects.len()]);
         }
@@ -202,7 +220,11 @@ impl Call {
         let subjects = Vec::from_iter(subjects.iter().copied().map(AclNames::of));
         let names = BTreeSet::from_iter(subjects.iter().flat_map(|it| it.to_check(operation)));
         let names = Vec::from_iter(names);
-        let answers = self.caller.may_on_topics(operation, &names).await?;
+        let own = self.instance.context.clients();
+        let answers = match purpose {
+            Purpose::Access => self.caller.may_on_topics(operation, &names).await?,
+            Purpose::Listing => self.caller.may_on_listed_topics(operation, &names, own).await?,
+        };
 
         let mut allowed = BTreeSet::new();
         let mut refused = Vec::new();

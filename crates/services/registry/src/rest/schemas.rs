@@ -28,7 +28,7 @@ pub(super) async fn list(call: Call) -> Reply {
                 .is_some_and(|rules| rules.has_rule_of_type(rule_type))
         });
     }
-    let entries = call.readable(entries, |entry| &entry.subject).await?;
+    let entries = call.listed(entries, |entry| &entry.subject).await?;
     call.json(&call.page(entries.into_iter().map(SchemaVersion::from)))
 }
 

@@ -13,14 +13,14 @@ use headwater_subjects::{
 use super::Reply;
 use super::access::Change;
 use super::call::{Call, with_effect};
-use super::permissions::Permission;
+use super::permissions::{Permission, Purpose};
 use crate::failure::Failure;
 
 pub(super) async fn list(call: Call) -> Reply {
     let state = call.latest().await?;
     let subjects = state
         .subjects(&SubjectPrefix::new(&call.context, call.query("subjectPrefix")), call.deleted());
-    call.json(&call.page(call.readable(subjects, |subject| subject).await?))
+    call.json(&call.page(call.listed(subjects, |subject| subject).await?))
 }
 
 pub(super) async fn versions(call: Call) -> Reply {
@@ -64,7 +64,8 @@ pub(super) async fn referenced_by(call: Call) -> Reply {
     // List the ids of unreadable schemas too, because they explain why a deletion is refused. Only
     // a DENY hides them.
     let subjects = Vec::from_iter(referrers.iter().map(|it| &it.subject));
-    let permissions = call.permissions(AclOperation::Describe, &subjects).await?;
+    let permissions =
+        call.permissions_for(Purpose::Listing, AclOperation::Describe, &subjects).await?;
     let listed =
         referrers.iter().zip(permissions).filter(|(_, it)| !matches!(it, Permission::Denied(_)));
 
