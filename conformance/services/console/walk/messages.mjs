@@ -280,6 +280,17 @@ check("the form starts with the schema's example and checks against the schema",
   ok(await button('Produce', dialog).isDisabled())
 })
 
+check('a download that stops at its limit says that records remain', async () => {
+  await open('/topics/flights')
+  await choose('Share or download', 'Download')
+  await field('Most records').fill('3')
+  const [file] = await Promise.all([page.waitForEvent('download'), click('Download', dialog)])
+  await see(dialog, 'The file is incomplete: it stops at the limit of 3, and more records remain.')
+  const lines = readFileSync(await file.path(), 'utf8').trim().split('\n')
+  deepStrictEqual(lines.map(line => JSON.parse(line).truncated), [undefined, undefined, true])
+  await inspect('download-truncated')
+})
+
 check('copies, downloads and files keep every byte, and CSV has no formulas', async () => {
   const topic = await newTopic()
   const bytesOf = async (name, offset) => {

@@ -43,6 +43,8 @@ function topic(name: string) {
     record: (id: T.RecordId, query: T.FormatQuery, signal: AbortSignal) => get<T.RecordDetail>(recordPath(id), signal, query),
     keyHistory: (id: T.RecordId, query: T.FormatQuery, signal: AbortSignal) =>
       get<T.KeyHistory>(`${recordPath(id)}/history`, signal, query),
+    previewDownload: (query: T.ScanQuery, signal: AbortSignal) =>
+      get<T.DownloadPreview>(`${path}/download-preview`, signal, scanParameters(query)),
     downloadAddress: (query: T.ScanQuery & T.DownloadQuery) => withQuery(`${base}/api${path}/download`, scanParameters(query)),
     produce: (body: T.NewRecord) => post<T.Produced>(`${path}/records`, body),
     check: (body: T.NewRecord, signal: AbortSignal) => post<T.RecordCheck>(`${path}/check`, body, signal),

@@ -683,6 +683,12 @@ export type DownloadQuery = { format: DownloadFormat, };
 
 export type DownloadFormat = "jsonl" | "csv";
 
+export type DownloadPreview = {
+/**
+ * Whether the download would stop at its limit while records remain.
+ */
+truncated: boolean, };
+
 /**
  * The format of a record's key or value. In a request, `avro`, `protobuf` and `json_schema` are
  * equivalent: each means that the Schema Registry is used.

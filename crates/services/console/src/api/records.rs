@@ -7,6 +7,7 @@
 //! | `GET /topics/{topic}/records` | query [`ScanQuery`] | stream of [`ScanEvent`] |
 //! | `GET /topics/{topic}/tail` | query [`ScanQuery`]: `start` (default `newest`), partitions, filter, formats | stream of [`TailEvent`] |
 //! | `GET /topics/{topic}/download` | query [`ScanQuery`] and [`DownloadQuery`] | an attachment |
+//! | `GET /topics/{topic}/download-preview` | query [`ScanQuery`] | [`DownloadPreview`] |
 //! | `GET /topics/{topic}/timeline` | query [`TimelineQuery`] | [`Timeline`] |
 //! | `GET /topics/{topic}/records/{partition}/{offset}` | query [`FormatQuery`] | [`RecordDetail`] |
 //! | `GET /topics/{topic}/records/{partition}/{offset}/history` | query [`FormatQuery`] | [`KeyHistory`] |
@@ -109,6 +110,13 @@ pub struct DownloadQuery {
 pub enum DownloadFormat {
     Jsonl,
     Csv,
+}
+
+#[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct DownloadPreview {
+    /// Whether the download would stop at its limit while records remain.
+    pub truncated: bool,
 }
 
 /// The format of a record's key or value. In a request, `avro`, `protobuf` and `json_schema` are

@@ -24,7 +24,7 @@ fn the_typescript_types_are_current() {
         Input, Produced, RecordCheck, CopyRecords, RecordId, ImportQuery, DecimalSign, ImportFormat, ProducedMany,
         RedriveRequest, RedriveEvent, DeadLetters, DeadLetterCause, SkippedLetters, RedriveTarget,
         FilterQuery, FilterInfo, FilterKind, Direction, ScanQuery, FormatQuery, DownloadQuery, DownloadFormat,
-        Format, ScanEvent, Progress, EndReason, TailEvent, Row, TransactionOutcome, Preview, Field, FieldKind,
+        DownloadPreview, Format, ScanEvent, Progress, EndReason, TailEvent, Row, TransactionOutcome, Preview, Field, FieldKind,
         HeaderPreview, SchemaRef, Content, Header, RecordDetail, Batch, KeyHistory, KeyVersion, TimelineQuery,
         Timeline, SchemaQuery, SchemaOutline, SchemaField, TopicSchemas, SubjectVersion, Session, SessionDetails, SignIn, Cluster, Names,
         SavedSearch, SavedSearchId, TopicName, TopicStatsRequest, TopicStats, Reader, Topic, TopicTiers,

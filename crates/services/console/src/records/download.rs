@@ -149,6 +149,15 @@ pub(crate) fn push_json(
     );
 }
 
+/// Adds the member `truncated` to the line that [`push_json`] has just written.
+pub(crate) fn mark_truncated(out: &mut Vec<u8>) {
+    const LINE_END: &[u8] = b"}\n";
+
+    assert!(out.ends_with(LINE_END), "the last line is still in the buffer");
+    out.truncate(out.len() - LINE_END.len());
+    out.extend_from_slice(b",\"truncated\":true}\n");
+}
+
 pub(crate) fn push_csv(
     out: &mut Vec<u8>,
     decoder: &mut Decoder,

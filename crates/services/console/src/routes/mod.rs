@@ -125,6 +125,7 @@ fn reads() -> Router<Arc<Console>> {
         .route("/topics/{topic}/records/{partition}/{offset}/history", get(records::key_history))
         .route("/topics/{topic}/tail", get(tail::tail))
         .route("/topics/{topic}/download", get(records::download))
+        .route("/topics/{topic}/download-preview", get(records::download_preview))
         .route("/topics/{topic}/timeline", get(records::timeline))
         .route("/topics/{topic}/check", post(produce::check))
         .route("/topics/{topic}/dead-letters", post(dead_letters::preview))

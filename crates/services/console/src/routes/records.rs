@@ -3,7 +3,7 @@
 use std::io;
 use std::ops::ControlFlow;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use axum::Json;
 use axum::extract::{Path, Query};
@@ -30,6 +30,8 @@ const MAX_ROWS: usize = 1_000;
 const DEFAULT_DOWNLOAD_ROWS: usize = 10_000;
 const MAX_DOWNLOAD_ROWS: usize = 1_000_000;
 const MAX_DOWNLOAD_TIME: Duration = Duration::from_secs(600);
+/// How long a full download searches for a further record that matches its filter.
+const MAX_LOOK_AHEAD: Duration = Duration::from_secs(5);
 const MAX_KEY_VERSIONS: usize = 100;
 const MAX_KEY_HISTORY_BYTES: usize = 4 << 20;
 const MAX_KEY_HISTORY_TIME: Duration = Duration::from_secs(3);
@@ -146,26 +148,118 @@ pub(super) async fn scan(
     Ok(response)
 }
 
-/// Streams a topic's records as a file download. If it cannot be completed, the connection is
-/// aborted, so that the browser reports a failure.
-pub(super) async fn download(
-    call: Call,
-    Path(topic): Path<String>,
-    Query(query): Query<ScanQuery>,
-    Query(DownloadQuery { format }): Query<DownloadQuery>,
-) -> Result<Response> {
+/// Prepares a download, which needs all its partitions. Also returns its limit of records.
+async fn prepare_download(
+    call: &Call,
+    topic: &str,
+    query: &ScanQuery,
+) -> Result<(Plan, Selection, Decoder, usize)> {
     let rows = query.limit.unwrap_or(DEFAULT_DOWNLOAD_ROWS);
     if !(1..=MAX_DOWNLOAD_ROWS).contains(&rows) {
         return Err(ApiError::invalid(format!("A download has 1 to {MAX_DOWNLOAD_ROWS} records.")));
     }
 
-    let (mut plan, selection, mut decoder) = prepare(&call, &topic, &query).await?;
+    let (mut plan, selection, decoder) = prepare(call, topic, query).await?;
     if let Some((partition, error)) = plan.failures.pop() {
         return Err(ApiError {
             message: format!("Partition {partition}: {}", error.message),
             ..error
         });
     }
+    Ok((plan, selection, decoder, rows))
+}
+
+/// How the scan of a download has ended.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum DownloadEnd {
+    Complete,
+    /// It has reached its limit, and a further record was found or could not be ruled out in time.
+    Truncated,
+    Failed,
+}
+
+impl Output {
+    /// Passes the events of up to `rows` records to `write`, and then looks for one more record.
+    /// The last record at the limit stays in the buffer, so that it can still be marked.
+    fn scan_download(
+        &mut self,
+        mut scan: Scan<'_>,
+        rows: usize,
+        mut write: impl FnMut(&mut Vec<u8>, Event<'_>),
+    ) -> DownloadEnd {
+        let limits = Limits { rows: rows + 1, bytes: u64::MAX, time: MAX_DOWNLOAD_TIME };
+        let mut written = 0;
+        let mut full_since: Option<Instant> = None;
+        let mut has_stopped = false;
+
+        let outcome = scan.run(limits, &mut |event| {
+            let flow = match (&event, full_since) {
+                (Event::PartitionError(..), _) | (Event::Record { .. }, Some(_)) => {
+                    ControlFlow::Break(())
+                }
+                (_, Some(since)) if since.elapsed() >= MAX_LOOK_AHEAD => ControlFlow::Break(()),
+                (_, Some(_)) => ControlFlow::Continue(()),
+                (Event::Record { .. }, None) => {
+                    let flow = self.send(false);
+                    write(&mut self.buffer, event);
+                    written += 1;
+                    full_since = (written == rows).then(Instant::now);
+                    flow
+                }
+                (Event::Gap { .. } | Event::Progress(_), None) => self.send(true),
+            };
+            has_stopped |= flow.is_break();
+            flow
+        });
+
+        match outcome {
+            Ok(EndReason::Exhausted) if !has_stopped => DownloadEnd::Complete,
+            _ if written == rows => DownloadEnd::Truncated,
+            _ => DownloadEnd::Failed,
+        }
+    }
+
+    /// Sends the rest of a download. After a failure it aborts the connection, so that the browser
+    /// reports it.
+    fn finish_download(mut self, end: DownloadEnd) {
+        if end == DownloadEnd::Failed || self.send(true).is_break() {
+            let _ = self.sender.blocking_send(Err(io::Error::other("the download is incomplete")));
+        }
+    }
+}
+
+/// Tells the page whether a download would be truncated. The page cannot read the file that the
+/// browser saves, and CSV has no place to say it.
+pub(super) async fn download_preview(
+    call: Call,
+    Path(topic): Path<String>,
+    Query(query): Query<ScanQuery>,
+) -> Result<Response> {
+    let (plan, selection, mut decoder, rows) = prepare_download(&call, &topic, &query).await?;
+    let permit = call.console.budget.search().await?;
+
+    // The body is streamed so that the scan ends when the client disconnects.
+    let (sender, response) = stream::response("application/json");
+    let mut out = Output { call, sender, buffer: Vec::new() };
+
+    spawn_blocking(move || {
+        let end = out.scan_download(Scan::new(plan, selection, &mut decoder), rows, |_, _| {});
+        drop(permit);
+
+        push_line(&mut out.buffer, &DownloadPreview { truncated: end == DownloadEnd::Truncated });
+        out.finish_download(end);
+    });
+    Ok(response)
+}
+
+/// Streams a topic's records as a file download.
+pub(super) async fn download(
+    call: Call,
+    Path(topic): Path<String>,
+    Query(query): Query<ScanQuery>,
+    Query(DownloadQuery { format }): Query<DownloadQuery>,
+) -> Result<Response> {
+    let (plan, selection, mut decoder, rows) = prepare_download(&call, &topic, &query).await?;
 
     let permit = call.console.budget.search().await?;
     let (content_type, extension, first_line) = match format {
@@ -181,35 +275,24 @@ pub(super) async fn download(
     let mut out = Output { call, sender, buffer: first_line.into() };
 
     spawn_blocking(move || {
-        let (_permit, mut flow) = (permit, ControlFlow::Continue(()));
-        let limits = Limits { rows, bytes: u64::MAX, time: MAX_DOWNLOAD_TIME };
-        let outcome = Scan::new(plan, selection, &mut decoder).run(limits, &mut |event| {
-            flow = match event {
-                Event::Record { partition, entry, stored, decoder } => {
-                    let buffer = &mut out.buffer;
-                    match format {
-                        DownloadFormat::Jsonl => {
-                            let count = partition_count;
-                            download::push_json(buffer, decoder, partition, entry, stored, count);
-                        }
-                        DownloadFormat::Csv => {
-                            download::push_csv(buffer, decoder, partition, entry, stored);
-                        }
-                    }
-                    out.send(false)
+        let _permit = permit;
+        let scan = Scan::new(plan, selection, &mut decoder);
+        let end = out.scan_download(scan, rows, |buffer, event| {
+            let Event::Record { partition, entry, stored, decoder } = event else { return };
+            match format {
+                DownloadFormat::Jsonl => {
+                    download::push_json(buffer, decoder, partition, entry, stored, partition_count);
                 }
-                Event::PartitionError(..) => ControlFlow::Break(()),
-                Event::Gap { .. } | Event::Progress(_) => out.send(true),
-            };
-            flow
+                DownloadFormat::Csv => {
+                    download::push_csv(buffer, decoder, partition, entry, stored);
+                }
+            }
         });
 
-        if flow.is_break()
-            || !matches!(outcome, Ok(EndReason::Limit | EndReason::Exhausted))
-            || out.send(true).is_break()
-        {
-            let _ = out.sender.blocking_send(Err(io::Error::other("the download is incomplete")));
+        if end == DownloadEnd::Truncated && format == DownloadFormat::Jsonl {
+            download::mark_truncated(&mut out.buffer);
         }
+        out.finish_download(end);
     });
 
     // The file name needs no escaping: the topic exists, so its name has only letters, digits, `.`,

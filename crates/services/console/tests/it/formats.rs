@@ -228,3 +228,34 @@ fn no_cell_of_a_csv_download_is_a_formula() {
         expected.map(|text| (text, text))
     );
 }
+
+#[test]
+fn a_download_says_whether_records_remain() {
+    let world = World::new(TestBroker::builder().topic("t", 1).topic("copy", 1), &[]);
+    // Each record is larger than a chunk of the response.
+    let texts = ["tea", "milk", "tea", "milk"].map(|word| word.repeat(20_000));
+    world.produce(texts.map(|text| Record::new("t", text)));
+
+    for (query, rows, is_truncated) in [
+        ("limit=3", 3, true),
+        ("limit=4", 4, false),
+        ("limit=5", 4, false),
+        ("limit=1&filter=tea", 1, true),
+        ("limit=2&filter=tea", 2, false),
+    ] {
+        let get = |route: &str| world.get(&format!("/topics/t/{route}start=oldest&{query}"));
+        assert_eq!(get("download-preview?").ok(), json!({"truncated": is_truncated}), "{query}");
+        assert_eq!(get("download?format=csv&").text().lines().count(), 1 + rows, "{query}");
+
+        let file = get("download?format=jsonl&").text();
+        let marks =
+            file.lines().map(|it| serde_json::from_str::<Value>(it).unwrap()["truncated"].take());
+        let mut expected = vec![Value::Null; rows];
+        expected[rows - 1] = json!(is_truncated.then_some(true));
+        assert_eq!(Vec::from_iter(marks), expected, "{query}");
+
+        let imported = world.raw("POST /api/topics/copy/import", "", file.as_bytes()).ok();
+        assert_eq!(imported["written"], rows);
+        assert_eq!(imported.to_string().contains("stopped at its limit"), is_truncated, "{query}");
+    }
+}

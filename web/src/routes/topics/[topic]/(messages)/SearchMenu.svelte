@@ -23,10 +23,17 @@
   let name = $state('')
   let format = $state<DownloadFormat>('jsonl')
   let limit = $state(10_000)
+  /** The limit at which the last download stopped while records remained. */
+  let truncatedAt = $state<number>()
+  let preview: AbortController | undefined
 
   const search = $derived(changed({ record: null, view: null, compare: null, produce: null }).split('?')[1] ?? '')
   const saved = $derived(frame.savedSearches.data?.find(other => other.topic === topic.name && other.query === search))
-  const close = () => (open = undefined)
+
+  function close() {
+    preview?.abort()
+    open = truncatedAt = undefined
+  }
 
   async function finish(done: string) {
     close()
@@ -35,11 +42,14 @@
   }
 
   async function download() {
-    Object.assign(document.createElement('a'), {
-      href: topic.api.downloadAddress({ ...query, format, limit }),
-      download: '',
-    }).click()
-    close()
+    const wanted = { ...query, limit }
+    truncatedAt = undefined
+    preview = new AbortController()
+    const { truncated } = await topic.api.previewDownload(wanted, preview.signal)
+
+    Object.assign(document.createElement('a'), { href: topic.api.downloadAddress({ ...wanted, format }), download: '' }).click()
+    if (truncated) truncatedAt = wanted.limit
+    else close()
   }
 </script>
 
@@ -94,6 +104,11 @@
       {format === 'jsonl' ? 'This file can be produced again, byte for byte.' : 'For spreadsheets. No cell runs as a formula.'}
     </p>
     <Field label="Most records"><input type="number" min="1" max="1000000" bind:value={limit} required /></Field>
-    <p class="note">The file ends after this many records, even if the topic has more.</p>
+    {#if truncatedAt}
+      <p class="warn" role="alert">
+        The file is incomplete: it stops at the limit of {truncatedAt.toLocaleString('en-US')}, and more records
+        {query.filter ? 'may match' : 'remain'}. Raise the limit, or use <code>headwater consume</code>.
+      </p>
+    {/if}
   </Sheet>
 {/if}
