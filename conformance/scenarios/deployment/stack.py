@@ -2,11 +2,13 @@
 import json
 import os
 import signal
+import subprocess
 import urllib.error
 import urllib.request
 from typing import Any
 
 from containers import PATIENCE_S, Container, Engine, run_scenario
+from harness.paths import CONFORMANCE, HEADWATER
 from harness.results import Checks, Failed, must, wait_for
 
 REGISTRY = "http://registry:8081"
@@ -78,6 +80,14 @@ def is_reported(broker: Container, title: str) -> None:
     must(done.returncode == 1 and title in done.stdout, done.stdout + done.stderr)
 
 
+def failures_are_shown_in_chromium() -> None:
+    variables = {"CONSOLE_URL": "http://ui:8080", "BOOTSTRAP": "broker:9092", "DEPLOYMENT": "stack", "FILES": "/tmp", "HEADWATER_BINARY": HEADWATER}
+    walk = ["node", str(CONFORMANCE / "services/console/walk/main.mjs"), "failures"]
+    done = subprocess.run(walk, env=os.environ | variables, capture_output=True, text=True, timeout=2 * PATIENCE_S, check=False)
+    results = done.stdout.splitlines()
+    must(done.returncode == 0 and len(results) > 0 and all(line.startswith("ok ") for line in results), done.stdout + done.stderr)
+
+
 def bad_record_is_reported(broker: Container) -> None:
     sink = {"connector.class": "FileStreamSink", "topics": "orders", "file": "/tmp/orders"}
     tolerant = {**sink, "errors.tolerance": "all", "errors.deadletterqueue.topic.name": "rejected", "errors.deadletterqueue.topic.replication.factor": 1}
@@ -125,6 +135,7 @@ def scenario(engine: Engine, checks: Checks) -> None:
     checks.check("doctor warns of services that it does not see", succeeds, stack["broker"], "headwater doctor --interval-s 0 -s broker:9092 2>&1 | grep -q 'are not checked'")
     checks.check("and reads them through a console", succeeds, stack["broker"],
                  "headwater doctor --interval-s 0 -s broker:9092 --services-url http://center:9021 2>&1 | grep -q connect.url")
+    checks.check("the console shows the tour's failures in Chromium", failures_are_shown_in_chromium)
     checks.check("a failed sink, a dead letter and a query that skips a record are reported", bad_record_is_reported, stack["broker"])
     checks.check("and a worker that hangs", suspension_is_reported, stack["broker"], stack["connect"], "external-connect")
     checks.check("and a SQL server that hangs", suspension_is_reported, stack["broker"], stack["sql"], "sql")

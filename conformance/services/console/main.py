@@ -152,20 +152,36 @@ def connectors(run: Run) -> None:
     run.walk(["connectors"], url, FILES=str(files))
 
 
-def pipeline(run: Run) -> None:
-    (run.work / "pipeline").mkdir()
-    cluster = Cluster(str(run.work / "pipeline"), "static", voters=1, features=[])
+def cluster_with_services(run: Run, name: str, more: dict[str, str]) -> tuple[str, str]:
+    """Three nodes and a process for the services. Returns the bootstrap servers and the console's URL."""
+    (run.work / name).mkdir()
+    cluster = Cluster(str(run.work / name), "static", voters=1, features=[])
     nodes = [cluster.add(1, run.kind, BOTH, SETTINGS), cluster.add(2, run.kind, "broker", SETTINGS), cluster.add(3, run.kind, "broker", SETTINGS)]
     for node in nodes:
         run.cleanup.callback(node.close)
     cluster.start(*nodes)
     address = f"127.0.0.1:{free_port()}"
-    settings = {**CONSOLE_SETTINGS, "headwater.services.base.path": "/tools/kafka", "headwater.services.dir": f"{run.work}/pipeline.services"}
-    config = run.work / "pipeline.properties"
-    config.write_text("\n".join(f"{name}={value}" for name, value in settings.items()))
-    run.spawn("pipeline-services", [HEADWATER, "services", "--bootstrap-server", cluster.bootstrap, "--listen", address, "--config", str(config)])
+    settings = {**CONSOLE_SETTINGS, **more, "headwater.services.dir": f"{run.work}/{name}.services"}
+    config = run.work / f"{name}.properties"
+    config.write_text("\n".join(f"{setting}={value}" for setting, value in settings.items()))
+    run.spawn(f"{name}-services", [HEADWATER, "services", "--bootstrap-server", cluster.bootstrap, "--listen", address, "--config", str(config)])
     eventually(lambda: OPENER.open(f"http://{address}/api/cluster", timeout=30).close(), 60)
-    run.walk(["pipeline"], f"http://{address}")
+    return cluster.bootstrap, f"http://{address}"
+
+
+def pipeline(run: Run) -> None:
+    _, url = cluster_with_services(run, "pipeline", {"headwater.services.base.path": "/tools/kafka"})
+    run.walk(["pipeline"], url)
+
+
+def failures(run: Run) -> None:
+    """`scenarios/deployment/stack.py` runs the same checks on a Compose stack."""
+    with run.cleanup:
+        bootstrap, url = run.broker_with_services("failures-node")
+        run.walk(["failures"], url, BOOTSTRAP=bootstrap, DEPLOYMENT="node")
+
+    bootstrap, url = cluster_with_services(run, "failures-cluster", {})
+    run.walk(["failures"], url, BOOTSTRAP=bootstrap, DEPLOYMENT="cluster")
 
 
 def large(run: Run) -> None:
@@ -181,7 +197,7 @@ def main() -> int:
     run = Run(kind, Path(work))
     names = names or ["messages", "pages"]
     own_cluster: dict[str, Callable[[Run], None]] = {"secured": secured, "outage": outage, "connectors": connectors, "large": large, "picture": picture,
-                                                     "pipeline": pipeline, "recipes": sign_on_recipes}
+                                                     "pipeline": pipeline, "failures": failures, "recipes": sign_on_recipes}
     own_cluster |= {"sign-on": lambda run: sign_on(run, providers.mock), "keycloak": lambda run: sign_on(run, providers.keycloak),
                     "base-path": lambda run: sign_on(run, providers.mock, "/tools/kafka")}
     if modules := [name for name in names if name not in own_cluster]:

@@ -31,7 +31,7 @@ export const stopBrowser = () => browser.close()
 
 /** What no page may do, whichever check is running. */
 let faults = []
-const OWN_HOSTS = ['127.0.0.1', process.env.ISSUER && new URL(process.env.ISSUER).hostname]
+const OWN_HOSTS = ['127.0.0.1', new URL(CONSOLE_URL).hostname, process.env.ISSUER && new URL(process.env.ISSUER).hostname]
 page.on('pageerror', error => faults.push(`uncaught ${error.message}`))
 page.on('console', message => /Content Security Policy/.test(message.text()) && faults.push(message.text()))
 page.on('request', request => OWN_HOSTS.includes(new URL(request.url()).hostname) || faults.push(`request to ${request.url()}`))
