@@ -333,10 +333,10 @@ pub(super) const AREAS: &[Area] = &[
     Area {
         name: "console",
         what: "the console in Chromium: a million records and 10,000 topics, the pipeline under a \
-               base path, and its pages in front of Apache Kafka",
+               base path, the tour's failures, and its pages in front of Apache Kafka",
         build: &[RELEASE],
         parts: Parts::Named {
-            names: &["large", "pipeline", "apache"],
+            names: &["large", "pipeline", "failures", "apache"],
             run: "conformance/services/console/run $([ $part = apache ] && echo apache messages \
                   pages || echo headwater $part)",
         },
