@@ -6,8 +6,8 @@ use std::sync::Arc;
 use headwater_import::{Decoding, Record, SchemaDefinition, Schemas, may_be_long};
 use headwater_schema::{KEY_ID_HEADER, VALUE_ID_HEADER};
 use headwater_serdes::{
-    Frame, Part, Registration, RegistryClient, ResolvedSchema, SchemaId, Version, id_header,
-    topic_subject,
+    Frame, Part, Registration, RegistryClient, ResolvedSchema, SchemaId, SchemaType, Version,
+    id_header, topic_subject,
 };
 
 use crate::error::is_denied;
@@ -226,13 +226,28 @@ impl Target {
             Meaning::Schema(schema) if reads(schema) => Some(schema),
             _ => None,
         };
-        if own.is_some_and(|schema| accepts(schema, frame)) {
+
+        // An unrelated JSON Schema with open content accepts any object, so there the topic's
+        // subject takes precedence.
+        let is_accepted = own.is_some_and(|schema| accepts(schema, frame));
+        if is_accepted && own.is_some_and(|schema| schema.format() != SchemaType::Json) {
             return Ok(None);
         }
 
         let subject = topic_subject(topic, *part);
         if !self.versions.contains_key(&subject) {
-            Box::pin(self.load_versions(&subject)).await?;
+            let loaded = Box::pin(self.load_versions(&subject)).await;
+            if is_accepted && loaded.as_ref().is_err_and(ErrorKind::is_denied) {
+                return Ok(None);
+            }
+            loaded?;
+        }
+
+        let is_own = |it: &Registration| {
+            frame.id == SchemaId::Id(it.id) || it.guid.map(SchemaId::Guid) == Some(frame.id)
+        };
+        if is_accepted && self.versions[&subject].iter().any(|(it, _)| is_own(it)) {
+            return Ok(None);
         }
 
         let mut versions = self.versions[&subject].iter();
