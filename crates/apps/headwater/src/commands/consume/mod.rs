@@ -135,6 +135,7 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
             selection,
             open: Offsets::new(),
             left,
+            tombstones: 0,
             // The records of selected partitions may also fit a smaller topic.
             partition_count: Some(ends.len())
                 .filter(|count| *count > 1 && arguments.selection.partitions.is_empty()),
@@ -161,6 +162,8 @@ struct Reader<'a> {
     open: Offsets,
     /// How many more records may be shown.
     left: u64,
+    /// The number of null values that were shown as empty text.
+    tombstones: u64,
     /// The partition count that an export states.
     partition_count: Option<usize>,
 }
@@ -248,6 +251,15 @@ impl Reader<'_> {
         }
 
         self.selection.warn_if_nothing_matched();
+
+        // `produce --schema` reads decoded values, but skips empty lines.
+        if self.arguments.decode && self.tombstones > 0 {
+            eprintln!(
+                "Warning: tombstones are shown without a value ({} of the records), so this output \
+                 cannot restore them. --format json keeps them.",
+                self.tombstones
+            );
+        }
         Ok(())
     }
 
@@ -326,6 +338,7 @@ impl Reader<'_> {
                     text.push(b'\t');
                 }
                 self.decoder.write(&record, Part::Value, &mut text).await?;
+                self.tombstones += u64::from(record.value().is_none());
             }
             text.push(b'\n');
             self.left -= 1;
