@@ -191,3 +191,26 @@ fn a_report_causes_no_denial_for_the_topics_that_it_omits() {
     let log = platform.audit_log_with(&["User:ann|denied|DESCRIBE|TOPIC salaries"]);
     assert!(!log.contains("denied|DESCRIBE|TOPIC orders"), "{log}");
 }
+
+#[test]
+fn a_list_causes_no_denial_for_the_topics_that_it_omits() {
+    // Only existing topics can be checked through a listing, and SQL also lists its log.
+    let platform = Platform::start(
+        "--topic orders --topic mine --topic salaries --topic default_ksql_processing_log",
+    );
+    platform.add_user("ann", &["--operation Read --topic mine"]);
+    for topic in ["orders", "mine"] {
+        platform.expect(200, "admin", &register(&format!("{topic}-value"), "\"int\""));
+        platform.expect(200, "admin", &create_stream(topic, topic));
+    }
+
+    for request in ["GET /registry/subjects", "GET /registry/schemas", "SHOW STREAMS;"] {
+        let list = platform.expect(200, "ann", request);
+        assert!(list.contains("mine") && !list.contains("orders"), "{request}: {list}");
+    }
+    platform.expect(200, "ann", "SHOW QUERIES;");
+    platform.expect(403, "ann", "GET /registry/subjects/salaries-value/versions");
+
+    let log = platform.audit_log_with(&["User:ann|denied|DESCRIBE|TOPIC salaries"]);
+    assert_eq!(log.matches("User:ann|denied|DESCRIBE|TOPIC").count(), 1, "{log}");
+}

@@ -1,10 +1,13 @@
 //! Every writer of record files with every reader, between two clusters whose registries give the
 //! same ids to different schemas. The target must read the records that the source was given.
 
+mod generator;
+mod random_records;
+
 use std::fs::File;
 use std::io::Write as _;
 
-use headwater_testkit::{Random, http, seeds};
+use headwater_testkit::http;
 use serde_json::{Value, json};
 
 use crate::membership::{User, ended};
@@ -36,10 +39,11 @@ impl Cluster {
         (response.status == 200, response.body)
     }
 
-    fn register(&self, subject: &str, schema: &Value) {
+    fn register(&self, subject: &str, schema: &Value) -> Value {
         let path = format!("/registry/subjects/{subject}/versions");
         let (is_ok, body) = self.http("POST", &path, &schema.to_string());
-        assert!(is_ok, "{body}");
+        assert!(is_ok, "{schema}: {body}");
+        serde_json::from_str(&body).unwrap()
     }
 
     fn create(&self, topic: &str) {
@@ -94,151 +98,6 @@ impl Cluster {
     }
 }
 
-/// A schema whose fields are strings and integers in turn. Only the first is required, so a schema
-/// with more fields is compatible.
-fn schema(kind: &str, names: &[String]) -> Value {
-    let is_text = |index: usize| index.is_multiple_of(2);
-    let fields = names.iter().enumerate();
-
-    let text = match kind {
-        "AVRO" => {
-            let field = |(index, name)| match is_text(index) {
-                true => json!({"name": name, "type": "string", "default": ""}),
-                false => json!({"name": name, "type": "int", "default": 0}),
-            };
-            json!({"type": "record", "name": "R", "fields": Vec::from_iter(fields.map(field))})
-                .to_string()
-        }
-        "JSON" => {
-            let field = |(index, name): (usize, &String)| {
-                (name.clone(), json!({"type": if is_text(index) { "string" } else { "integer" }}))
-            };
-            let properties = serde_json::Map::from_iter(fields.map(field));
-            json!({"type": "object", "properties": properties, "additionalProperties": false})
-                .to_string()
-        }
-        _ => {
-            let field = |(index, name)| {
-                format!(
-                    "{} {name} = {};",
-                    if is_text(index) { "string" } else { "int32" },
-                    index + 1
-                )
-            };
-            let body = String::from_iter(fields.map(field));
-            format!("syntax = \"proto3\"; message First {{ {body} }} message R {{ {body} }}")
-        }
-    };
-    json!({"schemaType": kind, "schema": text})
-}
-
-fn random_names(random: &mut Random, prefix: &str) -> Vec<String> {
-    (0..3 + random.below(3)).map(|index| format!("{prefix}{index}x{}", random.below(100))).collect()
-}
-
-/// Writes keyed records of two schema versions and a tombstone, and returns them as JSON. The newer
-/// version is in the lower partition, so that an export may begin with it.
-fn fill(
-    source: &Cluster,
-    topic: &str,
-    kind: &str,
-    random: &mut Random,
-) -> (Vec<Value>, [Value; 2]) {
-    let names = random_names(random, "a");
-    let message = if kind == "PROTOBUF" { " --message R" } else { "" };
-    source.create(topic);
-    source.register(&format!("{topic}-key"), &json!({"schema": "\"long\""}));
-
-    let mut records = Vec::new();
-    let versions = [(1, &names[..2]), (0, &names[..])].map(|(partition, names)| {
-        let version = schema(kind, names);
-        source.register(&format!("{topic}-value"), &version);
-
-        let member = |(index, name): (usize, &String)| {
-            let number = 1 + random.below(1000);
-            (name.clone(), if index % 2 == 0 { json!(format!("é{number}")) } else { json!(number) })
-        };
-        let value = Value::Object(names.iter().enumerate().map(member).collect());
-        let schemas = format!("--schema {topic}-value --key-schema {topic}-key{message}");
-        source.produce(
-            &format!("{topic} -p {partition} {schemas} --key-separator ="),
-            &format!("7={value}"),
-        );
-
-        records.insert(0, json!([partition, 7, value]));
-        version
-    });
-
-    let tombstone = json!({
-        "topic": topic, "partition": 2, "offset": 0, "timestamp": -1, "key": "k", "value": null,
-        "headers": [],
-    });
-    source.produce(&format!("{topic} --input-format export"), &tombstone.to_string());
-    records.push(json!([2, "k", null]));
-    (records, versions)
-}
-
-/// Removes the members that release 0.2.0 did not write. They follow all others in a line, except
-/// for the labels in the output of `consume`, which mean nothing without definitions.
-fn without_schemas(export: &str) -> String {
-    let cut = |line: &str| {
-        let end = line.find(r#","partitionCount""#).or(line.find(r#","partition_count""#));
-        format!("{}}}\n", &line[..end.unwrap()])
-    };
-    export.lines().map(cut).collect()
-}
-
-#[test]
-fn every_export_gives_every_reader_the_same_records_or_is_refused() {
-    let source = Cluster::start();
-    let target = Cluster::start();
-
-    for seed in seeds(3) {
-        let mut random = Random::new(seed);
-        let kind = ["AVRO", "PROTOBUF", "JSON"][seed as usize % 3];
-        let topic = format!("t{seed}");
-        let (expected, versions) = fill(&source, &topic, kind, &mut random);
-        assert_eq!(source.decoded(&topic), expected, "seed {seed}");
-
-        // These schemas read the same bytes without an error.
-        for other in 0..3 {
-            let decoy = schema(kind, &random_names(&mut random, "z")[..2]);
-            target.register(&format!("decoy{seed}x{other}-value"), &decoy);
-        }
-
-        for (writer, export) in source.exports(&topic).iter().enumerate() {
-            for (index, reader) in READERS.into_iter().enumerate() {
-                let case = format!("seed {seed}, writer {writer}, {reader:?}");
-                let copy = format!("{topic}-{writer}-{index}");
-                target.create(&copy);
-
-                // One reader of each export first gets it without its schemas.
-                let is_old = index == (seed as usize + writer) % READERS.len();
-                let text = if is_old { without_schemas(export) } else { export.clone() };
-                if is_old {
-                    let (is_ok, output) = target.import(reader, &copy, &text);
-                    assert!(!is_ok && output.contains("register the schema"), "{case}: {output}");
-
-                    // A pipe may have delivered the tombstone before the refusal.
-                    target.0.ok(&format!("topics delete {copy}"));
-                    target.create(&copy);
-                    target.register(&format!("{copy}-key"), &json!({"schema": "\"long\""}));
-                    versions.iter().for_each(|it| target.register(&format!("{copy}-value"), it));
-                }
-
-                let (is_ok, output) = target.import(reader, &copy, &text);
-                assert!(is_ok, "{case}: {output}");
-                assert_eq!(target.decoded(&copy), expected, "{case}");
-                assert_eq!(
-                    target.latest_schema(&format!("{copy}-value")),
-                    source.latest_schema(&format!("{topic}-value")),
-                    "{case}"
-                );
-            }
-        }
-    }
-}
-
 #[test]
 fn an_import_checks_the_target_before_its_first_write() {
     let source = Cluster::start();
@@ -286,7 +145,7 @@ fn the_first_export_with_schemas_stays_readable() {
     target.register("a-value", &json!({"schema": "\"int\""}));
     target.register("b-value", &json!({"schema": "\"string\""}));
 
-    let export = include_str!("../released/4d22dbf/export.jsonl");
+    let export = include_str!("../../released/4d22dbf/export.jsonl");
     target.produce("pay --input-format export --new-timestamps", export);
 
     let expected = [
@@ -350,4 +209,36 @@ fn an_export_that_cannot_restore_its_records_is_refused_or_gets_a_warning() {
             assert!(output.contains(expected), "writer {writer}, {reader:?}: {output}");
         }
     }
+}
+
+#[test]
+fn json_without_its_bytes_gets_a_warning_where_it_has_two_readings() {
+    let cluster = Cluster::start();
+    let protobuf = "syntax = 'proto3'; message A { int32 n = 1; } message B { int32 n = 1; }";
+    cluster.register("p-value", &json!({"schemaType": "PROTOBUF", "schema": protobuf}));
+    cluster.register("u-value", &json!({"schema": r#"["null", "int"]"#}));
+    cluster.produce("p --schema p-value --message B", r#"{"n":1}"#);
+    cluster.produce("u --schema u-value", "null");
+
+    for (topic, warning) in [("p", "become the selected message"), ("u", "becomes a tombstone")] {
+        let export = cluster.0.ok(&format!("consume {topic} --format json --omit-bytes"));
+        let command = format!("produce {topic} --input-format export --schema {topic}-value");
+        let (is_ok, output) = cluster.pipe(&command, &export);
+        assert!(is_ok && output.contains(warning), "{output}");
+    }
+}
+
+#[test]
+fn decoded_text_gets_a_warning_for_its_tombstones() {
+    let cluster = Cluster::start();
+    cluster.produce("t", "kept");
+    assert_eq!(cluster.0.ok("consume t --decode"), "kept\n");
+
+    let tombstone = json!({
+        "topic": "t", "partition": 0, "offset": 0, "timestamp": -1, "key": "k", "value": null,
+        "headers": [],
+    });
+    cluster.produce("t --input-format export", &tombstone.to_string());
+    let output = cluster.0.ok("consume t --decode");
+    assert!(output.starts_with("kept\n\nWarning: tombstones"), "{output}");
 }
