@@ -194,15 +194,14 @@ fn a_report_causes_no_denial_for_the_topics_that_it_omits() {
 
 #[test]
 fn a_list_causes_no_denial_for_the_topics_that_it_omits() {
-    // Only existing topics can be checked through a listing, and SQL also lists its log.
-    let platform = Platform::start(
-        "--topic orders --topic mine --topic salaries --topic default_ksql_processing_log",
-    );
+    let platform = Platform::start("--topic orders --topic mine --topic salaries");
     platform.add_user("ann", &["--operation Read --topic mine"]);
     for topic in ["orders", "mine"] {
         platform.expect(200, "admin", &register(&format!("{topic}-value"), "\"int\""));
         platform.expect(200, "admin", &create_stream(topic, topic));
     }
+    // Neither this subject nor SQL's processing log has a topic yet.
+    platform.expect(200, "admin", &register("later-value", "\"int\""));
 
     for request in ["GET /registry/subjects", "GET /registry/schemas", "SHOW STREAMS;"] {
         let list = platform.expect(200, "ann", request);
