@@ -4,6 +4,7 @@ use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Command, Stdio};
 
 use headwater_client::Record;
+use headwater_testkit::eventually;
 
 use super::Node;
 use crate::membership::User;
@@ -70,6 +71,42 @@ fn a_restore_waits_for_uploads_instead_of_filling_the_disk() {
     assert!(lines.any(|line| line.contains("Restored 1 topic with 400 records")));
     assert!(restore.wait().unwrap().success());
     assert_eq!(target.values("events").len() as i64, RECORDS);
+}
+
+#[test]
+#[ignore = "needs user namespaces"]
+fn a_restore_lowers_the_segment_size_only_while_it_fills_a_tiered_topic() {
+    let user = User::with_own_address();
+    let source = Node::start(&user, 9092, &[]);
+    // This is more than half of the target's disk, so the restore waits before its end.
+    source.send("none", (0..200).map(|_| Record::new("events", vec![0; 100_000])));
+    source.ok("backup saved");
+
+    let _process = OnSmallDisk::start(&user, 9093, "");
+    let target = Node { user: &user, port: 9093 };
+    user.until("kafka-cluster cluster-id --bootstrap-server HOST:9093", "Cluster ID");
+    let own_segment_bytes = || {
+        let settings = target.ok("kafka-configs --describe --topic events");
+        let mut values = settings.split_whitespace();
+        values.find_map(|it| it.strip_prefix("segment.bytes=")?.parse::<u64>().ok())
+    };
+
+    let [store, away] = ["store", "away"].map(|name| user.folder.path().join(name));
+    std::fs::rename(&store, &away).unwrap();
+    std::fs::write(&store, "not a directory").unwrap();
+    let mut restore =
+        user.spawn("restore saved --execute -b HOST:9093 --set remote.storage.enable=true");
+    let mut lines = BufReader::new(restore.stdout.take().unwrap()).lines().map(Result::unwrap);
+    assert!(lines.any(|line| line.contains("Waiting for the brokers to upload")));
+    let lowered = own_segment_bytes();
+
+    std::fs::remove_file(&store).unwrap();
+    std::fs::rename(&away, &store).unwrap();
+    assert!(lines.any(|line| line.contains("Restored 1 topic with 200 records")));
+    assert!(restore.wait().unwrap().success());
+
+    assert!(lowered.is_some_and(|bytes| bytes <= 8 << 20), "{lowered:?}");
+    eventually(own_segment_bytes, None);
 }
 
 #[test]
