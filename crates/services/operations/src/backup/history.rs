@@ -16,6 +16,7 @@ use super::manifest::{Acl, Commit, Manifest, Quota, SavedRun, Settings, Topic};
 use crate::error::{Error, Result};
 use crate::exact;
 use crate::groups::Group;
+use crate::planner::Original;
 use crate::share_state::Deliveries;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -68,8 +69,8 @@ impl TopicState {
         }
     }
 
-    pub(super) fn end_offsets(&self) -> Vec<i64> {
-        self.partitions.iter().map(|it| it.end_offset).collect()
+    pub(super) fn original(&self, id: Uuid) -> Original {
+        Original { id, end_offsets: self.partitions.iter().map(|it| it.end_offset).collect() }
     }
 
     pub(super) fn consumer_groups(&self) -> impl Iterator<Item = Group> {

@@ -121,6 +121,7 @@ pub async fn backup(
         run.failures.extend(doubts);
     }
 
+    run.note_omitted_state().await;
     for omission in cluster_state::save(&admin, &mut run.manifest).await {
         // Unreadable cluster state fails only a full backup. A user who backs up selected topics
         // may lack cluster permissions.

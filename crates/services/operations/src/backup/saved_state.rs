@@ -12,6 +12,7 @@ use super::plan::RestoreOptions;
 use crate::error::{Error, Result};
 use crate::exact;
 use crate::groups::Group;
+use crate::planner::Original;
 use crate::planner::groups::is_changelog;
 
 #[derive(Default)]
@@ -21,8 +22,8 @@ pub(super) struct SavedState {
     pub cluster: ClusterState,
     /// The ACLs that the last run no longer found.
     pub deleted_acls: BTreeSet<AclBinding>,
-    /// The end offsets of the changelog topics at the time of the restored group offsets.
-    pub changelogs: BTreeMap<String, Vec<i64>>,
+    /// The changelog topics at the time of the restored group offsets.
+    pub changelogs: BTreeMap<String, Original>,
     /// The state of all topics in the chosen run.
     pub topics: TopicStates,
     /// The groups that have offsets in each restored topic in the last run, if an earlier one is
@@ -48,7 +49,8 @@ impl SavedState {
         for topic in existing.chain(&*topics).filter(|it| is_changelog(&it.name)) {
             let ends = topic.partitions.iter().map(|it| it.end_offset);
             let ends = ends.filter(|_| topic.last_seen_ms <= offsets_ms);
-            state.changelogs.insert(topic.name.clone(), ends.collect());
+            let original = Original { id: topic.uuid(), end_offsets: ends.collect() };
+            state.changelogs.insert(topic.name.clone(), original);
         }
 
         let chosen_ms = options.state_ms.or(options.until_ms);
@@ -92,10 +94,10 @@ impl SavedState {
         acls.extend(self.deleted_acls.iter().cloned().map(Into::into));
         self.cluster = ClusterState { acls, ..earlier };
 
-        let named = topics.iter().filter_map(|(selector, it)| Some((name_and_id(selector)?.0, it)));
+        let named = topics.iter().filter_map(|(selector, it)| Some((name_and_id(selector)?, it)));
         self.changelogs = named
-            .filter(|(name, _)| is_changelog(name))
-            .map(|(name, it)| (name.to_owned(), it.end_offsets()))
+            .filter(|((name, _), _)| is_changelog(name))
+            .map(|((name, id), it)| (name.to_owned(), it.original(id)))
             .collect();
 
         self.notes.push(format!(

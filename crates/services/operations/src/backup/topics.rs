@@ -17,6 +17,7 @@ use super::{SERVICE_TOPICS, settings};
 use crate::error::{Error, Result};
 use crate::groups::MARKER_GROUP;
 use crate::inventory::{Inventory, Survey, TopicSettings, partition};
+use crate::planner::groups::internal_user;
 use crate::registry::SCHEMAS_TOPIC;
 
 const PROTECTED_TOPICS: &str = "headwater.acl.protected.topics";
@@ -231,6 +232,31 @@ impl Run<'_> {
         });
         (!hidden.is_empty())
             .then(|| format!("The backup omits topics, because {}.", Unknown::HiddenTopics(hidden)))
+    }
+
+    /// Notes the changelog and repartition topics that a backup of selected topics lacks, although it
+    /// has the offsets of their groups. A restore cannot know of them.
+    pub(super) async fn note_omitted_state(&mut self) {
+        if self.only.is_empty() {
+            return;
+        }
+
+        let topics = &self.manifest.topics;
+        let partitions = self.current.values().flat_map(|index| &topics[*index].partitions);
+        let groups = BTreeMap::from_iter(partitions.flat_map(Partition::groups));
+        // The run has just listed the topics, and a failure now must not discard what it has copied.
+        for listed in self.admin.list_topics(false).await.unwrap_or_default() {
+            let name = &listed.name;
+            if let Some(group) = internal_user(name, &groups)
+                && topics.iter().all(|it| it.name != *name || it.missing_since_ms.is_some())
+            {
+                self.notes.insert(format!(
+                    "The backup has offsets of group {}, but not its state in {name}. To restore \
+                     the application in another cluster, add --topic {name}.",
+                    group.id
+                ));
+            }
+        }
     }
 
     fn is_wanted(&self, name: &String) -> bool {

@@ -48,7 +48,7 @@ impl Selection {
             backlogs: self.backlogs(&lags),
             groups: lags,
             known_groups: has_same_id.then(|| known_groups.collect()),
-            changelogs: changelogs.map(|(name, ends)| (name.as_str(), ends.clone())).collect(),
+            changelogs: changelogs.map(|(name, it)| (name.as_str(), it.clone())).collect(),
             is_same_cluster: has_same_id && has_original_state(admin, manifest).await?,
             acls,
             wider_allows,
@@ -99,7 +99,7 @@ impl Selection {
             (offsets > 0 && self.topics.iter().all(|it| it.name != topic)).then(|| Backlog {
                 group,
                 topic: topic.to_owned(),
-                topic_id,
+                original: state.original(topic_id),
                 offsets,
             })
         });

@@ -33,21 +33,35 @@ pub(super) fn was_replaced(
 /// records do not show when it was created.
 pub(super) fn doubt(manifest: &Manifest, chosen: &Topic, time_ms: i64) -> Option<String> {
     let missing_ms = chosen.missing_since_ms?;
-    let next = manifest.topics.iter().find(|it| {
-        it.name == chosen.name
-            && it.id != chosen.id
-            && it.last_seen_ms >= missing_ms
-            && !is_copy(it, chosen)
-            && first_ms(it).is_some_and(|ms| ms <= time_ms)
-    })?;
+    if !(chosen.last_seen_ms..missing_ms).contains(&time_ms) {
+        return None;
+    }
 
-    (chosen.last_seen_ms..missing_ms).contains(&time_ms).then(|| {
-        format!(
-            "{} was created again between two runs, and both versions have records from before \
-             that time. If the later one existed then, select it with --topic {}",
+    let mut later = (manifest.topics.iter())
+        .filter(|it| it.name == chosen.name && it.id != chosen.id && it.last_seen_ms >= missing_ms);
+    later.find_map(|next| {
+        let cause = if is_copy(next, chosen) {
+            omits_records(next, chosen)
+                .then_some("was restored between two runs without some of these records")
+        } else {
+            first_ms(next).is_some_and(|ms| ms <= time_ms).then_some(
+                "was created again between two runs, and both versions have records from before \
+                 that time",
+            )
+        }?;
+        Some(format!(
+            "{} {cause}. If the later one existed then, select it with --topic {}",
             chosen.name,
             next.selector()
-        )
+        ))
+    })
+}
+
+/// Whether the restore of a topic has left out the last records of its origin, as `--until` does.
+fn omits_records(copy: &Topic, origin: &Topic) -> bool {
+    let origins = exact::origins(&copy.settings);
+    (0..).zip(&origin.partitions).any(|(index, stored)| {
+        origins.end_offset(origin.uuid(), index).is_some_and(|end| end < stored.end_offset)
     })
 }
 

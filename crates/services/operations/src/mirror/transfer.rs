@@ -2,18 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use headwater_client::Uuid;
 use headwater_client::admin::{AclBinding, IsolationLevel, OffsetSpec};
 
 use super::groups::MirroredGroup;
 use super::{Clusters, Mirror};
 use crate::error::{Error, Result, all};
 use crate::groups::Group;
-use crate::inventory::partition;
+use crate::inventory::{offsets, partition};
 use crate::partition_log::PartitionLog;
 use crate::planner::acls::Resources;
-use crate::planner::groups::{is_changelog, repartition_reader};
+use crate::planner::groups::{owner, repartition_reader};
 use crate::planner::schemas::not_compared;
-use crate::planner::{self, Backlog, Change, Lag, Operation, Transfer, TransferredTopic};
+use crate::planner::{self, Backlog, Change, Lag, Operation, Original, Transfer, TransferredTopic};
 use crate::registry::{Registry, SCHEMAS_TOPIC};
 
 /// Up to this lag, a partition is read to see whether the lag consists only of transaction markers
@@ -89,14 +90,22 @@ impl Mirror<'_> {
             }
         }
 
-        let changelogs = self.omitted_topics.iter().filter(|name| is_changelog(name));
+        let mut changelogs = BTreeMap::new();
+        for topic in self.omitted_topics.iter().filter(|name| owner(name, &groups).is_some()) {
+            let original = self.original(topic).await.unwrap_or_else(|error| {
+                unread.push(format!("{topic} is not selected, and could not be read: {error}"));
+                Original { id: Uuid::ZERO, end_offsets: Vec::new() }
+            });
+            changelogs.insert(topic.as_str(), original);
+        }
+
         let transfer = Transfer {
             operation: Operation::SwitchOver,
             topics,
             groups,
             known_groups: None,
             backlogs,
-            changelogs: changelogs.map(|name| (name.as_str(), Vec::new())).collect(),
+            changelogs,
             is_same_cluster: false,
             possibly_deleted_acls: self.acls_of_earlier_switches(&acls),
             acls,
@@ -109,20 +118,31 @@ impl Mirror<'_> {
         Ok(change)
     }
 
+    /// The id and the end offsets of one of the source's topics that is not selected.
+    async fn original(&self, topic: &str) -> Result<Original> {
+        let source = &self.clusters.source;
+        let described = all(source.describe_topics(&[topic.to_owned()]).await?)?;
+        let id = described.first().map_or(Uuid::ZERO, |(_, it)| it.id);
+        let partitions = described.iter().flat_map(|(_, it)| &it.partitions);
+        let partitions = Vec::from_iter(partitions.map(|it| partition(topic, it.index)));
+
+        let ends =
+            offsets(source, &partitions, OffsetSpec::Latest, IsolationLevel::ReadCommitted).await?;
+        Ok(Original { id, end_offsets: ends.values().map(|it| it.offset).collect() })
+    }
+
     /// What a group has not processed in one of the source's topics, if anything.
     async fn backlog(&self, group: &Group, topic: &str) -> Result<Option<Backlog>> {
         let Clusters { runtime, source, .. } = &self.clusters;
         let committed = group.offsets(source, &BTreeMap::new()).await?;
-        let described = all(source.describe_topics(&[topic.to_owned()]).await?)?.pop();
-        let Some((_, description)) = described else { return Ok(None) };
+        let original = self.original(topic).await?;
 
-        let topic_id = description.id;
         let mut offsets = 0;
-        for name in description.partitions.iter().map(|it| partition(topic, it.index)) {
-            let log = PartitionLog { runtime, admin: source, name: &name, topic_id };
+        for (index, &end) in (0..).zip(&original.end_offsets) {
+            let name = partition(topic, index);
+            let log = PartitionLog { runtime, admin: source, name: &name, topic_id: original.id };
             let start =
                 log.list_offset(OffsetSpec::Earliest, IsolationLevel::ReadCommitted).await?;
-            let end = log.list_offset(OffsetSpec::Latest, IsolationLevel::ReadCommitted).await?;
             let next = committed.get(&name).map_or(start, |it| it.offset.max(start));
             if end - next > MAX_INSPECTED_LAG
                 || (next < end && log.digest(next..end).await?.records > 0)
@@ -131,7 +151,7 @@ impl Mirror<'_> {
             }
         }
 
-        let backlog = Backlog { group: group.clone(), topic: topic.to_owned(), topic_id, offsets };
+        let backlog = Backlog { group: group.clone(), topic: topic.to_owned(), original, offsets };
         Ok((offsets > 0).then_some(backlog))
     }
 

@@ -11,7 +11,7 @@ use headwater_client::admin::{IsolationLevel, OffsetSpec, TopicDescription, Topi
 use headwater_health::words::{some_of, things};
 use headwater_streams_formats::is_repartition_topic;
 
-use super::{Backlog, Change, Choices, GroupStart, Lag, Operation, Transfer};
+use super::{Backlog, Change, Choices, GroupStart, Lag, Operation, Original, Transfer};
 use crate::error::Result;
 use crate::exact;
 use crate::groups::{self, Group};
@@ -26,7 +26,7 @@ pub(crate) fn is_changelog(topic: &str) -> bool {
 }
 
 /// The group that has its state in this topic.
-fn owner<'g, T>(topic: &str, groups: &'g BTreeMap<Group, T>) -> Option<&'g Group> {
+pub(crate) fn owner<'g, T>(topic: &str, groups: &'g BTreeMap<Group, T>) -> Option<&'g Group> {
     application(topic.strip_suffix("-changelog")?, groups)
 }
 
@@ -44,6 +44,14 @@ fn application<'g, T>(name: &str, groups: &'g BTreeMap<Group, T>) -> Option<&'g 
     name.rmatch_indices('-').find_map(|(end, _)| {
         Some(groups.get_key_value(&Group { id: name[..end].to_owned(), is_share: false })?.0)
     })
+}
+
+/// The group whose changelog or repartition topic this is.
+pub(crate) fn internal_user<'g, T>(
+    topic: &str,
+    groups: &'g BTreeMap<Group, T>,
+) -> Option<&'g Group> {
+    owner(topic, groups).or_else(|| repartition_reader(topic, groups))
 }
 
 /// Whether one of the transferred groups has its state in this topic.
@@ -71,8 +79,8 @@ pub(super) async fn plan(
     choices: Choices,
     change: &mut Change,
 ) -> Result<()> {
-    let mut names = transfer.topics.keys().copied().chain(existing.keys().map(String::as_str));
-    if transfer.groups.is_empty() && !names.any(is_changelog) {
+    let has_changelogs = transfer.topics.keys().any(|name| is_changelog(name));
+    if transfer.groups.is_empty() && existing.is_empty() && !has_changelogs {
         return Ok(());
     }
 
@@ -83,10 +91,12 @@ pub(super) async fn plan(
         }
     }
 
-    check_missing_state(transfer, existing, change);
-    check_backlogs(target, transfer, existing, change).await?;
+    let internal = InternalTopics::of(target, transfer, existing).await?;
+    check_missing_state(transfer, &internal, change);
+    check_backlogs(transfer, &internal, change);
     if transfer.operation == Operation::Restore {
         check_older_state(transfer, &present, change);
+        check_kept_offsets(target, transfer, existing, &present, change).await;
         check_unknown_state(target, transfer, existing, &present, change).await?;
 
         let newer = newer_state(target, transfer, existing).await?;
@@ -101,46 +111,65 @@ pub(crate) fn has_members_in(cluster: &str, group: &Group) -> String {
     format!("Group {} has members in the {cluster}. Stop them.", group.id)
 }
 
+/// The target's changelog and repartition topics that belong to the transferred groups.
+struct InternalTopics<'a> {
+    existing: &'a BTreeMap<String, TopicDescription>,
+    settings: BTreeMap<String, TopicSettings>,
+}
+
+impl<'a> InternalTopics<'a> {
+    async fn of(
+        target: &Admin,
+        transfer: &Transfer<'_>,
+        existing: &'a BTreeMap<String, TopicDescription>,
+    ) -> Result<Self> {
+        let names = existing.keys().filter(|name| internal_user(name, &transfer.groups).is_some());
+        let names = Vec::from_iter(names.cloned());
+        let settings =
+            TopicSettings::of_readable(target, &names, Some(&[TopicOrigins::SETTING])).await?;
+        Ok(Self { existing, settings })
+    }
+
+    /// Whether the target has the original itself, or a completed copy of all its records. The name
+    /// does not show that, because an application creates the internal topics that it lacks.
+    fn has(&self, topic: &str, original: &Original) -> bool {
+        let Some(present) = self.existing.get(topic) else { return false };
+        let origins = self.settings.get(topic).map(|it| exact::origins(&it.values));
+        let copied_end = |index| origins.as_ref()?.end_offset(original.id, index);
+
+        // The setting omits the last partitions of a very wide topic.
+        let is_copied = |(index, end): (i32, &i64)| {
+            *end == 0 || copied_end(index).map_or(copied_end(0).is_some(), |copied| copied >= *end)
+        };
+        present.id == original.id || (0..).zip(&original.end_offsets).all(is_copied)
+    }
+}
+
 fn check_missing_state(
     transfer: &Transfer<'_>,
-    existing: &BTreeMap<String, TopicDescription>,
+    internal: &InternalTopics<'_>,
     change: &mut Change,
 ) {
-    for topic in transfer.changelogs.keys() {
+    for (topic, original) in &transfer.changelogs {
         if let Some(group @ Group { id, .. }) = owner(topic, &transfer.groups)
             && is_used(transfer, group)
             && !transfer.topics.contains_key(topic)
-            && !existing.contains_key(*topic)
+            && !internal.has(topic, original)
         {
-            change.lacks(
-                transfer.operation,
-                format!(
-                    "Group {id} would continue without its state, unless --topic also selects \
-                     {topic}."
-                ),
-                EXCLUDE,
+            let mut finding = format!(
+                "Group {id} would continue without its state, unless --topic also selects {topic}."
             );
+            if internal.existing.contains_key(*topic) {
+                finding.push_str(" The target's topic of that name is not a completed exact copy.");
+            }
+            change.lacks(transfer.operation, finding, EXCLUDE);
         }
     }
 }
 
-/// Reports the backlogs whose topic the target has neither as the original nor as a copy.
-async fn check_backlogs(
-    target: &Admin,
-    transfer: &Transfer<'_>,
-    existing: &BTreeMap<String, TopicDescription>,
-    change: &mut Change,
-) -> Result<()> {
-    let names = transfer.backlogs.iter().map(|it| it.topic.clone());
-    let names = Vec::from_iter(names.filter(|name| existing.contains_key(name)));
-    let settings =
-        TopicSettings::of_readable(target, &names, Some(&[TopicOrigins::SETTING])).await?;
-
-    for Backlog { group, topic, topic_id, offsets } in &transfer.backlogs {
-        let is_original = existing.get(topic).is_some_and(|it| it.id == *topic_id);
-        let is_copy = (settings.get(topic))
-            .is_some_and(|it| exact::origins(&it.values).end_offset(*topic_id, 0).is_some());
-        if !is_original && !is_copy && is_used(transfer, group) {
+fn check_backlogs(transfer: &Transfer<'_>, internal: &InternalTopics<'_>, change: &mut Change) {
+    for Backlog { group, topic, original, offsets } in &transfer.backlogs {
+        if !internal.has(topic, original) && is_used(transfer, group) {
             let finding = format!(
                 "Group {} would never process {} of its repartition topic, unless --topic also \
                  selects {topic}.",
@@ -150,7 +179,6 @@ async fn check_backlogs(
             change.lacks(transfer.operation, finding, EXCLUDE);
         }
     }
-    Ok(())
 }
 
 /// Warns of the state of applications that had no offsets at the time of the backup. It is no
@@ -213,6 +241,55 @@ fn check_older_state(
     }
 }
 
+/// Reports the offsets that the target's groups keep although they do not match what is restored:
+/// those in the other inputs of a restored state, and those in a restored topic that the backup
+/// lacks.
+async fn check_kept_offsets(
+    target: &Admin,
+    transfer: &Transfer<'_>,
+    existing: &BTreeMap<String, TopicDescription>,
+    present: &BTreeMap<Group, bool>,
+    change: &mut Change,
+) {
+    let is_restored = |topic: &&str| transfer.topics.contains_key(topic);
+    let fills_existing = existing.keys().any(|name| is_restored(&name.as_str()));
+    let stateful =
+        BTreeSet::from_iter(transfer.topics.keys().filter_map(|it| owner(it, &transfer.groups)));
+
+    for group @ Group { id, .. } in present.keys() {
+        let has_restored_state = stateful.contains(group);
+        if !has_restored_state && (!fills_existing || transfer.groups.contains_key(group)) {
+            continue;
+        }
+        let offsets = match group.offsets(target, &BTreeMap::new()).await {
+            Ok(offsets) => offsets,
+            Err(error) => {
+                change.notes.push(format!("The offsets of group {id} were not checked: {error}"));
+                continue;
+            }
+        };
+
+        let topics = BTreeSet::from_iter(offsets.keys().map(|it| it.topic.as_str()));
+        let (restored, mut kept): (Vec<_>, Vec<_>) = topics.into_iter().partition(is_restored);
+        // The group writes the records of its repartition topics again when it repeats its input.
+        kept.retain(|name| !is_repartition_topic(name));
+
+        if has_restored_state && !kept.is_empty() {
+            change.notes.push(format!(
+                "Group {id} keeps its offsets in {}, so its restored state lacks what it has \
+                 processed there since the backup. Reset those offsets to the time of the backup.",
+                some_of(&kept)
+            ));
+        } else if !has_restored_state && !restored.is_empty() {
+            change.notes.push(format!(
+                "Group {id} has offsets in {} only in the target, and keeps them, so it also \
+                 processes the restored records that it has processed before.",
+                some_of(&restored)
+            ));
+        }
+    }
+}
+
 /// Finds the groups whose state or output may include records after their saved offsets, each with
 /// the evidence.
 async fn newer_state<'t>(
@@ -240,7 +317,7 @@ async fn newer_state<'t>(
     for (topic, index, end) in of_target.chain(transferred) {
         let Some(group) = owner(topic, &transfer.groups) else { continue };
         stateful.insert(group);
-        let saved = transfer.changelogs.get(topic).and_then(|ends| ends.get(index));
+        let saved = transfer.changelogs.get(topic).and_then(|it| it.end_offsets.get(index));
         if end > saved.copied().unwrap_or(0) {
             newer.insert(group, format!("its state in {topic} is newer than its saved offsets"));
         }

@@ -70,9 +70,9 @@ pub(crate) struct Transfer<'a> {
     pub known_groups: Option<BTreeSet<Group>>,
     /// What the groups have yet to process in the repartition topics that are not selected.
     pub backlogs: Vec<Backlog>,
-    /// The source's changelog topics, selected or not, with their end offsets at the time of the
-    /// groups' offsets. A switch-over gives no offsets, because it moves no group back in time.
-    pub changelogs: BTreeMap<&'a str, Vec<i64>>,
+    /// The source's changelog topics at the time of the groups' offsets. A switch-over gives only
+    /// those that are not selected, because it moves no group back in time.
+    pub changelogs: BTreeMap<&'a str, Original>,
     /// Whether the target is known to be the source itself, which has changed since.
     pub is_same_cluster: bool,
     /// The ACLs to have in the target.
@@ -99,8 +99,16 @@ pub(crate) struct Lag {
 pub(crate) struct Backlog {
     pub group: Group,
     pub topic: String,
-    pub topic_id: Uuid,
+    pub original: Original,
     pub offsets: i64,
+}
+
+/// A topic of the source, with which a topic of that name in the target is compared.
+#[derive(Clone, Debug)]
+pub(crate) struct Original {
+    pub id: Uuid,
+    /// Empty if they are unknown.
+    pub end_offsets: Vec<i64>,
 }
 
 pub(crate) struct TransferredTopic<'a> {

@@ -141,6 +141,33 @@ fn a_time_after_an_earlier_restore_selects_the_restored_topic() {
 }
 
 #[test]
+fn the_plan_warns_if_records_return_that_an_earlier_restore_has_left_out() {
+    let user = User::with_own_address();
+    let node = Node::start(&user, 9092, &[]);
+    node.fill("orders", 0..10);
+    let good_ms = this_moment();
+    node.fill("orders", 100..105);
+    node.ok("backup saved");
+    node.ok("topics delete orders");
+    node.ok(&format!("restore saved --until {good_ms} --execute"));
+
+    let restored_ms = this_moment();
+    node.fill("orders", 200..205);
+    node.ok("backup saved");
+    let selector = format!("--topic orders@{}", node.topic_id("orders"));
+    node.ok("topics delete orders");
+
+    let warning = "orders was restored between two runs without some of these records";
+    assert!(!node.ok(&format!("restore saved --until {good_ms}")).contains(warning));
+    says(
+        &node.ok(&format!("restore saved --until {restored_ms}")),
+        &[warning, &format!("existed then, select it with {selector}")],
+    );
+    node.ok(&format!("restore saved --until {restored_ms} {selector} --execute"));
+    assert_eq!(node.values("orders"), numbers(0..10));
+}
+
+#[test]
 fn the_plan_counts_the_records_of_the_chosen_time_and_those_that_expire() {
     let user = User::with_own_address();
     let node = Node::start(

@@ -157,6 +157,91 @@ fn a_group_does_not_move_without_the_backlog_of_its_repartition_topic() {
 }
 
 #[test]
+fn an_internal_topic_of_the_target_counts_only_if_it_is_a_completed_copy() {
+    let user = User::with_own_address();
+    let (source, target) = Node::pair(&user, &[]);
+    let [changelog, repartition] = ["counts-store-changelog", "counts-store-repartition"];
+    for topic in ["sales", changelog, repartition] {
+        source.fill(topic, 0..10);
+    }
+    source.commit("counts", "sales", 10);
+    source.commit("counts", repartition, 6);
+    source.ok("backup saved");
+
+    let findings = [changelog, repartition].map(|it| format!("unless --topic also selects {it}"));
+    let assert_reported = || {
+        let findings = findings.each_ref().map(String::as_str);
+        says(&mirror(&user, 1, "--topic sales --switch"), &findings);
+        says(&target.ok("restore saved --topic sales"), &findings);
+    };
+
+    // A rehearsal of the application creates these topics.
+    for topic in [changelog, repartition] {
+        target.fill(topic, 0..3);
+    }
+    assert_reported();
+    for topic in [changelog, repartition] {
+        target.ok(&format!("topics delete {topic}"));
+    }
+
+    mirror(&user, 0, "--topic counts-.* --until-ready");
+    assert_reported();
+
+    mirror(&user, 0, "--topic counts-.* --switch --execute");
+    user.wait_for_metadata(9093..=9093);
+    mirror(&user, 0, "--topic sales --switch");
+    assert!(!target.ok("restore saved --topic sales").contains("unless --topic"));
+
+    for topic in [changelog, repartition] {
+        source.fill(topic, 10..12);
+    }
+    source.ok("backup saved");
+    assert_reported();
+}
+
+#[test]
+fn a_backup_of_selected_topics_names_the_state_that_it_lacks() {
+    let user = User::with_own_address();
+    let node = Node::start(&user, 9092, &[]);
+    for topic in ["sales", "counts-store-changelog", "other-store-changelog"] {
+        node.fill(topic, 0..1);
+    }
+    node.commit("counts", "sales", 1);
+
+    let output = node.ok("backup saved --topic sales");
+    says(&output, &["group counts, but not its state in counts-store-changelog"]);
+    assert!(!output.contains("other-store"), "{output}");
+
+    let output = node.ok("backup saved --topic sales --topic counts-store-changelog");
+    assert!(!output.contains("its state"), "{output}");
+}
+
+#[test]
+fn a_restore_reports_the_offsets_that_groups_keep_in_the_target() {
+    let user = User::with_own_address();
+    let node = Node::start(&user, 9092, &[]);
+    for topic in ["left", "right", "purged", "join-store-changelog"] {
+        node.fill(topic, 0..10);
+    }
+    for topic in ["left", "right"] {
+        node.commit("join", topic, 10);
+    }
+    node.ok("backup saved");
+
+    for topic in ["left", "join-store-changelog"] {
+        node.ok(&format!("topics delete {topic}"));
+    }
+    says(&node.ok("restore saved"), &["Group join keeps its offsets in right, so its restored"]);
+    assert!(!node.ok("restore saved --topic left").contains("keeps its offsets"));
+
+    node.commit("late", "purged", 10);
+    node.delete_before("purged", 10);
+    let output = node.ok("restore saved --topic purged");
+    says(&output, &["Group late has offsets in purged only in the target"]);
+    assert!(!output.contains("Group join"), "{output}");
+}
+
+#[test]
 fn a_topic_with_more_partitions_or_an_invalid_setting_stops_a_restore() {
     let user = User::with_own_address();
     let node = Node::start(&user, 9092, &[]);
