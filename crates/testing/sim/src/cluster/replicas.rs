@@ -21,7 +21,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, TopicIdPartition};
-use headwater_log::disk::MemDisk;
+use headwater_log::disk::{Disk, MemDisk};
 use headwater_metadata::Image;
 use headwater_records::batches;
 use headwater_runtime::Random;
@@ -403,17 +403,26 @@ pub(super) fn look_at_disks(
 
             let name = replica.name.to_string();
             let mut found = disks.iter().flat_map(|disk| segments(disk, &name).unwrap_or_default());
+            // A follower's fetch below its log end can move a high watermark into a batch.
             let is_there = found.any(|bytes| {
-                batches(&bytes)
-                    .map_while(Result::ok)
-                    .any(|it| it.next_offset() == committed && it.verify_crc().is_ok())
+                batches(&bytes).map_while(Result::ok).any(|it| {
+                    it.base_offset < committed
+                        && committed <= it.next_offset()
+                        && it.verify_crc().is_ok()
+                })
             });
             // A tiered replica may have deleted the last committed batch locally; accept that if
             // its first segment starts after it.
             let is_remote = settings.tier.is_enabled
                 && disks.iter().any(|disk| first_segment(disk, &name) >= Some(committed));
             require("committed_is_on_disk", is_there || is_remote, || {
-                format!("{name}: {committed} is committed, and node {node} would lose it")
+                let files = disks.iter().flat_map(|disk| disk.list(&name).unwrap_or_default());
+                let files = Vec::from_iter(files.map(|it| it.name));
+                format!(
+                    "{name}: {committed} is committed, and node {node} would lose it; its log has \
+                     {:?}, and a power loss leaves {files:?}",
+                    replica.extent()
+                )
             })?;
         }
     }

@@ -1,6 +1,6 @@
 //! The conditions that a seed with tiered storage may add to its faults.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use headwater_base::{ErrorCode, Uuid};
@@ -109,9 +109,19 @@ fn tiered_topics(plan: &Plan) -> Vec<String> {
 pub(in crate::cluster) struct HazardState {
     /// Whether objects may be lost, and tiering may be switched.
     pub is_active: bool,
-    /// The remote segments of which an object was lost or truncated.
-    pub lost_segments: BTreeSet<Uuid>,
+    /// The objects that were lost or truncated, by their key, with their segment and full size.
+    lost_objects: BTreeMap<String, (Uuid, usize)>,
     is_switched_off: bool,
+}
+
+/// Whether a segment lacks an object that the hazard has deleted or truncated. A late request may
+/// have uploaded it again.
+pub(super) fn has_lost_object(world: &World, segment: Uuid) -> bool {
+    let Some(store) = &world.store else { return false };
+    let mut lost = world.hazard.lost_objects.iter().filter(|(_, (id, _))| *id == segment);
+    store.with_bucket(|bucket| {
+        lost.any(|(key, (_, size))| bucket.objects.get(key).is_none_or(|it| it.len() != *size))
+    })
 }
 
 /// Carries out one step of the plan's hazard.
@@ -194,12 +204,13 @@ fn lose_object(world: &mut World) {
     let key = object_key(&segment, kind);
     let is_truncated = world.random.chance(2);
     world.client.tell(format_args!("the store loses {key}; it is truncated: {is_truncated}"));
+    let size = store.with_bucket(|bucket| bucket.objects.get(&key).map_or(0, Vec::len));
     store.with_bucket(|bucket| match bucket.objects.get_mut(&key).filter(|_| is_truncated) {
         Some(bytes) => bytes.truncate(bytes.len() / 2),
         None => drop(bucket.objects.remove(&key)),
     });
 
-    world.hazard.lost_segments.insert(segment.id);
+    world.hazard.lost_objects.entry(key).or_insert((segment.id, size));
     world.count(|counts| counts.lost_objects += 1);
 }
 

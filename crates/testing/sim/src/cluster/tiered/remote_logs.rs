@@ -20,7 +20,7 @@ use headwater_storage::partition::{LogView, Partition};
 use headwater_tier::layout::{LayoutError, Manifest, ObjectKind, object_key};
 use headwater_tier::{Catalog, RemoteLog, RemoteSegment, ReplayError, SegmentState};
 
-use super::hazards::{Hazard, is_tiered};
+use super::hazards::{Hazard, has_lost_object, is_tiered};
 use crate::cluster::convergence::{differences, replicas};
 use crate::cluster::ledger::{CommittedBatches, Divergence};
 use crate::cluster::replicas::read;
@@ -90,7 +90,7 @@ pub(in crate::cluster) async fn check(world: &mut World) -> Result<(), Abort> {
     let catalog = replay(world).expect("the metadata topic was just read");
     for segment in catalog.partitions().flat_map(|(_, segments)| segments.finished()) {
         // A replaced segment stays listed until its offsets expire.
-        if world.hazard.lost_segments.contains(&segment.id) {
+        if has_lost_object(world, segment.id) {
             continue;
         }
         let ledger = world.replicas.ledger(segment.partition);
@@ -178,7 +178,7 @@ fn check_replica(
     let local = replica.view().ok_or(ReplicaLag::Offline)?;
     let remote = RemoteLog::new(&segments, &local.offsets, local.epochs.entries());
     let mut serving = remote.spans_from(local.offsets.start).iter().map(|span| &span.segment);
-    if let Some(lost) = serving.find(|it| world.hazard.lost_segments.contains(&it.id)) {
+    if let Some(lost) = serving.find(|it| has_lost_object(world, it.id)) {
         return Err(ReplicaLag::NotReplaced(Arc::clone(lost), Box::new(status)));
     }
 
