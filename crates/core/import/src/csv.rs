@@ -2,14 +2,14 @@
 
 use headwater_csv::{
     DELIMITERS, Dialect, RowParser, RowState, SPREADSHEET_DELIMITERS, declared_delimiter,
-    most_frequent_delimiter,
+    most_frequent_delimiter, split_row,
 };
 
 use crate::table::{Notation, Row, TableCell, is_blank_row};
 use crate::{Error, ErrorKind, MAX_ITEM_BYTES};
 
 pub(crate) struct Rows {
-    pub delimiter: char,
+    pub dialect: Dialect,
     candidates: &'static [char],
     parser: RowParser,
     /// The line on which the unfinished row starts.
@@ -54,7 +54,7 @@ fn consistent_delimiter(text: &str, candidates: &'static [char]) -> Option<char>
         .map(|(_, cells)| cells.len())
         .collect();
     (widths.len() > 1 && widths[0] > 1 && widths.iter().all(|width| *width == widths[0]))
-        .then_some(rows.delimiter)
+        .then_some(rows.dialect.delimiter)
 }
 
 impl Rows {
@@ -68,11 +68,11 @@ impl Rows {
         let mut later_names = first_line.split(delimiter).skip(1).peekable();
         let skips_spaces =
             later_names.peek().is_some() && later_names.all(|name| name.starts_with(' '));
-        let parser = RowParser::new(Dialect { delimiter, skips_spaces }, MAX_ITEM_BYTES);
+        let dialect = Dialect { delimiter, skips_spaces };
         Self {
-            delimiter,
+            dialect,
             candidates,
-            parser,
+            parser: RowParser::new(dialect, MAX_ITEM_BYTES),
             first_line: None,
             has_one_column: None,
             skips_line: declared.is_some(),
@@ -143,6 +143,20 @@ impl Rows {
             notation: if self.parser.is_quoted(index) { Notation::Quoted } else { Notation::Bare },
         };
         self.parser.cells().enumerate().map(cell).collect()
+    }
+
+    /// Whether the next line has text after a closing quote. Its writer then did not quote cells, so
+    /// the quotes were data, and may have joined several rows.
+    pub fn has_text_after_quote(&self, line: &str) -> bool {
+        let reopened = self.first_line.map(|_| format!("\"{line}"));
+        let row = reopened.as_deref().unwrap_or(line);
+
+        // The delimiter is not known yet inside a header row that spans lines.
+        let is_in_header = reopened.is_some() && self.header.is_some();
+        !is_in_header
+            && row.contains('"')
+            && split_row(row, self.dialect)
+                .any(|(_, cell)| cell.quoted.is_some() && !cell.unquoted.trim().is_empty())
     }
 
     pub fn finish(&self) -> Result<(), Error> {

@@ -81,7 +81,7 @@ impl fmt::Display for ErrorKind {
                 f,
                 "a download is sorted in memory, up to {} MiB; use `consume --format json` for \
                  more",
-                crate::export::MAX_DOWNLOAD_BYTES >> 20
+                crate::MAX_DOWNLOAD_BYTES >> 20
             ),
             Self::SchemasTooLarge => write!(
                 f,
@@ -128,120 +128,126 @@ impl fmt::Display for ErrorKind {
 
 /// A warning about the input, reported once with the first line that it applies to. Its text
 /// follows the words "line N".
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Warning {
+    #[error("has fewer cells than the header row. The last cells of such rows are taken as empty.")]
     ShortRow,
+    #[error(
+        "has a number such as 2.500, which is read as 2.5 and not as 2500. Set the decimal \
+         separator to choose."
+    )]
     AssumedDecimalPoint,
+    #[error("is taken for the header row, but has a number as a name.")]
     NumberInHeader,
+    #[error(
+        "has a value in a column without a name. The first row is taken for the header row, even \
+         if it is a title."
+    )]
     UnnamedColumn,
+    #[error("is the header row of a CSV download. Only a JSON Lines download restores records.")]
     CsvDownload,
+    #[error("is a record of an aborted transaction. Such records are left out.")]
     Aborted,
+    #[error("has another schema id than the selected schema. Such records are not encoded again.")]
     OtherSchemaId,
+    #[error(
+        "is a record of a transaction that was still open. Such records are imported, even if it \
+         was aborted later."
+    )]
     OpenTransaction,
+    #[error(
+        "has Base64 without a checksum, as in older exports. Such records keep their bytes, even \
+         if their JSON was edited."
+    )]
     UncheckedJson,
+    #[error(
+        "has a key or value that begins like a schema id, but was exported without being decoded. \
+         Such records keep their bytes, although another registry has other ids."
+    )]
     UndecodedSchemaId,
+    #[error(
+        "has a decimal in quotes, which is read as digits. If the file is in Avro's JSON \
+         encoding, as from kafka-avro-console-consumer, choose the format avro-json."
+    )]
     AmbiguousDecimal,
+    #[error(
+        "has a cell NULL or \\N, which is kept as text. If it means null, set it as the null \
+         text."
+    )]
     NullAsText,
+    #[error(
+        "has a backslash, which is kept as text. If the file is from PostgreSQL's COPY or from \
+         MySQL, choose the format database-text."
+    )]
     EscapeAsText,
+    #[error("is a row whose cells are all empty. Such rows are left out.")]
     BlankRow,
+    #[error(
+        "has the key NULL or \\N, which is kept as text. If it means null, set it as the null \
+         text."
+    )]
     NullAsKey,
+    #[error(
+        "has a character outside ASCII in binary data, which is read as one byte and not as \
+         UTF-8. Write such data in hexadecimal digits, as in 0xC3A9."
+    )]
     CharacterAsByte,
+    #[error(
+        "has text in a Protobuf field of bytes, which is read as Base64. Write other binary data \
+         in hexadecimal digits, as in 0xC3A9."
+    )]
     TextAsBase64,
+    #[error(
+        "has an empty cell, which becomes an empty string. If such cells mean null, as in the \
+         files of PostgreSQL and SQLite, set the null text to \"\"."
+    )]
     NullAsEmpty,
+    #[error(
+        "seems to have the backslash escapes of MySQL's INTO OUTFILE, which CSV keeps as text. \
+         Export without FIELDS, and choose the format database-text."
+    )]
     BackslashInCsv,
+    #[error(
+        "begins a JSON array, which becomes one record. Select a schema to get a record for each \
+         element."
+    )]
     ArrayAsRecord,
+    #[error(
+        "was exported without its bytes, and so does not name its Protobuf message. Such records \
+         become the selected message."
+    )]
     UnknownMessage,
+    #[error(
+        "has a null, which the schema could also encode. Without exported bytes it becomes a \
+         tombstone, or a record without a key."
+    )]
     NullAsTombstone,
+    #[error("ends a download that stopped at its limit. The topic has more records.")]
     Truncated,
-}
-
-impl fmt::Display for Warning {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::ShortRow => {
-                "has fewer cells than the header row. The last cells of such rows are taken as \
-                 empty."
-            }
-            Self::AssumedDecimalPoint => {
-                "has a number such as 2.500, which is read as 2.5 and not as 2500. Set the decimal \
-                 separator to choose."
-            }
-            Self::NumberInHeader => "is taken for the header row, but has a number as a name.",
-            Self::UnnamedColumn => {
-                "has a value in a column without a name. The first row is taken for the header \
-                 row, even if it is a title."
-            }
-            Self::CsvDownload => {
-                "is the header row of a CSV download. Only a JSON Lines download restores records."
-            }
-            Self::Aborted => "is a record of an aborted transaction. Such records are left out.",
-            Self::OpenTransaction => {
-                "is a record of a transaction that was still open. Such records are imported, even \
-                 if it was aborted later."
-            }
-            Self::UncheckedJson => {
-                "has Base64 without a checksum, as in older exports. Such records keep their \
-                 bytes, even if their JSON was edited."
-            }
-            Self::OtherSchemaId => {
-                "has another schema id than the selected schema. Such records are not encoded \
-                 again."
-            }
-            Self::UndecodedSchemaId => {
-                "has a key or value that begins like a schema id, but was exported without being \
-                 decoded. Such records keep their bytes, although another registry has other ids."
-            }
-            Self::AmbiguousDecimal => {
-                "has a decimal in quotes, which is read as digits. If the file is in Avro's JSON \
-                 encoding, as from kafka-avro-console-consumer, choose the format avro-json."
-            }
-            Self::NullAsText => {
-                "has a cell NULL or \\N, which is kept as text. If it means null, set it as the \
-                 null text."
-            }
-            Self::BlankRow => "is a row whose cells are all empty. Such rows are left out.",
-            Self::CharacterAsByte => {
-                "has a character outside ASCII in binary data, which is read as one byte and not \
-                 as UTF-8. Write such data in hexadecimal digits, as in 0xC3A9."
-            }
-            Self::TextAsBase64 => {
-                "has text in a Protobuf field of bytes, which is read as Base64. Write other \
-                 binary data in hexadecimal digits, as in 0xC3A9."
-            }
-            Self::NullAsEmpty => {
-                "shows that the file has empty cells with and without quotes, and both become \
-                 empty strings. If those without quotes mean null, set an empty null text."
-            }
-            Self::BackslashInCsv => {
-                "seems to have the backslash escapes of MySQL's INTO OUTFILE, which CSV keeps as \
-                 text. Export without FIELDS, and choose the format database-text."
-            }
-            Self::ArrayAsRecord => {
-                "begins a JSON array, which becomes one record. Select a schema to get a record \
-                 for each element."
-            }
-            Self::UnknownMessage => {
-                "was exported without its bytes, and so does not name its Protobuf message. Such \
-                 records become the selected message."
-            }
-            Self::NullAsTombstone => {
-                "has a null, which the schema could also encode. Without exported bytes it becomes \
-                 a tombstone, or a record without a key."
-            }
-            Self::Truncated => {
-                "ends a download that stopped at its limit. The topic has more records."
-            }
-            Self::NullAsKey => {
-                "has the key NULL or \\N, which is kept as text. If it means null, set it as the \
-                 null text."
-            }
-            Self::EscapeAsText => {
-                "has a backslash, which is kept as text. If the file is from PostgreSQL's COPY or \
-                 from MySQL, choose the format database-text."
-            }
-        })
-    }
+    #[error(
+        "has text after a closing quote. The quotes are removed, and all delimiters and lines \
+         between them are one cell. If they are data, write the file with quoted cells."
+    )]
+    TextAfterQuote,
+    #[error("repeats the header row, as in concatenated files. Such rows become records.")]
+    RepeatedHeader,
+    #[error("does not contain the key separator. Such lines get no key.")]
+    MissingSeparator,
+    #[error(
+        "has an empty key or the key null, as consumers print a record without a key. It is \
+         written as a key; a line without the separator gets none."
+    )]
+    NullAsSeparatedKey,
+    #[error(
+        "is an exported record, but all its members are read as one value. The format export \
+         restores it."
+    )]
+    ExportAsValue,
+    #[error("is not a row of a table, so the columns to skip stay in the records.")]
+    UnusedSkippedColumns,
+    #[error("is an exported record, which keeps its key. The key field has no effect.")]
+    UnusedKeyField,
 }
 
 #[derive(Default)]

@@ -13,10 +13,9 @@ use crate::checksum::{checksum, hex, matches_stored_bytes};
 use crate::error::{Warnings, json_problem};
 use crate::json::text_of;
 use crate::{
-    Decoding, ErrorKind, Options, Record, RegisteredSchema, SchemaDefinition, Schemas, Warning,
+    Decoding, ErrorKind, MAX_DOWNLOAD_BYTES, Options, Record, RegisteredSchema, SchemaDefinition,
+    Schemas, Warning,
 };
-
-pub(crate) const MAX_DOWNLOAD_BYTES: usize = 1 << 30;
 
 #[derive(Deserialize)]
 struct Line<'a> {

@@ -37,6 +37,8 @@ pub struct Importer {
     /// The forms of all decimals in the JSON so far.
     decimals: DecimalForms,
     export: Export,
+    /// Whether an item of JSON or a line of text has been converted.
+    has_read_text: bool,
     items: VecDeque<(u64, Item)>,
     warnings: Warnings,
 }
@@ -72,6 +74,7 @@ impl Importer {
             is_avro_json,
             decimals: DecimalForms::default(),
             export: Export::default(),
+            has_read_text: false,
             items: VecDeque::new(),
             warnings: Warnings::default(),
         }
@@ -102,6 +105,10 @@ impl Importer {
         let table_delimiters =
             if is_json { None } else { csv::table_delimiters(importer.lines.rest()) };
         importer.delimiters = table_delimiters.unwrap_or(importer.delimiters);
+        if name.ends_with(".tsv") && text.lines().next().is_some_and(|it| it.contains('\t')) {
+            importer.delimiters = &['\t'];
+        }
+
         importer.options.format = match importer.options.format {
             None if is_export(text) => Some(Format::Export),
             None if is_json => Some(Format::Json),
@@ -199,10 +206,14 @@ impl Importer {
             }
             Some(Format::Csv) if !is_blank || self.rows.is_some() => {
                 let rows = self.rows.get_or_insert_with(|| csv::Rows::new(line, self.delimiters));
+                let has_text_after_quote = rows.has_text_after_quote(line);
                 let completed = rows.push(number, line)?;
-                let delimiter = rows.delimiter;
+                let delimiter = rows.dialect.delimiter;
+
                 if csv::has_escaped_quote(line, delimiter) {
                     self.warnings.add(number, Warning::BackslashInCsv);
+                } else if has_text_after_quote {
+                    self.warnings.add(number, Warning::TextAfterQuote);
                 }
                 self.add_rows(completed, delimiter);
             }
@@ -236,6 +247,12 @@ impl Importer {
     }
 
     fn convert(&mut self, line: u64, item: Item) -> Result<Option<Record>, ErrorKind> {
+        if let Item::Text(text) = &item
+            && !std::mem::replace(&mut self.has_read_text, true)
+        {
+            self.check_options(line, text);
+        }
+
         let Self { options, warnings, .. } = self;
         match (item, &mut self.table) {
             (Item::Sorted(record), _) => Ok(Some(*record)),
@@ -249,7 +266,7 @@ impl Importer {
                     warnings.add(line, Warning::ArrayAsRecord);
                 }
 
-                let record = record_of_text(line, &text, options, &mut self.decimals)?;
+                let record = self.record_of_text(line, &text)?;
                 self.check_decimals(line).map(|()| Some(record))
             }
             // Spreadsheets pad a table with such rows, but in a database's file they are data.
@@ -271,6 +288,58 @@ impl Importer {
         }
     }
 
+    /// Warns of the options that do not fit input whose first item is `text`.
+    fn check_options(&mut self, line: u64, text: &str) {
+        if !self.options.skipped_columns.is_empty() {
+            self.warnings.add(line, Warning::UnusedSkippedColumns);
+        }
+
+        let reads_export = self.options.format == Some(Format::Export);
+        if reads_export && self.options.key_field().is_some() {
+            self.warnings.add(line, Warning::UnusedKeyField);
+        }
+        if !reads_export && is_export(text) {
+            self.warnings.add(line, Warning::ExportAsValue);
+        }
+    }
+
+    fn record_of_text(&mut self, line: u64, text: &str) -> Result<Record, ErrorKind> {
+        let Self { options, decimals, warnings, .. } = self;
+        // In Avro's JSON encoding a string has quotes, so a bare null is never text.
+        let null_is_no_key = || {
+            self.is_avro_json
+                && options.key_schema.as_ref().is_some_and(|it| it.encode("null").is_err())
+        };
+
+        let (key, value) = match &options.key {
+            Some(KeySource::Separator(separator)) => match text.split_once(separator.as_str()) {
+                Some(("null", value)) if null_is_no_key() => (None, value),
+                Some((key, value)) => {
+                    if matches!(key, "" | "null") {
+                        warnings.add(line, Warning::NullAsSeparatedKey);
+                    }
+                    (Some(options.encode_key(key, decimals)?), value)
+                }
+                None => {
+                    warnings.add(line, Warning::MissingSeparator);
+                    (None, text)
+                }
+            },
+            Some(KeySource::Field(name)) => {
+                let member = json::key_member(text, name)?;
+                let key = json::text_of(member).map(|key| {
+                    let text = if options.key_schema.is_some() { member.get() } else { &key };
+                    options.encode_key(text, decimals)
+                });
+                (key.transpose()?, text)
+            }
+            None => (None, text),
+        };
+
+        let value = Some(options.encode_value(value, decimals)?);
+        Ok(Record { line, key, value, ..Record::default() })
+    }
+
     /// Requires that a file writes all its decimals in one way. Otherwise a string that is valid in
     /// both could not be read correctly.
     fn check_decimals(&mut self, line: u64) -> Result<(), ErrorKind> {
@@ -286,33 +355,4 @@ impl Importer {
         }
         Ok(())
     }
-}
-
-fn record_of_text(
-    line: u64,
-    text: &str,
-    options: &Options,
-    decimals: &mut DecimalForms,
-) -> Result<Record, ErrorKind> {
-    let (key, value) = match &options.key {
-        Some(KeySource::Separator(separator)) => match text.split_once(separator.as_str()) {
-            Some((key, value)) => (Some(options.encode_key(key, decimals)?), value),
-            None => (None, text),
-        },
-        Some(KeySource::Field(name)) => {
-            let member = json::key_member(text, name)?;
-            let key = json::text_of(member).map(|key| {
-                let text = if options.key_schema.is_some() { member.get() } else { &key };
-                options.encode_key(text, decimals)
-            });
-            (key.transpose()?, text)
-        }
-        None => (None, text),
-    };
-    Ok(Record {
-        line,
-        key,
-        value: Some(options.encode_value(value, decimals)?),
-        ..Record::default()
-    })
 }

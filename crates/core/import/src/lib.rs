@@ -40,6 +40,8 @@ pub use schemas::{SchemaDefinition, SchemaReference, Schemas};
 
 /// The longest line, CSV row or JSON value. An array counts as one value.
 const MAX_ITEM_BYTES: usize = 64 << 20;
+/// The size limit of a download, which is sorted in memory.
+const MAX_DOWNLOAD_BYTES: usize = 1 << 30;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Record {

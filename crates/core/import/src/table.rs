@@ -45,14 +45,14 @@ pub(crate) struct Table {
     has_empty_strings: bool,
     /// Whether a backslash may be an escape that was not read as one.
     may_have_escapes: bool,
+    /// The cells of the header row.
+    header: Vec<String>,
     seen: SeenCells,
 }
 
-/// The kinds of cells so far that show which program wrote a CSV file.
+/// The kinds of cells so far that together show that MySQL wrote a CSV file.
 #[derive(Default)]
 struct SeenCells {
-    bare_empty: bool,
-    quoted_empty: bool,
     /// `\N` without quotes.
     escaped_null: bool,
     /// A backslash before another one or before a line break.
@@ -61,11 +61,8 @@ struct SeenCells {
 
 impl SeenCells {
     fn add(&mut self, cell: &TableCell) {
-        let is_bare = cell.notation == Notation::Bare;
         match cell.text.as_str() {
-            "" if is_bare => self.bare_empty = true,
-            "" => self.quoted_empty = true,
-            "\\N" if is_bare => self.escaped_null = true,
+            "\\N" if cell.notation == Notation::Bare => self.escaped_null = true,
             text => self.escape |= text.contains("\\\\") || text.contains("\\\n"),
         }
     }
@@ -119,6 +116,7 @@ impl Table {
             separator,
             has_empty_strings: is_escaped || header.iter().any(|it| it.notation == Notation::Bare),
             may_have_escapes: delimiter == '\t' && !is_escaped,
+            header: header.iter().map(|it| it.text.clone()).collect(),
             seen: SeenCells::default(),
         };
 
@@ -160,6 +158,12 @@ impl Table {
         if cells.len() < self.names.len() {
             warnings.add(line, Warning::ShortRow);
             cells.resize(self.names.len(), TableCell::default());
+        }
+
+        // Each of several concatenated files may begin with a byte order mark.
+        let texts = cells.iter().map(|it| it.text.trim_start_matches('\u{feff}'));
+        if texts.eq(&self.header) {
+            warnings.add(line, Warning::RepeatedHeader);
         }
 
         if options.format == Some(Format::Csv) {
@@ -216,7 +220,7 @@ impl Table {
         Ok(Record { line, key, value: Some(value), ..Record::default() })
     }
 
-    /// Warns once the cells so far show a convention of a database that CSV does not have.
+    /// Warns of a cell that has another meaning if a database wrote the CSV file.
     fn check_dialect(
         &mut self,
         line: u64,
@@ -224,14 +228,18 @@ impl Table {
         options: &Options,
         warnings: &mut Warnings,
     ) {
-        cells.iter().for_each(|cell| self.seen.add(cell));
-        let SeenCells { bare_empty, quoted_empty, escaped_null, escape } = self.seen;
+        let keeps_empty_cells = self.encoder.is_none() && options.null_text.is_none();
 
-        if bare_empty && quoted_empty && self.encoder.is_none() && options.null_text.is_none() {
-            warnings.add(line, Warning::NullAsEmpty);
-        }
-        if escaped_null && escape && !self.may_have_escapes {
-            warnings.add(line, Warning::BackslashInCsv);
+        for (_, cell) in self.names.iter().zip(cells).filter(|(name, _)| !name.is_empty()) {
+            if keeps_empty_cells && cell.notation == Notation::Bare && cell.text.is_empty() {
+                warnings.add(line, Warning::NullAsEmpty);
+            }
+
+            self.seen.add(cell);
+            let is_of_mysql = self.seen.escaped_null && self.seen.escape;
+            if !self.may_have_escapes && (is_of_mysql || has_doubled_backslashes(&cell.text)) {
+                warnings.add(line, Warning::BackslashInCsv);
+            }
         }
     }
 
@@ -330,6 +338,12 @@ impl Table {
 
 pub(crate) fn is_blank_row(cells: &[TableCell]) -> bool {
     cells.iter().all(|cell| cell.text.trim().is_empty())
+}
+
+/// Whether a cell has backslashes and all are doubled, as MySQL's `INTO OUTFILE` writes them. That
+/// is not so in a path such as `\\host\share`.
+fn has_doubled_backslashes(cell: &str) -> bool {
+    cell.contains('\\') && cell.split("\\\\").all(|between| !between.contains('\\'))
 }
 
 fn has_text(cell: RowCell<'_>) -> bool {

@@ -120,6 +120,7 @@ fn without_a_schema_null_stays_null_or_gets_a_warning() {
     for file in [POSTGRESQL_CSV, SQLITE_CSV] {
         assert_eq!(notes(without_schema(Format::Csv), file)[6], "3 NullAsEmpty");
     }
+    assert_eq!(notes(without_schema(Format::Csv), "id,note\n1,\n"), ["", "2 NullAsEmpty"]);
     assert_eq!(notes(without_schema(Format::Escaped), MARIADB_BATCH)[6], "3 NullAsText");
 }
 
@@ -139,7 +140,9 @@ fn csv_with_the_escapes_of_mysql_is_refused_or_gets_a_warning() {
 
     assert!(import(include_str!("../../testdata/mariadb-outfile.csv")).starts_with("line 4"));
     assert_eq!(import("a,b\n1,\"say \\\"hi\\\"!\"\n"), "2 BackslashInCsv");
-    assert_eq!(import("a,b\n1,\"C:\\\\tmp\"\n2,\\N\n"), "3 BackslashInCsv");
+    assert_eq!(import("a,b\n1,\"C:\\\\tmp\"\n"), "2 BackslashInCsv");
+    assert_eq!(import("a,b\n1,\"x\\\ny\"\n2,\\N\n"), "4 BackslashInCsv");
+    assert_eq!(import("a,b\n1,\\\\host\\share\n"), r#"- {"a":"1","b":"\\\\host\\share"}"#);
     assert_eq!(import("a,b\n\"C:\\\",\"\\\"\"x\"\n"), r#"- {"a":"C:\\","b":"\\\"x"}"#);
 }
 

@@ -7,6 +7,7 @@ use serde_json::json;
 use super::*;
 
 mod databases;
+mod mistakes;
 
 fn schema(text: &str) -> Option<RegisteredSchema> {
     let codec = Schema::parse(SchemaType::Json, text, &[])
@@ -202,11 +203,15 @@ fn a_download_is_sorted_and_the_output_of_consume_is_not() {
         [line(1, r#""topic":"t","valueBase64":"YQ==""#), line(0, r#""topic":"t","value":{"n":1}"#)]
             .concat();
     assert!(read(Options::default(), &consumed)[1].ends_with("select its schema"));
-    assert_eq!(read(typed(), &consumed), ["- a", r#"- #{"n":1}"#, "1 OtherSchemaId"]);
+    let unkeyed = Options { key: None, ..typed() };
+    assert_eq!(read(unkeyed, &consumed), ["- a", r#"- #{"n":1}"#, "1 OtherSchemaId"]);
     // The Base64 value decodes to the schema id prefix followed by `{ }`.
     for (json, value) in [("{}", "- #{ }"), (r#"{"n":2}"#, r#"- #{"n":2}"#)] {
         assert_eq!(
-            read(typed(), line(0, &format!(r#""value":{json},"value_base64":"AAAAAAF7IH0=""#))),
+            read(
+                Options { key: None, ..typed() },
+                line(0, &format!(r#""value":{json},"value_base64":"AAAAAAF7IH0=""#))
+            ),
             [value]
         );
     }

@@ -128,7 +128,12 @@ impl Import {
                 DecimalSign::Point => DecimalSeparator::Point,
                 DecimalSign::Comma => DecimalSeparator::Comma,
             }),
-            null_text: query.null_text.clone().filter(|text| !text.is_empty()),
+            // The form sends an empty field for no null text, so two quotes stand for an empty one.
+            null_text: match query.null_text.as_deref() {
+                None | Some("") => None,
+                Some("\"\"") => Some(String::new()),
+                Some(text) => Some(text.to_owned()),
+            },
         }
     }
 
@@ -182,6 +187,15 @@ impl Import {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn two_quotes_as_the_null_text_make_empty_cells_null() {
+        for (null_text, value) in [("", r#"{"a":"1","b":""}"#), ("\"\"", r#"{"a":"1","b":null}"#)] {
+            let mut import = Import::default();
+            import.query.null_text = Some(null_text.to_owned());
+            assert_eq!(import.read(b"a,b\n1,\n").expect("valid").preview, [value]);
+        }
+    }
 
     #[test]
     fn a_file_has_a_limited_number_of_records() {
