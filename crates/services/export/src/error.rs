@@ -55,6 +55,8 @@ pub enum Notice {
     Unchecked,
     /// A key or value has eight bytes, and the topic's subject has no schema for it.
     MayBeLong { line: u64 },
+    /// The export lacks the schema, and the id is of a JSON Schema outside the topic's subject.
+    UnconfirmedId(SchemaId),
 }
 
 impl fmt::Display for Notice {
@@ -73,6 +75,13 @@ impl fmt::Display for Notice {
                 "Line {line} has a key or value of eight bytes, which may be a binary long or have \
                  a schema id. Such records keep their bytes. If they have a schema, register it \
                  under the topic's subject and import them again."
+            ),
+            Self::UnconfirmedId(id) => write!(
+                f,
+                "The export does not have the schema with its id {id}, and no version of the \
+                 topic's subject accepts the records. They keep that id, which may be of an \
+                 unrelated JSON Schema here. Register their schema under the topic's subject, or \
+                 export them again."
             ),
             Self::Unchecked => f.write_str(
                 "The records keep their schema ids, because no schema registry shows what those \

@@ -37,6 +37,7 @@ pub struct SchemaTranslator {
     /// The first line with a key or value that was kept because it may be a binary long.
     long_line: Option<u64>,
     has_reported_long: bool,
+    has_reported_unconfirmed: bool,
 }
 
 struct Target {
@@ -48,6 +49,8 @@ struct Target {
     replacements: BTreeMap<(String, SchemaId, String), Replacement>,
     /// The versions of a subject, newest first.
     versions: BTreeMap<String, Vec<(Registration, Arc<ResolvedSchema>)>>,
+    /// The first id that was kept only because its JSON Schema decodes a record, as any does.
+    unconfirmed_id: Option<SchemaId>,
 }
 
 /// A key or value of an imported record.
@@ -67,6 +70,7 @@ impl SchemaTranslator {
             meanings: BTreeMap::new(),
             replacements: BTreeMap::new(),
             versions: BTreeMap::new(),
+            unconfirmed_id: None,
         });
         Self {
             topic: topic.to_owned(),
@@ -76,6 +80,7 @@ impl SchemaTranslator {
             has_reported_unchecked: false,
             long_line: None,
             has_reported_long: false,
+            has_reported_unconfirmed: false,
         }
     }
 
@@ -109,6 +114,11 @@ impl SchemaTranslator {
             && !std::mem::replace(&mut self.has_reported_long, true)
         {
             notices.push(Notice::MayBeLong { line });
+        }
+        if let Some(id) = self.target.as_ref().and_then(|target| target.unconfirmed_id)
+            && !std::mem::replace(&mut self.has_reported_unconfirmed, true)
+        {
+            notices.push(Notice::UnconfirmedId(id));
         }
         notices
     }
@@ -238,6 +248,7 @@ impl Target {
         if !self.versions.contains_key(&subject) {
             let loaded = Box::pin(self.load_versions(&subject)).await;
             if is_accepted && loaded.as_ref().is_err_and(ErrorKind::is_denied) {
+                self.unconfirmed_id.get_or_insert(frame.id);
                 return Ok(None);
             }
             loaded?;
@@ -246,14 +257,20 @@ impl Target {
         let is_own = |it: &Registration| {
             frame.id == SchemaId::Id(it.id) || it.guid.map(SchemaId::Guid) == Some(frame.id)
         };
-        if is_accepted && self.versions[&subject].iter().any(|(it, _)| is_own(it)) {
+        let is_of_subject = self.versions[&subject].iter().any(|(it, _)| is_own(it));
+        if is_accepted && is_of_subject {
             return Ok(None);
         }
 
         let mut versions = self.versions[&subject].iter();
         match versions.find(|(_, schema)| reads(schema) && accepts(schema, frame)) {
             Some((registration, _)) => Ok(Some(*registration)),
-            None if own.is_some() => Ok(None),
+            None if own.is_some() => {
+                if !is_of_subject {
+                    self.unconfirmed_id.get_or_insert(frame.id);
+                }
+                Ok(None)
+            }
             None => Err(ErrorKind::NoMatchingSchema { id: frame.id, subject }),
         }
     }

@@ -175,10 +175,19 @@ impl Import<'_, '_> {
         let topic = self.arguments.topic.name();
         self.has_checked_topic = true;
 
-        if let Some(count) = self.partitions.declared_count().filter(|_| self.keeps_partitions())
-            && self.writer.create_topic(count).await?
-        {
-            eprintln!("Created topic {topic} with {count} partitions, as in the export.");
+        if self.options.format == Some(Format::Export) && self.writer.is_topic_missing().await? {
+            let count = self.partitions.declared_count().filter(|_| self.keeps_partitions());
+            if let Some(count) = count
+                && self.writer.create_topic(count).await?
+            {
+                eprintln!("Created topic {topic} with {count} partitions, as in the export.");
+            }
+
+            eprintln!(
+                "Warning: an export has no topic settings, so the new topic {topic} gets the \
+                 default retention. If the exported topic is compacted or keeps its records \
+                 longer, set that with `headwater topics config`."
+            );
         }
 
         match self.fit().await? {

@@ -68,19 +68,25 @@ impl<'a> Writer<'a> {
         self.producer.close().await;
     }
 
-    /// Creates the topic unless it exists, and returns whether it did. Without the right to do so,
-    /// the topic is left to the broker's automatic creation.
+    pub async fn is_topic_missing(&self) -> Result<bool, Failure> {
+        let admin = Admin::from_properties(&self.runtime, &self.given)?;
+        let describe = async {
+            let described = admin.describe_topics(&[self.topic.to_owned()]).await?.pop();
+            Ok(described.is_some_and(|(_, topic)| {
+                topic.is_err_and(|error| error.is(ErrorCode::UnknownTopicOrPartition))
+            }))
+        };
+
+        let outcome = self.watch.run(describe).await;
+        admin.close();
+        outcome
+    }
+
+    /// Creates the topic, and returns whether it did. Without the right to do so, the topic is left
+    /// to the broker's automatic creation.
     pub async fn create_topic(&self, partitions: i32) -> Result<bool, Failure> {
         let admin = Admin::from_properties(&self.runtime, &self.given)?;
         let create = async {
-            let described = admin.describe_topics(&[self.topic.to_owned()]).await?.pop();
-            let is_missing = described.is_some_and(|(_, topic)| {
-                topic.is_err_and(|error| error.is(ErrorCode::UnknownTopicOrPartition))
-            });
-            if !is_missing {
-                return Ok(false);
-            }
-
             let topic = NewTopic { partitions: Some(partitions), ..NewTopic::new(self.topic) };
             let created = admin.create_topics(vec![topic], false).await?.pop();
             Ok(created.is_some_and(|(_, outcome)| outcome.is_ok()))

@@ -129,6 +129,7 @@ fn an_import_checks_the_target_before_its_first_write() {
 
     let (is_ok, output) = target.import(Reader::File, "new", &export);
     assert!(is_ok && output.contains("Created topic new with 3 partitions"), "{output}");
+    assert!(output.contains("the new topic new gets the default retention"), "{output}");
     assert_eq!(target.decoded("new"), source.decoded("pay"));
 
     let (is_ok, output) = target.import(Reader::Pipe, "wide", &export);
@@ -153,6 +154,25 @@ fn the_first_export_with_schemas_stays_readable() {
         json!([1, "b", {"payer": "bolt", "cents": 7}]),
     ];
     assert_eq!(target.decoded("pay"), expected);
+}
+
+#[test]
+fn an_id_that_may_be_of_an_unrelated_json_schema_gets_a_warning() {
+    let cluster = Cluster::start();
+    cluster.register("t-value", &json!({"schemaType": "JSON", "schema": r#"{"type":"object"}"#}));
+    cluster.produce("t --schema t-value", r#"{"n":1}"#);
+
+    let mut line: Value = serde_json::from_str(&cluster.exports("t")[0]).unwrap();
+    line.as_object_mut().unwrap().remove("schemas");
+    cluster.create("other");
+
+    for reader in READERS {
+        for (topic, has_warning) in [("t", false), ("other", true)] {
+            let (is_ok, output) = cluster.import(reader, topic, &line.to_string());
+            assert!(is_ok, "{output}");
+            assert_eq!(output.contains("unrelated JSON Schema"), has_warning, "{output}");
+        }
+    }
 }
 
 #[test]
