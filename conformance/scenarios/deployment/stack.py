@@ -132,6 +132,7 @@ def scenario(engine: Engine, checks: Checks) -> None:
     checks.check("records flow through the proxy, the registry, a query and a sink", records_flow, stack["connect"])
     checks.check("headwater sql finds its container's service", succeeds, stack["sql"], "headwater sql -e 'SHOW STREAMS;' | grep -q LARGE")
     checks.check("a console without Connect's address says so", succeeds, stack["broker"], "curl -s http://center:9021/api/overview | grep -q connect.url")
+    checks.check("a console names the second Connect cluster", succeeds, stack["broker"], "curl -s http://ui:8080/api/overview | grep -q 'group 1, but'")
     checks.check("doctor warns of services that it does not see", succeeds, stack["broker"], "headwater doctor --interval-s 0 -s broker:9092 2>&1 | grep -q 'are not checked'")
     checks.check("and reads them through a console", succeeds, stack["broker"],
                  "headwater doctor --interval-s 0 -s broker:9092 --services-url http://center:9021 2>&1 | grep -q connect.url")

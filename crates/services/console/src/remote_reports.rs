@@ -128,38 +128,79 @@ pub(crate) async fn add_to(
     }
 }
 
-/// Names a Connect cluster or SQL server that has an active group in the cluster, but whose address
-/// the console does not know. Its failures would otherwise look like health.
+/// Names the Connect clusters and SQL servers that have an active group in the cluster, but are not
+/// in the report. Their failures would otherwise look like health.
 pub(crate) async fn add_unmonitored(report: &mut Report, kafka: &Kafka) {
-    let has = |name: &str| report.services.iter().any(|it| it.name == name);
-    let lacks_connect = !has("connect") && !has(EXTERNAL_CONNECT);
-    let lacks_sql = !has("sql");
-    if !lacks_connect && !lacks_sql {
-        return;
-    }
-
     // A cluster that cannot list its groups has that problem in the console's own report.
     let mut groups = lag::list(kafka).await.unwrap_or_default();
-    groups.retain(|group| !matches!(&*group.group_state, "Empty" | "Dead"));
-
-    let workers = groups.iter().find(|it| lacks_connect && it.protocol_type.ends_with("connect"));
-    let query = groups.iter().find(|group| {
-        lacks_sql && QUERY_GROUP_PREFIXES.iter().any(|it| group.group_id.starts_with(it))
+    groups.retain(|group| {
+        !matches!(&*group.group_state, "Empty" | "Dead")
+            && report.group_owner(&group.group_id).is_none()
     });
 
-    for (group, name, setting) in
-        [(workers, EXTERNAL_CONNECT, "connect.url"), (query, "external-sql", "sql.url")]
-    {
-        let Some(group) = group else { continue };
-        let error = format!(
-            "It runs with the group {}, but the console does not know its address. Set \
-             headwater.console.{setting}.",
-            group.group_id
-        );
-        report.services.push(ServiceReport {
-            name: name.to_owned(),
-            error: Some(error),
-            ..ServiceReport::default()
-        });
+    let workers = groups.iter().filter(|it| it.protocol_type.ends_with("connect"));
+    let queries = groups
+        .iter()
+        .filter(|group| QUERY_GROUP_PREFIXES.iter().any(|it| group.group_id.starts_with(it)));
+
+    for (service, groups) in [
+        ("connect", Vec::from_iter(workers.map(|it| it.group_id.as_str()))),
+        ("sql", Vec::from_iter(queries.map(|it| it.group_id.as_str()))),
+    ] {
+        let missing = unmonitored(report, service, &groups);
+        report.services.extend(missing);
+    }
+}
+
+/// The entry for the instances of `service` that run with `groups`, which no report claims.
+fn unmonitored(report: &Report, service: &str, groups: &[&str]) -> Option<ServiceReport> {
+    let external = format!("external-{service}");
+    let known = report.services.iter().filter(|it| it.name == service || it.name == external);
+
+    // A Java worker and a service that does not respond do not name their groups. A Connect cluster
+    // has one, and a SQL server has one for each query.
+    let unnamed = known.clone().filter(|it| it.groups.is_empty()).count();
+    if groups.len() <= unnamed || service == "sql" && unnamed > 0 {
+        return None;
+    }
+
+    let group = groups[..=unnamed].join(" or ");
+    let (name, advice) = match known.count() {
+        0 => (external, "Set"),
+        _ => (format!("other-{service}"), "A console shows only one such service, at"),
+    };
+    let error = format!(
+        "It runs with the group {group}, but the console does not know its address. {advice} \
+         headwater.console.{service}.url."
+    );
+    Some(ServiceReport { name, error: Some(error), ..ServiceReport::default() })
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_host::platform::{Owned, SubjectKind};
+
+    use super::*;
+
+    #[test]
+    fn a_second_service_is_named_unless_its_group_may_be_that_of_the_first() {
+        let error = |known: &str, names_group: bool, service, groups: &[&str]| {
+            let own = names_group.then(|| Owned::exact("own", &SubjectKind::Service.named(known)));
+            let mut report = Report::default();
+            report.services.push(ServiceReport {
+                name: known.to_owned(),
+                groups: own.into_iter().collect(),
+                ..ServiceReport::default()
+            });
+            unmonitored(&report, service, groups).and_then(|it| it.error).unwrap_or_default()
+        };
+
+        assert_eq!(error("connect", true, "connect", &[]), "");
+        assert!(error("connect", true, "connect", &["a"]).contains("group a, but"));
+        assert!(error("sql", true, "sql", &["a", "b"]).contains("group a, but"));
+
+        assert_eq!(error(EXTERNAL_CONNECT, false, "connect", &["a"]), "");
+        assert!(error(EXTERNAL_CONNECT, false, "connect", &["a", "b"]).contains("group a or b,"));
+        assert_eq!(error("sql", false, "sql", &["a", "b"]), "");
     }
 }

@@ -47,6 +47,7 @@ pub struct DoctorArguments {
 
 pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
     let mut reporter = Reporter::new(arguments.format);
+    let mut service_groups = Vec::new();
     let (facts, uncommitted, servers, sources) = ask(&arguments.server, async |runtime, given| {
         let sources = arguments
             .urls
@@ -77,11 +78,8 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
             let later = groups::without_commits(&admin).await;
             uncommitted.retain(|group, _| later.contains_key(group));
         }
-        if sources.is_empty() && !arguments.skip_services && has_services(&admin).await {
-            eprintln!(
-                "warning: the cluster's connectors and queries are not checked; name their \
-                 services or the console with --services-url"
-            );
+        if !arguments.skip_services {
+            service_groups = list_service_groups(&admin).await;
         }
         admin.close();
 
@@ -107,6 +105,16 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
         findings.splice(..0, critical.into_iter().map(|problem| finding_of(problem, &servers)));
         findings.extend(warnings.into_iter().map(|problem| finding_of(problem, &servers)));
         platform.unknown.iter().for_each(|cause| eprintln!("warning: {cause}"));
+
+        // An incomplete report has its own warning, and may lack the groups of its services.
+        let unchecked = service_groups.iter().find(|it| platform.report.group_owner(it).is_none());
+        if let Some(group) = unchecked.filter(|_| platform.unknown.is_empty()) {
+            eprintln!(
+                "warning: the connectors or queries of group {} are not checked; name their \
+                 services or the console with --services-url",
+                group.escape_debug()
+            );
+        }
     }
 
     for finding in &findings {
@@ -128,12 +136,13 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
     Ok(if findings.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// Whether the cluster has an active group of Headwater's Connect workers or SQL servers.
-async fn has_services(admin: &Admin) -> bool {
+/// The active groups of Headwater's Connect workers and SQL servers.
+async fn list_service_groups(admin: &Admin) -> Vec<String> {
     let groups = admin.list_groups(&[], &[]).await.unwrap_or_default();
-    groups.iter().filter(|it| it.group_state != "Empty").any(|group| {
+    let of_services = groups.into_iter().filter(|it| it.group_state != "Empty").filter(|group| {
         group.protocol_type == "headwater-connect" || group.group_id.starts_with("_headwater-sql-")
-    })
+    });
+    of_services.map(|group| group.group_id).collect()
 }
 
 fn no_commits(group: &str, max_lag: i64, servers: &str) -> Finding {

@@ -100,6 +100,30 @@ fn a_backup_reports_renamed_state_topics_that_its_user_cannot_list() {
 }
 
 #[test]
+fn a_service_beside_those_of_the_node_is_named_by_its_group() {
+    const GROUP: &str = "_headwater-sql-other-1";
+    let platform = Platform::start("--topic orders");
+    let doctor = || platform.run("doctor --interval-s 0", b"").1;
+    assert!(!doctor().contains("are not checked"));
+
+    // This group stands for a query of a SQL server with another service id.
+    let consume = format!(
+        "kafka-console-consumer --bootstrap-server {} --topic orders --group {GROUP} --timeout-ms \
+         120000",
+        platform.broker
+    );
+    let mut consumer = platform.home.headwater(&consume).stderr(Stdio::null()).spawn().unwrap();
+
+    wait_until("doctor names it", || doctor().contains(&format!("{GROUP} are not checked")));
+    wait_until("the overview names it", || {
+        platform.request("admin", "GET /api/overview").contains(&format!("the group {GROUP}, but"))
+    });
+
+    consumer.kill().unwrap();
+    consumer.wait().unwrap();
+}
+
+#[test]
 fn a_stalled_queue_shows_everywhere() {
     let platform = Platform::start(
         "--topic jobs --override share.coordinator.state.topic.num.partitions=1 --override \
