@@ -69,7 +69,8 @@ fn a_store_that_has_lost_its_segments_but_not_its_markers_is_reported_without_a_
     let store = &tiered.three.store;
     let intact = store.with_bucket(|bucket| bucket.objects.clone());
 
-    for is_restarted in [true, false] {
+    // The restart comes last, because it also empties the cache that the recovery has filled.
+    for is_restarted in [false, true] {
         store.with_bucket(|bucket| bucket.objects.retain(|key, _| !key.contains("/0000000000")));
         if is_restarted {
             tiered.stop(2);
