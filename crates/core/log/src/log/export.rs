@@ -98,7 +98,8 @@ impl Log {
         self.export_below(from..self.log_end_offset, upper)
     }
 
-    /// Like [`Log::export`], but ends at the batch boundary `upper` if the segment ends later.
+    /// Like [`Log::export`], but ends at the last batch boundary at or below `upper` if the
+    /// segment ends later.
     ///
     /// # Errors
     /// I/O errors and damage.
@@ -107,6 +108,11 @@ impl Log {
         from: Offset,
         upper: Offset,
     ) -> Result<Option<ExportedSegment>, LogError> {
+        // A high watermark can be inside a batch, and a copy must not claim offsets that it lacks.
+        let upper = self.batch_at(upper)?.map_or(upper, |batch| batch.base_offset);
+        if upper <= from {
+            return Ok(None);
+        }
         self.export_below(from..upper.min(self.log_end_offset), upper)
     }
 

@@ -314,3 +314,13 @@ fn a_missing_segment_is_damage_except_for_its_copied_offsets() {
         );
     }
 }
+
+#[test]
+fn a_partial_export_ends_at_a_batch_boundary() {
+    let mut log = create(&MemDisk::new(), LogConfig::default());
+    append(&mut log, records(3));
+    append(&mut log, records(3));
+
+    let end = |upper| log.export_part(Offset(0), Offset(upper)).unwrap().map(|it| it.offsets.end.0);
+    assert_eq!([2, 3, 5, 6].map(end), [None, Some(3), Some(3), Some(6)]);
+}
