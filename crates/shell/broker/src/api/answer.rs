@@ -91,7 +91,8 @@ impl ResponseEncoder {
 }
 
 /// Collects the entries of a response, and yields after every `step` of them. A request may name
-/// hundreds of thousands of resources, and must not stall the other connections of its core.
+/// hundreds of thousands of resources, and must not stall the other connections of its core. The
+/// executor polls sockets only once in about 60 steps, so a step should take a few milliseconds.
 pub(super) async fn collect_in_steps<T>(entries: impl Iterator<Item = T>, step: usize) -> Vec<T> {
     let mut collected = Vec::with_capacity(entries.size_hint().0);
     for entry in entries {

@@ -36,7 +36,7 @@ pub const ROW: Row = Row { key: ApiKey::Metadata, decides: ApiHandler::Broker(ha
 /// The most topics that one request may auto-create.
 const MAX_AUTO_CREATED: usize = 1_000;
 /// The number of topics that are described before other connections get a turn.
-const TOPICS_PER_STEP: usize = 2_000;
+const TOPICS_PER_STEP: usize = 500;
 /// The first version in which topics can be asked for by id.
 const TOPIC_IDS_FROM: i16 = 12;
 /// The first version that supports LISTENER_NOT_FOUND.

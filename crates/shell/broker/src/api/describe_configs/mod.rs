@@ -34,7 +34,7 @@ use crate::shared_server::SharedServer;
 pub const ROW: Row = Row { key: ApiKey::DescribeConfigs, decides: ApiHandler::Both(handle) };
 
 /// The number of resources that are described before other connections get a turn.
-const RESOURCES_PER_STEP: usize = 50;
+const RESOURCES_PER_STEP: usize = 8;
 
 type Entries = Vec<DescribeConfigsResourceResult>;
 
