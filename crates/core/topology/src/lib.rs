@@ -81,7 +81,7 @@ pub use store::{
     StoreSpec, WindowFilter,
 };
 pub use task::{
-    CommitOffset, InputRecord, OffsetMetadata, Task, TaskConfig, TaskMetrics, Watermark,
+    CommitOffset, InputLoss, InputRecord, OffsetMetadata, Task, TaskConfig, TaskMetrics, Watermark,
 };
 pub use topology::Topology;
 pub use unusable::{Cause, UnusableRecord};

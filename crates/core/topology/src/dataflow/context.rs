@@ -34,6 +34,9 @@ pub(crate) struct AlignmentBuffer {
     /// an on-disk store need not step over the tombstones of already removed records.
     pub first: (u8, i64),
     pub last_sequence: i64,
+    /// Whether the records are released in one time order with those of the task's other such
+    /// buffers.
+    pub is_interleaved: bool,
 }
 
 /// The in-memory state of one operator in one task. None of it survives a restart.

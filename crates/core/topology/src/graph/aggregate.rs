@@ -161,17 +161,43 @@ impl Graph {
     ) -> Regrouped {
         let value =
             self.require(&value_format, Part::Value, &format!("The repartitioning \"{name}\""));
-        let formats = Formats { key: key_format, value };
+        self.add_regroup(table, name, Formats { key: key_format, value }, select, false)
+    }
+
+    /// Like [`Graph::regroup`], but each change in the topic also has the time of its source, which
+    /// [`Graph::restore_order_of_changes`] needs. Kafka Streams cannot read that format.
+    pub fn regroup_with_times(
+        &mut self,
+        table: &Flow,
+        name: &str,
+        formats: Formats,
+        select: RowFn<Option<(Value, Value)>>,
+    ) -> Regrouped {
+        self.add_regroup(table, name, formats, select, true)
+    }
+
+    fn add_regroup(
+        &mut self,
+        table: &Flow,
+        name: &str,
+        formats: Formats,
+        select: RowFn<Option<(Value, Value)>>,
+        has_provenance: bool,
+    ) -> Regrouped {
         let topic = self.add_topic(
             repartition_name(name),
             TopicKind::Repartition { partitions: None },
             None,
         );
-        let operator = Regroup { parent: table.node, select, topic, formats: formats.clone() };
+        let operator =
+            Regroup { parent: table.node, select, topic, formats: formats.clone(), has_provenance };
         let node = self.add("regroup", Role::Stream, &[table.node], operator);
         self.nodes[node.0].writes = Some(topic);
         self.need_old.push(table.node);
-        Regrouped(Flow::new(self.add_source(topic, formats.clone(), true), Some(formats)))
+
+        let source = self.add_source(topic, formats.clone(), true);
+        self.sources.last_mut().expect("it was just added").has_provenance = has_provenance;
+        Regrouped(Flow::new(source, Some(formats)))
     }
 
     /// Aggregates a table that was grouped by a new key. For each update, `subtract` removes the

@@ -9,7 +9,8 @@ use crate::format::{AnyFormat, Formats};
 use crate::id::NodeId;
 use crate::operator::{
     ForeignKeyJoin, ForeignKeyStep, GlobalJoin, JoinKind, Joiner, RowFn, Side, Step, StreamJoin,
-    StreamJoinResult, StreamJoinSide, StreamTableJoin, TableJoin, TableJoinSide, TableSource,
+    StreamJoinResult, StreamJoinSide, StreamTableJoin, TableHistory, TableJoin, TableJoinSide,
+    TableSource,
 };
 use crate::record::Value;
 use crate::store::{Layout, Materialized, Segmented, Shape};
@@ -106,13 +107,6 @@ impl Graph {
         grace: Option<(Materialized, Duration)>,
         joiner: Joiner,
     ) -> Flow {
-        self.reject_outer(kind, "a stream and a table");
-        if stream.key_changed {
-            let sentence = "A stream whose keys have changed is joined with a table. Call \
-                            repartition() before the join.";
-            self.mistake(sentence.to_owned());
-        }
-
         let grace = grace.map(|(options, grace)| {
             let user = format!("The join \"{}\"", options.name);
             let sentence = format!(
@@ -126,11 +120,49 @@ impl Graph {
             )
         });
 
-        let operator = StreamTableJoin { table: table.node, kind, joiner, grace };
-        let node = self.add("join table", Role::Stream, &[stream.node], operator);
-        self.nodes[node.0].other_stores.extend(grace.map(|(store, _)| store));
-        self.lookups.push((node, table.node));
-        self.copartitioned.push((stream.node, table.node));
+        let join = StreamTableJoin { table: table.node, kind, joiner, grace, history: None };
+        self.add_lookup(stream, join)
+    }
+
+    /// Like [`Graph::join_stream_table`] for a stream whose records an outer join can delay. Each
+    /// gets the row that the table had at its time. `history` keeps the replaced rows until the
+    /// watermark has passed them, so the graph must use watermarks. The table must have no cache.
+    pub fn join_delayed_stream_table(
+        &mut self,
+        [stream, table]: [&Flow; 2],
+        kind: JoinKind,
+        history: Materialized,
+        joiner: Joiner,
+    ) -> Flow {
+        let formats = self.formats(table, &format!("The store \"{}\"", history.name));
+        let store = self.add_internal_store(history.internal(""), Layout::KeyValue, Formats::raw());
+        let history = TableHistory { store, formats, join: NodeId(self.next_node().0 + 1) };
+
+        let recorder = self.add("keep history", Role::Stream, &[table.node], history.clone());
+        self.nodes[recorder.0].other_stores.push(store);
+        self.need_old.push(table.node);
+
+        let history = Some(history);
+        self.add_lookup(
+            stream,
+            StreamTableJoin { table: table.node, kind, joiner, grace: None, history },
+        )
+    }
+
+    fn add_lookup(&mut self, stream: &Flow, join: StreamTableJoin) -> Flow {
+        let StreamTableJoin { table, kind, .. } = join;
+        self.reject_outer(kind, "a stream and a table");
+        if stream.key_changed {
+            let sentence = "A stream whose keys have changed is joined with a table. Call \
+                            repartition() before the join.";
+            self.mistake(sentence.to_owned());
+        }
+
+        let store = join.grace.map(|(store, _)| store).or(join.history.as_ref().map(|it| it.store));
+        let node = self.add("join table", Role::Stream, &[stream.node], join);
+        self.nodes[node.0].other_stores.extend(store);
+        self.lookups.push((node, table));
+        self.copartitioned.push((stream.node, table));
         self.need_null_keys.extend((kind == JoinKind::Left).then_some(node));
         stream.keys_at(node)
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::{Flow, Formats, Graph, Role, TopicKind};
+use super::{Flow, Formats, Graph, Regrouped, Role, TopicKind};
 use crate::dataflow::{PlannedTopic, Subtopology, WatermarkKind, WatermarkSpec};
 use crate::id::NodeId;
 use crate::operator::{Align, AlignSide};
@@ -90,6 +90,37 @@ impl Graph {
         self.add_aligned(&align, 0, stream)
     }
 
+    /// Like [`Graph::restore_order`] for the updates of a table, also if they are in source order.
+    /// A task releases all such inputs in one time order, so that a join of the tables has every
+    /// version of its rows. One of its inputs must be repartitioned or followed.
+    pub fn interleave(&mut self, updates: &Flow, is_enabled: bool, store: Materialized) -> Flow {
+        let (_, topics) = self.upstream([updates.node]);
+        let align = Align {
+            is_enabled,
+            is_interleaved: true,
+            first_is_followed_table: topics.iter().any(|topic| self.is_followed(*topic)),
+            ..self.new_alignment(&[updates], &store)
+        };
+        self.add_aligned(&Arc::new(align), 0, updates)
+    }
+
+    /// Like [`Graph::restore_order`] for the result of [`Graph::regroup_with_times`], so that its
+    /// aggregation has every version of its rows.
+    pub fn restore_order_of_changes(
+        &mut self,
+        Regrouped(changes): &Regrouped,
+        is_enabled: bool,
+        store: Materialized,
+    ) -> Regrouped {
+        let align = Align {
+            is_enabled,
+            is_interleaved: true,
+            has_old_rows: true,
+            ..self.new_alignment(&[changes], &store)
+        };
+        Regrouped(self.add_aligned(&Arc::new(align), 0, changes))
+    }
+
     /// Adds the store of an alignment. The nodes of `streams` must be added next, in their order.
     fn new_alignment(&mut self, streams: &[&Flow], store: &Materialized) -> Align {
         let user = format!("The store \"{}\"", store.name);
@@ -98,6 +129,8 @@ impl Graph {
             store: self.add_internal_store(store.internal(""), Layout::KeyValue, Formats::raw()),
             nodes: (0..streams.len()).map(|side| NodeId(self.next_node().0 + side)).collect(),
             is_enabled: true,
+            is_interleaved: false,
+            has_old_rows: false,
             first_is_direct_table: false,
             first_is_followed_table: false,
         }

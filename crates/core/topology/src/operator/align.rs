@@ -4,8 +4,8 @@
 //! Records are buffered in a state store until a watermark releases them. The store key is the
 //! source partition's time (8 bytes), the join side (1) and a sequence number (8). Partition time
 //! never decreases, so each partition's records keep their order. The store value is the timestamp
-//! (8 bytes), the record key, the header count (4), the header names and values, and then the value
-//! as encoded for a repartition topic.
+//! (8 bytes), the record key, the header count (4), the header names and values, the old row if the
+//! records are changes of a regrouped table, and then the value as encoded for a repartition topic.
 //!
 //! In a followed topic each record has its own time, which can decrease. If that topic is a table,
 //! the store also maps [`KEY_INDEX`] and a record key to the store key of that key's last buffered
@@ -18,7 +18,7 @@ use crate::error::{Error, Result};
 use crate::format::{Field, Formats};
 use crate::id::{NodeId, StoreId};
 use crate::reader::{Reader, put_nullable};
-use crate::record::{AnyRecord, Header, Headers};
+use crate::record::{AnyRecord, Header, Headers, Value};
 use crate::store::{Layout, StoreKey};
 
 /// The first byte of the entries that index a table's keys. No time begins with it.
@@ -26,14 +26,15 @@ const KEY_INDEX: u8 = 0x80;
 /// The end of the buffered records in the store.
 const RECORDS_END: &[u8] = &[0, KEY_INDEX];
 
-impl AlignmentBuffer {
-    fn add(held: &mut Option<AlignmentBuffer>, (time, side, sequence): Position) {
+impl Align {
+    fn note_buffered(&self, held: &mut Option<AlignmentBuffer>, (time, side, sequence): Position) {
         let first = (side, sequence);
         let held = held.get_or_insert(AlignmentBuffer {
             earliest: time,
             latest: time,
             first,
             last_sequence: sequence,
+            is_interleaved: self.is_interleaved,
         });
         (held.earliest, held.first) = (held.earliest, held.first).min((time, first));
         held.latest = held.latest.max(time);
@@ -52,6 +53,11 @@ pub(crate) struct Align {
     pub formats: Vec<Formats>,
     /// Whether new records are buffered. Those of an earlier run are released in any case.
     pub is_enabled: bool,
+    /// Whether the only input has a table's updates, which are released in one time order with
+    /// those of the task's other such inputs.
+    pub is_interleaved: bool,
+    /// Whether the records are the changes of a regrouped table, and so have an old row.
+    pub has_old_rows: bool,
     /// Whether the first input is a table from a followed topic.
     pub first_is_followed_table: bool,
     /// Whether the first input of the join is a table that was not repartitioned. If so, the task
@@ -65,12 +71,14 @@ pub(crate) struct AlignSide(pub Arc<Align>, pub u8);
 impl Operator for AlignSide {
     fn process(&self, cx: &mut Context<'_>, node: &Node, record: AnyRecord) -> Result<()> {
         let AlignSide(align, side) = self;
-        if !align.is_enabled || !cx.task.aligns {
+        let held = cx.node(align.nodes[0]).held;
+        // A table's update must not overtake those that an earlier run has buffered.
+        let must_buffer = align.is_enabled || align.is_interleaved && held.is_some();
+        if !must_buffer || !cx.task.aligns {
             return cx.forward(node, record);
         }
 
         let provenance = cx.provenance(&record);
-        let held = cx.node(align.nodes[0]).held;
         let is_next = *side == 1
             && align.first_is_direct_table
             && held.is_none_or(|it| it.earliest > provenance.time);
@@ -86,9 +94,9 @@ impl Operator for AlignSide {
             align.put(cx, &index_key, Some(store_key(position).stored()))?;
         }
 
-        AlignmentBuffer::add(&mut cx.node(align.nodes[0]).held, position);
+        align.note_buffered(&mut cx.node(align.nodes[0]).held, position);
         let topic = &cx.plan.stores[align.store.0].topic;
-        let value = encode(&align.formats[usize::from(*side)], topic, &record, &provenance)?;
+        let value = encode(align, usize::from(*side), topic, &record, &provenance)?;
         align.put(cx, &store_key(position), Some(&value))
     }
 
@@ -96,7 +104,7 @@ impl Operator for AlignSide {
         let AlignSide(align, 0) = self else { return Ok(()) };
         let mut held = None;
         cx.store(align.store).scan(&[0], RECORDS_END, |key, _| {
-            AlignmentBuffer::add(&mut held, position_of(key)?);
+            align.note_buffered(&mut held, position_of(key)?);
             Ok(true)
         })?;
         cx.node(node.id).held = held;
@@ -115,6 +123,7 @@ impl Operator for AlignSide {
         max_records: usize,
     ) -> Result<bool> {
         let AlignSide(align, _) = self;
+        let time = if align.is_interleaved { time.min(earliest_of_others(cx, node)) } else { time };
         let Some(held) = cx.node(node.id).held.filter(|held| held.earliest <= time) else {
             return Ok(false);
         };
@@ -136,7 +145,7 @@ impl Operator for AlignSide {
         for (position, value) in due {
             let side = usize::from(position.1);
             let (record, provenance) =
-                decode(&align.formats[side], &cx.plan.stores[align.store.0].topic, &value)?;
+                decode(align, side, &cx.plan.stores[align.store.0].topic, &value)?;
             if let Some(index_key) = align.index_key(cx, position.1, &record)?
                 && align.last_update(cx, &index_key)? == Some(position)
             {
@@ -178,6 +187,13 @@ impl Align {
     }
 }
 
+/// The earliest time in the task's other interleaved buffers; `i64::MAX` if they are empty.
+fn earliest_of_others(cx: &Context<'_>, node: &Node) -> i64 {
+    let others = cx.task.nodes.iter().enumerate().filter(|(index, _)| *index != node.id.0);
+    let buffers = others.filter_map(|(_, state)| state.held).filter(|it| it.is_interleaved);
+    buffers.map(|it| it.earliest).min().unwrap_or(i64::MAX)
+}
+
 fn store_key((time, side, sequence): Position) -> StoreKey {
     StoreKey::of(Layout::KeyValue, &[&time.to_be_bytes(), &[side], &sequence.to_be_bytes()])
 }
@@ -189,11 +205,13 @@ fn position_of(stored: &[u8]) -> Result<Position> {
 }
 
 fn encode(
-    formats: &Formats,
+    align: &Align,
+    side: usize,
     topic: &str,
     record: &AnyRecord,
     provenance: &Provenance,
 ) -> Result<Vec<u8>> {
+    let formats = &align.formats[side];
     let mut out = record.timestamp.to_be_bytes().to_vec();
     let key = record
         .key
@@ -206,6 +224,12 @@ fn encode(
         put_nullable(&mut out, Some(name.as_bytes()));
         put_nullable(&mut out, value.as_deref());
     }
+
+    if align.has_old_rows {
+        let write = |old: &Value| formats.value.to_vec(Field::value(topic), old.as_any());
+        put_nullable(&mut out, record.old.as_ref().map(write).transpose()?.as_deref());
+    }
+
     provenance.write(record.value.is_some(), &mut out);
     if let Some(value) = &record.value {
         formats.value.write(Field::value(topic), value.as_any(), &mut out)?;
@@ -213,7 +237,13 @@ fn encode(
     Ok(out)
 }
 
-fn decode(formats: &Formats, topic: &str, bytes: &[u8]) -> Result<(AnyRecord, Provenance)> {
+fn decode(
+    align: &Align,
+    side: usize,
+    topic: &str,
+    bytes: &[u8],
+) -> Result<(AnyRecord, Provenance)> {
+    let formats = &align.formats[side];
     let mut reader = Reader(bytes);
     let (timestamp, key) = reader.i64().zip(reader.nullable()).ok_or_else(corrupt)?;
     let headers = (0..reader.i32().ok_or_else(corrupt)?).map(|_| {
@@ -223,12 +253,16 @@ fn decode(formats: &Formats, topic: &str, bytes: &[u8]) -> Result<(AnyRecord, Pr
         ))
     });
     let headers: Vec<Header> = headers.collect::<Option<_>>().ok_or_else(corrupt)?;
+    let old = if align.has_old_rows { reader.nullable().ok_or_else(corrupt)? } else { None };
     let (provenance, value) = Provenance::split(reader.0).ok_or_else(corrupt)?;
+
+    let old = old.map(|old| formats.value.read(Field::value(topic), old)).transpose()?;
     let key = key.map(|key| formats.key.read(Field::key(topic), key)).transpose()?;
     let value = value.map(|value| formats.value.read(Field::value(topic), value)).transpose()?;
     Ok((
         AnyRecord {
             headers: headers.into(),
+            old,
             ..AnyRecord::new(key, value, timestamp, provenance.origin)
         },
         provenance,

@@ -1,6 +1,6 @@
 //! Joins of a stream with a table or a global table. Only the stream's records trigger them.
 
-use super::{JoinKind, Joiner};
+use super::{JoinKind, Joiner, TableHistory};
 use crate::dataflow::{Buffered, Context, Node, Operator, RecordFn, WatermarkKind};
 use crate::error::{Error, Result};
 use crate::format::Field;
@@ -31,6 +31,8 @@ pub(crate) struct StreamTableJoin {
     /// For a join with a grace period: the state store that buffers stream records while late
     /// updates of the versioned table may arrive, and the length of that period in stream time.
     pub grace: Option<(StoreId, i64)>,
+    /// The table's earlier rows, if the stream has records that an outer join has delayed.
+    pub history: Option<TableHistory>,
 }
 
 impl Operator for StreamTableJoin {
@@ -51,10 +53,14 @@ impl Operator for StreamTableJoin {
     }
 
     fn watermark_kind(&self) -> Option<WatermarkKind> {
-        self.grace.map(|_| WatermarkKind::Windows)
+        (self.grace.is_some() || self.history.is_some()).then_some(WatermarkKind::Windows)
     }
 
     fn emit_due(&self, cx: &mut Context<'_>, node: &Node) -> Result<()> {
+        if let Some(history) = &self.history {
+            return history.expire(cx);
+        }
+
         let Some((store, grace_ms)) = self.grace else { return Ok(()) };
         let due = cx.node(node.id).stream_time - grace_ms;
         self.join_buffered(cx, node, store, due)
@@ -63,6 +69,13 @@ impl Operator for StreamTableJoin {
 
 impl StreamTableJoin {
     fn join(&self, cx: &mut Context<'_>, node: &Node, record: AnyRecord) -> Result<()> {
+        if let Some((history, key)) = self.history.as_ref().zip(record.key.as_ref()) {
+            let time = cx.provenance(&record).time;
+            if let Some(row) = history.replaced_row(cx, key, time)? {
+                return emit(cx, node, self.kind, &self.joiner, record, row);
+            }
+        }
+
         let as_of =
             if cx.plan.node(self.table).versioned { record.timestamp } else { super::LATEST };
         let row =

@@ -10,6 +10,7 @@ mod stateless;
 mod stream_join;
 mod suppress;
 mod table;
+mod table_history;
 mod table_join;
 
 use std::sync::Arc;
@@ -27,6 +28,7 @@ pub(crate) use stream_join::{StreamJoin, StreamJoinResult, StreamJoinSide};
 pub(crate) use suppress::Suppress;
 pub use suppress::Suppressed;
 pub(crate) use table::{FilteredTableSource, Regroup, TableMap, TableSource, ToStream};
+pub(crate) use table_history::TableHistory;
 pub(crate) use table_join::{TableJoin, TableJoinSide};
 
 use crate::record::{AnyRecord, Value};

@@ -1,13 +1,16 @@
 //! Operators on the updates of one table.
 
 use super::{LATEST, RowFn};
-use crate::dataflow::{BOTH, Context, NEW, Node, OLD, Operator};
+use crate::dataflow::{BOTH, Context, NEW, Node, OLD, Operator, Provenance};
 use crate::error::Result;
 use crate::format::{Field, Formats};
 use crate::id::NodeId;
 use crate::output::Route;
 use crate::reader::put_varint_length;
 use crate::record::{AnyRecord, Row, TopicId, Value};
+
+/// The offset metadata entry with the time of the last change that [`Regroup`] has written.
+const REGROUPED_TIME: &str = "headwater:regrouped";
 
 /// Turns a stream into a table.
 pub(crate) struct TableSource;
@@ -93,6 +96,30 @@ pub(crate) struct Regroup {
     pub select: RowFn<Option<(Value, Value)>>,
     pub topic: TopicId,
     pub formats: Formats,
+    /// Whether each change is prefixed with its [`Provenance`].
+    pub has_provenance: bool,
+}
+
+impl Regroup {
+    /// The bytes that precede a change. Their time never decreases within a task, so ordering the
+    /// changes by it cannot subtract a row before it was added.
+    fn prefix(&self, cx: &mut Context<'_>, record: &AnyRecord) -> Vec<u8> {
+        let mut prefix = Vec::new();
+        if !self.has_provenance {
+            return prefix;
+        }
+
+        let Provenance { mut time, origin, .. } = cx.provenance(record);
+        if let Some(last) = cx.task.metadata.get_mut(REGROUPED_TIME) {
+            time = time.max(*last);
+            *last = time;
+        } else {
+            cx.task.metadata.insert(REGROUPED_TIME.to_owned(), time);
+        }
+
+        Provenance { time, origin, original: None }.write(true, &mut prefix);
+        prefix
+    }
 }
 
 impl Operator for Regroup {
@@ -110,8 +137,9 @@ impl Operator for Regroup {
             let key = self.formats.key.to_vec(Field::key(topic), key.as_any())?;
             Ok(Some((key, self.formats.value.to_vec(Field::value(topic), value.as_any())?)))
         };
-        let mut send = |key: &[u8], mut value: Vec<u8>, flag| {
-            value.push(flag);
+        let prefix = self.prefix(cx, &record);
+        let mut send = |key: &[u8], rows: Vec<u8>, flag| {
+            let value = [&prefix[..], &rows, &[flag]].concat();
             cx.send(self.topic, Route::Key { suffix: 0 }, Some(key), &value, &record);
         };
 

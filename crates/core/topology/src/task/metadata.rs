@@ -26,6 +26,26 @@ pub(super) const DELAYED_WATERMARK: &str = "headwater:delayed-watermark";
 /// The time that closes windows while the task's stream time is ahead of the clock.
 pub(super) const CAPPED_TIME: &str = "headwater:capped";
 
+/// How an input topic has lost records, so that a task's results no longer follow from it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum InputLoss {
+    /// The log was truncated below the task's position.
+    Truncated,
+    /// Records were deleted before the task had read them.
+    Deleted,
+}
+
+impl InputLoss {
+    /// What precedes the topic in the name of the metadata entry, whose value is an offset.
+    pub(super) fn prefix(self) -> &'static str {
+        match self {
+            InputLoss::Truncated => "headwater:truncated:",
+            InputLoss::Deleted => "headwater:deleted:",
+        }
+    }
+}
+
 /// The decoded metadata of a committed offset.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OffsetMetadata {
@@ -71,6 +91,11 @@ impl OffsetMetadata {
         Some(OffsetMetadata { partition_time, extension: reader.0.to_vec(), operators })
     }
 
+    /// The input topics that have lost records in this way since the task first ran.
+    pub fn topics_with_loss(&self, loss: InputLoss) -> impl Iterator<Item = &str> {
+        self.operators.keys().filter_map(move |name| name.strip_prefix(loss.prefix()))
+    }
+
     /// Returns the upper limit for the event-time watermark of downstream tasks, which must not
     /// pass records that this task has read but not yet emitted.
     pub fn watermark_limit(&self, kind: WatermarkKind) -> i64 {
@@ -87,5 +112,19 @@ impl OffsetMetadata {
             self.operators.get(EARLIEST_DELAYED).filter(|_| kind == WatermarkKind::Windows);
         let earliest = self.operators.get(EARLIEST_HELD).into_iter().chain(delayed).min();
         earliest.map_or(i64::MAX, |time| time.saturating_sub(1))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn stored_losses_name_their_topics() {
+        let stored = "AgAAAAAAAAAJAAAAAgAAABNoZWFkd2F0ZXI6ZGVsZXRlZDphAAAAAAAAAAMA\
+                      AAAVaGVhZHdhdGVyOnRydW5jYXRlZDpiAAAAAAAAAAU=";
+        let metadata = OffsetMetadata::decode(stored).expect("valid");
+        let topics = |loss| metadata.topics_with_loss(loss).collect::<Vec<_>>();
+        assert_eq!([InputLoss::Deleted, InputLoss::Truncated].map(topics), [["a"], ["b"]]);
     }
 }

@@ -13,7 +13,7 @@ use std::collections::VecDeque;
 
 pub use input::InputRecord;
 use input::Inputs;
-pub use metadata::OffsetMetadata;
+pub use metadata::{InputLoss, OffsetMetadata};
 pub use watermark::Watermark;
 
 use crate::dataflow::{Clock, Context, Environment, Subtopology, TaskState};
@@ -193,6 +193,13 @@ impl Task {
     /// offsets again. The input must have no queued records.
     pub fn reset_position(&mut self, input: usize) {
         self.inputs.queues[input].reset_position();
+    }
+
+    /// Notes that an input topic has lost records at `offset`. All later commits have the note, for
+    /// [`OffsetMetadata::topics_with_loss`].
+    pub fn note_loss(&mut self, topic: &str, loss: InputLoss, offset: i64) {
+        self.state.metadata.insert([loss.prefix(), topic].concat(), offset);
+        self.state.metadata_changed = true;
     }
 
     /// Makes the task collect the records that its operators reject, for [`Task::take_unusable`].

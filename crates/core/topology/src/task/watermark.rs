@@ -106,7 +106,13 @@ impl Task {
 
         // Buffered records keep windows open. Those close when the records are released, because
         // no further watermark comes if the input has ended.
-        self.close_windows(env, self.reached_watermark.min(self.earliest_held().saturating_sub(1)))
+        let time = self.reached_watermark.min(self.earliest_held().saturating_sub(1));
+        let Some(known) = self.state.watermark else { return Ok(()) };
+
+        // The operators after an outer join can be behind the task, until its results are released.
+        let may_catch_up =
+            kind == WatermarkKind::Alignment && self.state.metadata.contains_key(DELAYED_WATERMARK);
+        if time > known || may_catch_up { self.close_windows(env, time.max(known)) } else { Ok(()) }
     }
 
     /// The earliest timestamp among the records that are buffered to put a join's inputs in time
@@ -136,9 +142,6 @@ impl Task {
     }
 
     fn close_windows(&mut self, env: Environment<'_>, time: i64) -> Result<()> {
-        if self.state.watermark.is_none_or(|known| known >= time) {
-            return Ok(());
-        }
         let cx = &mut Context { plan: &self.topology.0, task: &mut self.state, env };
         // Apply the watermark to parent nodes first, so that their children do not treat the
         // emitted records as late.
@@ -151,7 +154,10 @@ impl Task {
             if let Some(store) = node.store {
                 cx.flush_cache(cx.task.store_indexes[store.0])?;
             }
-            node_time = node_time.min(node.operator.earliest_delayed(cx, node)?);
+
+            // An alignment can just have buffered the records that an outer join has emitted.
+            let held = cx.node(node.id).held.map_or(i64::MAX, |it| it.earliest - 1);
+            node_time = node_time.min(held).min(node.operator.earliest_delayed(cx, node)?);
         }
 
         if node_time < time {
