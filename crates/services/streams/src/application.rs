@@ -183,6 +183,17 @@ impl Application {
         self
     }
 
+    /// Extends `partition.check.topics` to formats in which a key has several forms. `rewrite` takes
+    /// a topic and a key, and returns the key as the application serializes it, if that differs.
+    #[doc(hidden)]
+    pub fn check_rewritten_keys(
+        mut self,
+        rewrite: impl Fn(&str, &[u8]) -> Option<Vec<u8>> + Send + Sync + 'static,
+    ) -> Application {
+        self.listeners.key_rewriter = Some(Arc::new(rewrite));
+        self
+    }
+
     /// Names the applications from whose progress the watermarks of followed topics are derived,
     /// each after those that it follows itself.
     #[doc(hidden)]

@@ -59,11 +59,16 @@ pub(crate) type SkipListener = Arc<dyn Fn(&BadRecord) + Send + Sync>;
 /// A handler for a record that cannot be processed. It returns whether the application continues.
 pub(crate) type UnusableHandler = Arc<dyn Fn(&UnusableRecord) -> ControlFlow<()> + Send + Sync>;
 
+/// Takes a topic and a key, and returns the key as the application would serialize it, if that
+/// differs.
+pub(crate) type KeyRewriter = Arc<dyn Fn(&str, &[u8]) -> Option<Vec<u8>> + Send + Sync>;
+
 /// The application's callbacks for skipped records and for records that cannot be processed.
 #[derive(Clone, Default)]
 pub(crate) struct Listeners {
     pub(crate) skipped: Option<SkipListener>,
     pub(crate) unusable: Option<UnusableHandler>,
+    pub(crate) key_rewriter: Option<KeyRewriter>,
 }
 
 /// The source of the Kafka clients' connection settings: the application's properties, or an

@@ -9,15 +9,15 @@ use headwater_client::{Consumer, TopicPartition, Uuid};
 use headwater_runtime::exempt;
 use headwater_runtime::sync::lock;
 use headwater_topology::{
-    BadRecord, Cause, Environment, Error as TaskError, InputRecord, OutputRecord, Store, Task,
-    TaskConfig, TaskMetrics, UnusableRecord, Watermark, WatermarkKind,
+    BadRecord, Cause, Environment, Error as TaskError, InputLoss, InputRecord, OutputRecord, Store,
+    Task, TaskConfig, TaskMetrics, UnusableRecord, Watermark, WatermarkKind,
 };
 
 use super::opening::TaskInput;
 use super::output::{Deliveries, Output};
 use super::schema_wait::SchemaWait;
 use super::unusable;
-use crate::config::BadRecords;
+use crate::config::{BadRecords, Config};
 use crate::error::{Error, ErrorKind, Result};
 use crate::instance::Instance;
 use crate::lookup::{self, LogRanges};
@@ -44,6 +44,9 @@ struct Input {
     /// The offset of the last commit, or before the first one the offset at which the task started
     /// to read.
     committed: Option<CommittedOffset>,
+    /// The leader epoch of the consumer's position, which is not below that of any processed record;
+    /// −1 if unknown. With it a later run detects a truncation, even if the log has grown again.
+    leader_epoch: i32,
     /// The number of offsets in the input partition that the consumer has not yet passed to the
     /// task; `None` if unknown.
     lag: Option<i64>,
@@ -122,7 +125,9 @@ impl ActiveTask {
         let awaits_first_commit =
             store_count > 0 && inputs.iter().all(|input| input.committed.is_none());
 
-        let input = |(index, TaskInput { partition, exists, committed, info, partition_count })| {
+        let input = |(index, input)| {
+            let TaskInput { partition, exists, committed, leader_epoch, info, partition_count } =
+                input;
             if let Some(CommittedOffset { offset, metadata, .. }) = &committed {
                 task.resume(index, *offset, metadata);
             }
@@ -140,6 +145,7 @@ impl ActiveTask {
                 is_repartition,
                 is_paused: false,
                 committed,
+                leader_epoch,
                 lag: None,
                 info,
                 hashed_partitions,
@@ -187,9 +193,10 @@ impl ActiveTask {
     pub(super) fn seek(&self, consumer: &Consumer) -> Result<()> {
         for input in &self.inputs {
             if let Some(CommittedOffset { offset, .. }) = input.committed {
+                let leader_epoch = input.leader_epoch;
                 consumer.seek_to_position(
                     &input.partition,
-                    LogPosition { topic_id: input.info.topic_id, offset, leader_epoch: -1 },
+                    LogPosition { topic_id: input.info.topic_id, offset, leader_epoch },
                 )?;
             }
         }
@@ -211,9 +218,16 @@ impl ActiveTask {
             }
             _ => consumer.reset_position(&input.partition),
         }
-        if discontinuity.kind == DiscontinuityKind::RecordsDeleted {
-            self.unusable.push(unusable::deleted(discontinuity));
-        }
+
+        let loss = match discontinuity.kind {
+            DiscontinuityKind::TopicRecreated => return,
+            DiscontinuityKind::RecordsDeleted => {
+                self.unusable.push(unusable::deleted(discontinuity));
+                InputLoss::Deleted
+            }
+            _ => InputLoss::Truncated,
+        };
+        self.task.note_loss(&input.partition.topic, loss, discontinuity.position.offset);
     }
 
     pub(super) fn add_watermark(&mut self, kind: WatermarkKind, time: i64, ranges: &LogRanges) {
@@ -261,7 +275,7 @@ impl ActiveTask {
     pub(super) fn fill(
         &mut self,
         consumer: &Consumer,
-        limit: usize,
+        config: &Config,
     ) -> Result<Option<Discontinuity>> {
         for (index, input) in self.inputs.iter_mut().enumerate().filter(|(_, input)| input.exists) {
             let buffered = self.task.buffered_records(index);
@@ -269,6 +283,7 @@ impl ActiveTask {
                 self.task.reset_position(index);
                 input.info.topic_id = topic_id;
                 input.committed = None;
+                input.leader_epoch = -1;
                 self.must_recommit = true;
             } else if input.continues_in.is_some() {
                 continue;
@@ -280,7 +295,7 @@ impl ActiveTask {
             }
 
             let room = if self.task.buffered_bytes(index) < BUFFERED_BYTES {
-                limit.saturating_sub(buffered)
+                config.buffered_records.saturating_sub(buffered)
             } else {
                 0
             };
@@ -296,11 +311,15 @@ impl ActiveTask {
                 || batch.records.records().next().map_or(position, |record| record.offset());
             input.committed.get_or_insert_with(|| first_offset().into());
             input.lag = batch.end_offset.map(|end| (end - position).max(0));
+            if let Some(known) = consumer.log_position(&input.partition) {
+                input.leader_epoch = known.leader_epoch;
+            }
 
             guarded(self.id, || {
                 for record in batch.records.records() {
                     if let Some(count) = input.hashed_partitions {
                         self.unusable.extend(unusable::check_partition(
+                            config,
                             &record,
                             &input.partition,
                             count,
@@ -558,6 +577,7 @@ impl ActiveTask {
         }
         for (index, input) in self.inputs.iter_mut().enumerate() {
             if let Some(committed) = &mut input.committed {
+                committed.leader_epoch = input.leader_epoch;
                 committed.metadata = self.task.offset_metadata(index, &input.info.encode());
             }
         }

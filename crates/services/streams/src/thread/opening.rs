@@ -27,6 +27,8 @@ pub(super) struct TaskInput {
     pub(super) partition: TopicPartition,
     pub(super) exists: bool,
     pub(super) committed: Option<CommittedOffset>,
+    /// The leader epoch of the committed offset, if it belongs to this log; otherwise −1.
+    pub(super) leader_epoch: i32,
     /// The metadata to store with this input partition's next offset commit. It includes the id of
     /// the topic that the `committed` offset refers to.
     pub(super) info: CommitInfo,
@@ -147,6 +149,9 @@ impl Offsets {
         let mut committed = self.committed.get(&partition).cloned();
         let stored =
             committed.as_ref().and_then(CommitInfo::of).filter(|it| it.cluster == self.cluster);
+        // The epoch of an offset that was copied from another log says nothing about this one.
+        let is_own = stored.as_ref().is_some_and(|it| it.topic_id == topic.id);
+        let leader_epoch = committed.as_ref().filter(|_| is_own).map_or(-1, |it| it.leader_epoch);
         let stored = stored.unwrap_or(CommitInfo {
             cluster: self.cluster,
             topic_id: topic.id,
@@ -183,6 +188,7 @@ impl Offsets {
         Ok(TaskInput {
             exists,
             committed,
+            leader_epoch,
             partition,
             info: CommitInfo { changelogs, ..stored },
             partition_count: topic.partitions,

@@ -35,6 +35,7 @@ fn at(partition: &TopicPartition, offset: i64, cause: Cause, reason: String) -> 
 }
 
 pub(super) fn check_partition(
+    config: &Config,
     record: &ConsumedRecord<'_>,
     partition: &TopicPartition,
     count: i32,
@@ -42,8 +43,18 @@ pub(super) fn check_partition(
     const REASON: &str = "Its key is not in the partition that murmur2 gives, so it misses the \
                           other records of that key. Clients based on librdkafka need \
                           partitioner=murmur2_random.";
-    is_misplaced(record.key()?, partition.partition.0, count)
-        .then(|| at(partition, record.offset(), Cause::Misplaced, REASON.to_owned()))
+    const OTHER_FORM: &str = "Its key is serialized in another form than the application's own, \
+                              which belongs in another partition, so joins and lookups miss it.";
+    let key = record.key().filter(|_| count > 1)?;
+    let is_elsewhere = |key: &[u8]| is_misplaced(key, partition.partition.0, count);
+
+    let reason = if is_elsewhere(key) {
+        REASON
+    } else {
+        let rewritten = config.listeners.key_rewriter.as_ref()?(&partition.topic, key)?;
+        is_elsewhere(&rewritten).then_some(OTHER_FORM)?
+    };
+    Some(at(partition, record.offset(), Cause::Misplaced, reason.to_owned()))
 }
 
 pub(super) fn deleted(gap: &Discontinuity) -> UnusableRecord {

@@ -332,7 +332,7 @@ impl Worker {
             }
 
             if let Some(discontinuity) =
-                self.active[0].fill(&self.consumer, self.instance.config.buffered_records)?
+                self.active[0].fill(&self.consumer, &self.instance.config)?
             {
                 self.active
                     .iter_mut()
