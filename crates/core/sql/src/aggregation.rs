@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use headwater_topology::{Cause, Window};
 
-use crate::builtins::aggregate::{without_limit, without_rounding};
+use crate::builtins::aggregate::{with_positions, without_limit, without_rounding};
 use crate::builtins::{self, Aggregator, Body, Call};
 use crate::error::{Error, Result, ValueError};
 use crate::expr::eval::{self, Program, eval_all};
@@ -185,6 +185,16 @@ impl Aggregation {
         for (compiled, call) in self.calls.iter_mut().zip(&aggregate.calls) {
             if let Some(exact) = without_rounding(function_name(call), &call.ty) {
                 compiled.aggregator = exact;
+            }
+        }
+    }
+
+    /// Makes COLLECT_LIST and COLLECT_SET order their values by the positions that
+    /// [`Aggregation::add_at`] gets. Their states then have another layout.
+    pub fn keep_positions_in_lists(&mut self, aggregate: &Aggregate, host: &Arc<dyn Host>) {
+        for (compiled, call) in self.calls.iter_mut().zip(&aggregate.calls) {
+            if let Some(ordered) = with_positions(function_name(call), host) {
+                compiled.aggregator = ordered;
             }
         }
     }

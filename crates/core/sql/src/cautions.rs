@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 
 use headwater_topology::Part;
 
-use crate::ast::JoinKind;
 use crate::catalog::{Catalog, PersistentQuery};
 use crate::format::Format;
 use crate::plan::{Join, JoinMethod, Pipeline, Plan, Step};
@@ -13,9 +12,6 @@ use crate::source::{Source, SourceKind};
 use crate::types::Type;
 
 const RECREATE: &str = "DROP or TERMINATE it, and create it again";
-const DELAY_EFFECT: &str = "A later join with a table, outer join without GRACE PERIOD, COLLECT_LIST \
-    or COLLECT_SET gets that record after newer ones. Join the table first, or put the outer join \
-    last.";
 
 impl Catalog {
     /// Sentences about the limits of a query's plan, and of the way in which it is chained with
@@ -31,10 +27,12 @@ impl Catalog {
 
         let pipeline = &query.plan.pipeline;
         let first_delay = pipeline.joins().position(Join::delays_records);
-        if first_delay.is_some_and(|index| pipeline.uses_arrival_order(index + 1)) {
+        if let Some(index) = first_delay
+            && let Some(effect) =
+                pipeline.effect_of_delays(index + 1, query.plan.options.source_order)
+        {
             cautions.push(format!(
-                "The query's outer join of streams delays each record without a partner. \
-                 {DELAY_EFFECT}"
+                "The query's outer join of streams delays each record without a partner. {effect}"
             ));
         }
 
@@ -83,16 +81,15 @@ impl Catalog {
             });
         }
 
-        let is_delayed = plan.pipeline.uses_arrival_order(0) && self.is_delayed(source);
-        is_delayed.then(|| {
-            format!(
-                "An outer join before {name} delays each record without a partner. {DELAY_EFFECT}"
-            )
+        let expects_delays = plan.options.delayed_topics.contains(&source.topic);
+        let effect = plan.pipeline.effect_of_delays(0, expects_delays)?;
+        self.is_delayed(source).then(|| {
+            format!("An outer join before {name} delays each record without a partner. {effect}")
         })
     }
 
     /// Whether a stream gets records that an outer join of streams has delayed.
-    fn is_delayed(&self, stream: &Source) -> bool {
+    pub(crate) fn is_delayed(&self, stream: &Source) -> bool {
         let mut seen = BTreeSet::new();
         let mut waiting = vec![stream];
         while let Some(source) = waiting.pop() {
@@ -116,23 +113,15 @@ impl Catalog {
         }
 
         self.topic_writers(&table.topic).all(|PersistentQuery { plan, .. }| {
-            let pipeline = &plan.pipeline;
-            let is_mixed = pipeline.repartitions()
-                || pipeline.all().any(|it| self.topic_writers(&it.source.topic).next().is_some());
-            let keeps_order = pipeline.steps.iter().all(|step| match step {
-                Step::Join(join) => match join.method {
-                    JoinMethod::Tables => !is_mixed,
-                    JoinMethod::ForeignKey => false,
-                    _ => true,
-                },
-                Step::Aggregate(it) => !it.of_table && (plan.options.source_order || !is_mixed),
-                Step::Rank(_) | Step::RepartitionTable { .. } => false,
-                _ => true,
-            });
+            let is_derived = |source: &Source| self.topic_writers(&source.topic).next().is_some();
+            let sources = plan.sources();
+            let is_mixed = plan.pipeline.repartitions() || sources.iter().any(|it| is_derived(it));
 
-            keeps_order
+            plan.computes_in_time_order(is_mixed)
                 && !plan.emits_on_close()
-                && plan.sources().into_iter().all(|source| match source.kind {
+                && sources.into_iter().all(|source| match source.kind {
+                    _ if !is_derived(source) => true,
+                    _ if !plan.options.followed_topics.contains(&source.topic) => false,
                     SourceKind::Table => self.has_all_versions(source, seen),
                     SourceKind::Stream => !self.is_delayed(source),
                 })
@@ -141,21 +130,59 @@ impl Catalog {
 }
 
 impl Pipeline {
-    /// Whether the aggregation, or a join from the one with the index `first_join` on, gives other
-    /// results if a stream's records arrive out of time order.
-    fn uses_arrival_order(&self, first_join: usize) -> bool {
-        let is_sensitive = |join: &Join| match join.method {
-            JoinMethod::Streams(within) => {
-                within.grace_ms.is_none() && join.kind != JoinKind::Inner
-            }
-            _ => join.method == JoinMethod::StreamTable,
-        };
-        self.joins().skip(first_join).any(is_sensitive)
-            || self.aggregate().is_some_and(|it| it.lists_by_arrival())
+    /// Explains how records that arrive after newer ones change the results of the aggregation, or of
+    /// a join from the one with the index `first_join` on. `expects_delays` says whether the plan has
+    /// the state for such records.
+    fn effect_of_delays(&self, first_join: usize, expects_delays: bool) -> Option<String> {
+        let mut joins = self.joins().skip(first_join);
+        if joins.any(Join::emits_unmatched_at_once) {
+            return Some(
+                "A later outer join without GRACE PERIOD can meanwhile emit that record's partner \
+                 alone. Give it a GRACE PERIOD too."
+                    .to_owned(),
+            );
+        }
+
+        let needs_state =
+            self.joins().skip(first_join).any(|it| it.method == JoinMethod::StreamTable)
+                || self.aggregate().is_some_and(|it| it.lists_by_arrival());
+        (needs_state && !expects_delays).then(|| {
+            format!(
+                "This query's join with a table, COLLECT_LIST or COLLECT_SET takes that record for \
+                 a newer one. {RECREATE}."
+            )
+        })
     }
 }
 
 impl Plan {
+    /// Whether each step can apply its input in time order. `is_mixed` says whether an input is
+    /// repartitioned or written by another query.
+    fn computes_in_time_order(&self, is_mixed: bool) -> bool {
+        let pipeline = &self.pipeline;
+        let can_reorder = self.options.source_order;
+        let steps: Vec<&Step> = pipeline.all().flat_map(|it| &it.steps).collect();
+        let regroups = steps.iter().any(|step| match step {
+            Step::Aggregate(it) => it.of_table,
+            step => matches!(step, Step::Rank(_)),
+        });
+
+        steps.iter().enumerate().all(|(index, step)| match step {
+            Step::Join(join) => match join.method {
+                JoinMethod::Tables => {
+                    can_reorder && pipeline.joins_plain_tables() || !is_mixed && !regroups
+                }
+                JoinMethod::ForeignKey => false,
+                _ => true,
+            },
+            Step::Aggregate(it) => can_reorder || !it.of_table && !is_mixed,
+            // Numbered rows pass another repartition, which keeps only the order of each key.
+            Step::Rank(_) => !steps[index + 1..].iter().any(|later| later.groups()),
+            Step::RepartitionTable(_) => false,
+            _ => true,
+        })
+    }
+
     /// The faults that a plan of format 1 or 2 has had or still has.
     fn faults_of_earlier_formats(&self) -> impl Iterator<Item = &'static str> {
         let pipeline = &self.pipeline;
@@ -227,6 +254,10 @@ impl Plan {
             self.options.followed_topics.contains(&stream.source.topic)
                 || stream.steps.iter().any(|step| matches!(step, Step::Repartition { .. }))
         });
-        (self.emits_on_close() && !has_watermarks).then_some(wait_ms)
+        // So they do if a table keeps its earlier rows for delayed records.
+        let mut after_delay = pipeline.joins().skip_while(|join| !join.delays_records());
+        let has_history = self.options.source_order
+            && after_delay.any(|join| join.method == JoinMethod::StreamTable);
+        (self.emits_on_close() && !has_watermarks && !has_history).then_some(wait_ms)
     }
 }

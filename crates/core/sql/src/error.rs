@@ -44,7 +44,7 @@ pub enum ErrorKind {
     Statement,
     /// A call to [`Topics`](crate::Topics) or [`Host`](crate::Host) failed.
     Unavailable,
-    /// The user is not authorized for a call to [`Topics`](crate::Topics).
+    /// The user is not authorized for a call to [`Topics`](crate::Topics) or [`Host`](crate::Host).
     Forbidden,
     /// A record does not match the column types that were inferred for a
     /// [provisional](crate::Select::provisional) query.

@@ -51,7 +51,8 @@ pub struct TopicInfo {
 }
 
 /// The SQL engine's access to the schema registry, the clock, random numbers and the processing
-/// log. An error's kind is [`Unavailable`](crate::ErrorKind::Unavailable).
+/// log. An error's kind is [`Unavailable`](crate::ErrorKind::Unavailable), or
+/// [`Forbidden`](crate::ErrorKind::Forbidden) if the registry denies access to a subject.
 pub trait Host: Send + Sync {
     /// Looks up a schema by id; `None` if the registry lacks it. This is called for each record
     /// with a schema id, so the host caches the result. After an error the record is retried. The

@@ -67,6 +67,10 @@ pub(crate) struct Options {
     /// derived from those queries' progress.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub followed_topics: BTreeSet<String>,
+    /// The followed topics with records that an outer join of streams has delayed. For them a joined
+    /// table keeps its earlier rows, and collected values keep their positions.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub delayed_topics: BTreeSet<String>,
 }
 
 /// The choices that can differ between two starts of a query, because its topics and stores do not
@@ -171,11 +175,24 @@ pub(crate) struct Aggregate {
     pub of_table: bool,
 }
 
+impl Step {
+    /// Whether the step computes its rows from groups of rows.
+    pub fn groups(&self) -> bool {
+        matches!(self, Step::Aggregate(_) | Step::Rank(_))
+    }
+}
+
 impl Join {
     /// Whether a record without a partner is emitted only when its window has closed.
     pub fn delays_records(&self) -> bool {
         self.kind != JoinKind::Inner
             && matches!(self.method, JoinMethod::Streams(Within { grace_ms: Some(_), .. }))
+    }
+
+    /// Whether a record is emitted alone if no partner has arrived before it.
+    pub fn emits_unmatched_at_once(&self) -> bool {
+        self.kind != JoinKind::Inner
+            && matches!(self.method, JoinMethod::Streams(Within { grace_ms: None, .. }))
     }
 }
 
@@ -305,6 +322,18 @@ impl Pipeline {
     /// Whether a step of this pipeline or of a joined one repartitions rows by [`Step::Repartition`].
     pub fn repartitions(&self) -> bool {
         self.all().flat_map(|it| &it.steps).any(|step| matches!(step, Step::Repartition { .. }))
+    }
+
+    /// Whether the pipeline reads only tables, joins them only by their keys, and does so before any
+    /// aggregation or ROW_NUMBER. One task then reads all of them, and can order their updates.
+    pub fn joins_plain_tables(&self) -> bool {
+        let last_join = self.steps.iter().rposition(|step| matches!(step, Step::Join(_)));
+        let right_steps = self.joins().flat_map(|join| &join.right.steps);
+        let mut joined = self.steps[..last_join.unwrap_or(0)].iter().chain(right_steps);
+
+        self.all().all(|it| it.source.kind == SourceKind::Table)
+            && self.joins().all(|join| join.method == JoinMethod::Tables)
+            && !joined.any(|step| step.groups() || matches!(step, Step::RepartitionTable(_)))
     }
 
     pub fn joins(&self) -> impl Iterator<Item = &Join> {

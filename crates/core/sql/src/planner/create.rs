@@ -75,12 +75,19 @@ impl Planner<'_> {
         };
 
         let create_topic = self.topic_to_create(&source, with, None)?;
+
+        // A producer registers its key's schema before its value's. In the opposite order, a lookup
+        // that finds the value's first schema also finds the key's.
+        let latest_value = self.latest_schema(&source, Part::Value)?;
+        let latest_key = self.latest_schema(&source, Part::Key)?;
+
         let mut schemas = Vec::new();
-        for part in [Part::Key, Part::Value] {
+        for (part, latest) in [(Part::Key, latest_key), (Part::Value, latest_value)] {
             schemas.extend(self.resolve_columns_and_format(
                 &mut source,
                 part,
                 with,
+                latest,
                 create_topic.is_none(),
             )?);
         }
@@ -132,14 +139,34 @@ impl Planner<'_> {
         }
     }
 
+    /// The latest version of the subject of a source's keys or values, if their format needs it.
+    fn latest_schema(&self, source: &Source, part: Part) -> Result<Option<(i32, Schema)>> {
+        let spec = source.format(part);
+        if !spec.format.uses_registry() || spec.schema_id.is_some() {
+            return Ok(None);
+        }
+        self.host.latest_schema(&format::subject(&source.topic, part))
+    }
+
+    /// The schema that another declaration of a source's topic would register with its first record.
+    fn declared_schema(&self, source: &Source, part: Part) -> Result<Option<Schema>> {
+        let other = self.catalog.sources().find(|other| {
+            other.topic == source.topic
+                && other.format(part).format == source.format(part).format
+                && !other.fields(part).is_empty()
+        });
+        other.map_or(Ok(None), |it| format::derive_schema(it.format(part), &it.fields(part)))
+    }
+
     /// Completes the key or value definition of a new stream or table: infers the columns if none
     /// are declared, and decides whether a single column is serialized unwrapped. Returns the
-    /// schema to register if the subject has none.
+    /// schema to register if the subject has none and the statement creates the topic.
     fn resolve_columns_and_format(
         &self,
         source: &mut Source,
         part: Part,
         with: WithClause<'_>,
+        latest: Option<(i32, Schema)>,
         topic_exists: bool,
     ) -> Result<Option<(String, Schema)>> {
         let mut spec = source.format(part).clone();
@@ -147,7 +174,6 @@ impl Planner<'_> {
         let subject = format::subject(&source.topic, part);
         let is_declared = !fields.is_empty();
         let needs_latest = spec.format.uses_registry() && spec.schema_id.is_none();
-        let latest = needs_latest.then(|| self.host.latest_schema(&subject)).transpose()?.flatten();
         let unwrapped = spec.format.has_optional_wrapping()
             && (part == Part::Key || self.unwraps_values(with)?);
 
@@ -177,6 +203,12 @@ impl Planner<'_> {
             {
                 (spec, fields) = self.sample_json(&source.topic)?.unwrap_or((spec, fields));
             }
+            (None, None) if needs_latest => {
+                if let Some(schema) = self.declared_schema(source, part)? {
+                    let ty = self.schema_type(&spec, &WriterSchema::new(&schema)?)?;
+                    inferred = Some(infer::upper_case(&ty));
+                }
+            }
             (None, None) => {}
         }
         if let Some(ty) = inferred {
@@ -205,9 +237,11 @@ impl Planner<'_> {
             source.columns.splice(at..at, to_columns(fields, part));
         }
         *(if part == Part::Key { &mut source.key_format } else { &mut source.value_format }) = spec;
-        Ok(derived
-            .filter(|_| needs_latest && latest.is_none() && !source.read_only)
-            .map(|schema| (subject, schema)))
+
+        // An existing topic may have a producer that is about to register its first schema. The
+        // registry would refuse that one as incompatible, or keep ours as the latest.
+        let registers = needs_latest && latest.is_none() && !source.read_only && !topic_exists;
+        Ok(derived.filter(|_| registers).map(|schema| (subject, schema)))
     }
 
     fn sample_json(&self, topic: &str) -> Result<Option<(FormatSpec, Vec<Field>)>> {

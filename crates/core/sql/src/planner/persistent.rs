@@ -3,17 +3,14 @@
 
 use std::collections::BTreeSet;
 
-use headwater_topology::Part;
-
 use super::Planner;
 use super::query::{Mode, QueryBody};
 use crate::ast::Query;
 use crate::catalog::PersistentQuery;
-use crate::error::{Error, Result};
-use crate::format::Format;
+use crate::error::{Error, ErrorKind, Result};
 use crate::host::{Host, KeyPlacement};
 use crate::plan::{Options, Pipeline, Step};
-use crate::record::{RowReader, RowWriter};
+use crate::record::KeyRewriter;
 use crate::source::{Source, SourceKind};
 
 /// The number of records whose keys show how a topic's writer serializes them.
@@ -51,13 +48,13 @@ impl Planner<'_> {
                 self.warn_of_empty_groups(pipeline);
 
                 let sources = pipeline.all().map(|it| &it.source);
-                let followed_topics = sources
-                    .filter(|source| self.catalog.time_writers(source).next().is_some())
-                    .map(|source| source.topic.clone())
-                    .collect();
+                let followed: Vec<_> =
+                    sources.filter(|it| self.catalog.time_writers(it).next().is_some()).collect();
+                let delayed = followed.iter().filter(|source| self.catalog.is_delayed(source));
                 let options = Options {
                     unhashed_topics,
-                    followed_topics,
+                    followed_topics: followed.iter().map(|it| it.topic.clone()).collect(),
+                    delayed_topics: delayed.map(|it| it.topic.clone()).collect(),
                     ..self.new_options(&pipeline.source)?
                 };
                 return Ok((shaped, options));
@@ -79,42 +76,35 @@ impl Planner<'_> {
     }
 
     fn is_hashed(&self, source: &Source) -> Result<bool> {
+        let has_writer = || self.catalog.writers(&source.name).any(|query| query.owner.is_some());
         match self.properties.get("ksql.source.partitioner").map(|it| it.to_lowercase()).as_deref()
         {
-            Some("murmur2") => return Ok(true),
+            // The setting names the hash function, and says nothing about the bytes that are hashed.
+            Some("murmur2") => {
+                return Ok(self.has_own_key_bytes(source)?.unwrap_or_else(has_writer));
+            }
             Some("any") => return Ok(false),
             _ => {}
         }
         Ok(match self.topics.key_placement(&source.topic)? {
-            KeyPlacement::Murmur2 => self.has_own_key_bytes(source)?,
+            KeyPlacement::Murmur2 => self.has_own_key_bytes(source)?.unwrap_or(true),
             KeyPlacement::Other => false,
-            KeyPlacement::Unknown => {
-                self.catalog.writers(&source.name).any(|query| query.owner.is_some())
-            }
+            KeyPlacement::Unknown => has_writer(),
         })
     }
 
-    /// Whether a topic's keys have the bytes that a query would write for them. One JSON key has
-    /// many forms: a connector writes `{"id":1}`, or that in an envelope, where a query writes
-    /// `{"ID":1}`. Each form has another hash, so a join would look in the wrong partition.
-    fn has_own_key_bytes(&self, source: &Source) -> Result<bool> {
-        let columns = source.fields(Part::Key);
-        if source.key_format.format != Format::Json || columns.is_empty() {
-            return Ok(true);
-        }
-
-        let writer = RowWriter::new(&source.key_format, &columns, "", self.host)?;
-        let reader = RowReader::new(&source.key_format, columns, self.host)?;
-        let field =
-            headwater_topology::Field { topic: &source.topic, part: Part::Key, headers: &[] };
-        let is_rewritten = |key: &[u8]| {
-            let written =
-                reader.read(field, key).ok().and_then(|row| writer.to_bytes(&row).ok()?);
-            written.is_some_and(|written| written != key)
+    /// Whether a topic's sampled keys have the bytes that a query would write for them; `None` if
+    /// they could have others, and there is no sample.
+    fn has_own_key_bytes(&self, source: &Source) -> Result<Option<bool>> {
+        let Some(rewriter) = KeyRewriter::new(source, self.host)? else { return Ok(Some(true)) };
+        let records = match self.topics.sample(&source.topic, SAMPLED_KEYS) {
+            // EXPLAIN needs no permission to read the topic.
+            Err(error) if error.kind == ErrorKind::Forbidden => return Ok(None),
+            records => records?,
         };
 
-        let records = self.topics.sample(&source.topic, SAMPLED_KEYS)?;
-        Ok(!records.iter().filter_map(|record| record.key.as_deref()).any(is_rewritten))
+        let keys = records.iter().filter_map(|record| record.key.as_deref());
+        Ok(keys.map(|key| rewriter.rewritten(key).is_none()).reduce(|all, next| all && next))
     }
 }
 

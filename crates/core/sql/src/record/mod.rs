@@ -2,6 +2,7 @@
 //! that the [`Host`] looks up.
 
 pub(crate) mod infer;
+mod key_rewriter;
 mod resolutions;
 mod rows;
 
@@ -17,6 +18,7 @@ use crate::source::{ColumnRole, Source, SourceKind};
 use crate::types::Type;
 use crate::value::{Row, Value};
 
+pub use key_rewriter::KeyRewriter;
 pub(crate) use rows::{RowReader, RowWriter, holds};
 
 /// Serializes rows for the topic of a source.

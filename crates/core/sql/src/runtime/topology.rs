@@ -5,32 +5,29 @@
 //! topology rebuilt from the same plan finds its existing state.
 
 mod aggregate;
+mod join;
 mod sorted;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::Duration;
 
-use headwater_topology::graph::{
-    self, AnyFormat, AnyRecord, AnyTopic, Flow, Formats, Graph, Joiner,
-};
+use headwater_topology::graph::{self, AnyFormat, AnyRecord, AnyTopic, Flow, Formats, Graph};
 use headwater_topology::{
-    Cause, FormatError, Materialized, Part, Topology, Window, Windowed, Within, millis,
+    Cause, FormatError, Materialized, Part, Topology, Window, Windowed, millis,
 };
 
 use super::explode;
 use super::sink::{ExpiredResults, SinkWriter, TableStore, WriteLimits};
 use super::source::{Envelope, RowBuilder, TopicFormat, is_null_key, key_format, split_key};
 use crate::aggregation::Aggregation;
-use crate::ast::{self, JoinKind};
-use crate::error::{Error, Result};
+use crate::error::Result;
 use crate::expr::Expr;
 use crate::expr::eval::{self, Program, eval_all};
 use crate::format::internal::Internal;
 use crate::host::Host;
-use crate::plan::{Join, JoinMethod, KeyEncoding, Options, Pipeline, Plan, Step, Tuning};
+use crate::plan::{KeyEncoding, Options, Pipeline, Plan, Step, Tuning};
 use crate::source::{ColumnRole, SourceKind};
-use crate::temporal::DAY_MS;
 use crate::timestamp::TimestampReader;
 use crate::value::{Row, Value};
 
@@ -75,7 +72,6 @@ impl Plan {
     ) -> Result<Built> {
         let mut builder = Builder::new(application_id, host, self.options.clone(), limits);
         builder.tuning = tuning;
-        builder.delays_records = self.pipeline.joins().any(Join::delays_records);
         if tuning.closes_idle_partitions && self.options.watermarks {
             builder.graph.always_use_watermarks();
         }
@@ -222,8 +218,11 @@ pub(super) struct Builder {
     plan: Options,
     limits: WriteLimits,
     tuning: Tuning,
-    /// Whether a join of this persistent query emits some records after newer ones.
+    /// Whether the rows so far include some that an outer join of a persistent query emits after
+    /// newer ones.
     delays_records: bool,
+    /// Whether the updates of the query's tables have stores that can put them into one time order.
+    interleaves_tables: bool,
     /// Whether the query writes source timestamps to a state store, in which case they are checked
     /// against `limits`. The check also keeps a far-future timestamp from closing all windows.
     stores_timestamps: bool,
@@ -252,6 +251,7 @@ impl Builder {
             limits,
             tuning: Tuning::default(),
             delays_records: false,
+            interleaves_tables: false,
             stores_timestamps: false,
         }
     }
@@ -303,8 +303,28 @@ impl Builder {
         if !self.plan.source_order {
             return flow.clone();
         }
-        let store = Materialized::new(format!("order-{}", self.names));
-        self.graph.restore_order(flow, is_enabled, store)
+        self.graph.restore_order(flow, is_enabled, self.order_store())
+    }
+
+    fn order_store(&self) -> Materialized {
+        Materialized::new(format!("order-{}", self.names))
+    }
+
+    /// Orders the records of a table's topic before they are stored.
+    fn order_updates(&mut self, rows: &Rows, topic: &str, is_repartitioned: bool) -> Flow {
+        // A key can be in two partitions of a table's topic, and its later row must win. A query
+        // that writes the topic puts each key into one.
+        let may_be_split = is_repartitioned && !self.plan.followed_topics.contains(topic);
+        let keeps_versions = self.tuning.keeps_versions;
+
+        if self.interleaves_tables && (keeps_versions || !may_be_split) {
+            let updates = self.storable(&rows.flow, rows.is_windowed);
+            self.graph.interleave(&updates, keeps_versions, self.order_store())
+        } else if may_be_split {
+            self.restore_order(&rows.flow, true)
+        } else {
+            rows.flow.clone()
+        }
     }
 
     pub fn updates(&mut self, rows: &Rows) -> Flow {
@@ -312,6 +332,12 @@ impl Builder {
     }
 
     pub fn pipeline(&mut self, pipeline: &Pipeline) -> Result<Rows> {
+        let is_mixed = pipeline.repartitions() || !self.plan.followed_topics.is_empty();
+        let combines_rows =
+            pipeline.steps.iter().any(|it| it.groups() || matches!(it, Step::Join(_)));
+        self.interleaves_tables =
+            self.plan.source_order && is_mixed && combines_rows && pipeline.joins_plain_tables();
+
         self.first_steps(pipeline, &pipeline.steps)
     }
 
@@ -319,17 +345,11 @@ impl Builder {
     fn first_steps(&mut self, pipeline: &Pipeline, steps: &[Step]) -> Result<Rows> {
         let mut rows = self.source(pipeline)?;
         for (index, step) in steps.iter().enumerate() {
-            let next = steps.get(index + 1);
-            rows = self.step(rows, step, next)?;
-
-            // A key can be in two partitions of a table's topic, and its later row must win. A
-            // query that writes the topic puts each key into one.
-            if matches!(step, Step::Repartition { .. })
-                && matches!(next, Some(Step::ToTable | Step::ToFilteredTable(_)))
-                && !self.plan.followed_topics.contains(&pipeline.source.topic)
-            {
-                rows.flow = self.restore_order(&rows.flow, true);
+            if matches!(step, Step::ToTable | Step::ToFilteredTable(_)) {
+                let is_repartitioned = matches!(steps[..index], [.., Step::Repartition { .. }]);
+                rows.flow = self.order_updates(&rows, &pipeline.source.topic, is_repartitioned);
             }
+            rows = self.step(rows, step, steps.get(index + 1))?;
         }
         Ok(rows)
     }
@@ -362,6 +382,7 @@ impl Builder {
         if self.plan.followed_topics.contains(&source.topic) {
             self.graph.follow_writers(&source.topic);
         }
+        self.delays_records |= self.plan.delayed_topics.contains(&source.topic);
 
         let builder = RowBuilder::new(pipeline);
         let local = self.local.clone();
@@ -568,98 +589,6 @@ impl Builder {
         let flow =
             if self.local.is_some() { flow } else { self.graph.repartition(&flow, &name, None) };
         Ok(Rows::stream(flow, window.is_some()))
-    }
-
-    /// Builds the two input streams of a join. If the join's result depends on arrival order,
-    /// repartitioned inputs are put back into timestamp order.
-    fn join_inputs(&mut self, left: &Rows, join: &Join) -> Result<[Flow; 2]> {
-        let is_lookup = join.method == JoinMethod::StreamTable;
-        // In a stream-table join, defer the table's steps from the one that writes its store until
-        // after both inputs are ordered by timestamp.
-        let steps = &join.right.steps;
-        let deferred = steps.iter().position(|step| is_lookup && *step == Step::ToTable);
-        let (before, after) = steps.split_at(deferred.unwrap_or(steps.len()));
-        let right = self.first_steps(&join.right, before)?;
-        if left.is_table {
-            return Ok([left.flow.clone(), right.flow]);
-        }
-        let mut flows = [&right, left].map(|side| self.storable(&side.flow, side.is_windowed));
-        let is_eager =
-            matches!(join.method, JoinMethod::Streams(ast::Within { grace_ms: None, .. }))
-                && join.kind != JoinKind::Inner;
-        if is_lookup || is_eager {
-            flows = self.graph.align(
-                flows.each_ref(),
-                is_lookup,
-                Materialized::new(format!("align-{}", self.names)),
-            );
-        }
-        let [flow, left] = flows;
-        let right = Rows { flow, ..right };
-        Ok([left, after.iter().try_fold(right, |rows, step| self.step(rows, step, None))?.flow])
-    }
-
-    fn join(&mut self, left: &Rows, join: &Join) -> Result<Rows> {
-        let is_windowed = left.is_windowed;
-        let [left, right] = self.join_inputs(left, join)?;
-        let name = self.name("join");
-        let widths = [join.left_width, join.right.width()];
-        let is_swapped = join.kind == JoinKind::Right;
-        let options = self.options(&name);
-
-        let joiner: Joiner = Arc::new(move |key, first, second| {
-            let mut joined = Row::with_capacity(widths[0] + widths[1] + 1);
-            for (side, width) in
-                if is_swapped { [second, first] } else { [first, second] }.iter().zip(widths)
-            {
-                match side {
-                    Some(row) => joined.extend_from_slice(row.get::<Row>()),
-                    None => joined.resize(joined.len() + width, Value::Null),
-                }
-            }
-            joined.push(split_key(key, is_windowed).0.first().cloned().unwrap_or_default());
-            Some(graph::Value::new(joined))
-        });
-
-        let sides = if is_swapped { [&right, &left] } else { [&left, &right] };
-        let kind = match join.kind {
-            JoinKind::Inner => graph::JoinKind::Inner,
-            JoinKind::Left | JoinKind::Right => graph::JoinKind::Left,
-            JoinKind::Full => graph::JoinKind::Outer,
-        };
-        let table = match join.method {
-            JoinMethod::Streams(ast::Within { before_ms, after_ms, grace_ms }) => {
-                let [before, after] =
-                    if is_swapped { [after_ms, before_ms] } else { [before_ms, after_ms] }
-                        .map(duration);
-                let within = Within::new(before, after)
-                    .grace(duration(grace_ms.unwrap_or((DAY_MS - before_ms - after_ms).max(0))));
-                let within = if grace_ms.is_none() { within.eager() } else { within };
-                return Ok(Rows::stream(
-                    self.graph.join_streams(sides, options, kind, within, joiner),
-                    is_windowed,
-                ));
-            }
-            JoinMethod::StreamTable => {
-                return Ok(Rows::stream(
-                    self.graph.join_stream_table(sides[0], sides[1], kind, None, joiner),
-                    is_windowed,
-                ));
-            }
-            JoinMethod::Tables => self.graph.join_tables(sides, kind, joiner),
-            JoinMethod::ForeignKey => {
-                let key_of = self.key_of_table_row(&join.left_keys)?;
-                let select = Arc::new(move |_: &graph::Value, row: &graph::Value| key_of(row));
-                self.graph.join_on_foreign_key(sides, options.clone(), kind, select, joiner)
-            }
-            JoinMethod::InMemory { .. } => {
-                return Err(Error::new("The plan of a history query has no topology."));
-            }
-        };
-
-        let table = with_formats(table, None);
-        self.graph.materialize(&table, options);
-        Ok(Rows::table(table, is_windowed, name))
     }
 
     /// Returns the function that computes a table row's new key. A row whose new key is too large

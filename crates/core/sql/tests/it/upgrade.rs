@@ -51,8 +51,14 @@ fn a_plan_of_format_2_keeps_its_stores_and_names_its_faults() {
         (
             "SELECT a.k, b.g FROM a JOIN b ON a.k = b.k",
             "table-1 table-3 join-4",
-            "order-2",
+            "order-0 order-2",
             "deleted rows",
+        ),
+        (
+            "SELECT g, COUNT(*) FROM b GROUP BY g",
+            "table-2 aggregate-3",
+            "order-1 aggregate-3-order",
+            "",
         ),
         (&format!("SELECT k, COUNT(*) FROM s {window}"), "aggregate-1", "", "its changelog"),
         (&format!("SELECT k, COUNT(*) FROM f {window}"), "aggregate-1", "", "does not follow"),
@@ -65,5 +71,16 @@ fn a_plan_of_format_2_keeps_its_stores_and_names_its_faults() {
         let (mut new_stores, new_cautions) = create(select, 3);
         new_stores.retain(|name| !old_stores.contains(name));
         assert_eq!((new_stores.join(" ").as_str(), new_cautions.as_str()), (added, ""), "{select}");
+    }
+}
+
+#[test]
+fn only_a_plan_of_format_3_keeps_the_history_of_a_table_for_delayed_records() {
+    let select = "SELECT s.k, COUNT(*) FROM s LEFT JOIN f WITHIN 1 SECOND GRACE PERIOD 1 SECOND ON \
+                  s.k = f.k JOIN a ON s.k = a.k GROUP BY s.k";
+    for (format, has_history) in [(2, false), (3, true)] {
+        let (stores, cautions) = create(select, format);
+        assert_eq!(stores.iter().any(|name| name == "join-3-history"), has_history, "{stores:?}");
+        assert_eq!(cautions.contains("delays each record"), !has_history, "{cautions}");
     }
 }

@@ -41,12 +41,12 @@ pub(super) enum Capacity {
 }
 
 impl Capacity {
-    pub fn limited(call: &Call<'_>, function: &str) -> Capacity {
+    pub fn limited(host: &Arc<dyn Host>, function: &str) -> Capacity {
         let warning = format!(
             "{function} leaves out a value, because a continuous query keeps at most {MAX_VALUES} \
              for each group. Use smaller groups or windows."
         );
-        Capacity::Limited { host: call.host.clone(), warning }
+        Capacity::Limited { host: host.clone(), warning }
     }
 
     /// Whether a state with `length` values takes another one. A refusal is counted.
@@ -93,6 +93,67 @@ impl Aggregator for Collect {
 
     fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
         slice(other).chunks(1).try_for_each(|value| self.add(state, value, 0))
+    }
+}
+
+/// COLLECT_LIST and COLLECT_SET for rows that arrive in any order. The state is a flat list in which
+/// each value follows the position of its source record, and which ascends by that.
+struct CollectByPosition {
+    distinct: bool,
+    capacity: Capacity,
+}
+
+/// The variant of a function that orders its values by position, if it has one.
+pub(crate) fn with_positions(name: &str, host: &Arc<dyn Host>) -> Option<Box<dyn Aggregator>> {
+    let distinct = name == "COLLECT_SET";
+    let list = CollectByPosition { distinct, capacity: Capacity::limited(host, name) };
+    if distinct || name == "COLLECT_LIST" { Some(Box::new(list)) } else { None }
+}
+
+impl Aggregator for CollectByPosition {
+    fn initial(&self) -> Value {
+        Value::array([])
+    }
+
+    fn add(&self, state: &mut Value, args: &[Value], sequence: i64) -> Result<(), ValueError> {
+        self.add_at(state, args, sequence, &Value::structure([sequence.into()]))
+    }
+
+    fn add_at(
+        &self,
+        state: &mut Value,
+        args: &[Value],
+        _: i64,
+        position: &Value,
+    ) -> Result<(), ValueError> {
+        let entries = items(state);
+        let earlier = entries.chunks(2).rposition(|entry| entry[0] <= *position);
+        let index = earlier.map_or(0, |index| index + 1);
+
+        // A set has each value at its earliest position.
+        if self.distinct
+            && let Some(known) = entries.chunks(2).position(|entry| entry[1] == args[0])
+        {
+            if known < index {
+                return Ok(());
+            }
+            entries.drain(2 * known..2 * known + 2);
+        }
+
+        let has_room = self.capacity.admits(entries.len() / 2);
+        entries.splice(2 * index..2 * index, [position.clone(), args[0].clone()]);
+        if !has_room {
+            entries.truncate(entries.len() - 2);
+        }
+        Ok(())
+    }
+
+    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
+        slice(other).chunks(2).try_for_each(|entry| self.add_at(state, &entry[1..], 0, &entry[0]))
+    }
+
+    fn result(&self, state: &Value) -> Value {
+        Value::array(slice(state).iter().skip(1).step_by(2).cloned())
     }
 }
 

@@ -21,6 +21,7 @@ use numeric::{Count, Extreme, Moments, Statistic, Sum};
 use ordered::{JoinedText, ValueOfExtreme};
 use unbounded::Percentile;
 
+pub(crate) use collect::with_positions;
 pub(crate) use exact::without_rounding;
 pub(crate) use unbounded::without_limit;
 
@@ -102,7 +103,7 @@ pub(super) const ROWS: &[Function] = &[
         &["(x T) T"],
         "The value if all rows of the group have the same one, otherwise NULL.",
         ("ATTR(x IS NULL OR x > 0)", "true"),
-        Body::Aggregate(|call| boxed(Attribute(Capacity::limited(call, "ATTR")))),
+        Body::Aggregate(|call| boxed(Attribute(Capacity::limited(call.host, "ATTR")))),
     ),
     Function::new(
         "AVG",
@@ -117,7 +118,10 @@ pub(super) const ROWS: &[Function] = &[
         "The values in their order; in a continuous query the first 1,000.",
         ("COLLECT_LIST(x)", "[3, 1, 3, null]"),
         Body::Aggregate(|call| {
-            boxed(Collect { capacity: Capacity::limited(call, "COLLECT_LIST"), distinct: false })
+            boxed(Collect {
+                capacity: Capacity::limited(call.host, "COLLECT_LIST"),
+                distinct: false,
+            })
         }),
     ),
     Function::new(
@@ -127,7 +131,7 @@ pub(super) const ROWS: &[Function] = &[
          tables.",
         ("COLLECT_SET(x)", "[3, 1, null]"),
         Body::Aggregate(|call| {
-            boxed(Collect { capacity: Capacity::limited(call, "COLLECT_SET"), distinct: true })
+            boxed(Collect { capacity: Capacity::limited(call.host, "COLLECT_SET"), distinct: true })
         }),
     ),
     Function::new(
@@ -166,7 +170,7 @@ pub(super) const ROWS: &[Function] = &[
         &["(x STRING) MAP<STRING, BIGINT>"],
         "How often each value occurs; in a continuous query each of the first 1,000.",
         ("HISTOGRAM(CAST(x AS STRING))", "{1=1, 3=2}"),
-        Body::Aggregate(|call| boxed(Histogram(Capacity::limited(call, "HISTOGRAM")))),
+        Body::Aggregate(|call| boxed(Histogram(Capacity::limited(call.host, "HISTOGRAM")))),
     ),
     Function::new(
         "LATEST_BY_OFFSET",

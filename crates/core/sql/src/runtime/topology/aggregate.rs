@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use headwater_topology::graph::{
-    self, Accumulator, AnyFormat, AnyRecord, Emitter, Flow, Refusal, SourcePosition, WindowedKeys,
-    Windowing,
+    self, Accumulator, AnyFormat, AnyRecord, Emitter, Flow, Formats, Refusal, SourcePosition,
+    WindowedKeys, Windowing,
 };
 use headwater_topology::{Cause, Materialized, SessionWindows, TimeWindows};
 
@@ -51,6 +51,14 @@ impl Builder {
         if aggregate.of_table && (self.plan.source_order || self.local.is_some()) {
             aggregation.keep_exact_sums(aggregate);
         }
+        // Waiting for delayed records would hold back all others, so lists keep positions instead.
+        let lists_by_position = !aggregate.of_table
+            && aggregate.lists_by_arrival()
+            && self.delays_records
+            && self.plan.source_order;
+        if lists_by_position {
+            aggregation.keep_positions_in_lists(aggregate, &self.host);
+        }
         let aggregation = Arc::new(aggregation);
         let name = self.name("aggregate");
 
@@ -71,7 +79,7 @@ impl Builder {
             self.graph.aggregate_table(&regrouped, store, format, init, [add, subtract])
         } else {
             let mut input = self.grouped_stream(rows, aggregate);
-            if aggregate.selects_by_position()
+            if (aggregate.selects_by_position() || lists_by_position)
                 && self.plan.watermarks
                 && (self.delays_records || !self.graph.is_in_source_order(&input))
             {
@@ -124,7 +132,15 @@ impl Builder {
         let select =
             Arc::new(move |_: &graph::Value, row: &graph::Value| Some((key_of(row)?, row.clone())));
         let format = AnyFormat::new(Internal);
-        Ok(self.graph.regroup(&rows.flow, name, format.clone(), Some(format), select))
+        if !self.plan.source_order {
+            return Ok(self.graph.regroup(&rows.flow, name, format.clone(), Some(format), select));
+        }
+
+        // The result may later be joined with a stream, which needs its versions.
+        let formats = Formats { key: format.clone(), value: format };
+        let changes = self.graph.regroup_with_times(&rows.flow, name, formats, select);
+        let store = Materialized::new(format!("{name}-order"));
+        Ok(self.graph.restore_order_of_changes(&changes, self.tuning.keeps_versions, store))
     }
 
     /// The records of a stream that belong to a group, in source order if the results need that.

@@ -236,7 +236,9 @@ impl Builder {
             let regrouped = self.regroup(rows, &keys.collect::<Vec<_>>(), &name)?;
             self.graph.changes(&regrouped)
         } else {
-            self.graph.transform(&rows.flow, false, |mut record, out| {
+            // The result may later be joined with a stream, which needs its versions.
+            let input = self.restore_order(&rows.flow, self.tuning.keeps_versions);
+            self.graph.transform(&input, false, |mut record, out| {
                 let change = RowChange { old: None, new: record.value.take() };
                 record.value = Some(graph::Value::new(change));
                 out.emit(record)
