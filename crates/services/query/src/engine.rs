@@ -18,8 +18,9 @@ use headwater_streams::topology::UnusableRecord;
 use jiff::Timestamp;
 use tokio::runtime::Handle;
 
+use crate::failure::Failure;
 use crate::mutex::lock;
-use crate::schemas::Schemas;
+use crate::schemas::{Schemas, registry_error};
 use crate::server::Server;
 use crate::spill::TemporaryFile;
 use crate::unusable::Diagnostics;
@@ -54,6 +55,8 @@ pub(crate) struct QueryHost {
     authorization: Option<HeaderValue>,
     registry: OnceLock<Result<RegistryClient, Error>>,
     schemas: Schemas,
+    /// The registry's first refusal to send a record's schema.
+    denial: OnceLock<Error>,
     /// The runtime that fetches schemas in the background. Until it is set, schema lookups block.
     background: OnceLock<Handle>,
     /// The source topics that a push or persistent query reads continuously.
@@ -77,6 +80,7 @@ impl QueryHost {
             authorization,
             registry: OnceLock::new(),
             schemas: Schemas::default(),
+            denial: OnceLock::new(),
             background: OnceLock::new(),
             followed_topics: OnceLock::new(),
             error_count: AtomicU64::new(0),
@@ -138,6 +142,15 @@ impl QueryHost {
         self.background.get_or_init(Handle::current);
     }
 
+    /// Returns the registry's denial if that has caused a query's failure. A format reports every
+    /// failed lookup as unavailable, so that no record is skipped for it.
+    pub(crate) fn explain(&self, failure: Failure) -> Failure {
+        match self.denial.get() {
+            Some(denial) if failure.message.contains(&denial.message) => denial.clone().into(),
+            _ => failure,
+        }
+    }
+
     pub(crate) fn as_host(self: &Arc<Self>) -> Arc<dyn Host> {
         self.clone()
     }
@@ -168,12 +181,10 @@ impl QueryHost {
     }
 }
 
-fn found<T>(outcome: headwater_serdes::Result<T>) -> Result<Option<T>, Error> {
+fn found<T>(subject: &str, outcome: headwater_serdes::Result<T>) -> Result<Option<T>, Error> {
     match outcome {
         Err(error) if error.is_not_found() => Ok(None),
-        outcome => {
-            outcome.map(Some).map_err(|error| Error::from_cause(ErrorKind::Unavailable, error))
-        }
+        outcome => outcome.map(Some).map_err(|error| registry_error(subject, error)),
     }
 }
 
@@ -182,16 +193,21 @@ impl Host for QueryHost {
     /// bytes that only resemble a schema id do not stall a query.
     fn schema(&self, subject: &str, id: SchemaId) -> Result<Option<Arc<WriterSchema>>, Error> {
         let Ok(registry) = self.registry() else { return Ok(None) };
-        self.schemas.get(registry, subject, id, self.background.get())
+        self.schemas.get(registry, subject, id, self.background.get()).inspect_err(|error| {
+            if error.kind == ErrorKind::Forbidden {
+                self.denial.get_or_init(|| error.clone());
+            }
+        })
     }
 
     fn latest_schema(&self, subject: &str) -> Result<Option<(i32, Schema)>, Error> {
         let Ok(registry) = self.registry() else { return Ok(None) };
-        let Some(version) = found(block_on(registry.version(subject, Version::Latest)))? else {
+        let Some(version) = found(subject, block_on(registry.version(subject, Version::Latest)))?
+        else {
             return Ok(None);
         };
         let id = version.registration.id;
-        Ok(found(block_on(registry.schema_in(&version.subject, SchemaId::Id(id))))?
+        Ok(found(subject, block_on(registry.schema_in(&version.subject, SchemaId::Id(id))))?
             .map(|schema| (id, schema.parsed().clone())))
     }
 
@@ -204,8 +220,8 @@ impl Host for QueryHost {
         let text = SchemaText::new(schema.kind(), schema.canonical());
         let registered = block_on(self.registry()?.register(subject, &text, false));
         registered.map(|it| it.id).map_err(|error| {
-            Error::unavailable(format!("Cannot register a schema in {subject}: {error}"))
-                .with_cause(error)
+            let error = registry_error(subject, error);
+            Error { message: format!("Cannot register a schema in {subject}: {error}"), ..error }
         })
     }
 

@@ -127,6 +127,7 @@ async fn result_problems(
 ) -> Result<Vec<Problem>> {
     let waits = warnings::of_stopped_writers(server, state, query, &[]);
     let mut faults = warnings::of_recreated_sources(server, query).await?;
+    faults.extend(warnings::of_lost_input(server, &state.application(&query.id), query).await?);
     faults.extend(state.catalog.cautions(query));
 
     let problem = |kind, predicate, reasons: &[String]| {

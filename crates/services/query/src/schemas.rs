@@ -38,6 +38,15 @@ pub(crate) struct Schemas {
     is_failing: AtomicBool,
 }
 
+/// Converts the failure of a request about `subject`.
+pub(crate) fn registry_error(subject: &str, error: headwater_serdes::Error) -> Error {
+    let headwater_serdes::Error::Refused { status: 403, message, .. } = &error else {
+        return Error::from_cause(ErrorKind::Unavailable, error);
+    };
+    let denial = format!("The Schema Registry denies access to the subject {subject}: {message}");
+    Error::forbidden(denial).with_cause(error)
+}
+
 async fn look_up(registry: RegistryClient, (subject, id): Key) -> Response<Compiled> {
     Ok(WriterSchema::new(registry.schema_in(&subject, id).await?.parsed()).ok().map(Arc::new))
 }
@@ -121,7 +130,7 @@ impl Schemas {
                 Ok(compiled)
             }
             Err(error) if error.is_bad_data() => Ok(None),
-            Err(error) => Err(Error::from_cause(ErrorKind::Unavailable, error)),
+            Err(error) => Err(registry_error(subject, error)),
         }
     }
 

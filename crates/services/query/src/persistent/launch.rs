@@ -209,9 +209,11 @@ pub(super) async fn start(
     };
     let build = || {
         let built = query.plan.build_tuned(&group, &host.as_host(), limits, tuning)?;
-        Ok::<_, headwater_sql::Error>((built, chain.upstream(server, &host.as_host())?))
+        let rewriters = query.plan.key_rewriters(&host.as_host())?;
+        Ok::<_, headwater_sql::Error>((built, chain.upstream(server, &host.as_host())?, rewriters))
     };
-    let (built, upstream) = tokio::task::block_in_place(build).map_err(QueryError::temporary)?;
+    let (built, upstream, rewriters) =
+        tokio::task::block_in_place(build).map_err(QueryError::temporary)?;
     server.persistent.update(application, |it| it.diagnostics = Arc::clone(&host.diagnostics));
     host.look_up_schemas_in_background();
     server.persistent.update(application, |it| it.warning_counts = host.warning_counts.clone());
@@ -223,6 +225,9 @@ pub(super) async fn start(
         .connect_with(&context.clients().config().map_err(Failure::from)?)
         .set_all(&settings(query, &properties, limits))
         .follow(upstream)
+        .check_rewritten_keys(move |topic, key| {
+            rewriters.iter().find(|it| it.topic == topic)?.rewritten(key)
+        })
         .set("processing.guarantee", guarantee(server, query))
         .set("application.server", context.advertised_address())
         .state_dir(context.state_directory().await.map_err(QueryError::temporary)?)

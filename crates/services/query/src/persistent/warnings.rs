@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_client::ErrorCode;
 use headwater_sql::{Catalog, PersistentQuery, SourceKind};
-use headwater_streams::topology::OffsetMetadata;
+use headwater_streams::topology::{InputLoss, OffsetMetadata};
 use tokio::time::{Instant, timeout_at};
 
 use super::creation::is_exactly_once;
@@ -133,6 +133,39 @@ pub(crate) async fn of_recreated_sources(
     Ok(warnings)
 }
 
+/// The warnings about input topics that have lost records. The query's tasks commit each loss with
+/// all their later offsets, so the warnings last as long as the query.
+pub(crate) async fn of_lost_input(
+    server: &Server,
+    application: &str,
+    query: &PersistentQuery,
+) -> Result<Vec<String>> {
+    let offsets = committed(server, application).await?;
+    let metadata: Vec<_> =
+        offsets.values().filter_map(|it| OffsetMetadata::decode(&it.metadata)).collect();
+    let topics = |loss| -> BTreeSet<&str> {
+        metadata.iter().flat_map(|it| it.topics_with_loss(loss)).collect()
+    };
+
+    let truncated = topics(InputLoss::Truncated).into_iter().map(|topic| {
+        format!(
+            "The log of {topic} was truncated after the query had read it, so the results can \
+             include records that it no longer has, or include records twice."
+        )
+    });
+    // Without state, no later result depends on the deleted records, which count as skipped.
+    let deleted = topics(InputLoss::Deleted).into_iter().filter(|_| query.plan.is_stateful());
+    let deleted = deleted.map(|topic| {
+        format!(
+            "Records of {topic} were deleted before the query read them, so its state lacks them."
+        )
+    });
+
+    let remedy = "To compute the results again, DROP them with DELETE TOPIC, and create the query \
+                  and its readers again with 'auto.offset.reset' = 'earliest'.";
+    Ok(truncated.chain(deleted).map(|problem| format!("{problem} {remedy}")).collect())
+}
+
 /// The current warnings about a query, each beginning with its id. They name another query only if
 /// it is among the `visible` ones. Those that need committed offsets are left out after `deadline`.
 pub(crate) async fn current(
@@ -146,6 +179,8 @@ pub(crate) async fn current(
     let mut warnings = of_stopped_writers(server, state, query, visible);
     let recreated = timeout_at(deadline, of_recreated_sources(server, query)).await;
     warnings.extend(recreated.into_iter().flatten().flatten());
+    let lost = timeout_at(deadline, of_lost_input(server, &application, query)).await;
+    warnings.extend(lost.into_iter().flatten().flatten());
 
     let instance = server.persistent.get(&application);
     warnings.extend(instance.iter().flat_map(|it| it.warning_counts.messages()));

@@ -9,7 +9,8 @@ use headwater_client::shared::SharedAdmin;
 use headwater_host::AclOperation;
 use headwater_sql::ast::Statement;
 use headwater_sql::{
-    Catalog, Change, Host as _, PROCESSING_LOG, PersistentQuery, Planned, Prepared, SourceKind,
+    Catalog, Change, ErrorKind, Host as _, PROCESSING_LOG, PersistentQuery, Planned, Prepared,
+    SourceKind,
 };
 use tokio::time::Instant;
 
@@ -258,8 +259,12 @@ impl Execution<'_> {
         }
 
         for (subject, schema) in &prepared.schemas {
-            tokio::task::block_in_place(|| self.host.register_schema(subject, schema))
-                .map_err(|error| Failure::statement(error.message))?;
+            tokio::task::block_in_place(|| self.host.register_schema(subject, schema)).map_err(
+                |error| match error.kind {
+                    ErrorKind::Forbidden => Failure::from(error),
+                    _ => Failure::statement(error.message),
+                },
+            )?;
         }
 
         if let Some(topic) = &prepared.create_topic {

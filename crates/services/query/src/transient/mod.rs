@@ -155,18 +155,19 @@ impl Query {
         };
 
         let ending = tokio::select! {
-            ending = rows => ending?,
+            ending = rows => ending,
             () = closed => return Err(Failure::unavailable("The client has left.")),
             () = call.server.context.until_stopping() => return Err(
                 Failure::unavailable("The server is stopping.")
             ),
             () = registration.cancel.cancelled() => match output.is_live() {
-                true => "Query Terminated",
+                true => Ok("Query Terminated"),
                 // Return an error if a finite query is terminated, so that its partial result is
                 // not mistaken for a complete one.
                 false => return Err(Failure::statement("The query was terminated.")),
             },
         };
+        let ending = ending.map_err(|failure| host.explain(failure))?;
 
         output.warn(host.take_warnings());
         output.is_incomplete = host.skipped_records.load(std::sync::atomic::Ordering::Relaxed) > 0;

@@ -199,3 +199,36 @@ fn a_join_finds_the_json_keys_of_a_connector() {
         it.await_rows(&query, &format!("[{id}]"));
     }
 }
+
+#[test]
+fn json_keys_of_another_form_are_repartitioned_or_stop_the_query() {
+    let it = Fixture::start(&[("u", 3), ("c", 3), ("own", 3)]);
+    let rows = |topic: &'static str, field: &'static str| {
+        let row = move |n| Record::new(topic, r#"{"v":1}"#).with_key(json!({field: n}).to_string());
+        (0..30).map(row)
+    };
+    let table = |name| {
+        format!(
+            "CREATE TABLE {name} (k STRUCT<id INT> PRIMARY KEY, v INT) WITH \
+             (kafka_topic='{name}', format='JSON');"
+        )
+    };
+
+    // No sample shows the connector's form, and the setting does not rule it out.
+    it.run(&format!(
+        "{} CREATE STREAM c (uid STRUCT<id INT>) WITH (kafka_topic='c', value_format='JSON');
+         SET 'ksql.source.partitioner' = 'murmur2';
+         CREATE STREAM j WITH (key_format='JSON') AS SELECT uid, v FROM c JOIN u ON c.uid = u.k;",
+        table("u")
+    ));
+    it.produce(rows("u", "id"));
+    it.produce((0..30).map(|n| record("c", n % 3, json!({"uid": {"id": n}}))));
+    it.await_rows("SELECT COUNT(*) FROM j;", "[30]");
+
+    // The sample has only the query's own form.
+    it.produce(rows("own", "ID"));
+    it.run(&format!("{} CREATE TABLE t AS SELECT * FROM own;", table("own")));
+    it.await_rows("SELECT COUNT(*) FROM t;", "[30]");
+    it.produce(rows("own", "id"));
+    it.await_error("T", "serialized in another form");
+}

@@ -122,10 +122,10 @@ fn a_scan_has_the_windows_that_an_existing_topic_keeps_and_warns_if_its_retentio
 }
 
 #[test]
-fn a_table_after_an_outer_join_of_streams_gets_a_warning() {
-    let it = Fixture::start(&[("a", 1), ("s", 1), ("t", 1)]);
+fn only_an_outer_join_without_grace_after_a_delaying_one_gets_a_warning() {
+    let it = Fixture::start(&[("a", 1), ("s", 1), ("t", 1), ("u", 1)]);
     it.run(TABLE);
-    for name in ["s", "t"] {
+    for name in ["s", "t", "u"] {
         it.run(&format!(
             "CREATE STREAM {name} (k STRING KEY, v INT) WITH (kafka_topic='{name}', \
              value_format='JSON');"
@@ -134,13 +134,15 @@ fn a_table_after_an_outer_join_of_streams_gets_a_warning() {
 
     let stream = "JOIN t WITHIN 10 SECONDS GRACE PERIOD 1 MINUTE ON s.k = t.k";
     let table = "JOIN a ON s.k = a.k";
+    let eager = "LEFT JOIN u WITHIN 10 SECONDS ON s.k = u.k";
     for (name, joins, warns) in [
-        ("x", format!("LEFT {stream} {table}"), true),
-        ("y", format!("{table} LEFT {stream}"), false),
-        ("z", format!("{stream} {table}"), false),
+        ("w", format!("LEFT {stream} {eager}"), true),
+        ("x", format!("LEFT {stream} {table}"), false),
+        ("y", format!("{eager} LEFT {stream}"), false),
+        ("z", format!("{stream} {eager}"), false),
     ] {
         let created = it.run(&format!("CREATE STREAM {name} AS SELECT * FROM s {joins};"));
         let warnings = created[0]["warnings"].to_string();
-        assert_eq!(warnings.contains("Join the table first"), warns, "{created}");
+        assert_eq!(warnings.contains("delays each record"), warns, "{created}");
     }
 }
