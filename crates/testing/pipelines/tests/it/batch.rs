@@ -224,8 +224,11 @@ impl<'a> Batch<'a> {
         groups.retain(|_, rows| rows.len() >= aggregate.min_rows);
         let result = |((key, time), rows): (_, Vec<_>)| {
             let v = self.apply(aggregate.function, &rows);
-            let is_numbered = aggregate.function == Function::FirstNumbered;
-            let g = if is_numbered { v } else { Some(rows.len() as i64) };
+            let g = match aggregate.function {
+                Function::FirstNumbered => v,
+                Function::SumOfTopTwo => Some(rows.len().min(2) as i64),
+                _ => Some(rows.len() as i64),
+            };
             Row { time, k: Some(key), g: g.map(|g| g % 4), v }
         };
         groups.into_iter().map(result).collect()
@@ -249,6 +252,10 @@ impl<'a> Batch<'a> {
             Function::SecondLargest => {
                 values.sort_unstable();
                 values.into_iter().nth_back(1)
+            }
+            Function::SumOfTopTwo => {
+                values.sort_unstable();
+                Some(values.iter().rev().take(2).sum())
             }
             Function::Earliest => values.first().copied(),
             Function::Latest => values.last().copied(),

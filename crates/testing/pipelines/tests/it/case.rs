@@ -5,6 +5,8 @@
 
 use std::fmt;
 
+use headwater_streams::topology::KafkaStreamsBug;
+
 #[derive(Clone, Debug, Default)]
 pub struct Case {
     pub seed: u64,
@@ -14,6 +16,8 @@ pub struct Case {
     pub topics: Vec<Topic>,
     pub queries: Vec<Query>,
     pub schedule: Vec<Step>,
+    /// The corrected bugs of the Streams library with which the queries run.
+    pub planted: Vec<KafkaStreamsBug>,
 }
 
 #[derive(Clone, Debug)]
@@ -41,6 +45,8 @@ pub struct Query {
     pub filter: Option<i64>,
     /// Whether that value is the first relation's, so that the condition can precede the joins.
     pub filters_first: bool,
+    /// Whether each joined relation is read through a subquery in WITH.
+    pub joins_subqueries: bool,
     pub shape: Shape,
     pub cache_bytes: usize,
     pub commit_interval_ms: u64,
@@ -111,6 +117,8 @@ pub enum Function {
     SecondCollected,
     /// The greatest value, by ROW_NUMBER in a subquery instead of GROUP BY.
     FirstNumbered,
+    /// The sum of the two greatest values, as an aggregation of a Top-N.
+    SumOfTopTwo,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -160,6 +168,18 @@ impl Query {
         if let Shape::Aggregate(aggregate) = self.shape { Some(aggregate) } else { None }
     }
 
+    /// The WITH clause, or nothing.
+    fn with(&self) -> String {
+        let joins = self.joins.iter().filter(|_| self.joins_subqueries);
+        let subqueries: Vec<_> =
+            joins.map(|it| format!("W{0} AS (SELECT K, G, V FROM R{0})", it.right)).collect();
+        if subqueries.is_empty() {
+            String::new()
+        } else {
+            format!("WITH {} ", subqueries.join(", "))
+        }
+    }
+
     pub fn inputs(&self) -> impl Iterator<Item = usize> {
         [self.from].into_iter().chain(self.joins.iter().map(|join| join.right))
     }
@@ -188,7 +208,7 @@ impl Case {
     pub fn statement(&self, relation: usize) -> String {
         let kind = if self.is_table(relation) { "TABLE" } else { "STREAM" };
         if let Some(query) = self.query_of(relation) {
-            return format!("CREATE {kind} R{relation} AS {};", self.select(query));
+            return format!("CREATE {kind} R{relation} AS {}{};", query.with(), self.select(query));
         }
 
         let Topic { is_table, key_format, value_format, .. } = self.topics[relation];
@@ -208,12 +228,13 @@ impl Case {
     fn select(&self, query: &Query) -> String {
         let mut from = format!("R{} A0", query.from);
         let mut value = "A0.V".to_owned();
+        let prefix = if query.joins_subqueries { "W" } else { "R" };
         for (Join { right, kind, on: [left_column, right_column], within }, alias) in
             query.joins.iter().zip(1..)
         {
             let within = within.map_or(String::new(), |it| it.to_string());
             from += &format!(
-                " {kind:?} JOIN R{right} A{alias}{within} ON A0.{left_column:?} = \
+                " {kind:?} JOIN {prefix}{right} A{alias}{within} ON A0.{left_column:?} = \
                  A{alias}.{right_column:?}"
             );
             let zero = "CAST(0 AS BIGINT)";
@@ -232,6 +253,12 @@ impl Case {
         };
 
         let group = format!("AS_VALUE(A{last}.G) AS G");
+        let numbered = |key: Column| {
+            format!(
+                "(SELECT A0.{key:?} AS K, {value} AS V, ROW_NUMBER() OVER (PARTITION BY A0.{key:?} \
+                 ORDER BY {value} DESC NULLS LAST) AS N FROM {from}{filter})"
+            )
+        };
         match query.shape {
             Shape::Select => {
                 format!("SELECT {key} AS K, {group}, {value} AS V FROM {from}{filter}")
@@ -243,10 +270,13 @@ impl Case {
             Shape::PartitionBy => format!(
                 "SELECT A0.G AS K, {group}, {value} AS V FROM {from}{filter} PARTITION BY A0.G"
             ),
-            Shape::Aggregate(Aggregate { key, function: Function::FirstNumbered, .. }) => format!(
-                "SELECT K, CAST(V % 4 AS INT) AS G, V FROM (SELECT A0.{key:?} AS K, {value} AS V, \
-                 ROW_NUMBER() OVER (PARTITION BY A0.{key:?} ORDER BY {value} DESC NULLS LAST) AS N \
-                 FROM {from}{filter}) WHERE N = 1"
+            Shape::Aggregate(Aggregate { key, function: Function::FirstNumbered, .. }) => {
+                format!("SELECT K, CAST(V % 4 AS INT) AS G, V FROM {} WHERE N = 1", numbered(key))
+            }
+            Shape::Aggregate(Aggregate { key, function: Function::SumOfTopTwo, .. }) => format!(
+                "SELECT K, CAST(COUNT(*) AS INT) AS G, SUM(V) AS V FROM {} WHERE N <= 2 GROUP BY K \
+                 HAVING COUNT(*) > 0",
+                numbered(key)
             ),
             Shape::Aggregate(Aggregate { key, function, window, min_rows }) => {
                 let result = function.call(&value);
@@ -267,7 +297,7 @@ impl Function {
         match self {
             Function::Count => format!("COUNT({value})"),
             Function::CountDistinct => format!("COUNT_DISTINCT({value} % 5)"),
-            Function::Sum => format!("SUM({value})"),
+            Function::Sum | Function::SumOfTopTwo => format!("SUM({value})"),
             Function::Min => format!("MIN({value})"),
             Function::Max | Function::FirstNumbered => format!("MAX({value})"),
             Function::SecondLargest => format!("TOPK({value}, 2)[2]"),

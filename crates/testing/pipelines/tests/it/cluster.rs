@@ -102,7 +102,7 @@ impl QueryNode {
         };
 
         let settings = case.query_of(relation).unwrap();
-        let application = (built.topology.connect(broker))
+        let application = (built.topology.with_planted(&case.planted).connect(broker))
             .exactly_once()
             .follow(links.upstream.iter().map(|it| upstream(planning, it)).collect())
             .threads(settings.threads)

@@ -24,18 +24,33 @@ fn variants(plan: &Value, pointer: &str) -> Vec<String> {
     error.split('`').skip(3).step_by(2).map(str::to_owned).collect()
 }
 
+/// The pointers to the steps of a pipeline, and to those of the pipelines that it joins.
+fn steps_of(plan: &Value, pipeline: &str) -> Vec<String> {
+    let steps = plan.pointer(&format!("{pipeline}/steps")).and_then(Value::as_array);
+    let steps = (0..steps.map_or(0, Vec::len)).map(|index| format!("{pipeline}/steps/{index}"));
+    steps
+        .flat_map(|step| [steps_of(plan, &format!("{step}/Join/right")), vec![step]].concat())
+        .collect()
+}
+
 #[test]
 fn every_kind_of_plan_step_is_generated() {
     let mut existing = BTreeSet::new();
     let mut generated = BTreeSet::new();
-    for seed in 0..60 {
+    for seed in 0..400 {
+        // Only history queries have a join in memory.
+        existing.remove("InMemory");
+        if seed >= 30 && generated == existing {
+            break;
+        }
+
         let planning = Planning::of(&generate::case(seed), PlanFormat::Current).unwrap();
         for query in planning.catalog.queries() {
             let plan = serde_json::to_value(&query.plan).unwrap();
-            let steps = plan["pipeline_v2"]["steps"].as_array().unwrap().len();
+            let steps = steps_of(&plan, "/pipeline_v2");
 
-            for (step, place) in (0..steps).flat_map(|step| ENUMS.map(|place| (step, place))) {
-                let pointer = format!("/pipeline_v2/steps/{step}{place}");
+            for pointer in steps.iter().flat_map(|step| ENUMS.map(|place| format!("{step}{place}")))
+            {
                 if let Some(value) = plan.pointer(&pointer)
                     && generated.insert(variant(value).to_owned())
                 {
@@ -45,8 +60,6 @@ fn every_kind_of_plan_step_is_generated() {
         }
     }
 
-    assert!(existing.remove("InMemory"), "only history queries have this join");
-    assert!(existing.remove("RepartitionTable"), "the SQL crate's seeded tests join subqueries");
     assert!(["Project", "Full", "Session"].iter().all(|it| existing.contains(*it)));
     assert_eq!(generated, existing);
 }

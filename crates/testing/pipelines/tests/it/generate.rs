@@ -18,11 +18,18 @@ const STEPS: usize = 70;
 pub fn case(seed: u64) -> Case {
     let random = &mut Random::new(seed);
     let mut case = Case { seed, partitions: random.pick(&[1, 2, 3, 3]), ..Case::default() };
-    case.disorder_ms = if seed % 4 == 2 { 2_000 } else { 0 };
+    case.disorder_ms = if seed % 4 == 2 { random.pick(&[2_000, 6_000, 6_000]) } else { 0 };
     for index in 0..random.between(2, 4) {
         // Any topic may be a stream or a table, but a quarter of the cases has only tables.
         let is_table = seed % 4 == 3 || index > 0 && random.chance(2);
         case.topics.push(topic(random, is_table));
+    }
+
+    // Without a repartition, records reach a join at once and no watermark closes its windows.
+    if random.chance(3) {
+        for topic in &mut case.topics {
+            (topic.key_format, topic.partitioner) = ("KAFKA", Partitioner::Murmur2);
+        }
     }
 
     let count = random.between(1, 4) as usize;
@@ -113,6 +120,7 @@ fn query(random: &mut Random, case: &Case, is_last: bool) -> Query {
         joins,
         filter: random.chance(3).then(|| random.below(3) as i64),
         filters_first: random.chance(2),
+        joins_subqueries: random.chance(5),
         shape,
         cache_bytes: random.pick(&[0, 2_000, 1 << 20, 1 << 20]),
         threads: random.pick(&[1, 2, 3]),
@@ -130,10 +138,12 @@ fn join(random: &mut Random, case: &Case, left: usize, right: usize) -> Join {
     let within = (!case.is_table(left) && !case.is_table(right)).then(|| Within {
         before_ms: random.pick(&[0, 4_000, 9_000]),
         after_ms: random.pick(&[4_000, 9_000]),
-        grace_ms: random.pick(&[None, Some(0), Some(3_000)]),
+        grace_ms: random.pick(&[None, Some(0), Some(3_000), Some(7_000)]),
     });
     let kind = random.pick(&[Inner, Inner, Left, Left, Right, Full]);
-    Join { right, kind, on: [column(random), right_column], within }
+    let is_direct = within.is_some() && random.chance(3);
+    let on = if is_direct { [Column::K; 2] } else { [column(random), right_column] };
+    Join { right, kind, on, within }
 }
 
 fn aggregate(random: &mut Random, may_have_window: bool) -> Aggregate {
@@ -144,7 +154,7 @@ fn aggregate(random: &mut Random, may_have_window: bool) -> Aggregate {
             WindowShape::Hopping { size_ms: 9_000, advance_ms: 4_000 },
             WindowShape::Session { gap_ms: 5_000 },
         ]),
-        grace_ms: random.pick(&[0, 2_000]),
+        grace_ms: random.pick(&[0, 2_000, 6_000]),
         emit_final: random.chance(2),
     });
     let function = random.pick(&[
@@ -160,8 +170,9 @@ fn aggregate(random: &mut Random, may_have_window: bool) -> Aggregate {
         Latest,
         SecondCollected,
         FirstNumbered,
+        SumOfTopTwo,
     ]);
-    if function == FirstNumbered {
+    if matches!(function, FirstNumbered | SumOfTopTwo) {
         return Aggregate { key: column(random), function, window: None, min_rows: 1 };
     }
 
@@ -190,7 +201,44 @@ fn schedule(random: &mut Random, case: &Case, queries: usize) -> Vec<Step> {
             }
         });
     }
+
+    // Later updates of a key would repair a row that a join has wrongly kept, so this comes last.
+    if case.topics.iter().any(|topic| topic.is_table) && !random.chance(3) {
+        steps.extend((0..queries).map(Step::Start));
+        steps.push(Step::WaitMs(3_000));
+        let events = transaction(random, case, &steps, time);
+        steps.extend(events.into_iter().map(Step::Send));
+    }
     steps
+}
+
+/// Updates and deletes rows of all tables at once, so that one commit has changes of both sides of a
+/// join. A row can change twice.
+fn transaction(random: &mut Random, case: &Case, before: &[Step], mut time: i64) -> Vec<Event> {
+    let tables = (0..case.topics.len()).filter(|topic| case.is_table(*topic));
+    let tables: Vec<_> = tables.map(|topic| (topic, random.pick(&[0, 50, 100]))).collect();
+
+    let mut events = Vec::new();
+    for key in (0..KEYS as i64).map(Some) {
+        for &(topic, deleted_percent) in &tables {
+            let last = before.iter().rev().find_map(|step| match step {
+                Step::Send(it) if (it.topic, it.key) == (topic, key) => it.value,
+                _ => None,
+            });
+
+            for _ in 0..random.pick(&[0, 1, 1, 1, 2]) {
+                time += 1;
+                let mut value = event(random, case, time).value;
+                // Most updates keep their foreign key.
+                if let Some((new, old)) = value.as_mut().zip(last).filter(|_| !random.chance(4)) {
+                    new[0] = old[0];
+                }
+                value.take_if(|_| random.below(100) < deleted_percent);
+                events.push(Event { topic, time, key, value });
+            }
+        }
+    }
+    events
 }
 
 fn event(random: &mut Random, case: &Case, time: i64) -> Event {

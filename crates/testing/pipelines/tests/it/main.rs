@@ -7,7 +7,8 @@
 //!
 //! `HEADWATER_SEEDS` sets the number of cases, and `HEADWATER_FIRST_SEED` the first. A failure is
 //! shrunk with up to `HEADWATER_SHRINK_RUNS` further runs. With `HEADWATER_PLAN_FORMAT=2` the plans
-//! are those of release 0.2.0, whose faults the cases must find.
+//! are those of release 0.2.0, whose faults the cases must find. `HEADWATER_PLANTED_BUG` brings back
+//! a bug of the Streams library, such as `UnforwardedLookup`.
 
 #![allow(clippy::unwrap_used)]
 
@@ -21,7 +22,9 @@ mod named;
 mod planning;
 mod shrink;
 
+use case::Case;
 use check::difference;
+use headwater_streams::topology::KafkaStreamsBug;
 use planning::PlanFormat;
 
 fn variable(name: &str, default: u64) -> u64 {
@@ -36,9 +39,14 @@ fn generated_pipelines_equal_their_batch_evaluation() {
         _ => PlanFormat::Current,
     };
 
+    let planted = Vec::from_iter(std::env::var("HEADWATER_PLANTED_BUG").ok().map(|name| {
+        let bug = KafkaStreamsBug::ALL.iter().find(|bug| format!("{bug:?}") == name);
+        *bug.expect("HEADWATER_PLANTED_BUG names a variant of KafkaStreamsBug")
+    }));
+
     let first = variable("HEADWATER_FIRST_SEED", 0);
     for seed in first..first + headwater_testkit::seed_count(3) {
-        let case = generate::case(seed);
+        let case = Case { planted: planted.clone(), ..generate::case(seed) };
         if let Some(found) = difference(&case, format) {
             let runs = variable("HEADWATER_SHRINK_RUNS", 80) as usize;
             let (case, found) = shrink::shrink((case, found), runs, |it| difference(it, format));

@@ -34,6 +34,7 @@ fn backlog(tables: &[bool], queries: Vec<Query>) -> Case {
         topics: tables.iter().map(topic).collect(),
         queries: queries.into_iter().map(settings).collect(),
         schedule: (0..24).map(event).map(Step::Send).collect(),
+        planted: Vec::new(),
     }
 }
 
@@ -108,4 +109,67 @@ fn a_window_waits_for_the_records_that_an_outer_join_delays() {
     let mut case = backlog(&[false, false], vec![query]);
     case.schedule.splice(16..16, [Step::Start(0), Step::WaitMs(3_000)]);
     assert_eq!(difference(&case, PlanFormat::Current), None);
+}
+
+fn lookup(from: usize, table: usize) -> Query {
+    let join = Join { right: table, kind: JoinKind::Left, on: [Column::K; 2], within: None };
+    Query { from, joins: vec![join], ..Query::default() }
+}
+
+/// A join of the first two topics that delays most records of the first one.
+fn delaying_join() -> Query {
+    let within = Some(Within { before_ms: 0, after_ms: 4_000, grace_ms: Some(3_000) });
+    let join = Join { right: 1, kind: JoinKind::Left, on: [Column::G; 2], within };
+    Query { joins: vec![join], ..Query::default() }
+}
+
+/// A backlog in which all topics have the same two keys.
+fn backlog_with_shared_keys(tables: &[bool], queries: Vec<Query>) -> Case {
+    let mut case = backlog(tables, queries);
+    for (step, number) in case.schedule.iter_mut().zip(0..) {
+        if let Step::Send(event) = step {
+            event.key = Some(number / tables.len() as i64 % 2);
+        }
+    }
+    case
+}
+
+#[test]
+fn a_delayed_record_joins_the_row_of_its_own_time() {
+    let mut single = delaying_join();
+    single.joins.extend(lookup(0, 2).joins);
+
+    for queries in [vec![single], vec![delaying_join(), lookup(3, 2)]] {
+        let case = backlog_with_shared_keys(&[false, false, true], queries);
+        is_corrected_since(PlanFormat::Second, &case);
+    }
+}
+
+#[test]
+fn a_delayed_record_takes_its_place_in_a_list() {
+    let query =
+        Query { joins: delaying_join().joins, ..aggregate(0, Function::SecondCollected, None) };
+    let mut case = backlog_with_shared_keys(&[false, false], vec![query]);
+
+    // Only the third record of the first key has a partner.
+    for (step, number) in case.schedule.iter_mut().zip(0..) {
+        if let Step::Send(event) = step {
+            let group = if [8, 9].contains(&number) { 100 } else { number };
+            event.value = Some([Some(group), Some(number)]);
+        }
+    }
+    is_corrected_since(PlanFormat::Second, &case);
+}
+
+#[test]
+fn a_stream_joins_each_version_of_a_join_of_tables() {
+    let case = backlog_with_shared_keys(&[true, true, false], vec![lookup(0, 1), lookup(2, 3)]);
+    is_corrected_since(PlanFormat::Second, &case);
+}
+
+#[test]
+fn a_stream_joins_each_version_of_an_aggregated_table() {
+    let sums = Aggregate { key: Column::G, function: Function::Sum, window: None, min_rows: 1 };
+    let sums = Query { shape: Shape::Aggregate(sums), ..Query::default() };
+    is_corrected_since(PlanFormat::Second, &backlog(&[true, false], vec![sums, lookup(1, 2)]));
 }

@@ -174,6 +174,7 @@ impl Planning {
             options["watermarks"] = (format == PlanFormat::Second).into();
             options["source_order"] = false.into();
             options["followed_topics"] = serde_json::json!([]);
+            options["delayed_topics"] = serde_json::json!([]);
         }
         self.catalog.apply(&serde_json::from_value(stored).unwrap())
     }
