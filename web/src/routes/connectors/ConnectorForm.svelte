@@ -138,7 +138,10 @@
       <ClassPicker plugins={classes.data} onchoose={name => set('connector.class', name)} />
     {/if}
     {#if classes.error}<ErrorNote what="Could not load the classes" error={classes.error} flush />{/if}
-    <Settings {entries} {config} {isSecret} showsMissing={isChecked} onchange={set} />
+    <!-- The definitions move each field to its group, which replaces an input that is being typed in. -->
+    {#if !current || typed.data || typed.error}
+      <Settings {entries} {config} {isSecret} showsMissing={isChecked} onchange={set} />
+    {/if}
   {/if}
   {#if typed.error ?? checking.error}<ErrorNote
       what="Could not check the settings"
