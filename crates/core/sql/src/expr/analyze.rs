@@ -76,6 +76,10 @@ impl<'a> Analyzer<'a> {
         Ok(typed)
     }
 
+    pub(super) fn is_difference(&self, expr: &Expr) -> bool {
+        differences::is_difference(expr, &self.scope.differences)
+    }
+
     /// Analyzes the operands of a comparison between a difference of timestamps and INTERVALs.
     fn with_intervals(&mut self, operands: &[ast::Expr]) -> Result<Vec<Expr>> {
         let mut typed = Vec::new();
@@ -84,7 +88,7 @@ impl<'a> Analyzer<'a> {
                 ExprKind::Interval { months, milliseconds } => {
                     differences::interval(months, milliseconds)?
                 }
-                _ => Some(self.expr(operand)?).filter(differences::is_difference).ok_or_else(
+                _ => Some(self.expr(operand)?).filter(|it| self.is_difference(it)).ok_or_else(
                     || Error::new("An INTERVAL compares only with a difference of timestamps."),
                 )?,
             });

@@ -1,8 +1,7 @@
 //! Type-checks SQL function calls, including those with lambda arguments.
 
 use super::analyze::{Analyzer, boolean};
-use super::differences::{self, is_difference};
-use super::{Expr, Op, eval};
+use super::{Expr, Op, differences, eval};
 use crate::ast::{self, ExprKind, Literal};
 use crate::builtins::signature::{self, Argument};
 use crate::builtins::{self, Body, Call, Function};
@@ -71,7 +70,7 @@ impl Analyzer<'_> {
             )?;
             let expr = match (name, self.widens_sums, &expr.ty) {
                 _ if let Some(name) = condition_for => boolean(expr, name)?,
-                ("DATE_PART", ..) if index == 1 && args.len() == 2 && is_difference(&expr) => {
+                ("DATE_PART", ..) if index == 1 && args.len() == 2 && self.is_difference(&expr) => {
                     return differences::extract(&typed[0], expr);
                 }
                 ("DATE_PART" | "DATE_TRUNC", ..) if index == 1 => as_timestamp(expr),

@@ -46,11 +46,15 @@ pub(super) fn arithmetic(operator: Arithmetic, left: &Expr, right: &Expr) -> Opt
 }
 
 /// Whether an expression is the difference of two timestamps, or an aggregate or multiple of one.
-pub(super) fn is_difference(expr: &Expr) -> bool {
+/// `columns` are the positions of the columns that hold a difference.
+pub(crate) fn is_difference(expr: &Expr, columns: &[usize]) -> bool {
+    let is_difference = |arg: &Expr| is_difference(arg, columns);
     let is_days = |expr: &Expr| expr.op == Op::Cast && expr.ty == Type::Integer;
     expr.ty.is_numeric()
         && match &expr.op {
+            Op::Column(index, _) => columns.contains(index),
             Op::Call(name) if name == DIFFERENCE => true,
+            Op::Call(name) if name == "MAX_BY" || name == "MIN_BY" => is_difference(&expr.args[0]),
             Op::Arithmetic(Arithmetic::Add | Arithmetic::Subtract) => {
                 expr.args.iter().all(is_difference)
             }

@@ -4,7 +4,7 @@
 pub(crate) mod analyze;
 mod calls;
 mod coerce;
-mod differences;
+pub(crate) mod differences;
 pub(crate) mod eval;
 mod operators;
 pub(crate) mod scope;
@@ -97,9 +97,19 @@ impl Expr {
 
     /// Whether two evaluations for the same row can differ.
     pub fn is_volatile(&self) -> bool {
-        const VOLATILE: [&str; 5] = ["NOW", "RANDOM", "UUID", "UNIX_DATE", "UNIX_TIMESTAMP"];
-        self.find(&|it| matches!(&it.op, Op::Call(name) if VOLATILE.contains(&name.as_str())))
-            .is_some()
+        self.reads_clock() || self.calls_without_arguments(&["RANDOM", "UUID"])
+    }
+
+    pub fn reads_clock(&self) -> bool {
+        self.calls_without_arguments(&["NOW", "UNIX_DATE", "UNIX_TIMESTAMP"])
+    }
+
+    fn calls_without_arguments(&self, names: &[&str]) -> bool {
+        self.find(&|it| it.args.is_empty() && it.is_call_of(names)).is_some()
+    }
+
+    pub fn is_call_of(&self, names: &[&str]) -> bool {
+        matches!(&self.op, Op::Call(name) if names.contains(&name.as_str()))
     }
 
     /// The positions of the columns that the expression reads.

@@ -59,6 +59,8 @@ pub(crate) struct Scope {
     /// columns have upper-case names regardless of the spelling in the records, and hold dates and
     /// times as strings.
     pub has_inferred_columns: bool,
+    /// The positions of the columns that hold a difference of timestamps.
+    pub differences: Vec<usize>,
 }
 
 impl Scope {
@@ -147,6 +149,7 @@ impl Scope {
         for entry in scope.entries.iter_mut().chain(&mut scope.merged) {
             entry.expr = entry.expr.shifted(offset);
         }
+        scope.differences.iter_mut().for_each(|index| *index += offset);
         scope
     }
 
@@ -155,6 +158,7 @@ impl Scope {
         self.has_inferred_columns |= other.has_inferred_columns;
         self.sources.extend(other.sources);
         self.entries.extend(other.entries);
+        self.differences.extend(other.differences);
     }
 
     pub fn has_name(&self, name: &str) -> bool {

@@ -7,6 +7,7 @@ mod create;
 mod from;
 mod insert;
 mod join;
+mod lineage;
 mod nested;
 mod persistent;
 mod projection;
@@ -20,6 +21,8 @@ mod sink;
 mod undeclared;
 mod usage;
 mod using;
+mod volatile;
+mod warnings;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

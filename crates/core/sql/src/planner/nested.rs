@@ -3,14 +3,16 @@
 
 use std::collections::BTreeSet;
 
-use super::Planner;
 use super::from::{Flow, KeyColumn};
+use super::lineage::Lineage;
 use super::query::{self, Mode, QueryBody};
+use super::{Planner, row_number};
 use crate::ast::{Emit, Query};
 use crate::error::{Error, Result};
 use crate::expr::Expr;
 use crate::expr::scope::{Entry, Origin, Scope};
 use crate::plan::{KeyEncoding, Pipeline, Step};
+use crate::source::SourceKind;
 
 impl Planner<'_> {
     pub(super) fn nested_flow(
@@ -42,8 +44,11 @@ impl Planner<'_> {
                 "A subquery of a continuous query cannot have windows. Move WINDOW out of it.",
             ));
         } else if is_joined {
-            super::row_number::check_limits(&flow.pipeline)?;
+            row_number::check_limits(&flow.pipeline)?;
         }
+
+        let is_stream = flow.kind == SourceKind::Stream;
+        let record_columns = if is_stream { row_number::tie_breakers(&flow) } else { Vec::new() };
 
         let entries = items.iter().enumerate().map(|(index, item)| {
             let name = item.name.clone();
@@ -56,15 +61,26 @@ impl Planner<'_> {
             sources: vec![alias.to_owned()],
             merged: Vec::new(),
             has_inferred_columns: flow.scope.has_inferred_columns,
+            differences: Vec::new(),
         };
 
         let mut columns: Vec<Expr> = items.into_iter().map(|item| item.expr).collect();
         flow.keys = flow.keys.iter().map(|key| key.projected(&mut columns, &flow.scope)).collect();
+
+        // A later ROW_NUMBER decides ties by the record's time and place, which get no names.
+        for column in record_columns {
+            let expr = Expr::column(columns.len(), column.to_string(), column.ty.clone());
+            let (source, name) = (alias.to_owned(), String::new());
+            flow.scope.entries.push(Entry { source, name, origin: Origin::Record, expr });
+            columns.push(column);
+        }
+
         if matches!(flow.pipeline.steps.last(), Some(Step::PartitionBy { .. })) {
             flow.partitioned_by = None;
         }
         flow.width = columns.len();
         flow.pipeline = query::finish(flow.pipeline, columns);
+        flow.scope.differences = Lineage::new(self).of_pipeline(&flow.pipeline, &[]);
         Ok(flow)
     }
 }

@@ -24,6 +24,13 @@ pub(super) fn push_down(pipeline: &mut Pipeline, filter: &Expr) {
     if !has_joins || !are_inner_table_joins {
         return;
     }
+
+    // Stored plans have no pushed condition with these functions, even with an argument, and a
+    // replacement must store the same rows.
+    let is_excluded = |it: &Expr| it.is_call_of(&["UUID", "UNIX_DATE", "UNIX_TIMESTAMP"]);
+    let conjuncts = filter.conjuncts().into_iter().filter(|it| it.find(&is_excluded).is_none());
+    let filter = &Expr::new(Op::And, Type::Boolean, conjuncts.cloned().collect());
+
     restrict(&mut pipeline.steps, 0..pipeline.used.len(), filter);
     for step in &mut pipeline.steps {
         if let Step::Join(join) = step {

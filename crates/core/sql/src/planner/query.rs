@@ -257,6 +257,9 @@ impl Planner<'_> {
 
         let has_aggregate = shaped.outputs().any(|item| item.expr.find(&is_aggregate).is_some());
         if has_aggregate || having.is_some() || !groups.is_empty() || query.window.is_some() {
+            // Only the outermost query keeps a table's empty groups, as ksqlDB does.
+            let is_standard = is_nested && shaped.flow.kind == SourceKind::Table;
+            let having = if is_standard { Some(without_empty_groups(having)) } else { having };
             self.aggregate(&mut shaped, query, groups, having, mode)?;
         } else {
             shaped.explode()?;
@@ -328,7 +331,9 @@ impl Planner<'_> {
         }
 
         if of_table {
-            flow.pipeline.steps.extend(separate_arguments(&mut aggregate));
+            if aggregate.extremes().next().is_some() {
+                flow.pipeline.steps.push(separate_arguments(&mut aggregate));
+            }
             (flow.partitioned_by, flow.fixed_by) = (Some(internal_encoding(None)), None);
         } else if mode != Mode::History {
             let own = flow
@@ -361,15 +366,39 @@ impl Planner<'_> {
     }
 }
 
-/// If the aggregation of a table has MIN or MAX, gives each argument a column of its own, which the
-/// runtime can replace. Returns the step that computes these columns.
-fn separate_arguments(aggregate: &mut Aggregate) -> Option<Step> {
-    aggregate.extremes().next()?;
-    let arguments = aggregate.calls.iter_mut().flat_map(|call| &mut call.args);
-    let columns = aggregate.keys.iter_mut().chain(arguments).enumerate().map(|(index, expr)| {
-        std::mem::replace(expr, Expr::column(index, expr.to_string(), expr.ty.clone()))
-    });
-    Some(Step::Project(columns.collect()))
+/// Gives each key and argument of an aggregation a column, and returns the step that computes them.
+/// The argument of a MIN or MAX shares its column with no other, because the runtime replaces it.
+pub(super) fn separate_arguments(aggregate: &mut Aggregate) -> Step {
+    let mut columns = Vec::new();
+    let mut append = |expr: &Expr| {
+        columns.push(expr.clone());
+        Expr::column(columns.len() - 1, expr.to_string(), expr.ty.clone())
+    };
+    aggregate.keys.iter_mut().for_each(|key| *key = append(key));
+
+    let mut shared = Vec::<(Expr, Expr)>::new();
+    for call in &mut aggregate.calls {
+        let is_extreme = call.is_call_of(&["MIN", "MAX"]);
+        for argument in &mut call.args {
+            let known = shared.iter().find(|(expr, _)| !is_extreme && expr == argument);
+            let column = known.map_or_else(|| append(argument), |(_, column)| column.clone());
+            let expr = std::mem::replace(argument, column.clone());
+            shared.extend((!is_extreme).then_some((expr, column)));
+        }
+    }
+    Step::Project(columns)
+}
+
+/// Extends HAVING, so that it rejects a group that has lost its last row.
+fn without_empty_groups(having: Option<Item>) -> Item {
+    let count = Expr::new(Op::Call("COUNT".to_owned()), Type::BigInt, Vec::new());
+    let zero = Expr::literal(Literal::BigInt(0), Type::BigInt);
+    let has_rows = Expr::new(Op::Compare(Comparison::Greater), Type::Boolean, vec![count, zero]);
+
+    match having {
+        Some(it) => Item { expr: Expr::new(Op::And, Type::Boolean, vec![has_rows, it.expr]), ..it },
+        None => Item { name: String::new(), expr: has_rows, position: Position::default() },
+    }
 }
 
 fn check_keys(keys: &[Item], clause: &str, mode: Mode) -> Result<()> {

@@ -2,17 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use crate::catalog::Catalog;
+use crate::catalog::{Catalog, PersistentQuery};
 use crate::error::Error;
 use crate::parser::quoted;
 
 /// Appends to a refusal of OR REPLACE the statements that rebuild the stream or table `name`.
 pub(super) fn with_rebuild_steps(refusal: Error, catalog: &Catalog, name: &str) -> Error {
-    let mut removal = Removal { catalog, visited: BTreeSet::new(), steps: vec![], others: vec![] };
+    let mut removal = Removal::new(catalog);
     removal.remove(name);
+    let repeating = removal.inserts_into_kept_topics();
     let Removal { mut steps, mut others, .. } = removal;
 
-    others.retain(|other| other != name);
+    others.retain(|other| other != name && !repeating.contains(&other.as_str()));
     others.reverse();
     let is_derived = catalog.materializer(name).is_some();
     if is_derived || !others.is_empty() {
@@ -33,6 +34,14 @@ pub(super) fn with_rebuild_steps(refusal: Error, catalog: &Catalog, name: &str) 
     if is_derived || !others.is_empty() {
         message += " The new results cover only the records that the source topics still have.";
     }
+    if !repeating.is_empty() {
+        message += &format!(
+            " The earlier results of {} stay in their topic, so 'earliest' would write them twice. \
+             Run those statements last, when no query has a lag, after SET 'auto.offset.reset' = \
+             'latest'; they then omit the records that arrived in between.",
+            repeating.join(", ")
+        );
+    }
     Error { message, ..refusal }
 }
 
@@ -44,9 +53,31 @@ struct Removal<'a> {
     steps: Vec<String>,
     /// The removed streams, tables and INSERT queries, in the order of the steps.
     others: Vec<String>,
+    /// The terminated INSERT queries.
+    inserts: Vec<&'a PersistentQuery>,
+    deleted_topics: BTreeSet<&'a str>,
 }
 
 impl<'a> Removal<'a> {
+    fn new(catalog: &'a Catalog) -> Removal<'a> {
+        Removal {
+            catalog,
+            visited: BTreeSet::new(),
+            steps: Vec::new(),
+            others: Vec::new(),
+            inserts: Vec::new(),
+            deleted_topics: BTreeSet::new(),
+        }
+    }
+
+    /// The ids of the terminated INSERT queries whose results the steps do not delete.
+    fn inserts_into_kept_topics(&self) -> Vec<&'a str> {
+        let is_kept = |query: &PersistentQuery| {
+            query.plan.sink.as_ref().is_some_and(|it| !self.deleted_topics.contains(&*it.topic))
+        };
+        self.inserts.iter().filter(|query| is_kept(query)).map(|query| query.id.as_str()).collect()
+    }
+
     fn remove(&mut self, name: &'a str) {
         let catalog = self.catalog;
         let Some(source) = catalog.source(name).filter(|_| self.visited.insert(name)) else {
@@ -59,6 +90,7 @@ impl<'a> Removal<'a> {
                 None if self.visited.insert(&query.id) => {
                     self.steps.push(format!("TERMINATE {};", query.id));
                     self.others.push(query.id.clone());
+                    self.inserts.push(query);
                 }
                 None => {}
             }
@@ -68,6 +100,7 @@ impl<'a> Removal<'a> {
         let is_derived = catalog.materializer(name).is_some_and(|query| query.plan.sink.is_some());
         let kind = source.kind.to_string().to_uppercase();
         let topic = if is_derived { " DELETE TOPIC" } else { "" };
+        self.deleted_topics.extend(is_derived.then_some(source.topic.as_str()));
         self.steps.push(format!("DROP {kind} {}{topic};", quoted(name)));
         self.others.push(name.to_owned());
     }

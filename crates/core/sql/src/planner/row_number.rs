@@ -23,7 +23,7 @@ pub(super) fn is_row_number(expr: &Expr) -> bool {
 
 /// The expressions that decide among rows with equal ORDER BY values, so that timing does not. For
 /// a table they are its key, and for a stream the time and the place of its record.
-fn tie_breakers(flow: &Flow) -> Vec<Expr> {
+pub(super) fn tie_breakers(flow: &Flow) -> Vec<Expr> {
     if flow.kind == SourceKind::Table {
         return flow.keys.iter().map(|key| key.equal[0].clone()).collect();
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use super::query::{self, Mode};
-use super::{Bounds, Planner};
+use super::{Bounds, Planner, volatile};
 use crate::ast::{self, Direction, ExprKind, Literal, Query, SelectItem};
 use crate::builtins::{self, Body};
 use crate::error::{Error, Result};
@@ -167,13 +167,19 @@ impl Planner<'_> {
             items.iter().map(|item| Field::new(&item.name, item.expr.ty.clone())).collect();
 
         let (sort_keys, order): (Vec<_>, Vec<_>) = order.into_iter().unzip();
-        let pipeline = query::finish(
+        let mut pipeline = query::finish(
             flow.pipeline,
             items.into_iter().chain(sort_keys).map(|item| item.expr).collect(),
         );
+        if mode == Mode::Push {
+            volatile::prepare_push(&mut pipeline);
+        }
+
         flow.subqueries.rotate_left(1);
         // After the subquery of a push query, WHERE does not read the columns of a source.
         let source_filter = filter.filter(|_| mode == Mode::History || !query.has_subquery());
+        let inputs = self.inputs(&pipeline, &flow.subqueries, source_filter.as_ref());
+        self.warn_of_mixed_offsets(&pipeline, &inputs);
 
         Ok(Select {
             cache_bytes: 0,
@@ -186,7 +192,7 @@ impl Planner<'_> {
             is_push: mode == Mode::Push,
             is_table: flow.kind == SourceKind::Table,
             limit: query.limit,
-            inputs: self.inputs(&pipeline, &flow.subqueries, source_filter.as_ref()),
+            inputs,
             subqueries: flow.subqueries,
             pipeline,
             order,

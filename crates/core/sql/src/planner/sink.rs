@@ -10,7 +10,7 @@ use super::projection::Item;
 use super::properties::{WithClause, of_part};
 use super::query::{self, Mode, QueryBody};
 use super::rebuild::with_rebuild_steps;
-use super::{Planner, Prepared};
+use super::{Planner, Prepared, volatile};
 use crate::ast::{Create, Query};
 use crate::catalog::Change;
 use crate::error::{Error, Result};
@@ -125,7 +125,7 @@ impl Planner<'_> {
         }
 
         let old = self.catalog.materializer(name).filter(|_| create.or_replace);
-        let (mut shaped, options) =
+        let (mut shaped, mut options) =
             self.shape_sink(query, with, old.map(|old| &old.plan.options))?;
         if shaped.flow.kind != create.kind {
             let kind = shaped.flow.kind;
@@ -137,10 +137,10 @@ impl Planner<'_> {
 
         let keys = fields(&shaped.take_keys()?);
         let values = fields(&shaped.items);
-        let pipeline = query::finish(
-            shaped.flow.pipeline,
-            shaped.items.into_iter().map(|item| item.expr).collect(),
-        );
+        let columns = shaped.items.into_iter().map(|item| item.expr).collect();
+        let mut pipeline = query::finish(shaped.flow.pipeline, columns);
+        volatile::prepare_persistent(&mut pipeline, &mut options);
+
         let prefix =
             self.properties.get("ksql.output.topic.name.prefix").map_or("", String::as_str);
         let replaced =
@@ -186,6 +186,9 @@ impl Planner<'_> {
         if let Some(old) = old {
             query = replacement(old, query, &**self.host)
                 .map_err(|refusal| with_rebuild_steps(refusal, self.catalog, name))?;
+        }
+        if create.kind == SourceKind::Table && sink.window.is_none() {
+            self.warn_of_stale_rows(&query.plan.pipeline)?;
         }
 
         let message = format!("Created query with ID {}", query.id);

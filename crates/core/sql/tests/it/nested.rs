@@ -141,6 +141,19 @@ const CASES: &[Case] = &[
         let by_rate = by_cat(input.items.values().map(|item| Item { cat: input.rate(item.cat), ..*item }));
         by_rate.into_values().flat_map(|items| first(items, 2, |it| it.id)).map(|(n, it)| vec![it.cat, n, Some(it.id)]).collect()
     }),
+    ("SELECT c.cat, size FROM cats c JOIN (SELECT cat, COUNT(*) AS size FROM items WHERE id < 4 GROUP BY cat) i ON c.cat = i.cat", |input| {
+        let groups = by_cat(input.items.values().copied().filter(|item| item.id < 4));
+        input.rates.keys().filter_map(|cat| Some(vec![Some(*cat), Some(groups.get(cat)?.len() as i64)])).collect()
+    }),
+    ("SELECT n, id FROM (SELECT id, ROW_NUMBER() OVER (ORDER BY COUNT(*), id) AS n FROM items GROUP BY id HAVING COUNT(*) < 2) WHERE n <= 3", |input| {
+        first(input.items.keys().collect(), 3, |id| **id).into_iter().map(|(n, id)| vec![n, Some(*id)]).collect()
+    }),
+    ("WITH known AS (SELECT id, cat, price FROM sales WHERE cat IS NOT NULL), copied AS (SELECT * FROM known)
+        SELECT cat, id, price FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY cat ORDER BY id / 5 DESC) AS n FROM copied) WHERE n = 1", |input| {
+        // Among equal elements, `max_by_key` returns the last.
+        let last = |sales: Vec<Item>| sales.into_iter().max_by_key(|sale| sale.id / 5);
+        input.sold().into_values().filter_map(last).map(|it| vec![it.cat, Some(it.id), it.price]).collect()
+    }),
     (LOOKUP, |input| {
         let joined = input.sales.iter().filter(|(sale, _, rate)| sale.id > 2 && *rate > Some(1));
         let groups = by_cat(joined.map(|(sale, _, rate)| Item { price: *rate, ..*sale }));

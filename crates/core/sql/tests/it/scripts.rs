@@ -12,10 +12,12 @@
 //!   `parse STATEMENT`
 //! - `encode TOPIC JSON` for a record with the topic's latest schema; `warnings` for those counted
 //!   since the last time
+//! - `notices` for the warnings of statements since the last time; `wait MS` to advance the clock
 //! - `apply JSON` for a stored command, and `topics QUERY` for the topics that a query has written
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::atomic::Ordering;
 
 use headwater_schema::{Schema, SchemaId, SchemaType};
 use headwater_sql::ast::Statement;
@@ -194,6 +196,8 @@ impl Session {
             }
             "encode" => self.encode(words[0], &words[1..].join(" "))?,
             "warnings" => return Ok(self.take_warnings()),
+            "notices" => return Ok(self.take_notices()),
+            "wait" => self.advance_clock(rest.parse().expect("a number")),
             "memory" => self.max_bytes = rest.parse().expect("a number"),
             "topics" => return Ok(self.world.queries[rest].driver.produced_topics()),
             "parse" => {
@@ -273,6 +277,14 @@ impl Session {
         codec.from_json(json, &mut value).expect("the record fits its schema");
         let record = RawRecord { key: None, value: Some(value), timestamp: 0, headers: Vec::new() };
         self.world.produce(topic, record)
+    }
+
+    fn take_notices(&self) -> Vec<String> {
+        std::mem::take(&mut *self.world.registry.notices.lock().expect("not poisoned"))
+    }
+
+    fn advance_clock(&self, ms: i64) {
+        self.world.registry.later_ms.fetch_add(ms, Ordering::Relaxed);
     }
 
     pub fn take_warnings(&self) -> Vec<String> {
@@ -458,6 +470,16 @@ fn counted_warnings() {
 #[test]
 fn history() {
     check("history");
+}
+
+#[test]
+fn clock() {
+    check("clock");
+}
+
+#[test]
+fn derived() {
+    check("derived");
 }
 
 #[test]

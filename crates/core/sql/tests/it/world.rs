@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicI64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use headwater_schema::{Schema, SchemaId};
@@ -24,7 +24,9 @@ pub struct Registry {
     /// How often each warning has occurred.
     pub warnings: Mutex<BTreeMap<String, u64>>,
     pub log: Mutex<Vec<String>>,
-    pub later_ms: i64,
+    /// The warnings of statements.
+    pub notices: Mutex<Vec<String>>,
+    pub later_ms: AtomicI64,
     pub spill_files: AtomicUsize,
 }
 
@@ -86,6 +88,10 @@ impl Host for Registry {
         Ok(ids.iter().flatten().rev().map(|id| schemas[id].1.clone()).collect())
     }
 
+    fn warn(&self, message: String) {
+        self.notices.lock().expect("not poisoned").push(message);
+    }
+
     fn count_warning(&self, message: &str) {
         *self.warnings.lock().expect("not poisoned").entry(message.to_owned()).or_default() += 1;
     }
@@ -95,7 +101,7 @@ impl Host for Registry {
     }
 
     fn now_ms(&self) -> i64 {
-        86_400_001 + self.later_ms
+        86_400_001 + self.later_ms.load(Ordering::Relaxed)
     }
 
     fn random(&self) -> u64 {
@@ -161,7 +167,8 @@ impl Topics for World {
 
 impl World {
     pub fn new() -> World {
-        let registry = Arc::new(Registry { later_ms: 1_700_000_000_000, ..Registry::default() });
+        let registry =
+            Arc::new(Registry { later_ms: 1_700_000_000_000.into(), ..Registry::default() });
         let (topics, properties, queries) = Default::default();
         World {
             catalog: Catalog::default(),

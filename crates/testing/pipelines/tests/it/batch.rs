@@ -239,7 +239,7 @@ impl<'a> Batch<'a> {
 
         let mut values: Vec<i64> = rows.iter().filter_map(|(_, value)| *value).collect();
         match function {
-            Function::Count => Some(values.len() as i64),
+            Function::Count | Function::NestedCount => Some(values.len() as i64),
             Function::CountDistinct => {
                 Some((-4..5).filter(|rest| values.iter().any(|it| it % 5 == *rest)).count() as i64)
             }

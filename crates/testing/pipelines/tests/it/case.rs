@@ -111,6 +111,8 @@ pub enum Function {
     SecondCollected,
     /// The greatest value, by ROW_NUMBER in a subquery instead of GROUP BY.
     FirstNumbered,
+    /// COUNT in a subquery, which needs no HAVING to remove a group that has lost its rows.
+    NestedCount,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -248,6 +250,10 @@ impl Case {
                  ROW_NUMBER() OVER (PARTITION BY A0.{key:?} ORDER BY {value} DESC NULLS LAST) AS N \
                  FROM {from}{filter}) WHERE N = 1"
             ),
+            Shape::Aggregate(Aggregate { key, function: Function::NestedCount, .. }) => format!(
+                "SELECT K, CAST(N % 4 AS INT) AS G, V FROM (SELECT A0.{key:?} AS K, COUNT(*) AS N, \
+                 COUNT({value}) AS V FROM {from}{filter} GROUP BY A0.{key:?})"
+            ),
             Shape::Aggregate(Aggregate { key, function, window, min_rows }) => {
                 let result = function.call(&value);
                 let emit = if window.is_some_and(|it| it.emit_final) { "FINAL" } else { "CHANGES" };
@@ -265,7 +271,7 @@ impl Case {
 impl Function {
     fn call(self, value: &str) -> String {
         match self {
-            Function::Count => format!("COUNT({value})"),
+            Function::Count | Function::NestedCount => format!("COUNT({value})"),
             Function::CountDistinct => format!("COUNT_DISTINCT({value} % 5)"),
             Function::Sum => format!("SUM({value})"),
             Function::Min => format!("MIN({value})"),

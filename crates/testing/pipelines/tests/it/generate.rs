@@ -160,8 +160,9 @@ fn aggregate(random: &mut Random, may_have_window: bool) -> Aggregate {
         Latest,
         SecondCollected,
         FirstNumbered,
+        NestedCount,
     ]);
-    if function == FirstNumbered {
+    if matches!(function, FirstNumbered | NestedCount) {
         return Aggregate { key: column(random), function, window: None, min_rows: 1 };
     }
 

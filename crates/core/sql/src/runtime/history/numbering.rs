@@ -8,7 +8,8 @@ use crate::plan::Rank;
 use crate::sortable;
 use crate::value::{Row, Value, row_bytes};
 
-/// The rows of a partition, by their sort keys and then in the order of their arrival.
+/// The rows of a partition, by their sort keys and then by their arrival, in the direction of the
+/// last sort key. The arrival decides among a subquery's rows, which have no time and offset.
 type Partition = BTreeMap<(Vec<u8>, usize), Row>;
 
 pub(super) struct Numbering {
@@ -36,7 +37,9 @@ impl Numbering {
         let partition = self.partitions.entry(prefix).or_default();
 
         self.sequence += 1;
-        let (key, row) = ((self.rank.sort_key(Vec::new(), row), self.sequence), row.to_vec());
+        let is_descending = self.rank.order.last().is_some_and(|it| it.descending);
+        let arrival = if is_descending { usize::MAX - self.sequence } else { self.sequence };
+        let (key, row) = ((self.rank.sort_key(Vec::new(), row), arrival), row.to_vec());
         memory.add(entry_bytes((&key, &row)))?;
         partition.insert(key, row);
 
