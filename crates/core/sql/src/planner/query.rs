@@ -204,11 +204,8 @@ impl Planner<'_> {
         }
         let scope = flow.scope.clone();
         let has_new_keys = !new_keys.is_empty();
-        let new_keys = if matches!(&new_keys[..], [only] if only.ty == Type::Null) {
-            Vec::new()
-        } else {
-            new_keys
-        };
+        let removes_key = matches!(&new_keys[..], [only] if only.ty == Type::Null);
+        let new_keys = if removes_key { Vec::new() } else { new_keys };
 
         let analyzer = &mut Analyzer::new(&scope, self.host);
         analyzer.widens_sums = mode == Mode::History;
@@ -257,9 +254,7 @@ impl Planner<'_> {
 
         let has_aggregate = shaped.outputs().any(|item| item.expr.find(&is_aggregate).is_some());
         if has_aggregate || having.is_some() || !groups.is_empty() || query.window.is_some() {
-            // Only the outermost query keeps a table's empty groups, as ksqlDB does.
-            let is_standard = is_nested && shaped.flow.kind == SourceKind::Table;
-            let having = if is_standard { Some(without_empty_groups(having)) } else { having };
+            let having = if is_nested { subquery_having(having, shaped.flow.kind) } else { having };
             self.aggregate(&mut shaped, query, groups, having, mode)?;
         } else {
             shaped.explode()?;
@@ -389,16 +384,21 @@ pub(super) fn separate_arguments(aggregate: &mut Aggregate) -> Step {
     Step::Project(columns)
 }
 
-/// Extends HAVING, so that it rejects a group that has lost its last row.
-fn without_empty_groups(having: Option<Item>) -> Item {
+/// Extends the HAVING of a subquery, so that it rejects a table's group that has lost its last row.
+/// Only the outermost query keeps such a group, as ksqlDB does.
+fn subquery_having(having: Option<Item>, input: SourceKind) -> Option<Item> {
+    if input == SourceKind::Stream {
+        return having;
+    }
+
     let count = Expr::new(Op::Call("COUNT".to_owned()), Type::BigInt, Vec::new());
     let zero = Expr::literal(Literal::BigInt(0), Type::BigInt);
     let has_rows = Expr::new(Op::Compare(Comparison::Greater), Type::Boolean, vec![count, zero]);
 
-    match having {
+    Some(match having {
         Some(it) => Item { expr: Expr::new(Op::And, Type::Boolean, vec![has_rows, it.expr]), ..it },
         None => Item { name: String::new(), expr: has_rows, position: Position::default() },
-    }
+    })
 }
 
 fn check_keys(keys: &[Item], clause: &str, mode: Mode) -> Result<()> {
