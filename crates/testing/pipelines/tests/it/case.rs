@@ -119,6 +119,8 @@ pub enum Function {
     FirstNumbered,
     /// The sum of the two greatest values, as an aggregation of a Top-N.
     SumOfTopTwo,
+    /// COUNT in a subquery, which needs no HAVING to remove a group that has lost its rows.
+    NestedCount,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -278,6 +280,10 @@ impl Case {
                  HAVING COUNT(*) > 0",
                 numbered(key)
             ),
+            Shape::Aggregate(Aggregate { key, function: Function::NestedCount, .. }) => format!(
+                "SELECT K, CAST(N % 4 AS INT) AS G, V FROM (SELECT A0.{key:?} AS K, COUNT(*) AS N, \
+                 COUNT({value}) AS V FROM {from}{filter} GROUP BY A0.{key:?})"
+            ),
             Shape::Aggregate(Aggregate { key, function, window, min_rows }) => {
                 let result = function.call(&value);
                 let emit = if window.is_some_and(|it| it.emit_final) { "FINAL" } else { "CHANGES" };
@@ -295,7 +301,7 @@ impl Case {
 impl Function {
     fn call(self, value: &str) -> String {
         match self {
-            Function::Count => format!("COUNT({value})"),
+            Function::Count | Function::NestedCount => format!("COUNT({value})"),
             Function::CountDistinct => format!("COUNT_DISTINCT({value} % 5)"),
             Function::Sum | Function::SumOfTopTwo => format!("SUM({value})"),
             Function::Min => format!("MIN({value})"),

@@ -171,8 +171,9 @@ fn aggregate(random: &mut Random, may_have_window: bool) -> Aggregate {
         SecondCollected,
         FirstNumbered,
         SumOfTopTwo,
+        NestedCount,
     ]);
-    if matches!(function, FirstNumbered | SumOfTopTwo) {
+    if matches!(function, FirstNumbered | SumOfTopTwo | NestedCount) {
         return Aggregate { key: column(random), function, window: None, min_rows: 1 };
     }
 
