@@ -8,6 +8,7 @@ use headwater_topology::Part;
 use crate::catalog::{Catalog, PersistentQuery};
 use crate::format::Format;
 use crate::plan::{Join, JoinMethod, Pipeline, Plan, Step};
+use crate::planner::volatile::retracts_volatile_results;
 use crate::source::{Source, SourceKind};
 use crate::types::Type;
 
@@ -214,6 +215,11 @@ impl Plan {
                 self.options.partitions != Some(1)
                     && pipeline.keyed_sources(true).any(has_object_key),
                 "its joins and lookups by key miss the JSON keys that a connector has written",
+            ),
+            (
+                retracts_volatile_results(pipeline),
+                "it may have kept deleted rows of a table, because it reads the clock or a random \
+                 number",
             ),
             (has_unchecked_table, "it has a row twice if the source has its key in two partitions"),
             (

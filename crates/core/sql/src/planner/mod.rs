@@ -21,7 +21,7 @@ mod sink;
 mod undeclared;
 mod usage;
 mod using;
-mod volatile;
+pub(crate) mod volatile;
 mod warnings;
 
 use std::collections::BTreeMap;

@@ -25,6 +25,15 @@ fn gives_table(step: &Step, reads_table: bool) -> bool {
     }
 }
 
+/// Whether a table passes a volatile filter, or a volatile step before one with state. A plan of
+/// format 1 or 2 does not store the results of such a step.
+pub(crate) fn retracts_volatile_results(pipeline: &Pipeline) -> bool {
+    let mut stored = pipeline.clone();
+    let mut options = Options { source_order: true, ..Options::default() };
+    prepare_persistent(&mut stored, &mut options);
+    options.has_replaced_filter || stored != *pipeline
+}
+
 /// Prepares a push query, which stores the results of all volatile steps but its SELECT list.
 pub(super) fn prepare_push(pipeline: &mut Pipeline) {
     store_results(pipeline, pipeline.steps.len() - 1);

@@ -345,7 +345,7 @@ impl Builder {
     fn first_steps(&mut self, pipeline: &Pipeline, steps: &[Step]) -> Result<Rows> {
         let mut rows = self.source(pipeline)?;
         for (index, step) in steps.iter().enumerate() {
-            if matches!(step, Step::ToTable | Step::ToFilteredTable(_)) {
+            if !rows.is_table && matches!(step, Step::ToTable | Step::ToFilteredTable(_)) {
                 let is_repartitioned = matches!(steps[..index], [.., Step::Repartition { .. }]);
                 rows.flow = self.order_updates(&rows, &pipeline.source.topic, is_repartitioned);
             }

@@ -84,3 +84,13 @@ fn only_a_plan_of_format_3_keeps_the_history_of_a_table_for_delayed_records() {
         assert_eq!(cautions.contains("delays each record"), !has_history, "{cautions}");
     }
 }
+
+#[test]
+fn a_plan_of_format_2_that_filters_a_table_by_the_clock_names_that_fault() {
+    for (bound, format, warns) in
+        [("UNIX_TIMESTAMP()", 2, true), ("UNIX_TIMESTAMP()", 3, false), ("5", 2, false)]
+    {
+        let (_, cautions) = create(&format!("SELECT * FROM b WHERE g < {bound}"), format);
+        assert_eq!(cautions.contains("reads the clock"), warns, "{cautions}");
+    }
+}
