@@ -26,7 +26,7 @@ pub fn case(seed: u64) -> Case {
     }
 
     // Without a repartition, records reach a join at once and no watermark closes its windows.
-    if random.chance(3) {
+    if random.chance(3) || case.disorder_ms > 0 && random.chance(2) {
         for topic in &mut case.topics {
             (topic.key_format, topic.partitioner) = ("KAFKA", Partitioner::Murmur2);
         }
@@ -141,7 +141,7 @@ fn join(random: &mut Random, case: &Case, left: usize, right: usize) -> Join {
         grace_ms: random.pick(&[None, Some(0), Some(3_000), Some(7_000)]),
     });
     let kind = random.pick(&[Inner, Inner, Left, Left, Right, Full]);
-    let is_direct = within.is_some() && random.chance(3);
+    let is_direct = within.is_some() && random.chance(2);
     let on = if is_direct { [Column::K; 2] } else { [column(random), right_column] };
     Join { right, kind, on, within }
 }
@@ -189,7 +189,7 @@ fn schedule(random: &mut Random, case: &Case, queries: usize) -> Vec<Step> {
     let mut time = START_MS;
     for _ in 0..STEPS {
         let query = random.below(queries as u64) as usize;
-        steps.push(match random.below(60) {
+        let step = match random.below(60) {
             0..=2 => Step::Start(query),
             3 => Step::Stop(query),
             4 if random.chance(3) => Step::KillAndLoseState(query),
@@ -200,7 +200,18 @@ fn schedule(random: &mut Random, case: &Case, queries: usize) -> Vec<Step> {
                 time += random.pick(&[1, 999, 1_000, 1_000, 2_000]);
                 Step::Send(event(random, case, time))
             }
-        });
+        };
+        steps.push(step);
+
+        // A delayed record often gets a partner that is delayed too.
+        if let Step::Send(event) = step
+            && event.time < time
+        {
+            let topic = random.below(case.topics.len() as u64) as usize;
+            if topic != event.topic && !case.is_table(topic) {
+                steps.push(Step::Send(Event { topic, time: event.time + 1, ..event }));
+            }
+        }
     }
 
     // Later updates of a key would repair a row that a join has wrongly kept, so this comes last.
