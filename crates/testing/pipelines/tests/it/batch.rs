@@ -63,6 +63,13 @@ impl<'a> Batch<'a> {
         rows
     }
 
+    /// Whether a relation has rows after all events, or after two thirds of them.
+    pub fn has_had_rows(&mut self, relation: usize) -> bool {
+        let earlier = self.case.events().nth(self.case.events().count() * 2 / 3);
+        let mut times = [i64::MAX].into_iter().chain(earlier.map(|event| event.time));
+        times.any(|time| !self.rows_at(relation, time).is_empty())
+    }
+
     /// How many records a query must report for their NULL keys.
     pub fn null_keys(&mut self, query: &Query) -> RangeInclusive<usize> {
         let case = self.case;

@@ -33,7 +33,10 @@ pub fn case(seed: u64) -> Case {
     }
 
     let count = random.between(1, 4) as usize;
-    case.schedule = schedule(random, &case, count);
+    // Without rows, no query would be accepted.
+    while !Batch::new(&case).has_had_rows(0) {
+        case.schedule = schedule(random, &case, count);
+    }
 
     let mut planning = Planning::of(&case, PlanFormat::Current).unwrap();
     while case.queries.len() < count {
@@ -66,9 +69,9 @@ fn is_accepted(case: &Case, planning: &mut Planning) -> bool {
         return false;
     }
 
+    // A table may end empty, which shows whether its deleted rows are gone.
     let mut batch = Batch::new(case);
-    let rows = batch.rows(relation).len();
-    (1..200).contains(&rows) && !batch.is_ambiguous
+    batch.rows(relation).len() < 200 && batch.has_had_rows(relation) && !batch.is_ambiguous
 }
 
 /// Whether no record of the case is late for a query, and no result depends on their order.
