@@ -160,7 +160,7 @@ impl Planner<'_> {
 
     /// Completes the key or value definition of a new stream or table: infers the columns if none
     /// are declared, and decides whether a single column is serialized unwrapped. Returns the
-    /// schema to register if the subject has none and the statement creates the topic.
+    /// schema to register if the subject has none and the statement sets PARTITIONS.
     fn resolve_columns_and_format(
         &self,
         source: &mut Source,
@@ -238,10 +238,18 @@ impl Planner<'_> {
         }
         *(if part == Part::Key { &mut source.key_format } else { &mut source.value_format }) = spec;
 
-        // An existing topic may have a producer that is about to register its first schema. The
-        // registry would refuse that one as incompatible, or keep ours as the latest.
-        let registers = needs_latest && latest.is_none() && !source.read_only && !topic_exists;
-        Ok(derived.filter(|_| registers).map(|schema| (subject, schema)))
+        // Without PARTITIONS the topic is another producer's, which may be about to register its
+        // first schema. The registry would refuse that one as incompatible, or keep ours as the
+        // latest.
+        let defines_topic = !source.read_only && with.number::<i32>("PARTITIONS", 1)?.is_some();
+        let registered = derived.filter(|_| needs_latest && latest.is_none() && defines_topic);
+        if registered.is_some() && topic_exists {
+            self.host.warn(format!(
+                "The statement registers the first schema of {subject}, so the registry can refuse \
+                 another producer's. To leave the schema to a connector, leave out PARTITIONS."
+            ));
+        }
+        Ok(registered.map(|schema| (subject, schema)))
     }
 
     fn sample_json(&self, topic: &str) -> Result<Option<(FormatSpec, Vec<Field>)>> {

@@ -14,7 +14,7 @@ fn declaration(name: &str, columns: &str, properties: &str) -> String {
 
 #[test]
 fn a_declaration_leaves_the_first_schema_of_an_existing_topic_to_its_producer() {
-    let it = Fixture::start(&[("captured", 1), ("inserted", 1)]);
+    let it = Fixture::start(&[("captured", 1), ("inserted", 1), ("empty", 1)]);
     let versions = |topic: &str| {
         let path = format!("/registry/subjects/{topic}-value/versions");
         it.server.client().send("GET", &path, String::new())
@@ -40,6 +40,8 @@ fn a_declaration_leaves_the_first_schema_of_an_existing_topic_to_its_producer() 
 
     it.run(&declaration("created", "(amount INT)", "kafka_topic='created', partitions=1"));
     assert_eq!(versions("created").text(), "[1]");
+    let created = it.run(&declaration("empty", "(v INT)", "kafka_topic='empty', partitions=1"));
+    assert!(created.to_string().contains("registers the first schema of empty-value"), "{created}");
 }
 
 /// A registry that denies everything, except that it reports subjects that begin with `new` as missing.
