@@ -71,6 +71,8 @@ fn play(case: &Case, planning: &Planning, cluster: &mut Cluster) {
         }
     }
 
+    cluster.close_idle_partitions();
+
     // A stream's tombstone has no result, but advances the time of its partition.
     let time = case.events().last().map_or(0, |event| event.time) + CLOSING_DELAY_MS;
     for topic in (0..case.topics.len()).filter(|topic| !case.is_table(*topic)) {

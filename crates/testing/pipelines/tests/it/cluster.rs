@@ -23,6 +23,7 @@ use crate::case::Case;
 use crate::planning::Planning;
 
 const STEP: Duration = Duration::from_millis(50);
+const CATCH_UP_TIME: Duration = Duration::from_secs(4);
 const BROKER_SETTINGS: &[(&str, &str)] = &[
     ("log.retention.ms", "-1"),
     ("offsets.topic.num.partitions", "1"),
@@ -44,6 +45,8 @@ struct QueryNode {
     group: String,
     inputs: Vec<TopicPartition>,
     application: Application,
+    /// The application that replaces the first one when the input has ended.
+    closing_application: Option<Application>,
     table: Option<TableStore>,
     state: SimulatedState,
     running: Rc<RefCell<Option<Rc<Running>>>>,
@@ -82,13 +85,39 @@ fn upstream(planning: &Planning, query: &PersistentQuery) -> Upstream {
 
 impl QueryNode {
     fn new(sim: &Sim, broker: &str, case: &Case, planning: &Planning, relation: usize) -> Self {
+        let configure =
+            |closes_idle| Self::configure(broker, case, planning, relation, closes_idle);
+        let query = planning.query(relation);
+
+        // The last windows must close although the input has ended. In half of the cases, each
+        // partition closes its own windows until then, as it does by default.
+        let waits = query.plan.wait_within_partitions_ms().is_some();
+        let closes_later = waits && (case.seed / 4).is_multiple_of(2);
+        let (application, inputs, table) = configure(waits && !closes_later);
+
+        QueryNode {
+            node: sim.add_node(&format!("query{relation}"), 1),
+            group: query.id.clone(),
+            inputs,
+            application,
+            closing_application: closes_later.then(|| configure(true).0),
+            table,
+            state: SimulatedState::new(Uuid(sim.random_u64().into())),
+            running: Rc::default(),
+        }
+    }
+
+    /// A query's application, its input partitions, and its store for pull queries.
+    fn configure(
+        broker: &str,
+        case: &Case,
+        planning: &Planning,
+        relation: usize,
+        closes_idle_partitions: bool,
+    ) -> (Application, Vec<TopicPartition>, Option<TableStore>) {
         let query = planning.query(relation);
         let links = planning.catalog.links(query);
-        let tuning = Tuning {
-            keeps_versions: links.keeps_versions,
-            // The last windows must close although the input has ended.
-            closes_idle_partitions: query.plan.wait_within_partitions_ms().is_some(),
-        };
+        let tuning = Tuning { keeps_versions: links.keeps_versions, closes_idle_partitions };
         let host = planning.as_host();
         let built = query.plan.build_tuned(&query.id, &host, WriteLimits::NONE, tuning).unwrap();
 
@@ -116,15 +145,7 @@ impl QueryNode {
             .set("buffered.records.per.partition", [2, 1_000][case.seed as usize % 2])
             .on_unusable_record(on_unusable);
 
-        QueryNode {
-            node: sim.add_node(&format!("query{relation}"), 1),
-            group: query.id.clone(),
-            inputs,
-            application,
-            table: built.table,
-            state: SimulatedState::new(Uuid(sim.random_u64().into())),
-            running: Rc::default(),
-        }
+        (application, inputs, built.table)
     }
 }
 
@@ -217,6 +238,18 @@ impl Cluster {
         let node = self.queries[index].node;
         self.sim.run_until(async move { sim.kill(node) });
         self.queries[index].running.take();
+    }
+
+    /// Lets the queries whose partitions close their own windows run for a while, and then prepares
+    /// their next start to close those of idle partitions too.
+    pub fn close_idle_partitions(&mut self) {
+        for index in 0..self.queries.len() {
+            let Some(closing) = self.queries[index].closing_application.take() else { continue };
+            self.start_query(index);
+            self.sim.run_for(CATCH_UP_TIME);
+            self.stop_query(index);
+            self.queries[index].application = closing;
+        }
     }
 
     pub fn lose_state(&mut self, index: usize) {
