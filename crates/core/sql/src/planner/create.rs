@@ -76,8 +76,8 @@ impl Planner<'_> {
 
         let create_topic = self.topic_to_create(&source, with, None)?;
 
-        // A producer registers its key's schema before its value's. In the opposite order, a lookup
-        // that finds the value's first schema also finds the key's.
+        // A producer registers its key's schema, then its value's, and then creates the topic. In the
+        // opposite order, a lookup that finds one of them also finds the earlier ones.
         let latest_value = self.latest_schema(&source, Part::Value)?;
         let latest_key = self.latest_schema(&source, Part::Key)?;
 
@@ -148,19 +148,9 @@ impl Planner<'_> {
         self.host.latest_schema(&format::subject(&source.topic, part))
     }
 
-    /// The schema that another declaration of a source's topic would register with its first record.
-    fn declared_schema(&self, source: &Source, part: Part) -> Result<Option<Schema>> {
-        let other = self.catalog.sources().find(|other| {
-            other.topic == source.topic
-                && other.format(part).format == source.format(part).format
-                && !other.fields(part).is_empty()
-        });
-        other.map_or(Ok(None), |it| format::derive_schema(it.format(part), &it.fields(part)))
-    }
-
     /// Completes the key or value definition of a new stream or table: infers the columns if none
     /// are declared, and decides whether a single column is serialized unwrapped. Returns the
-    /// schema to register if the subject has none and the statement sets PARTITIONS.
+    /// schema to register if the subject has none.
     fn resolve_columns_and_format(
         &self,
         source: &mut Source,
@@ -203,12 +193,6 @@ impl Planner<'_> {
             {
                 (spec, fields) = self.sample_json(&source.topic)?.unwrap_or((spec, fields));
             }
-            (None, None) if needs_latest => {
-                if let Some(schema) = self.declared_schema(source, part)? {
-                    let ty = self.schema_type(&spec, &WriterSchema::new(&schema)?)?;
-                    inferred = Some(infer::upper_case(&ty));
-                }
-            }
             (None, None) => {}
         }
         if let Some(ty) = inferred {
@@ -237,19 +221,9 @@ impl Planner<'_> {
             source.columns.splice(at..at, to_columns(fields, part));
         }
         *(if part == Part::Key { &mut source.key_format } else { &mut source.value_format }) = spec;
-
-        // Without PARTITIONS the topic is another producer's, which may be about to register its
-        // first schema. The registry would refuse that one as incompatible, or keep ours as the
-        // latest.
-        let defines_topic = !source.read_only && with.number::<i32>("PARTITIONS", 1)?.is_some();
-        let registered = derived.filter(|_| needs_latest && latest.is_none() && defines_topic);
-        if registered.is_some() && topic_exists {
-            self.host.warn(format!(
-                "The statement registers the first schema of {subject}, so the registry can refuse \
-                 another producer's. To leave the schema to a connector, leave out PARTITIONS."
-            ));
-        }
-        Ok(registered.map(|schema| (subject, schema)))
+        Ok(derived
+            .filter(|_| needs_latest && latest.is_none() && !source.read_only)
+            .map(|schema| (subject, schema)))
     }
 
     fn sample_json(&self, topic: &str) -> Result<Option<(FormatSpec, Vec<Field>)>> {

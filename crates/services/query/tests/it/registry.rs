@@ -13,13 +13,14 @@ fn declaration(name: &str, columns: &str, properties: &str) -> String {
 }
 
 #[test]
-fn a_declaration_leaves_the_first_schema_of_an_existing_topic_to_its_producer() {
-    let it = Fixture::start(&[("captured", 1), ("inserted", 1), ("empty", 1)]);
+fn only_a_source_declaration_leaves_the_first_schema_to_the_topics_producer() {
+    let it = Fixture::start(&[("captured", 1), ("inserted", 1)]);
     let versions = |topic: &str| {
         let path = format!("/registry/subjects/{topic}-value/versions");
         it.server.client().send("GET", &path, String::new())
     };
-    it.run(&declaration("captured", "(amount INT)", "kafka_topic='captured'"));
+    let captured = declaration("captured", "(amount INT)", "kafka_topic='captured'");
+    it.run(&captured.replace("CREATE", "CREATE SOURCE"));
     assert_eq!(versions("captured").status, 404);
 
     // Its name and its required field are incompatible with the schema that SQL would derive.
@@ -31,8 +32,9 @@ fn a_declaration_leaves_the_first_schema_of_an_existing_topic_to_its_producer() 
     it.produce([Record::new("captured", vec![0, 0, 0, 0, id, 2, 20])]);
     assert_eq!(it.rows("SELECT amount FROM captured;"), "[10]");
 
-    // A second declaration gets the columns of the first, and the first record registers them.
+    // Producers with `use.latest.version` rely on the schema of any other declaration.
     it.run(&declaration("inserted", "(amount INT)", "kafka_topic='inserted'"));
+    assert_eq!(versions("inserted").text(), "[1]");
     it.run(&declaration("inferred", "", "kafka_topic='inserted'"));
     it.run("INSERT INTO inserted (amount) VALUES (7);");
     assert_eq!(it.rows("SELECT amount FROM inferred;"), "[7]");
@@ -40,8 +42,6 @@ fn a_declaration_leaves_the_first_schema_of_an_existing_topic_to_its_producer() 
 
     it.run(&declaration("created", "(amount INT)", "kafka_topic='created', partitions=1"));
     assert_eq!(versions("created").text(), "[1]");
-    let created = it.run(&declaration("empty", "(v INT)", "kafka_topic='empty', partitions=1"));
-    assert!(created.to_string().contains("registers the first schema of empty-value"), "{created}");
 }
 
 /// A registry that denies everything, except that it reports subjects that begin with `new` as missing.
