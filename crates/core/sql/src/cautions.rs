@@ -242,28 +242,49 @@ impl Plan {
     /// much event time must pass for that, in milliseconds.
     pub fn wait_within_partitions_ms(&self) -> Option<i64> {
         let pipeline = &self.pipeline;
-        let delayed_joins = pipeline.joins().filter_map(|join| match join.method {
+        let last = pipeline.steps.iter().rposition(|step| window_wait_ms(step).is_some())?;
+        let (steps, later_steps) = pipeline.steps.split_at(last + 1);
+        let emits_on_close = match &steps[last] {
+            Step::Aggregate(aggregate) => aggregate.emit_final,
+            step => delays_records(step),
+        };
+
+        // Watermarks close the last window if a stream is repartitioned or followed before it. A
+        // joined table has no influence on them.
+        let is_mixed = |stream: &Pipeline, steps: &[Step]| {
+            self.options.followed_topics.contains(&stream.source.topic)
+                || steps.iter().any(|step| matches!(step, Step::Repartition { .. }))
+        };
+        let mut joined = pipeline.joins().filter(|it| matches!(it.method, JoinMethod::Streams(_)));
+        let has_mixed_input =
+            is_mixed(pipeline, steps) || joined.any(|it| is_mixed(&it.right, &it.right.steps));
+
+        // So they do if it gets delayed records, or if a later table keeps its earlier rows for them.
+        let is_lookup =
+            |step: &Step| matches!(step, Step::Join(it) if it.method == JoinMethod::StreamTable);
+        let holds_time = steps[..last].iter().any(delays_records)
+            || self.options.source_order && later_steps.iter().any(is_lookup);
+
+        window_wait_ms(&steps[last]).filter(|_| emits_on_close && !has_mixed_input && !holds_time)
+    }
+}
+
+/// The event time for which a step keeps a window open; `None` if it has no windows.
+fn window_wait_ms(step: &Step) -> Option<i64> {
+    match step {
+        Step::Join(join) => match join.method {
             JoinMethod::Streams(within) => {
                 Some(within.before_ms.max(within.after_ms) + within.grace_ms.unwrap_or(0))
             }
             _ => None,
-        });
-        let window = pipeline.aggregate().and_then(|it| it.window);
-        let mut waits =
-            delayed_joins.chain(window.map(|it| it.shape.length_ms() + it.grace_ms.unwrap_or(0)));
-
-        // With a second window, or a stream that is repartitioned or followed, watermarks close the
-        // windows. A joined table has no influence on them.
-        let (wait_ms, None) = (waits.next()?, waits.next()) else { return None };
-        let mut streams = pipeline.all().filter(|it| it.source.kind == SourceKind::Stream);
-        let has_watermarks = streams.any(|stream| {
-            self.options.followed_topics.contains(&stream.source.topic)
-                || stream.steps.iter().any(|step| matches!(step, Step::Repartition { .. }))
-        });
-        // So they do if a table keeps its earlier rows for delayed records.
-        let mut after_delay = pipeline.joins().skip_while(|join| !join.delays_records());
-        let has_history = self.options.source_order
-            && after_delay.any(|join| join.method == JoinMethod::StreamTable);
-        (self.emits_on_close() && !has_watermarks && !has_history).then_some(wait_ms)
+        },
+        Step::Aggregate(aggregate) => {
+            aggregate.window.map(|it| it.shape.length_ms() + it.grace_ms.unwrap_or(0))
+        }
+        _ => None,
     }
+}
+
+fn delays_records(step: &Step) -> bool {
+    matches!(step, Step::Join(join) if join.delays_records())
 }

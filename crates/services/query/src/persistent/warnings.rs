@@ -209,8 +209,12 @@ async fn awaited_partition(
     }
 
     // The time of a task is the latest among its partitions of the joined topics.
+    let sources = query.plan.sources();
+    let mut offsets = committed(server, application).await.ok()?;
+    offsets.retain(|partition, _| sources.iter().any(|it| it.topic == partition.topic));
+
     let mut times = BTreeMap::new();
-    for (partition, offset) in committed(server, application).await.ok()? {
+    for (partition, offset) in offsets {
         let time = OffsetMetadata::decode(&offset.metadata).map_or(-1, |it| it.partition_time);
         let latest = times.entry(partition.partition).or_insert((time, partition.clone()));
         if time > latest.0 {

@@ -7,7 +7,7 @@ use crate::case::{
 };
 use crate::check::difference;
 use crate::generate::START_MS;
-use crate::planning::PlanFormat;
+use crate::planning::{PlanFormat, Planning};
 
 /// A backlog of 24 records, which alternate between the topics and are scattered over three
 /// partitions. `tables` says which topics are tables.
@@ -172,4 +172,27 @@ fn a_stream_joins_each_version_of_an_aggregated_table() {
     let sums = Aggregate { key: Column::G, function: Function::Sum, window: None, min_rows: 1 };
     let sums = Query { shape: Shape::Aggregate(sums), ..Query::default() };
     is_corrected_since(PlanFormat::Second, &backlog(&[true, false], vec![sums, lookup(1, 2)]));
+}
+
+/// Such a query must also name the partition for which it waits.
+#[test]
+fn partitions_close_their_own_windows_unless_a_repartition_precedes_those() {
+    let [mut outer, mut inner] = [delaying_join(), delaying_join()];
+    outer.joins[0].on = [Column::K; 2];
+    inner.joins[0] = Join { kind: JoinKind::Inner, ..outer.joins[0] };
+
+    let count = Aggregate { key: Column::G, function: Function::Count, window: None, min_rows: 1 };
+    let shape = WindowShape::Tumbling { size_ms: 2_000 };
+    let window = Some(Window { shape, grace_ms: 0, emit_final: true });
+    outer.shape = Shape::Aggregate(count);
+    inner.shape = Shape::Aggregate(Aggregate { key: Column::K, window, ..count });
+
+    for (query, wait_ms) in [(outer, Some(7_000)), (inner, Some(2_000)), (delaying_join(), None)] {
+        let mut case = backlog(&[false, false], vec![query]);
+        case.topics.iter_mut().for_each(|topic| topic.partitioner = Partitioner::Murmur2);
+
+        let planning = Planning::of(&case, PlanFormat::Current).unwrap();
+        assert_eq!(planning.query(2).plan.wait_within_partitions_ms(), wait_ms);
+        assert_eq!(difference(&case, PlanFormat::Current), None);
+    }
 }
