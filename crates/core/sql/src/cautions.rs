@@ -205,6 +205,11 @@ impl Plan {
         let has_windows = aggregate.is_some_and(|it| it.window.is_some())
             || pipeline.joins().any(|join| matches!(join.method, JoinMethod::Streams(_)));
 
+        let waits_for_table =
+            |join: &Join| join.method == JoinMethod::StreamTable && join.right.repartitions();
+        let joins_after_waiting =
+            pipeline.joins().skip_while(|it| !waits_for_table(it)).count() > 1;
+
         let faults = [
             (joins_tables, "its join of tables may have kept deleted rows"),
             (
@@ -221,6 +226,7 @@ impl Plan {
                 "it may have kept deleted rows of a table, because it reads the clock or a random \
                  number",
             ),
+            (joins_after_waiting, "after a backlog its later joins can get rows of another time"),
             (has_unchecked_table, "it has a row twice if the source has its key in two partitions"),
             (
                 is_repartitioned && aggregate.is_some_and(|it| it.selects_by_position()),
@@ -249,15 +255,17 @@ impl Plan {
             step => delays_records(step),
         };
 
-        // Watermarks close the last window if a stream is repartitioned or followed before it. A
-        // joined table has no influence on them.
+        // Watermarks close the last window if a stream is repartitioned or followed before it. Such
+        // a table counts only if streams are joined too.
         let is_mixed = |stream: &Pipeline, steps: &[Step]| {
             self.options.followed_topics.contains(&stream.source.topic)
                 || steps.iter().any(|step| matches!(step, Step::Repartition { .. }))
         };
-        let mut joined = pipeline.joins().filter(|it| matches!(it.method, JoinMethod::Streams(_)));
+        let joins_streams = pipeline.joins().any(|it| matches!(it.method, JoinMethod::Streams(_)));
+        let joins_mixed =
+            |step: &Step| matches!(step, Step::Join(it) if is_mixed(&it.right, &it.right.steps));
         let has_mixed_input =
-            is_mixed(pipeline, steps) || joined.any(|it| is_mixed(&it.right, &it.right.steps));
+            is_mixed(pipeline, steps) || joins_streams && steps.iter().any(joins_mixed);
 
         // So they do if it gets delayed records, or if a later table keeps its earlier rows for them.
         let is_lookup =

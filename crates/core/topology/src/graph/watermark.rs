@@ -61,15 +61,29 @@ impl Graph {
         first_is_table: bool,
         store: Materialized,
     ) -> [Flow; 2] {
-        let is_direct = streams.map(|it| self.is_in_source_order(it));
-        if !self.uses_watermarks || is_direct == [true; 2] {
+        if !self.uses_watermarks || streams.iter().all(|it| self.is_in_source_order(it)) {
             return streams.map(Flow::clone);
         }
+        self.always_align(streams, first_is_table, store)
+    }
 
+    /// Whether an alignment can buffer a stream's records, while its task goes on with other inputs.
+    pub fn is_buffered(&self, stream: &Flow) -> bool {
+        self.has_alignment(&self.upstream([stream.node]).0)
+    }
+
+    /// Like [`Graph::align`], also for streams in source order. A join needs that if one of them
+    /// [is buffered](Graph::is_buffered). The graph must use watermarks.
+    pub fn always_align(
+        &mut self,
+        streams: [&Flow; 2],
+        first_is_table: bool,
+        store: Materialized,
+    ) -> [Flow; 2] {
         let (_, first_topics) = self.upstream([streams[0].node]);
         let first_is_followed = first_topics.iter().any(|topic| self.is_followed(*topic));
         let align = Arc::new(Align {
-            first_is_direct_table: first_is_table && is_direct[0],
+            first_is_direct_table: first_is_table && self.is_in_source_order(streams[0]),
             first_is_followed_table: first_is_table && first_is_followed,
             ..self.new_alignment(&streams, &store)
         });
@@ -142,6 +156,11 @@ impl Graph {
         stream.at(node)
     }
 
+    fn has_alignment(&self, nodes: &BTreeSet<NodeId>) -> bool {
+        let kind = |id: &NodeId| self.nodes[id.0].operator.watermark_kind();
+        nodes.iter().any(|id| kind(id) == Some(WatermarkKind::Alignment))
+    }
+
     fn is_user_topic(&self, topic: TopicId) -> bool {
         self.topics[topic.0 as usize].kind == TopicKind::User
     }
@@ -205,16 +224,20 @@ impl Graph {
                     .nodes
                     .iter()
                     .filter(|node| self.nodes[node.0].operator.watermark_kind() == Some(kind));
-                let (_, upstream) = self.upstream(nodes.copied());
+                let (feeding, upstream) = self.upstream(nodes.copied());
                 let (sources, internal): (Vec<_>, Vec<_>) =
                     upstream.into_iter().partition(|topic| self.is_user_topic(*topic));
                 let followed: Vec<_> =
                     sources.iter().copied().filter(|topic| self.is_followed(*topic)).collect();
 
                 let is_mixed = !internal.is_empty() || !followed.is_empty();
+                // One stream must not close the windows of another whose records are buffered.
+                let is_overtaken = sources.len() > 1 && self.has_alignment(&feeding);
                 let is_required = kind == WatermarkKind::Windows
                     && !sources.is_empty()
-                    && (self.always_uses_watermarks || self.delays_windowed_records(part));
+                    && (self.always_uses_watermarks
+                        || is_overtaken
+                        || self.delays_windowed_records(part));
                 if !is_mixed && !is_required {
                     continue;
                 }

@@ -65,11 +65,10 @@ impl Probe<'_> {
     pub(super) async fn find(&self, time: i64) -> Result<(i64, LogRanges)> {
         let kind = self.spec.kind;
         let mut time = match kind {
-            WatermarkKind::Windows => {
-                self.window_time(time).await?.min(self.origins_buffer_limit().await?)
-            }
+            WatermarkKind::Windows => self.window_time(time).await?,
             WatermarkKind::Alignment => self.alignment_time(time).await?,
         };
+        time = time.min(self.origins_buffer_limit().await?);
 
         for hop in &self.route.hops {
             let ranges = self.ranges(&self.readers([hop]).await?).await?;

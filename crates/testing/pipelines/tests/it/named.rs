@@ -196,3 +196,26 @@ fn partitions_close_their_own_windows_unless_a_repartition_precedes_those() {
         assert_eq!(difference(&case, PlanFormat::Current), None);
     }
 }
+
+#[test]
+fn later_joins_wait_for_the_records_that_a_lookup_buffers() {
+    let table = Join { right: 2, kind: JoinKind::Left, on: [Column::K; 2], within: None };
+    let within = Some(Within { before_ms: 4_000, after_ms: 4_000, grace_ms: Some(0) });
+    let later_joins = [
+        (true, table),
+        (true, Join { on: [Column::G, Column::K], ..table }),
+        (false, Join { kind: JoinKind::Inner, within, ..table }),
+    ];
+
+    for (is_table, join) in later_joins {
+        // Only the first table is derived, so that the stream waits for its writer.
+        let mut query = lookup(0, 3);
+        query.joins.push(join);
+        let copy = Query { from: 1, ..Query::default() };
+
+        let mut case = backlog_with_shared_keys(&[false, true, is_table], vec![copy, query]);
+        case.topics.iter_mut().for_each(|topic| topic.partitioner = Partitioner::Murmur2);
+        case.schedule.extend([Step::Start(1), Step::WaitMs(3_000)]);
+        assert_eq!(difference(&case, PlanFormat::Current), None, "{join:?}");
+    }
+}

@@ -35,11 +35,13 @@ impl Builder {
         }
         let mut flows = [&right, left].map(|side| self.storable(&side.flow, side.is_windowed));
         if is_lookup || join.emits_unmatched_at_once() {
-            flows = self.graph.align(
-                flows.each_ref(),
-                is_lookup,
-                Materialized::new(format!("align-{}", self.names)),
-            );
+            let store = Materialized::new(format!("align-{}", self.names));
+            // Plans of earlier formats have no store for the alignment after a buffered stream.
+            flows = if self.plan.source_order && self.graph.is_buffered(&flows[1]) {
+                self.graph.always_align(flows.each_ref(), is_lookup, store)
+            } else {
+                self.graph.align(flows.each_ref(), is_lookup, store)
+            };
         }
         let [flow, left] = flows;
         let right = Rows { flow, ..right };
