@@ -140,7 +140,7 @@ impl RegistryConverter {
             return reader.read(&bytes);
         }
 
-        let text = SchemaText::new(self.format, self.schema_text(schema)?);
+        let text = SchemaText::new(self.format, self.schema_text(schema, &self.options)?);
         let own = self.client.resolve(text).await.map_err(failure)?;
         let reader = self.reader(&own, own.codec().map_err(failure)?)?;
         self.write(data, &mut bytes)?;
@@ -162,11 +162,11 @@ impl RegistryConverter {
         }
     }
 
-    fn schema_text(&self, schema: Option<&Schema>) -> Result<String> {
+    fn schema_text(&self, schema: Option<&Schema>, options: &Options) -> Result<String> {
         Ok(match (self.format, schema) {
-            (SchemaType::Avro, _) => avro::schema_text(schema, &self.options)?,
-            (SchemaType::Protobuf, Some(schema)) => protobuf::schema_text(schema, &self.options)?,
-            (SchemaType::Json, Some(schema)) => json_schema::schema_text(schema, &self.options)?,
+            (SchemaType::Avro, _) => avro::schema_text(schema, options)?,
+            (SchemaType::Protobuf, Some(schema)) => protobuf::schema_text(schema, options)?,
+            (SchemaType::Json, Some(schema)) => json_schema::schema_text(schema, options)?,
             (format, None) => {
                 return Err(ConnectError::data(format!(
                     "A value without a schema cannot be written as {}",
@@ -177,10 +177,10 @@ impl RegistryConverter {
     }
 
     async fn target(&mut self, topic: &str, schema: Option<&Schema>) -> Result<Arc<Target>> {
-        let key = (topic.to_owned(), self.schema_text(schema)?);
+        let key = (topic.to_owned(), self.schema_text(schema, &self.options)?);
         let target = match self.targets_by_text.get(&key) {
             Some(target) => Arc::clone(target),
-            None => Arc::new(self.select(topic, &key.1).await.map_err(failure)?),
+            None => Arc::new(self.select_either_form(topic, schema, &key.1).await?),
         };
         if self.targets_by_text.len() >= MAX_CACHED {
             self.targets_by_text.clear();
@@ -193,6 +193,26 @@ impl RegistryConverter {
             self.targets.insert(schema, by_topic);
         }
         Ok(target)
+    }
+
+    /// Confluent's converter and release 0.2.0 register a Protobuf schema without the names of time
+    /// types. That form is used if the subject lacks `text` and cannot get it, because it is
+    /// read-only or the converter only looks schemas up.
+    async fn select_either_form(
+        &self,
+        topic: &str,
+        schema: Option<&Schema>,
+        text: &str,
+    ) -> Result<Target> {
+        let selected = self.select(topic, text).await;
+        if let Err(headwater_serdes::Error::Refused { status: 404 | 422, .. }) = selected {
+            let options = Options { names_time_types: false, ..self.options };
+            let unnamed = self.schema_text(schema, &options)?;
+            if unnamed != text {
+                return self.select(topic, &unnamed).await.map_err(failure);
+            }
+        }
+        selected.map_err(failure)
     }
 
     async fn select(&self, topic: &str, text: &str) -> headwater_serdes::Result<Target> {

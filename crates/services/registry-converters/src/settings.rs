@@ -199,6 +199,9 @@ pub(crate) struct Options {
     pub scrubs_names: bool,
     pub uses_full_names: bool,
     pub has_connect_metadata: bool,
+    /// Whether a Protobuf field has the name of its Debezium time type. A key's field does not,
+    /// because another schema id would change the key's bytes, and so its partition.
+    pub names_time_types: bool,
     pub labels_optional: bool,
     pub wraps_optional: bool,
     pub enums_as_numbers: bool,
@@ -243,6 +246,7 @@ impl Options {
                 || protobuf.uses_full_names
                 || protobuf.full_names_alias,
             has_connect_metadata: avro.has_connect_metadata,
+            names_time_types: format == SchemaType::Protobuf && !is_key,
             labels_optional: protobuf.labels_optional,
             wraps_optional: protobuf.wraps_optional,
             enums_as_numbers: protobuf.enums_as_numbers,

@@ -100,7 +100,7 @@ impl File<'_> {
             text += &format!(
                 "{label}{} {name} = {number}{};\n",
                 self.type_name(item, &name, &mut nested)?,
-                field_meta(item)
+                field_meta(item, self.options)
             );
         }
 
@@ -170,7 +170,7 @@ impl File<'_> {
 }
 
 /// Confluent's field option for the schema details that the Protobuf type cannot express.
-fn field_meta(schema: &Schema) -> String {
+fn field_meta(schema: &Schema, options: &Options) -> String {
     let parameter = |key: &str, value: &dyn std::fmt::Display| {
         format!("{{ key: \"{key}\", value: \"{value}\" }}")
     };
@@ -183,9 +183,21 @@ fn field_meta(schema: &Schema) -> String {
         }
         (_, SchemaType::Int8) => parameter("connect.type", &"int8"),
         (_, SchemaType::Int16) => parameter("connect.type", &"int16"),
+        (None, SchemaType::Int32 | SchemaType::Int64)
+            if options.names_time_types
+                && let Some(name) = schema.name().filter(|name| is_time_type(name)) =>
+        {
+            parameter("connect.name", &name)
+        }
         _ => return String::new(),
     };
     format!(" [(confluent.field_meta) = {{ params: [{parameters}] }}]")
+}
+
+/// Whether a schema's name is that of a Debezium time type, which gives a number its unit.
+fn is_time_type(name: &str) -> bool {
+    let simple = name.strip_prefix("io.debezium.time.");
+    simple.is_some_and(|it| it.bytes().all(|byte| byte.is_ascii_alphabetic()))
 }
 
 fn is_wrapped(schema: &Schema, options: &Options) -> bool {

@@ -1,6 +1,8 @@
 //! Round-trip tests that convert Connect data to each schema registry format and back.
 
-use headwater_connect_data::{ErrorKind, Schema, SchemaAndValue, SchemaBuilder, SchemaType, json};
+use headwater_connect_data::{
+    ErrorKind, Properties, Schema, SchemaAndValue, SchemaBuilder, SchemaType, json,
+};
 use headwater_serdes::{Part, SchemaText, Version, block_on};
 use headwater_testkit::{Random, seeds};
 
@@ -127,6 +129,38 @@ fn each_format_writes_a_change_event_and_reads_it_back() {
         concat!(env!("CARGO_MANIFEST_DIR"), "/testdata/change-event.txt").as_ref(),
         &report,
     );
+}
+
+/// A row with the microseconds of 01:01:40, in a field whose schema has this name.
+fn time_of_day(name: &str) -> SchemaAndValue {
+    let field = SchemaBuilder::new(SchemaType::Int64).name(name).optional().build();
+    data(SchemaBuilder::structure().field("at", field).build(), r#"{"at":3700000000}"#)
+}
+
+#[test]
+fn protobuf_names_the_time_types_of_values_and_accepts_the_schema_without_them() {
+    const MICRO_TIME: &str = "io.debezium.time.MicroTime";
+    let registry = Registry::start();
+    let (named, unnamed) = (time_of_day(MICRO_TIME), time_of_day("io.debezium.time.\"other\""));
+    let registering = &mut registry.converter("Protobuf", &[]);
+    let lookup = &mut registry.converter("Protobuf", &[("auto.register.schemas", "false")]);
+
+    let earlier = write(registering, "t", &unnamed).unwrap();
+    assert!(!registry.latest("t-value").contains("connect.name"));
+    assert_eq!(write(lookup, "t", &named).unwrap(), earlier);
+
+    let bytes = write(registering, "t", &named).unwrap();
+    let latest = registry.latest("t-value");
+    assert!(latest.contains("connect.name") && latest.contains(MICRO_TIME), "{latest}");
+    assert_eq!(read(registering, &bytes).unwrap(), read(registering, &earlier).unwrap());
+
+    let lookup = &mut registry.converter("Protobuf", &[("auto.register.schemas", "false")]);
+    assert_eq!(write(lookup, "t", &named).unwrap(), bytes);
+
+    let settings = Properties::from([("schema.registry.url".to_owned(), registry.url.clone())]);
+    let class = headwater_registry_converters::find("Protobuf").unwrap();
+    let keys = &mut class.create(&settings, true).unwrap();
+    assert_eq!(write(keys, "t", &named).unwrap(), write(keys, "t", &unnamed).unwrap());
 }
 
 #[test]
