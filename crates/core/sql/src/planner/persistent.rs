@@ -3,6 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use headwater_topology::Part;
+
 use super::Planner;
 use super::query::{Mode, QueryBody};
 use crate::ast::Query;
@@ -12,9 +14,18 @@ use crate::host::{Host, KeyPlacement};
 use crate::plan::{Options, Pipeline, Step};
 use crate::record::KeyRewriter;
 use crate::source::{Source, SourceKind};
+use crate::types::Type;
 
 /// The number of records whose keys show how a topic's writer serializes them.
 const SAMPLED_KEYS: usize = 20;
+
+/// Whether JSON libraries agree on some values of a source's key, and differ on others. Python
+/// escapes `ë`, Go `&` and PHP `/`, and JavaScript writes the double 1.0 as `1`.
+fn has_value_dependent_form(source: &Source) -> bool {
+    let varies =
+        |ty: &Type| matches!(ty, Type::String | Type::Bytes | Type::Double | Type::Decimal { .. });
+    source.fields(Part::Key).iter().any(|column| column.ty.contains(&varies))
+}
 
 impl Planner<'_> {
     pub(super) fn new_options(&self, first_source: &Source) -> Result<Options> {
@@ -76,7 +87,7 @@ impl Planner<'_> {
     }
 
     fn is_hashed(&self, source: &Source) -> Result<bool> {
-        let has_writer = || self.catalog.writers(&source.name).any(|query| query.owner.is_some());
+        let has_writer = || self.has_writer(source);
         match self.properties.get("ksql.source.partitioner").map(|it| it.to_lowercase()).as_deref()
         {
             // The setting names the hash function, and says nothing about the bytes that are hashed.
@@ -93,8 +104,12 @@ impl Planner<'_> {
         })
     }
 
-    /// Whether a topic's sampled keys have the bytes that a query would write for them; `None` if
-    /// they could have others, and there is no sample.
+    fn has_writer(&self, source: &Source) -> bool {
+        self.catalog.writers(&source.name).any(|query| query.owner.is_some())
+    }
+
+    /// Whether a topic's sampled keys show that its writer serializes keys as a query would; `None`
+    /// if it might not, and there is no sample.
     fn has_own_key_bytes(&self, source: &Source) -> Result<Option<bool>> {
         let Some(rewriter) = KeyRewriter::new(source, self.host)? else { return Ok(Some(true)) };
         let records = match self.topics.sample(&source.topic, SAMPLED_KEYS) {
@@ -104,7 +119,13 @@ impl Planner<'_> {
         };
 
         let keys = records.iter().filter_map(|record| record.key.as_deref());
-        Ok(keys.map(|key| rewriter.rewritten(key).is_none()).reduce(|all, next| all && next))
+        match keys.map(|key| rewriter.rewritten(key).is_none()).reduce(|all, next| all && next) {
+            // Only with one partition does the form of a later key make no difference.
+            Some(true) if has_value_dependent_form(source) && !self.has_writer(source) => {
+                Ok(Some(self.topics.describe(&source.topic)?.is_some_and(|it| it.partitions == 1)))
+            }
+            are_own => Ok(are_own),
+        }
     }
 }
 

@@ -232,3 +232,23 @@ fn json_keys_of_another_form_are_repartitioned_or_stop_the_query() {
     it.produce(rows("own", "id"));
     it.await_error("T", "serialized in another form");
 }
+
+#[test]
+fn a_json_key_with_escapes_is_counted_although_the_sample_had_none() {
+    let it = Fixture::start(&[("s", 4)]);
+    let records = |name: &'static str| {
+        (0..30).map(move |n| Record::new("s", r#"{"v":1}"#).with_key(format!(r#""{name}{n}""#)))
+    };
+    it.produce(records("Ann"));
+    it.run(&format!(
+        "SET 'auto.offset.reset' = 'earliest';
+         CREATE STREAM s (k STRING KEY, v INT) WITH (kafka_topic='s', format='JSON'); {COUNT}"
+    ));
+
+    // Python's `json.dumps` writes the first form, and a query the second.
+    it.produce(records(r"Zo\u00eb").chain(records("Zoë")));
+    it.await_rows("SELECT COUNT(*), SUM(n) FROM t;", "[60,90]");
+    for n in 0..10 {
+        it.await_rows(&format!("SELECT n FROM t WHERE k = 'Zoë{n}';"), "[2]");
+    }
+}
