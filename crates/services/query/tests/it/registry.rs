@@ -76,7 +76,7 @@ fn a_denial_of_the_registry_is_forbidden_and_names_the_subject() {
 
     // Only the record's own schema is denied to this query.
     it.produce([Record::new("new", vec![0, 0, 0, 0, 1, 2])]);
-    it.run(&declaration("n", "(v INT)", "kafka_topic='new'"));
+    it.run("CREATE SOURCE STREAM n (v INT) WITH (value_format='AVRO', kafka_topic='new');");
     let rows = it.server.client().post("/query-stream", "SELECT * FROM n;").text();
     assert!(rows.contains(r#""error_code":40300"#) && rows.contains("subject new-value"), "{rows}");
 }
