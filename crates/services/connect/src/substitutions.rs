@@ -7,7 +7,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use headwater_connect_data::transforms::TransformChain;
-use headwater_connect_data::{ConfigDef, Field, Properties, Record, Result, Value};
+use headwater_connect_data::{ConfigDef, Field, Properties, Record, Result, SchemaType, Value};
 use headwater_connector_api::Context;
 use headwater_connector_api::gaps::{Gap, GapSubject, Repair};
 
@@ -30,8 +30,9 @@ pub(crate) struct Substitutions {
     keeps_nulls: Option<String>,
     /// Whether the converter writes a null scalar so that it is read as zero.
     writes_zero: bool,
-    /// Whether the converter drops the names of Debezium's types.
-    drops_type_names: bool,
+    /// Whether the converter writes Protobuf, which has no null list, and whose readers in Connect
+    /// do not get the names of Debezium's types.
+    is_protobuf: bool,
     /// Whether a transform is `ExtractNewRecordState`, which drops truncate events.
     drops_truncates: bool,
     context: Context,
@@ -60,7 +61,7 @@ impl Substitutions {
             exact_transforms: exact_transforms(connector)?,
             keeps_nulls,
             writes_zero: is_default(LABELS_OPTIONAL) && is_default(WRAPS_OPTIONAL),
-            drops_type_names: converter.setting(LABELS_OPTIONAL).is_some(),
+            is_protobuf: converter.setting(LABELS_OPTIONAL).is_some(),
             drops_truncates: connector.iter().any(|(name, class)| {
                 name.starts_with("transforms.")
                     && name.ends_with(".type")
@@ -148,9 +149,16 @@ impl Substitutions {
                      value.converter and value.converter.{LABELS_OPTIONAL}=true."
                 )
             });
+        } else if let Some(field) = find(self.is_protobuf, &has_null_collection) {
+            self.count(CONVERTED_NULLS, &record.topic, |_| {
+                format!(
+                    "null in an array or map such as {field} is read as an empty one, because \
+                     Protobuf cannot tell them apart. Use another converter."
+                )
+            });
         }
 
-        if let Some(field) = find(self.drops_type_names, &has_debezium_time) {
+        if let Some(field) = find(self.is_protobuf, &has_debezium_time) {
             self.count(LOST_TYPES, &record.topic, |_| {
                 format!(
                     "Protobuf drops the type of a date or time such as {field}, so a sink gets a \
@@ -217,6 +225,10 @@ fn has_replaceable_null(field: &Field, value: &Value) -> bool {
 /// Kafka's logical types are Protobuf messages, which can be absent.
 fn has_null_scalar(field: &Field, value: &Value) -> bool {
     value.is_null() && field.schema.schema_type().is_primitive() && field.schema.logical().is_none()
+}
+
+fn has_null_collection(field: &Field, value: &Value) -> bool {
+    value.is_null() && matches!(field.schema.schema_type(), SchemaType::Array | SchemaType::Map)
 }
 
 fn has_debezium_time(field: &Field, value: &Value) -> bool {
@@ -320,6 +332,25 @@ mod tests {
             let replaces_default = after == &null_tier && !expected.is_empty();
             assert_eq!(gaps.len(), usize::from(replaces_default));
             assert_eq!(Vec::from_iter(report.gauges.into_values()), vec![2; expected.len()]);
+        }
+    }
+
+    #[test]
+    fn a_null_array_is_counted_in_protobuf_whatever_the_settings() {
+        let tags = SchemaBuilder::array(Schema::string()).optional().build();
+        let schema = SchemaBuilder::structure().field("tags", tags).build();
+        let given = properties([(LABELS_OPTIONAL, "true")]);
+
+        for (class, expected) in [("ProtobufConverter", Some(&1)), ("AvroConverter", None)] {
+            let mut checked = substitutions(&Properties::new(), class, &given);
+            for tags in [Value::Null, Value::Array(Vec::new())] {
+                let row = Struct::from_values(schema.clone(), vec![tags]);
+                checked.check_serialized(&Record::new("orders", SchemaAndValue::NULL, row.into()));
+            }
+
+            let report = checked.context.report();
+            assert_eq!(report.gauges.get(CONVERTED_NULLS), expected, "{class}");
+            assert_eq!(report.warnings.concat().contains("such as tags"), expected.is_some());
         }
     }
 
