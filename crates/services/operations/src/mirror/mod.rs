@@ -16,6 +16,7 @@
 
 mod checkpoint;
 mod groups;
+mod log_start;
 mod records;
 mod schemas;
 mod switch;
@@ -230,8 +231,8 @@ impl<'a> Mirror<'a> {
         for (name, mirrored) in &self.partitions {
             status.total += mirrored.source.end - mirrored.source.start;
             status.lag += mirrored.lag();
-            status.is_settled &= self.topics[&name.topic].failure.is_some()
-                || mirrored.copy.end >= mirrored.stable_offset;
+            status.is_settled &=
+                self.topics[&name.topic].failure.is_some() || mirrored.is_settled();
         }
         status.caught_up = status.is_settled && status.failures.is_empty() && status.topics > 0;
         status

@@ -14,6 +14,7 @@ use headwater_client::{ErrorCode, TopicPartition};
 use headwater_records::copy::CopyBuffer;
 
 use super::checkpoint::{self, Checkpoint};
+use super::log_start::StartWait;
 use super::{COPY_AGAIN, Clusters, Mirror, PARTITIONS_AT_ONCE};
 use crate::error::{Error, Result};
 use crate::partition_log::{FetchedBatch, PartitionLog, invalid_batch, truncated};
@@ -40,6 +41,7 @@ pub(super) struct Mirrored {
     pub checkpoint: Option<Checkpoint>,
     /// Whether the partition's offsets were listed in the current mirroring pass.
     is_listed: bool,
+    start_wait: StartWait,
 }
 
 impl Mirror<'_> {
@@ -102,6 +104,11 @@ impl Mirror<'_> {
                 copy: copy_start..copy_end,
                 checkpoint,
                 is_listed: true,
+                start_wait: if copy_start < start {
+                    mirrored.start_wait
+                } else {
+                    StartWait::default()
+                },
             };
         }
     }
@@ -195,6 +202,10 @@ impl Mirrored {
         (self.source.end - self.copy.end.max(self.source.start)).max(0)
     }
 
+    pub(super) fn is_settled(&self) -> bool {
+        self.copy.end >= self.stable_offset && !self.start_wait.is_waiting()
+    }
+
     /// Copies a partition's missing batches to the target. An error clears the cached checkpoint,
     /// so the next pass loads the stored one.
     async fn catch_up(
@@ -234,13 +245,20 @@ impl Mirrored {
             )));
         }
 
+        let adopts_start = self.copy.start < self.source.start
+            && self.start_wait.may_adopt(source, self.source.start).await?;
         if self.copy.end < self.source.start {
+            if !adopts_start {
+                self.checkpoint = Some(checkpoint);
+                return Ok(());
+            }
+
             checkpoint = checkpoint.in_epoch(-1, self.copy.end);
             checkpoint::store(copy.admin, &[(copy.name.clone(), checkpoint.at(self.copy.end))])
                 .await?;
             self.append(copy, &[], self.source.start).await?;
         }
-        if self.copy.start < self.source.start {
+        if adopts_start {
             copy.start_at(self.source.start).await?;
             self.copy.start = self.source.start;
         }

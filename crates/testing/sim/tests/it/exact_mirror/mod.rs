@@ -214,3 +214,9 @@ fn the_target_has_the_sources_records_at_their_offsets() {
         run(seed);
     }
 }
+
+/// The source's leader deletes records, and fails before its followers have deleted them.
+#[test]
+fn a_log_start_that_moves_back_does_not_stop_the_copy() {
+    run(10_044);
+}
