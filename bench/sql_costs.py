@@ -1,4 +1,4 @@
-"""The cost of history queries beside DuckDB, of a table above the memory limit, and of idle persistent queries.
+"""The cost of history queries beside DuckDB, of a table above the memory limit, of a large Top-N, and of idle persistent queries.
 
     cargo build --release -p headwater && bench/run sql costs
 
@@ -110,6 +110,29 @@ def table(broker: Broker, work: Path, scale: float) -> None:
             print(f"| `{query}` | {cpu_s:.2f} | {elapsed_s:.2f} | {server.status('VmHWM') // 1024} | {'right' if rows == [expected] else 'WRONG'} |")
 
 
+def top(broker: Broker, work: Path, scale: float) -> None:
+    count = int(1_000_000 * scale)
+    scores = [n * 7919 % 1_000_003 for n in range(count)]
+    leaders = sorted(range(count), key=lambda n: -scores[n])
+
+    # The five best rows are deleted at the end, so the query must still have the others.
+    rows = [f'key-{n}\t{{"board":1,"score":{score}}}\n' for n, score in enumerate(scores)]
+    load(broker, work / "scores.txt", rows + [f"key-{n}\t\n" for n in leaders[:5]], "-K", "\t", "-Z")
+    expected = [(place, f"key-{n}") for place, n in enumerate(leaders[5:15], 1)]
+
+    with running_server(broker, work, "top") as server:
+        def has_result() -> None:
+            must(server.request("GET", "/queries")[1][0]["state"] == "RUNNING", "the query does not run")
+            must(server.measure("SELECT place, k FROM best ORDER BY place")[0] == expected, "the ten best rows differ")
+
+        server.execute("CREATE TABLE scores (k STRING PRIMARY KEY, board INT, score INT) WITH (kafka_topic='scores', value_format='JSON');")
+        server.execute("SET 'auto.offset.reset' = 'earliest'; CREATE TABLE best WITH (key_format='JSON') AS SELECT board, place, k FROM ("
+                       "SELECT board, k, ROW_NUMBER() OVER (PARTITION BY board ORDER BY score DESC) AS place FROM scores) WHERE place <= 10;")
+        eventually(has_result, 1800, every=5)
+        print("| Query | CPU s | Peak MiB (aim 256) |\n| --- | ---: | ---: |\n"
+              f"| the ten best of {count:,} rows | {server.cpu_s():.0f} | {server.status('VmHWM') // 1024} |")
+
+
 def idle(broker: Broker, work: Path, scale: float) -> None:
     count = max(int(50 * scale), len(IDLE_QUERIES))
     seconds = max(40 * scale, 2)
@@ -134,7 +157,7 @@ def idle(broker: Broker, work: Path, scale: float) -> None:
 
 
 def main() -> None:
-    parts = {"history": history, "table": table, "idle": idle}
+    parts = {"history": history, "table": table, "top": top, "idle": idle}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--scale", type=float, default=1, help="multiplies the records, the table's memory limit and the idle queries (1)")
     parser.add_argument("--only", default=".*", metavar="REGEX", help=f"only these of: {', '.join(parts)}")
