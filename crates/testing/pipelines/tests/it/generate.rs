@@ -217,6 +217,11 @@ fn schedule(random: &mut Random, case: &Case, queries: usize) -> Vec<Step> {
         }
     }
 
+    if case.disorder_ms > 0 {
+        time += 30_000;
+        steps.extend(delayed_partners(case, time).into_iter().map(Step::Send));
+    }
+
     // Later updates of a key would repair a row that a join has wrongly kept, so this comes last.
     if case.topics.iter().any(|topic| topic.is_table) && !random.chance(3) {
         steps.extend((0..queries).map(Step::Start));
@@ -225,6 +230,19 @@ fn schedule(random: &mut Random, case: &Case, queries: usize) -> Vec<Step> {
         steps.extend(events.into_iter().map(Step::Send));
     }
     steps
+}
+
+/// A record at `time`, and then a delayed one with its key in each stream. No earlier record is in
+/// their windows, so an outer join must keep the first of them for its grace period.
+fn delayed_partners(case: &Case, time: i64) -> Vec<Event> {
+    let streams: Vec<_> = (0..case.topics.len()).filter(|it| !case.is_table(*it)).collect();
+    let event = |(topic, time): (&usize, i64)| {
+        let value = Some([Some(1), Some(time % 997)]);
+        Event { topic: *topic, time, key: Some(1), value }
+    };
+
+    let on_time = streams.iter().zip(time - streams.len() as i64..);
+    on_time.chain(streams.iter().zip(time - case.disorder_ms..)).map(event).collect()
 }
 
 /// Updates and deletes rows of all tables at once, so that one commit has changes of both sides of a
