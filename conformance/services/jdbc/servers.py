@@ -1,7 +1,9 @@
 """PostgreSQL and MariaDB with URLs, TLS and password users."""
 import os
 import shutil
+import signal
 import subprocess
+import time
 from pathlib import Path
 
 from harness.databases import MariaDB, PostgreSQL
@@ -45,17 +47,20 @@ class Postgres(PostgreSQL):
 
     def kill(self) -> None:
         """Kills the sessions too, as a crash of the machine would."""
+        # A running server would replace the killed processes, and the new ones would keep its shared memory.
+        self.signal(signal.SIGSTOP)
         for child in Path(f"/proc/{self.pid}/task/{self.pid}/children").read_text().split():
             subprocess.run(["kill", "-KILL", child], check=False, capture_output=True)
         super().kill()
 
     def start(self) -> None:
         """A session of the killed server may still hold its shared memory, and then the new one exits."""
-        for attempts_left in reversed(range(20)):
+        deadline = time.monotonic() + 60
+        while True:
             try:
                 return super().start()
             except RuntimeError:
-                if not attempts_left:
+                if time.monotonic() > deadline:
                     raise
 
 
