@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 
 use headwater_database::{Connection, Dialect, Result, Row, TableName};
 
+const PADDED_COLLATION: &str = "utf8mb4_bin";
+
 /// A table's definition. It is read again for each batch, and a change invalidates mappings and
 /// prepared statements.
 #[derive(Debug, PartialEq)]
@@ -23,6 +25,8 @@ pub(super) struct ColumnDefinition {
     /// Whether the column's collation compares strings byte by byte, apart from trailing spaces, so
     /// that different strings are different keys.
     pub compares_bytes: bool,
+    /// Whether the column has a collation of MySQL under which different strings can be equal.
+    pub merges_texts: bool,
     /// Whether the column is `GENERATED ALWAYS AS IDENTITY`, so that an UPDATE cannot set it.
     pub is_insert_only: bool,
     /// Whether the database supplies a value if an INSERT omits the column.
@@ -58,6 +62,7 @@ impl Definition {
                 ColumnDefinition {
                     type_name: text(1),
                     compares_bytes: flag(2),
+                    merges_texts: flag(8),
                     is_insert_only: flag(3),
                     has_default: flag(4),
                     details: text(5),
@@ -85,6 +90,14 @@ pub(super) async fn has_independent_rows(
 ) -> Result<bool> {
     let sql = Queries::new(table, connection.dialect()).independence();
     Ok(connection.query_cell(&sql).await?.is_true())
+}
+
+/// The collation for text keys on MySQL. `utf8mb4_bin` ignores trailing spaces, so it is only the
+/// choice for a server that has no other binary collation.
+pub(super) async fn key_collation(connection: &mut Connection) -> Result<String> {
+    let sql = "SELECT MIN(collation_name) FROM information_schema.collations WHERE collation_name \
+               IN ('utf8mb4_0900_bin', 'utf8mb4_nopad_bin')";
+    Ok(connection.query_cell(sql).await?.into_text().unwrap_or_else(|| PADDED_COLLATION.to_owned()))
 }
 
 /// A warning if a foreign key makes a delete from the table remove or change other rows.
@@ -144,7 +157,7 @@ impl Queries {
             Dialect::MySql => format!(
                 "SELECT column_name, data_type, RIGHT(collation_name, 4) = '_bin' AND data_type <> 'enum', 0,
                    column_default IS NOT NULL OR extra LIKE '%auto_increment%', CONCAT_WS(' ', column_type, is_nullable, extra),
-                   datetime_precision
+                   datetime_precision, NULL, collation_name NOT REGEXP '_(0900|nopad)_bin$' AND data_type <> 'enum'
                  FROM information_schema.columns WHERE table_schema = {schema} AND table_name = {name}"
             ),
             Dialect::Sqlite => format!(

@@ -85,6 +85,20 @@ pub(super) fn rounded_values(table: &TableName, column: &str) -> Gap {
         )
 }
 
+/// This gap has no position either. A reset of the offsets is no remedy for it, because the new
+/// type may reject the records from before the source's change.
+pub(super) fn coerced_values(table: &TableName, column: &str, sql_type: &str) -> Gap {
+    let cause = format!(
+        "The column {column:?} of {table} has another type than its source, so the database stores \
+         other values. The gauge coerced_values counts them."
+    );
+    Gap::new(GapSubject::Resource(format!("{table}.{column}")), "coerced-values", cause)
+        .with_remedy(format!(
+            "Change the column's type to {sql_type}, and take an incremental snapshot of the source \
+             table."
+        ))
+}
+
 /// A gap at the position of a record. It ends when a verification of the sink finds no difference.
 fn gap(subject: GapSubject, kind: &str, cause: String, partition: &Partition, offset: i64) -> Gap {
     Gap::new(subject, kind, cause)

@@ -13,6 +13,7 @@ pub(super) struct Losses {
     pub truncates: i64,
     pub replaced_nulls: i64,
     pub rounded_values: i64,
+    pub coerced_values: i64,
     pub unresolved_tombstones: i64,
 }
 
@@ -23,6 +24,7 @@ impl Losses {
             ("skipped_truncates", self.truncates),
             ("records_with_replaced_nulls", self.replaced_nulls),
             ("rounded_values", self.rounded_values),
+            ("coerced_values", self.coerced_values),
             ("unresolved_tombstones", self.unresolved_tombstones),
         ];
         for (gauge, count) in gauges.into_iter().filter(|(_, count)| *count > 0) {

@@ -10,9 +10,10 @@ use headwater_connector_api::{Context, Partition, SinkRecord};
 use headwater_database::{Cell, Column, ColumnType, Dialect, Table, TableName};
 
 use super::catalog::{ColumnDefinition, Definition, Triggers};
+use super::coercion::is_coerced;
 use super::event::is_change_event;
 use super::settings::{InsertMode, KeyMode, Settings};
-use super::types::{LogicalType, loses_precision};
+use super::types::{LogicalType, loses_precision, sql_type};
 use super::values::Encoder;
 use super::widening::{Capacity, Misfit};
 
@@ -369,7 +370,7 @@ impl Mapping {
 
     /// Warns about destination columns that will not store the source's values exactly, for example
     /// because they are less precise.
-    pub(super) fn warn(&self, settings: &Settings, context: &Context) {
+    pub(super) fn warn(&self, record: &Record, settings: &Settings, context: &Context) {
         let warn = |message: &str, applies: fn(&Binding) -> bool| {
             let columns = self.columns.iter().filter(|it| applies(it));
             let names: Vec<_> =
@@ -384,6 +385,22 @@ impl Mapping {
                 |it| loses_precision(&it.field.schema, it.column.column_type),
             );
         }
+
+        // A MySQL source usually has the same collation as its copy.
+        let connector = record.value.value.get("source").and_then(|it| it.get("connector"));
+        if connector.and_then(Value::as_str) == Some("postgresql") {
+            warn(
+                "Rows overwrite each other if their keys differ only in case, accents or trailing \
+                 spaces, unless these columns get the collation utf8mb4_0900_bin or \
+                 utf8mb4_nopad_bin",
+                |it| {
+                    it.field.is_key
+                        && it.meaning == LogicalType::Plain
+                        && it.definition.merges_texts
+                },
+            );
+        }
+
         // Give the warning about optional fields with defaults for only one table: the task status
         // holds only a few warnings.
         if let Some(message) = &settings.null_warning
@@ -406,16 +423,21 @@ impl Mapping {
         self.relaxable.iter().filter(needs_null).cloned().collect()
     }
 
+    /// The columns that `change` writes, with their values.
+    fn written<'a>(&'a self, change: &'a Change) -> impl Iterator<Item = (&'a Binding, &'a Cell)> {
+        let layout = &change.layout;
+        let is_written =
+            |it: &&Binding| !layout.is_partial || layout.columns.contains(&it.column.name);
+        self.columns.iter().filter(is_written).zip(&change.cells)
+    }
+
     /// The columns that cannot hold their values of `change`.
     fn misfits<'a>(
         &'a self,
         change: &'a Change,
         dialect: Dialect,
     ) -> impl Iterator<Item = (&'a Binding, Misfit)> {
-        let layout = &change.layout;
-        let is_written =
-            |it: &&Binding| !layout.is_partial || layout.columns.contains(&it.column.name);
-        let cells = self.columns.iter().filter(is_written).zip(&change.cells);
+        let cells = self.written(change);
         cells.filter_map(move |(it, cell)| Some((it, it.capacity(dialect).misfit(cell)?)))
     }
 
@@ -439,6 +461,23 @@ impl Mapping {
     pub(super) fn rounded_columns(&self, change: &Change, dialect: Dialect) -> Vec<String> {
         let rounded = self.misfits(change, dialect).filter(|(_, it)| *it == Misfit::Rounded);
         rounded.map(|(it, _)| it.column.name.clone()).collect()
+    }
+
+    /// The columns that store a value of a change event as another kind of value, each with the
+    /// type that its field needs. The table's owner may want that for other records.
+    pub(super) fn coerced_columns(
+        &self,
+        change: &Change,
+        dialect: Dialect,
+    ) -> Vec<(String, String)> {
+        let is_changed = |(it, cell): &(&Binding, &Cell)| {
+            change.is_change_event
+                && is_coerced(cell, (&it.field.schema, it.meaning), it.column.column_type, dialect)
+        };
+        let with_type = |(Binding { field, column, .. }, _): (&Binding, &Cell)| {
+            (column.name.clone(), sql_type(&field.schema, field.is_key, dialect))
+        };
+        self.written(change).filter(is_changed).map(with_type).collect()
     }
 
     /// Whether [`Self::change`] writes a field's default in place of a null of `row`.

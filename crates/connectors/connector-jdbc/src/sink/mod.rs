@@ -3,6 +3,7 @@
 
 mod alteration;
 mod catalog;
+mod coercion;
 mod deferral;
 mod event;
 mod gaps;

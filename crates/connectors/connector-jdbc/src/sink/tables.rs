@@ -9,9 +9,10 @@ use headwater_database::{Cell, ColumnType, Connection, Dialect, ErrorKind, Table
 use tracing::info;
 
 use super::alteration::Alteration;
+use super::catalog::key_collation;
 use super::mapping::Field;
 use super::settings::Settings;
-use super::types::{LogicalType, sql_type};
+use super::types::{LogicalType, MYSQL_TEXT_KEY, sql_type};
 use super::values::Encoder;
 
 /// Caches table metadata during one `put`, so that rejected records do not each cost a catalog
@@ -58,7 +59,12 @@ impl Tables {
         let mut table = match self.find(connection, name, settings).await? {
             Some(table) => table,
             None => {
-                let sql = |has_defaults| create_table(name, fields, has_defaults, settings);
+                let collation = match dialect {
+                    Dialect::MySql => key_collation(connection).await?,
+                    _ => String::new(),
+                };
+                let sql =
+                    |has_defaults| create_table(name, fields, has_defaults, &collation, settings);
                 self.alter_with_defaults(connection, name, sql, |_| true).await?
             }
         };
@@ -302,6 +308,7 @@ fn create_table(
     name: &TableName,
     fields: &[Field],
     has_defaults: bool,
+    key_collation: &str,
     settings: &Settings,
 ) -> String {
     let dialect = settings.dialect();
@@ -310,7 +317,13 @@ fn create_table(
         let is_mandatory = !field.schema.is_optional() && field.schema.default_value().is_none();
         let is_required = field.is_key || (is_mandatory && !settings.adds_columns);
         let constraint = if is_required { " NOT NULL" } else { "" };
-        column(field, has_defaults, settings) + constraint
+
+        // MySQL's default collation ignores case.
+        let collation = match sql_type(&field.schema, field.is_key, dialect) == MYSQL_TEXT_KEY {
+            true => format!(" COLLATE {key_collation}"),
+            false => String::new(),
+        };
+        column(field, has_defaults, settings) + &collation + constraint
     };
     let mut parts: Vec<String> = fields.iter().map(column).collect();
     let key: Vec<String> = fields

@@ -108,7 +108,7 @@ impl Target {
         }
 
         let mapping = Mapping::new(record, row, fields, &table, &self.definition, settings)?;
-        mapping.warn(settings, context);
+        mapping.warn(record, settings, context);
         self.mappings.truncate(MAX_SCHEMAS - 1);
         self.mappings.insert(0, mapping);
         Ok(&self.mappings[0])

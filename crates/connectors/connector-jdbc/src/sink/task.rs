@@ -17,7 +17,7 @@ use tracing::info;
 use super::catalog::has_independent_rows;
 use super::deferral::Deferral;
 use super::event::{Event, SOURCE_FIELD, table_name};
-use super::gaps::{rounded_values, unordered_truncate, unresolved_tombstone};
+use super::gaps::{coerced_values, rounded_values, unordered_truncate, unresolved_tombstone};
 use super::losses::Losses;
 use super::mapping::Change;
 use super::plan::{may_move, plan};
@@ -207,6 +207,10 @@ impl Task {
         for column in mapping.rounded_columns(&change, settings.dialect()) {
             batch.losses.rounded_values += 1;
             context.report_gap(rounded_values(&change.layout.table, &column));
+        }
+        for (column, sql_type) in mapping.coerced_columns(&change, settings.dialect()) {
+            batch.losses.coerced_values += 1;
+            context.report_gap(coerced_values(&change.layout.table, &column, &sql_type));
         }
         batch.losses.replaced_nulls +=
             i64::from(row.is_some_and(|row| mapping.replaces_null(row, settings)));

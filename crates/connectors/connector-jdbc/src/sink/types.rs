@@ -6,6 +6,9 @@ use headwater_database::{ColumnType, Dialect};
 
 use crate::time::{MICROSECOND, MILLISECOND, Nanos};
 
+/// The type of a text key on MySQL, which cannot index unbounded text.
+pub(super) const MYSQL_TEXT_KEY: &str = "VARCHAR(255)";
+
 /// A field's logical type, such as decimal or date, which the underlying Connect value type alone
 /// does not show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,10 +75,7 @@ impl LogicalType {
 
 /// Chooses the SQL type with which to create a column for a Connect schema.
 pub(super) fn sql_type(schema: &Schema, is_key: bool, dialect: Dialect) -> String {
-    // Use a bounded, case-sensitive type for text keys: MySQL cannot index unbounded text, and by
-    // default ignores case in comparisons.
-    let text =
-        ["TEXT", if is_key { "VARCHAR(255) COLLATE utf8mb4_bin" } else { "LONGTEXT" }, "TEXT"];
+    let text = ["TEXT", if is_key { MYSQL_TEXT_KEY } else { "LONGTEXT" }, "TEXT"];
     let binary = if is_key { "VARBINARY(255)" } else { "LONGBLOB" };
 
     let types = match (LogicalType::of(schema), schema.schema_type()) {

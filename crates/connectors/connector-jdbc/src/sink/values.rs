@@ -253,6 +253,8 @@ impl Encoder<'_> {
                 self.logical(value, meaning, ColumnType::Instant)?.into_text().into()
             }
             Value::Boolean(flag) => (*flag).into(),
+            Value::Float32(number) if !number.is_finite() => non_finite((*number).into()),
+            Value::Float64(number) if !number.is_finite() => non_finite(*number),
             Value::Float32(number) => (*number).into(),
             Value::Float64(number) => (*number).into(),
             Value::Array(items) => Json::Array(
@@ -295,6 +297,16 @@ fn bit_string(bytes: &[u8], length: usize) -> String {
     let bits: String = bytes.iter().rev().map(|byte| format!("{byte:08b}")).collect();
     let length = if length > usize::from(u16::MAX) { 0 } else { length };
     format!("{:0>length$}", bits.trim_start_matches('0'))
+}
+
+/// JSON has no such number, so it becomes a string, as in PostgreSQL's `to_json`.
+fn non_finite(number: f64) -> Json {
+    match number {
+        f64::INFINITY => "Infinity",
+        f64::NEG_INFINITY => "-Infinity",
+        _ => "NaN",
+    }
+    .into()
 }
 
 fn infinity(sign: i64) -> String {

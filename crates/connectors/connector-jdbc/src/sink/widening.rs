@@ -62,6 +62,10 @@ impl Capacity<'_> {
                 let [given, stored] = [&*text, &stored].map(|it| it.parse::<BigDecimal>().ok());
                 rounded_if(given != stored)
             }
+            // MariaDB's JSON is text, and has another type name.
+            (_, Cell::Text(text)) if self.dialect == Dialect::MySql && self.type_name == "json" => {
+                rounded_if(has_long_number(text))
+            }
             (ColumnType::Date, Cell::Text(text)) => {
                 let time = text.split(' ').nth(1).filter(|time| time.contains(':'))?;
                 rounded_if(time.contains(|it: char| matches!(it, '1'..='9')))
@@ -154,6 +158,24 @@ fn is_single(number: f64) -> bool {
     number.is_nan() || f64::from(single) == number || single.to_string().parse() == Ok(number)
 }
 
+/// Whether a JSON text has a number that neither a 64-bit integer nor a double holds. Those are the
+/// only numbers that MySQL parses.
+fn has_long_number(json: &str) -> bool {
+    let is_rounded = |number: &str| {
+        let is_integer = number.parse::<i64>().is_ok() || number.parse::<u64>().is_ok();
+        let as_double = || number.parse::<f64>().ok()?.to_string().parse::<BigDecimal>().ok();
+        number.len() > f64::DIGITS as usize && !is_integer && number.parse().ok() != as_double()
+    };
+
+    let (mut is_in_string, mut is_escaped) = (false, false);
+    let is_separator = |it: char| {
+        is_in_string ^= it == '"' && !is_escaped;
+        is_escaped = it == '\\' && !is_escaped;
+        is_in_string || !matches!(it, '0'..='9' | '-' | '+' | '.' | 'e' | 'E')
+    };
+    json.split(is_separator).any(is_rounded)
+}
+
 /// The digits that a number needs before its point, and the least scale that keeps it, which is
 /// negative for a multiple of ten. `None` for zero, and for text that is no plain number.
 fn significant_digits(text: &str) -> Option<(i64, i64)> {
@@ -175,6 +197,14 @@ fn significant_digits(text: &str) -> Option<(i64, i64)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_json_number_is_long_if_a_double_changes_it() {
+        let kept = r#"[18446744073709551615, 0.30000000000000004, 1.500000000000000000, "\"0.1234567890123456789"]"#;
+        assert!(!has_long_number(kept));
+        assert!(has_long_number(r#"{"a\\": 0.1234567890123456789}"#));
+        assert!(has_long_number("123456789012345678901"));
+    }
 
     #[test]
     fn only_a_value_that_a_column_changes_or_rejects_is_a_misfit() {

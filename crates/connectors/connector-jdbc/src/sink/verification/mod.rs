@@ -26,7 +26,7 @@ use table::{Unstorable, VerifiedTable};
 
 const BATCH_BYTES: usize = 256 << 10;
 
-/// The value of each column of a record that the table's column types reject or round. Stored values
+/// The value of each column of a record that the table's column types reject or change. Stored values
 /// are text, so none is equal to it.
 const REJECTED: Value = Value::Boolean(false);
 
@@ -218,16 +218,20 @@ impl Targets {
     }
 
     fn effect(&mut self, change: &Change, staged: Staged, unstorable: Unstorable) -> Effect {
-        let Unstorable { unavailable, rounded } = unstorable;
+        let Unstorable { unavailable, changed } = unstorable;
         let layout = &change.layout;
         let table = self.tables.get_mut(&layout.table).expect("the table has converted the change");
         let rejected = &layout.columns[staged.cells.len()..];
 
-        let mut row = table.staged_row(change, staged);
+        let mut row = table.staged_row(change, staged, self.settings.deletes);
         for (name, value) in &mut row.columns {
-            if rounded.iter().any(|it| **it == **name) {
+            if changed.iter().any(|it| **it == **name) {
                 *value = REJECTED;
             }
+        }
+        // A coerced key can be that of another row.
+        if layout.columns[..layout.key_count].iter().any(|name| changed.contains(name)) {
+            row.columns.iter_mut().for_each(|(_, value)| *value = REJECTED);
         }
         row.columns.extend(rejected.iter().map(|name| (name.as_str().into(), REJECTED)));
         row.columns.extend(unavailable.into_iter().map(|name| (name, unavailable_value())));

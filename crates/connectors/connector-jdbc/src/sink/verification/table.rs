@@ -36,7 +36,8 @@ struct Shape {
 pub(super) struct Unstorable {
     /// The record has only markers for these columns.
     pub unavailable: Vec<Arc<str>>,
-    pub rounded: Vec<String>,
+    /// These columns round or coerce their values.
+    pub changed: Vec<String>,
 }
 
 pub(super) struct VerifiedTable {
@@ -119,8 +120,10 @@ impl VerifiedTable {
             let omitted = shape.columns.iter().filter(|it| !change.layout.columns.contains(it));
             unavailable.extend(omitted.map(|name| Arc::from(name.as_str())));
         }
-        let rounded = mapping.rounded_columns(&change, settings.dialect());
-        Ok((change, Unstorable { unavailable, rounded }))
+        let mut changed = mapping.rounded_columns(&change, settings.dialect());
+        let coerced = mapping.coerced_columns(&change, settings.dialect());
+        changed.extend(coerced.into_iter().map(|(column, _)| column));
+        Ok((change, Unstorable { unavailable, changed }))
     }
 
     fn add_mapping(
@@ -186,15 +189,27 @@ impl VerifiedTable {
         }
     }
 
-    /// The row that a change writes or deletes.
-    pub(super) fn staged_row(&mut self, change: &Change, staged: Staged) -> TableRow {
+    /// The row that a change writes or deletes. `deletes` says whether the table is meant to follow
+    /// deletes.
+    pub(super) fn staged_row(
+        &mut self,
+        change: &Change,
+        staged: Staged,
+        deletes: bool,
+    ) -> TableRow {
         let Staged { cells, stored_key } = staged;
-        let key = match stored_key {
+
+        // Change capture deletes a key that gets another spelling. So two spellings that the table
+        // takes for equal are two rows of the source.
+        let layout = &change.layout;
+        let is_exact =
+            deletes && change.is_change_event && layout.columns[..layout.key_count] == self.key;
+        let key = match stored_key.filter(|_| !is_exact) {
             Some(stored) => key_text(&self.key, stored),
             None => self.key_of_absent_row(change, &cells),
         };
 
-        let columns = change.layout.columns.iter().zip(cells);
+        let columns = layout.columns.iter().zip(cells);
         let columns = columns.filter(|(name, _)| !self.key.contains(name));
         TableRow {
             table: Arc::clone(&self.name),

@@ -77,7 +77,7 @@ async fn drain(task: &mut dyn SinkTask) {
     panic!("changes are still deferred");
 }
 
-fn gap_kinds(context: &Context) -> Vec<String> {
+pub fn gap_kinds(context: &Context) -> Vec<String> {
     context.open_gaps().into_iter().map(|it| it.gap.kind).collect()
 }
 

@@ -1,3 +1,4 @@
+mod coercion;
 mod evolution;
 mod fidelity;
 mod sink;

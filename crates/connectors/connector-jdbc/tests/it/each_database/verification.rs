@@ -51,20 +51,20 @@ async fn a_record_and_the_row_that_it_wrote_have_the_same_form() {
     }
 }
 
-async fn open(database: &TestDatabase) -> Box<dyn SinkTables> {
+pub async fn open(database: &TestDatabase) -> Box<dyn SinkTables> {
     let properties = properties(database, &format!("primary.key.mode=record_key; {BY_SOURCE}"));
     let tables = DebeziumJdbcSink.tables(&properties, &context()).await;
     tables.expect("a connection").expect("the sink has tables")
 }
 
 /// The effects of `records`, whose timestamps are their indexes.
-async fn effects(tables: &mut dyn SinkTables, records: &[Record]) -> Vec<Effect> {
+pub async fn effects(tables: &mut dyn SinkTables, records: &[Record]) -> Vec<Effect> {
     let stamp = |(record, ms): (&Record, i64)| Record { timestamp_ms: Some(ms), ..record.clone() };
     let records = at(0, 0, records.iter().zip(0..).map(stamp).collect());
     tables.effects(&records).await.expect("effects")
 }
 
-async fn scan(tables: &mut dyn SinkTables) -> Vec<TableRow> {
+pub async fn scan(tables: &mut dyn SinkTables) -> Vec<TableRow> {
     let (sender, mut batches) = mpsc::channel(1);
     tables.scan(sender).await.expect("a scan");
     batches.recv().await.expect("a batch")
