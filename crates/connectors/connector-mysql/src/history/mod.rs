@@ -110,6 +110,11 @@ impl Schemas {
         Some(offsets)
     }
 
+    /// Whether [`Self::take_changes`] has something to store.
+    pub fn has_changes(&self) -> bool {
+        !self.changed.is_empty()
+    }
+
     pub fn iter(&self) -> impl Iterator<Item = (&TableId, &Arc<Definition>)> {
         self.definitions.iter()
     }

@@ -154,21 +154,21 @@ impl Incremental {
 
     /// Emits the buffered chunk of incremental snapshot rows, once the binlog stream has reached
     /// the position at which the chunk was read. Call it between transactions, with the current
-    /// binlog position.
+    /// binlog position. Returns whether that was the table's last chunk.
     pub fn send_chunk(
         &mut self,
         file: &Arc<str>,
         offset: u64,
         session: &Session,
         batch: &mut Batch,
-    ) -> Result<()> {
-        let Some(current) = &mut self.current else { return Ok(()) };
+    ) -> Result<bool> {
+        let Some(current) = &mut self.current else { return Ok(false) };
         let chunk = match current.chunk.take_if(|(_, end)| end.is_reached_at(file, offset)) {
-            None => return Ok(()),
+            None => return Ok(false),
             Some((Err(error), _)) if !error.is_retriable() => {
                 self.queue.abandon(&error, &session.context);
                 self.current = None;
-                return Ok(());
+                return Ok(false);
             }
             Some((chunk, _)) => chunk?,
         };
@@ -198,11 +198,12 @@ impl Incremental {
             total: Some(current.estimated_rows.max(current.sent_rows)),
         }));
 
-        if chunk.last_key.is_none() {
+        let is_last = chunk.last_key.is_none();
+        if is_last {
             self.current = None;
         }
         self.queue.advance(chunk.last_key, &session.context);
-        Ok(())
+        Ok(is_last)
     }
 }
 

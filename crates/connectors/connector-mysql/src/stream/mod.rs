@@ -104,12 +104,15 @@ impl Stream {
                 if std::mem::take(&mut may_read_chunk) {
                     self.changes.read_chunk(schemas).await?;
                 }
-                self.changes.incremental.send_chunk(
-                    &self.changes.source.file,
-                    offset,
-                    &self.session,
-                    batch,
-                )?;
+
+                // A repair ends with the next batch that the worker gets, and changed definitions
+                // go into batches before this one. So a table's last chunk ends a batch that has none.
+                let Changes { incremental, source, .. } = &mut self.changes;
+                if !schemas.has_changes()
+                    && incremental.send_chunk(&source.file, offset, &self.session, batch)?
+                {
+                    break;
+                }
             }
 
             let next = match (self.binlog.next().now_or_never(), batch.deadline()) {

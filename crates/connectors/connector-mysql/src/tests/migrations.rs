@@ -110,6 +110,8 @@ async fn a_snapshot_repairs_an_added_column_and_a_new_cascade_is_a_warning() {
     }
     drop(task);
 
+    // The repair must not end with the batch that stores this table's definition.
+    database.run("CREATE TABLE u (id int PRIMARY KEY)").await;
     database.context.gap_ledger().request_repair(&database.context.gaps()[0].id);
     let is_repaired =
         |it: &Database, _: &[String]| it.context.gaps()[0].state == GapState::Repaired;
