@@ -7,6 +7,7 @@
 use std::fmt::Display;
 
 use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::Context;
 
 use crate::mappers::{ColumnDescription, Mapper};
 use crate::settings::CommonSettings;
@@ -73,6 +74,18 @@ impl<'a> ColumnRules<'a> {
         let mut tables =
             std::iter::once(&self.table).chain(self.origins.iter().map(|origin| &origin.table));
         tables.any(|table| self.settings.hides(table, column))
+    }
+
+    /// Warns of the masked or excluded columns among those of the record's key. As in Debezium, the
+    /// rules apply only to the value, since a masked key would no longer identify its row.
+    pub fn warn_of_hidden_key<'k>(&self, key: impl Iterator<Item = &'k str>, context: &Context) {
+        for column in key.filter(|column| self.hides(column)) {
+            context.warn(format!(
+                "The excluded or masked column {}.{column} is in the key of each record, in clear. \
+                 Choose another key with message.key.columns.",
+                self.table
+            ));
+        }
     }
 
     /// Fails if this table's `column` was excluded or masked under its former name, and is not

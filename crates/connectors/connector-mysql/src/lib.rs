@@ -32,6 +32,7 @@ mod inspection;
 mod log_filter;
 mod offset;
 mod reader;
+mod representation;
 mod schema;
 mod schema_changes;
 mod selection;

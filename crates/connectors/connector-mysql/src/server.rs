@@ -170,6 +170,7 @@ fn position(file: String, offset: &str, gtids: Option<&String>) -> Result<Positi
 
 /// The database server's properties, which do not change while a task runs and do not depend on the
 /// connector's class.
+#[derive(Clone)]
 pub struct Server {
     pub is_mariadb: bool,
     pub has_gtids: bool,

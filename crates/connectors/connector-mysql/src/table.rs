@@ -9,6 +9,8 @@ use headwater_change_events::{
 use headwater_connect_data::{
     Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
 };
+use headwater_connector_api::Context;
+use headwater_connector_api::tables::UNREPRESENTABLE_VALUES;
 
 use crate::events::{Events, Source};
 use crate::schema::{Column, Definition, TableId};
@@ -30,6 +32,9 @@ pub struct Table {
     /// override.
     identity: Projection,
     failures: ConversionFailures,
+    /// Whether a setting excludes or masks one of the table's columns.
+    hides_columns: bool,
+    context: Context,
 }
 
 /// The columns that form a record's key or value struct.
@@ -64,6 +69,15 @@ impl Table {
             ));
         }
 
+        rules.warn_of_hidden_key(key.iter().map(|index| names[*index]), &session.context);
+        let hides_columns = names.iter().any(|name| rules.hides(name) || !rules.includes(name));
+        if hides_columns && session.settings.config.includes_queries {
+            session.context.warn(format!(
+                "Events of {id} have no source.query, because a statement can contain the values \
+                 of its excluded or masked columns."
+            ));
+        }
+
         let topic = common.topic(&[&common.prefix, &id.database, &id.name]);
         let builder = Builder {
             id: &id,
@@ -89,6 +103,8 @@ impl Table {
                 session.settings.config.conversion_failures,
                 &session.context,
             ),
+            hides_columns,
+            context: session.context.clone(),
             topic: topic.into(),
             definition,
             id,
@@ -123,11 +139,27 @@ impl Table {
     }
 
     pub fn convert(&self, row: &[Cell<'_>]) -> Result<KeyedRow> {
+        for field in &self.value.fields {
+            if let Some(loss) = field.kind.loss(&row[field.column]) {
+                self.count_loss(field.column, loss);
+            }
+        }
+
         let key = self
             .key
             .as_ref()
             .map_or(Ok(SchemaAndValue::NULL), |key| self.project(key, row).map(Into::into))?;
         Ok((key, self.project(&self.value, row)?.into()))
+    }
+
+    #[cold]
+    fn count_loss(&self, column: usize, loss: &str) {
+        self.context.add_to_gauge(UNREPRESENTABLE_VALUES, 1);
+        self.context.warn(format!(
+            "Values of {}.{} {loss}, and run headwater connectors verify with --repair. The gauge \
+             {UNREPRESENTABLE_VALUES} counts them.",
+            self.id, self.definition.columns[column].name
+        ));
     }
 
     fn project(&self, projection: &Projection, row: &[Cell<'_>]) -> Result<Struct> {
@@ -170,6 +202,9 @@ impl Table {
         records: &mut Vec<Record>,
     ) {
         let operation = change.operation;
+        let without_query = (self.hides_columns && !source.query.is_null())
+            .then(|| Source { query: Value::Null, ..source.clone() });
+        let source = without_query.as_ref().unwrap_or(source);
         let source = events.source(source, &self.id.database, self.id.name.clone().into());
         let record =
             events.envelopes.change(&self.topic, &self.envelope, change, source, transaction);

@@ -22,7 +22,7 @@ use crate::session::Session;
 use crate::settings::Settings;
 use crate::snapshot::Snapshot;
 use crate::stream::Stream;
-use crate::{inspection, selection, startup};
+use crate::{inspection, representation, selection, startup};
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -44,6 +44,8 @@ pub struct Task {
     /// The serialized table include and exclude lists, which each source offset stores in
     /// [`selection::FIELD`].
     selection: String,
+    /// The same for [`representation::FIELD`].
+    representation: String,
     log_filter: LogFilter,
 }
 
@@ -87,10 +89,12 @@ impl Task {
         };
         if let (Phase::BeforeStream(_), Some(fields)) = (&phase, fields) {
             selection::report_added_tables(fields, &session).await?;
+            representation::report_changes(fields, &schemas, &session)?;
         }
 
         let selection = selection::to_text(&session.settings);
         let mut task = Self {
+            representation: representation::to_text(&session.settings),
             session,
             schemas,
             phase,
@@ -158,6 +162,7 @@ impl Task {
         let position = |offset: &Offset| {
             let mut offsets = SourceOffsets::new();
             let fields = offset.to_fields().with(selection::FIELD, self.selection.as_str());
+            let fields = fields.with(representation::FIELD, self.representation.as_str());
             offsets.set(partition(prefix), self.log_filter.add_to_offset(fields));
             offsets
         };

@@ -10,6 +10,7 @@ use headwater_connect_data::{
     Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
 };
 use headwater_connector_api::Context;
+use headwater_connector_api::tables::UNREPRESENTABLE_VALUES;
 
 use crate::catalog::{ColumnDefinition, TableDefinition, TableId};
 use crate::origins::{holds_whole_rows, warn_of_relatives};
@@ -83,6 +84,7 @@ impl Table {
         };
 
         let record_key = settings.common.custom_key(&id, &names).unwrap_or_else(|| key.clone());
+        rules.warn_of_hidden_key(record_key.iter().map(String::as_str), context);
         if which == Columns::Needed {
             columns.retain(|column| {
                 is_included(column)
@@ -207,6 +209,7 @@ impl Table {
     #[cold]
     fn count_approximation(&self, column: &ColumnDefinition) {
         self.context.add_to_gauge("approximated_intervals", 1);
+        self.context.add_to_gauge(UNREPRESENTABLE_VALUES, 1);
         self.context.warn(format!(
             "Intervals of {}.{} have months or years, which events count as 30.4375 days a month. \
              The gauge approximated_intervals counts them. Set interval.handling.mode=string.",

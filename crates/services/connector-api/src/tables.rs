@@ -11,8 +11,8 @@ use crate::Fields;
 use crate::context::Context;
 use crate::sink::SinkRecord;
 
-/// The gauge in which a source counts the values that it has replaced with null because no event can
-/// hold them. A verification whose scan has met one is incomplete.
+/// The gauge in which a source counts the values that it has changed or replaced with null,
+/// because no event holds them. A verification whose scan has met one is incomplete.
 pub const UNREPRESENTABLE_VALUES: &str = "unrepresentable_values";
 
 const UNAVAILABLE: &str = "headwater.UnavailableValue";

@@ -97,6 +97,14 @@ impl Reporter<'_> {
             Statement::CreateTableLike { id, original, .. } if self.follows(id) => {
                 self.warn_of_unmasked_copy(id, original, schemas);
             }
+            // The log has CREATE TABLE … SELECT as a list of columns, without the selected table.
+            Statement::CreateTable { id, .. }
+                if self.follows(id) && self.session.settings.common.restricts_columns() =>
+            {
+                for original in tables_with_same_columns(id, schemas) {
+                    self.warn_of_unmasked_copy(id, original, schemas);
+                }
+            }
             Statement::Unparsed(id) => self.unknown_effect(id),
             _ => {}
         }
@@ -255,6 +263,14 @@ impl Reporter<'_> {
         });
         present.require_hidden_after_rename(new.1, &former, old.1)
     }
+}
+
+fn tables_with_same_columns<'a>(id: &TableId, schemas: &'a Schemas) -> Vec<&'a TableId> {
+    let Some(table) = schemas.get(id) else { return Vec::new() };
+    let is_same = |other: &Definition| {
+        other.columns.iter().map(|it| &it.name).eq(table.columns.iter().map(|it| &it.name))
+    };
+    schemas.iter().filter(|(_, other)| is_same(other)).map(|(other, _)| other).collect()
 }
 
 /// Maps each name that is in use after a RENAME TABLE statement to its table's name before it.

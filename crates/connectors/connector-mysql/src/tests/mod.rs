@@ -3,4 +3,5 @@
 mod binlog_server;
 mod database;
 mod migrations;
+mod representation;
 mod settings;

@@ -4,6 +4,7 @@
 mod charset;
 mod defaults;
 pub mod json;
+mod losses;
 pub mod packed;
 
 use std::borrow::Cow;

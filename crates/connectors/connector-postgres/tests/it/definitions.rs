@@ -103,3 +103,16 @@ async fn an_offset_of_another_cluster_is_refused() {
     database.offsets.set(partition("p"), offset.with("headwater_system_id", "1"));
     assert!(database.failure().await.contains("system identifier"));
 }
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_masked_key_is_a_warning_and_an_interval_with_months_is_unrepresentable() {
+    let schema = "CREATE TABLE t (mail text PRIMARY KEY, term interval); INSERT INTO t VALUES ('a', '1 mon'), ('b', '1 day')";
+    let mask = [("column.mask.with.3.chars", "public.t.mail")];
+    let mut database = Database::create("masked_key", schema, &mask).await;
+    let mut task = database.start().await;
+    task.read(&mut database, 2).await;
+
+    assert!(task.warnings().contains("public.t.mail is in the key"), "{}", task.warnings());
+    assert_eq!(task.context.report().gauges.get("unrepresentable_values"), Some(&1));
+}
