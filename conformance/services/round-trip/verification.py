@@ -256,6 +256,18 @@ class Migrations:
         must('{"id":5}' in [it["key"] for it in report["differences"] if it["columns"] == ["note"]], str(report))
         must("ignore.default.for.nullables=true" in str(report["notes"]), str(report))
 
+    def skipped_event(self) -> None:
+        """The converter may not register the table's new schema, and the source tolerates that."""
+        self.worker.stop_connector("users")
+        self.worker.put("users", self.source | {"errors.tolerance": "all", "value.converter.auto.register.schemas": "false"})
+        self.worker.request("PUT", "/connectors/users/resume")
+        self.database.sql("ALTER TABLE app.users ADD late int; UPDATE app.users SET late = 1")
+
+        def is_reported() -> None:
+            gaps = self.worker.request("GET", "/connectors/users/gaps")["gaps"]
+            must(any(gap["kind"] == "skipped-events" and gap["state"] == "OPEN" for gap in gaps), str(gaps))
+        eventually(is_reported, PATIENCE_S)
+
 
 def run(checks: Checks, database: PostgreSQL | binlog.Server, bootstrap: str, registry: str, work: Path) -> None:
     with contextlib.ExitStack() as ends:
@@ -273,3 +285,4 @@ def run(checks: Checks, database: PostgreSQL | binlog.Server, bootstrap: str, re
         checks.check("values that no record has are found and repaired, and only the repair needs a schema", migrations.added_columns)
         checks.check("moved keys are repaired after the sink has passed their old records", migrations.moved_keys)
         checks.check("a NULL that the converter replaces is a difference", migrations.replaced_null)
+        checks.check("a change event that errors.tolerance skips is a gap", migrations.skipped_event)

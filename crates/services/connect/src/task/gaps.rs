@@ -2,7 +2,8 @@
 //! outcome of a repair after the repair's records.
 
 use headwater_connect_data::Result;
-use headwater_connector_api::gaps::{FinishedRepair, GapLedger, RepairOutcome};
+use headwater_connector_api::gaps::{FinishedRepair, Gap, GapLedger, GapSubject, RepairOutcome};
+use headwater_connector_api::{Plugin, now_us};
 
 use super::Attempt;
 
@@ -33,6 +34,30 @@ impl Attempt<'_> {
         self.ledger().mark_stored(&gaps);
         self.task.worker.load_gaps(&self.task.id, self.ledger());
         Ok(())
+    }
+
+    /// Reports a record that `errors.tolerance` has skipped, if the connector captures tables. No
+    /// topic has that record, and its count ends with the task. The repair is not automatic, because
+    /// it would fail for the same cause as the record.
+    pub(super) fn report_skipped_change(&self) {
+        if !matches!(self.connector.plugin, Plugin::Source(source) if source.tables().is_some()) {
+            return;
+        }
+
+        let cause = "Change events that were not accepted have been skipped, because of \
+                     errors.tolerance=all, so the topics differ from their tables.";
+        let gap = Gap::new(GapSubject::Connector, "skipped-events", cause).with_remedy(format!(
+            "Remove the cause, which errors.log.enable=true logs, and run: headwater connectors \
+             verify {} --repair",
+            self.connector.name()
+        ));
+
+        // Only the time distinguishes this loss from an acknowledged one.
+        let context = &self.task.status.context;
+        let id = gap.id();
+        if context.open_gaps().iter().all(|it| it.id != id) {
+            context.report_gap(gap.at(format_args!("time {} µs", now_us())));
+        }
     }
 
     /// The repairs that the task has finished since the last call.

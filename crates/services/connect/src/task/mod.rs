@@ -258,6 +258,7 @@ impl Attempt<'_> {
         }
         if self.is_tolerant() {
             self.task.status.count_skipped_record();
+            self.report_skipped_change();
             return Ok(());
         }
         Err(ConnectError::fatal(format!(
