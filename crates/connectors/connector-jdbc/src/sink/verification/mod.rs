@@ -22,7 +22,7 @@ use super::mapping::{Change, Layout, Operation};
 use super::settings::{Flavor, KeyMode, Settings};
 use super::tombstones::Tombstones;
 use staging::{Staged, Staging};
-use table::{Unstorable, VerifiedTable};
+use table::{Unstorable, VerifiedTable, key_text};
 
 const BATCH_BYTES: usize = 256 << 10;
 
@@ -229,10 +229,13 @@ impl Targets {
                 *value = REJECTED;
             }
         }
-        // A coerced key can be that of another row.
-        if layout.columns[..layout.key_count].iter().any(|name| changed.contains(name)) {
-            row.columns.iter_mut().for_each(|(_, value)| *value = REJECTED);
+
+        // A key that the table changes can become that of another row, so the record keeps its own.
+        let key_columns = &layout.columns[..layout.key_count];
+        if key_columns.iter().any(|name| changed.contains(name)) {
+            row.key = key_text(key_columns, change.key().to_vec());
         }
+
         row.columns.extend(rejected.iter().map(|name| (name.as_str().into(), REJECTED)));
         row.columns.extend(unavailable.into_iter().map(|name| (name, unavailable_value())));
         if change.operation == Operation::Delete { Effect::Delete(row) } else { Effect::Write(row) }

@@ -273,7 +273,7 @@ impl VerifiedTable {
     }
 }
 
-fn key_text(columns: &[String], cells: Row) -> String {
+pub(super) fn key_text(columns: &[String], cells: Row) -> String {
     let members = columns.iter().map(String::as_str).zip(cells.into_iter().map(text));
     members.collect::<serde_json::Value>().to_string()
 }

@@ -100,3 +100,18 @@ async fn an_array_that_becomes_json_keeps_numbers_that_are_not_finite() {
         assert_eq!(database.rows("SELECT v FROM infinite").await, [r#"[1.5,"NaN","-Infinity"]"#]);
     }
 }
+
+#[tokio::test]
+async fn a_coerced_key_is_not_compared_with_the_row_of_another() {
+    for mut database in servers("padded").await {
+        database.run("CREATE TABLE padded (id INTEGER PRIMARY KEY, v TEXT)").await;
+        let records = inserts("padded", &["007", "7"]);
+        put(&mut *start(&database, DEBEZIUM).await.0, records.clone()).await;
+
+        let effects = effects(&mut *open(&database).await, &records).await;
+        let [Effect::Write(padded), Effect::Write(plain)] = &effects[..] else {
+            panic!("{effects:?}")
+        };
+        assert_eq!([&padded.key, &plain.key], [r#"{"id":"007"}"#, r#"{"id":"7"}"#]);
+    }
+}
