@@ -1,17 +1,49 @@
 //! Debezium's include and exclude lists, and its rules for names.
 
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+
 use headwater_connect_data::java::full_match_regex;
 use headwater_connect_data::{ConfigProblem, Named, Result, parsed_by};
 use regex::Regex;
 
 /// A list of case-insensitive regular expressions, each of which is matched against a whole name.
 #[derive(Clone, Debug, Default)]
-pub struct Patterns(Vec<Pattern>);
+pub struct Patterns(Vec<Arc<Pattern>>);
 
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 struct Pattern {
     text: String,
     regex: Regex,
+}
+
+/// The patterns that exist in this process, by their text. The worker parses a running connector's
+/// settings again for many requests, and compiling a long include list would dominate their cost.
+static IN_USE: Mutex<BTreeMap<String, Weak<Pattern>>> = Mutex::new(BTreeMap::new());
+
+impl Pattern {
+    /// Compiles a pattern, unless an equal one is in use.
+    fn shared(text: &str) -> Result<Arc<Self>> {
+        let in_use = || IN_USE.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(pattern) = in_use().get(text).and_then(Weak::upgrade) {
+            return Ok(pattern);
+        }
+
+        let regex = full_match_regex(&format!("(?i){text}"))?;
+        let pattern = Arc::new(Self { text: text.to_owned(), regex });
+        in_use().insert(text.to_owned(), Arc::downgrade(&pattern));
+        Ok(pattern)
+    }
+}
+
+impl Drop for Pattern {
+    fn drop(&mut self) {
+        // Another thread may have compiled the same text meanwhile.
+        let mut in_use = IN_USE.lock().unwrap_or_else(PoisonError::into_inner);
+        if in_use.get(&self.text).is_some_and(|it| it.strong_count() == 0) {
+            in_use.remove(&self.text);
+        }
+    }
 }
 
 parsed_by!(Patterns, Patterns::parse);
@@ -25,10 +57,7 @@ impl Patterns {
 
     pub fn new(items: impl IntoIterator<Item = impl AsRef<str>>) -> Result<Self> {
         let items = items.into_iter().filter(|item| !item.as_ref().trim().is_empty());
-        let pattern = |text: &str| {
-            Ok(Pattern { text: text.to_owned(), regex: full_match_regex(&format!("(?i){text}"))? })
-        };
-        items.map(|item| pattern(item.as_ref().trim())).collect::<Result<_>>().map(Self)
+        items.map(|item| Pattern::shared(item.as_ref().trim())).collect::<Result<_>>().map(Self)
     }
 
     pub fn is_empty(&self) -> bool {
@@ -42,7 +71,7 @@ impl Patterns {
 
     /// The patterns that match none of the names.
     pub(crate) fn unmatched(&self, names: &[String]) -> Vec<String> {
-        let is_unmatched = |it: &&Pattern| !names.iter().any(|name| it.regex.is_match(name));
+        let is_unmatched = |it: &&Arc<Pattern>| !names.iter().any(|name| it.regex.is_match(name));
         self.0.iter().filter(is_unmatched).map(|pattern| pattern.text.clone()).collect()
     }
 
@@ -87,4 +116,22 @@ pub fn topic_name(name: &str) -> String {
         _ => '_',
     };
     name.encode_utf16().map(valid).take(MAX_LENGTH).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_pattern_is_compiled_once_and_kept_only_while_it_is_in_use() -> Result<()> {
+        let running = Patterns::parse("shared.orders, shared.items")?;
+        let validated = Patterns::parse("shared.items")?;
+        assert!(Arc::ptr_eq(&running.0[1], &validated.0[0]));
+
+        drop(running);
+        let is_kept = |text: &str| IN_USE.lock().expect("no panic").contains_key(text);
+        assert_eq!(["shared.orders", "shared.items"].map(is_kept), [false, true]);
+        assert!(validated.matches("SHARED.items"));
+        Ok(())
+    }
 }

@@ -38,6 +38,18 @@ impl ConnectorConfig {
         validation::Validation::without_io(worker, raw)?.into_config()
     }
 
+    /// Like [`Self::read`], but `None` for invalid settings and for a source. A source's settings
+    /// are not validated, which keeps periodic searches for sinks cheap.
+    pub(crate) fn read_sink(worker: &WorkerConfig, raw: &Properties) -> Option<Self> {
+        let class = raw.get("connector.class")?;
+        if matches!(worker.plugin(class), Ok(Plugin::Source(_))) {
+            return None;
+        }
+
+        // The class can be a variable, which only the validation resolves.
+        Self::read(worker, raw).ok().filter(|it| matches!(it.plugin, Plugin::Sink(_)))
+    }
+
     pub(crate) fn name(&self) -> &str {
         &self.common.name
     }

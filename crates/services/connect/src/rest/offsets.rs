@@ -288,9 +288,7 @@ fn sink_changes(changes: &[PartitionOffset]) -> Result<BTreeMap<TopicPartition, 
 /// Measures a sink connector's consumer lag, in records; `None` for a source connector, or if the
 /// brokers do not respond.
 pub(super) async fn lag(worker: &Worker, stored: &StoredConnector) -> Option<i64> {
-    let connector = ConnectorConfig::read(&worker.config, &stored.config)
-        .ok()
-        .filter(|it| matches!(it.plugin, Plugin::Sink(_)))?;
+    let connector = ConnectorConfig::read_sink(&worker.config, &stored.config)?;
     let (admin, group) = sink_group(worker, &connector).ok()?;
     let pattern =
         java::full_match_regex(connector.sink.topics_regex.as_deref().unwrap_or_default()).ok()?;

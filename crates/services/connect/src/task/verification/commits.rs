@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Result, java};
-use headwater_connector_api::Plugin;
 use tokio::time::sleep;
 
 use super::Job;
@@ -51,9 +50,8 @@ pub(super) async fn await_sinks(job: &Job, topic: &str, ends: &Offsets) -> Resul
     });
 
     // A connector whose settings cannot be read does not run.
-    for sink in configs.iter().filter_map(|it| ConnectorConfig::read(&worker.config, it).ok()) {
-        if matches!(sink.plugin, Plugin::Sink(_))
-            && topics(worker, &sink).await?.iter().any(|name| name == topic)
+    for sink in configs.iter().filter_map(|it| ConnectorConfig::read_sink(&worker.config, it)) {
+        if topics(worker, &sink).await?.iter().any(|name| name == topic)
             && await_commits(worker, &sink, &ends, MAX_STALLED_CHECKS_OF_REPAIR).await?.is_err()
         {
             return Ok(Some(sink.name().to_owned()));

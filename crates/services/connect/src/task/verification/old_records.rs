@@ -56,9 +56,8 @@ impl OldRecords {
         let configs = worker.configs.table.read(|configs| {
             Vec::from_iter(configs.connectors.values().map(|stored| stored.config.clone()))
         });
-        let sinks = configs.iter().filter_map(|it| ConnectorConfig::read(&worker.config, it).ok());
 
-        for sink in sinks.filter(|it| matches!(it.plugin, Plugin::Sink(_))) {
+        for sink in configs.iter().filter_map(|it| ConnectorConfig::read_sink(&worker.config, it)) {
             let topics = commits::topics(worker, &sink).await?;
             let ends = Vec::from_iter(self.0.iter().filter(|(it, _)| topics.contains(&it.topic)));
             if ends.is_empty() {
