@@ -11,13 +11,13 @@ use headwater_connect_data::transforms::TransformChain;
 use headwater_connect_data::{
     ConnectError, ErrorKind, Header, Record, Result, SchemaAndValue, Written,
 };
-use headwater_connector_api::Context;
+use headwater_connector_api::{Context, Plugin};
 use tokio::task::coop::consume_budget;
 
 use crate::config::ConnectorConfig;
 use crate::converters::{self, Class, Part, TaskConverter};
 use crate::settings::WorkerConfig;
-use crate::substitutions::Substitutions;
+use crate::substitutions::{KEEPING_NULLS, Substitutions, may_have_replaced_null};
 
 /// A record's processing error, with the failed stage and class for the dead-letter headers.
 pub(crate) struct StageError {
@@ -68,6 +68,8 @@ pub(crate) struct Pipeline {
     header: TaskConverter,
     /// `None` outside a task.
     substitutions: Option<Substitutions>,
+    /// A value converter that keeps nulls, if a sink task's own replaces them by default.
+    exact_value: Option<TaskConverter>,
 }
 
 type StageResult<T> = std::result::Result<T, StageError>;
@@ -83,9 +85,7 @@ impl Pipeline {
         worker: &WorkerConfig,
         connector: &ConnectorConfig,
     ) -> Result<Self> {
-        let defaults =
-            [("replace.null.with.default", "false"), ("ignore.default.for.nullables", "true")];
-        Self::with_defaults(worker, connector, &defaults)
+        Self::with_defaults(worker, connector, &KEEPING_NULLS)
     }
 
     fn with_defaults(
@@ -101,6 +101,7 @@ impl Pipeline {
             value: converter(Part::Value)?,
             header: converter(Part::Header)?,
             substitutions: None,
+            exact_value: None,
         })
     }
 
@@ -115,7 +116,19 @@ impl Pipeline {
         let definition = Class::find(class, Part::Value).expect("it was created").definition();
         let substitutions =
             Substitutions::new(connector.properties(), &definition, settings, context.clone())?;
-        Ok(Self { substitutions: Some(substitutions), ..pipeline })
+
+        // Avro and Protobuf replace a null only when they write it.
+        let reads_json = matches!(connector.plugin, Plugin::Sink(_))
+            && [".JsonConverter", ".JsonSchemaConverter"].iter().any(|it| class.ends_with(it));
+        let exact_value = (reads_json && substitutions.converter_replaces_nulls()).then(|| {
+            converters::create_with(worker, connector.properties(), Part::Value, &KEEPING_NULLS)
+        });
+
+        Ok(Self {
+            substitutions: Some(substitutions),
+            exact_value: exact_value.transpose()?,
+            ..pipeline
+        })
     }
 
     /// Transforms and serializes a source record, and appends it to `out` unless a transform drops
@@ -183,7 +196,33 @@ impl Pipeline {
         }
         (record.partition, record.offset) = (Some(consumed.partition), Some(consumed.offset()));
         record.timestamp_ms = Some(consumed.timestamp()).filter(|timestamp| *timestamp >= 0);
+
+        self.count_replaced_nulls(&record, consumed).await?;
         self.transform(record)
+    }
+
+    /// Reads a record's value again if its converter may have replaced a null, to find out.
+    async fn count_replaced_nulls(
+        &mut self,
+        record: &Record,
+        consumed: &ConsumedRecord<'_>,
+    ) -> StageResult<()> {
+        let (Some(converter), Some(substitutions), Some(json)) =
+            (&mut self.exact_value, &mut self.substitutions, consumed.value())
+        else {
+            return Ok(());
+        };
+        if !may_have_replaced_null(&record.value.value, json) {
+            return Ok(());
+        }
+
+        match deserialize(converter, consumed, Some(json)).await {
+            Ok(exact) => substitutions.check_deserialized(record, &exact.value, json),
+            // Only the default makes the record valid, because a required field is null.
+            Err(failure) if failure.is_fault_of_record() => {}
+            Err(failure) => return Err(failure),
+        }
+        Ok(())
     }
 
     /// Deserializes the key and value of a record that a source connector has produced.

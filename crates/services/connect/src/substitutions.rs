@@ -3,6 +3,7 @@
 //! choice, and causes no warning. A change event that is changed or dropped this way is also a gap,
 //! because a copy of its table then differs.
 
+use std::cell::LazyCell;
 use std::collections::HashSet;
 use std::sync::Arc;
 
@@ -16,6 +17,10 @@ const IGNORES_DEFAULT: &str = "ignore.default.for.nullables";
 const LABELS_OPTIONAL: &str = "optional.for.nullables";
 const WRAPS_OPTIONAL: &str = "wrapper.for.nullables";
 
+/// The settings with which each converter keeps null in a field that has a default.
+pub(crate) const KEEPING_NULLS: [(&str, &str); 2] =
+    [(REPLACES_NULL, "false"), (IGNORES_DEFAULT, "true")];
+
 const TRANSFORMED_NULLS: &str = "nulls_replaced_by_transforms";
 const CONVERTED_NULLS: &str = "nulls_replaced_by_converter";
 const LOST_TYPES: &str = "time_types_lost";
@@ -26,7 +31,7 @@ const MAX_WARNINGS: usize = 100;
 pub(crate) struct Substitutions {
     /// The connector's transforms with the settings that keep a null, and those settings.
     exact_transforms: Option<(TransformChain, String)>,
-    /// The setting that keeps the converter from writing a field's default in place of null.
+    /// The setting that keeps the converter from putting a field's default in place of null.
     keeps_nulls: Option<String>,
     /// Whether the converter writes a null scalar so that it is read as zero.
     writes_zero: bool,
@@ -52,7 +57,7 @@ impl Substitutions {
     ) -> Result<Self> {
         let is_default =
             |name: &str| converter.setting(name).is_some() && !given.contains_key(name);
-        let keeps_nulls = [(REPLACES_NULL, false), (IGNORES_DEFAULT, true)]
+        let keeps_nulls = KEEPING_NULLS
             .into_iter()
             .find(|(name, _)| is_default(name))
             .map(|(name, value)| format!("{name}={value}"));
@@ -71,6 +76,10 @@ impl Substitutions {
             warned: HashSet::new(),
             with_gap: HashSet::new(),
         })
+    }
+
+    pub(crate) fn converter_replaces_nulls(&self) -> bool {
+        self.keeps_nulls.is_some()
     }
 
     /// The value that the transforms would make of `record` if they kept its nulls. `None` if that
@@ -141,7 +150,15 @@ impl Substitutions {
                     this.keeps_nulls.as_deref().unwrap_or_default()
                 )
             });
-            self.report_replaced_nulls(record);
+            self.report_replaced_nulls(record, |setting, connector| {
+                (
+                    format!("Records of {} have a column's default", record.topic),
+                    format!(
+                        "Set value.converter and value.converter.{setting} on the source and its \
+                         sinks, and run: headwater connectors verify {connector} --repair"
+                    ),
+                )
+            });
         } else if let Some(field) = find(self.writes_zero, &has_null_scalar) {
             self.count(CONVERTED_NULLS, &record.topic, |_| {
                 format!(
@@ -169,9 +186,41 @@ impl Substitutions {
         }
     }
 
+    /// Checks a sink's record against `exact`, which a converter that keeps nulls has read from the
+    /// same `json`.
+    pub(crate) fn check_deserialized(&mut self, record: &Record, exact: &Value, json: &[u8]) {
+        let json = String::from_utf8_lossy(json);
+        let is_replaced = |field: &Field, value: &Value| {
+            has_replaceable_null(field, value) && may_have_null_member(&json, &field.name)
+        };
+        let Some(field) = find_field(exact, false, &is_replaced) else { return };
+
+        self.count(CONVERTED_NULLS, &record.topic, |this| {
+            format!(
+                "the converter reads null in a field such as {field} as the field's default. Set \
+                 value.converter and value.converter.{}.",
+                this.keeps_nulls.as_deref().unwrap_or_default()
+            )
+        });
+        self.report_replaced_nulls(record, |setting, _| {
+            (
+                format!("The sink gets records of {} with a column's default", record.topic),
+                format!(
+                    "Set value.converter and value.converter.{setting}. To write the rows again, \
+                     stop the connector and reset its offsets."
+                ),
+            )
+        });
+    }
+
     /// Reports the gap of a change event whose null the converter replaces. It has no position,
-    /// because it lasts until the setting changes.
-    fn report_replaced_nulls(&mut self, record: &Record) {
+    /// because it lasts until the setting changes. `describe` gets that setting and the connector's
+    /// name, and returns the start of the cause, and the remedy.
+    fn report_replaced_nulls(
+        &mut self,
+        record: &Record,
+        describe: impl FnOnce(&str, &str) -> (String, String),
+    ) {
         let name = record.value.value.as_struct().and_then(|value| value.schema().name());
         let is_change_event = name.is_some_and(|name| name.ends_with(".Envelope"))
             || record.headers.iter().any(|header| header.key.starts_with("__debezium."));
@@ -179,15 +228,10 @@ impl Substitutions {
             return;
         }
 
-        let topic = &record.topic;
-        let cause = format!("Records of {topic} have a column's default where the row has NULL.");
-        let remedy = format!(
-            "Set value.converter and value.converter.{} on the source and its sinks, and run: \
-             headwater connectors verify {} --repair",
-            self.keeps_nulls.as_deref().unwrap_or_default(),
-            self.context.connector_name()
-        );
-        let gap = Gap::new(GapSubject::Topic(topic.to_string()), "replaced-nulls", cause);
+        let setting = self.keeps_nulls.as_deref().unwrap_or_default();
+        let (effect, remedy) = describe(setting, self.context.connector_name());
+        let cause = format!("{effect} where the row has NULL.");
+        let gap = Gap::new(GapSubject::Topic(record.topic.to_string()), "replaced-nulls", cause);
         self.report(gap.with_remedy(remedy));
     }
 
@@ -216,6 +260,29 @@ fn exact_transforms(connector: &Properties) -> Result<Option<(TransformChain, St
     let mut exact = connector.clone();
     exact.extend(names.into_iter().map(|name| (name, false.to_string())));
     Ok(Some((TransformChain::new(&exact)?, settings)))
+}
+
+/// Whether a value that was read from `json` may have a field's default in place of null. This is
+/// much cheaper than reading it again.
+pub(crate) fn may_have_replaced_null(value: &Value, json: &[u8]) -> bool {
+    let json = LazyCell::new(|| String::from_utf8_lossy(json));
+    let is_suspect = |field: &Field, value: &Value| {
+        field.schema.is_optional()
+            && field.schema.default_value() == Some(value)
+            && may_have_null_member(&json, &field.name)
+    };
+    find_field(value, false, &is_suspect).is_some()
+}
+
+/// Whether some object in `json` may have null as its member `name`. An absent member is no null:
+/// it stands for the default.
+fn may_have_null_member(json: &str, name: &str) -> bool {
+    let may_be_escaped = name.contains(|it: char| !it.is_ascii_alphanumeric() && it != '_');
+    let is_null = |rest: &str| {
+        let value = rest.strip_prefix('"').and_then(|it| it.trim_start().strip_prefix(':'));
+        value.is_some_and(|it| it.trim_start().starts_with("null"))
+    };
+    may_be_escaped || json.match_indices(name).any(|(at, _)| is_null(&json[at + name.len()..]))
 }
 
 fn has_replaceable_null(field: &Field, value: &Value) -> bool {

@@ -10,5 +10,6 @@ mod lifecycle;
 mod recovery;
 mod safety;
 mod sinks;
+mod substitutions;
 mod support;
 mod workers;
