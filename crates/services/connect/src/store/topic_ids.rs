@@ -19,7 +19,7 @@ pub(crate) struct KnownTopic {
     /// The id of the offsets topic to which this record was written; empty for a file. It has
     /// changed if the offsets were restored or mirrored, which gives every topic a new id.
     pub offsets_topic_id: String,
-    /// The number of partitions, if the topic has the change events of tables.
+    /// The number of partitions, if a source writes keys or the change events of tables to the topic.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub partitions: Option<usize>,
 }

@@ -1,5 +1,5 @@
 //! Reports a gap if a topic that a connector writes or reads is deleted and created again, or
-//! if a topic of change events gets more partitions.
+//! if a topic to which a source writes keys gets more partitions.
 //!
 //! A source's offsets do not depend on its topics, and the brokers delete a sink's offsets with the
 //! topic. So the worker stores the id of each topic, and compares it with the present one.
@@ -35,11 +35,14 @@ pub(super) const COMPARE_DESTINATION: &str = "The destination may lack records, 
     the topic no longer has. Compare it with the topic, or empty it and reset the connector's \
     offsets.";
 
+/// A topic, and whether the task writes records to it whose keys determine their partitions.
+type Usage = (Arc<str>, bool);
+
 /// Checks a task's topics in the background until it is dropped.
 pub(super) struct TopicWatch {
-    used: HashSet<Arc<str>>,
-    /// The channel needs no bound, because it gets each topic once.
-    new_topics: mpsc::UnboundedSender<Arc<str>>,
+    used: HashSet<Usage>,
+    /// The channel needs no bound, because it gets each topic at most twice.
+    new_topics: mpsc::UnboundedSender<Usage>,
     checker: Option<AbortHandle>,
     has_new_partitions: Arc<AtomicBool>,
 }
@@ -76,7 +79,7 @@ impl TopicWatch {
             admin: admin.build().map_err(connect_error)?,
             context: attempt.task.status.context.clone(),
             plugin,
-            used: BTreeSet::new(),
+            used: BTreeMap::new(),
             has_new_partitions: Arc::clone(&watch.has_new_partitions),
         };
         watch.checker = Some(tokio::spawn(checker.run(receiver).in_current_span()).abort_handle());
@@ -95,9 +98,18 @@ impl TopicWatch {
     }
 
     pub(super) fn note(&mut self, topic: &Arc<str>) {
-        if self.checker.is_some() && self.used.insert(Arc::clone(topic)) {
+        self.note_usage((Arc::clone(topic), false));
+    }
+
+    /// Notes a topic with records that are written to the partitions of their keys.
+    pub(super) fn note_keyed(&mut self, topic: &Arc<str>) {
+        self.note_usage((Arc::clone(topic), true));
+    }
+
+    fn note_usage(&mut self, usage: Usage) {
+        if self.checker.is_some() && self.used.insert(usage.clone()) {
             // The checker ends only when this watch is dropped.
-            let _ = self.new_topics.send(Arc::clone(topic));
+            let _ = self.new_topics.send(usage);
         }
     }
 }
@@ -158,15 +170,23 @@ fn is_new(gap: &Gap, context: &Context) -> bool {
     !context.gaps().iter().any(|it| it.id == id && it.gap.position == gap.position)
 }
 
-fn keys_moved(topic: &str, id: Uuid, partitions: usize) -> Gap {
+fn keys_moved(topic: &str, id: Uuid, partitions: usize, has_tables: bool) -> Gap {
     let cause = format!(
-        "The topic {topic} has more partitions, so a row's new records can be in another partition \
+        "The topic {topic} has more partitions, so a key's new records can be in another partition \
          than its earlier ones. A consumer with a backlog can apply them in the wrong order."
     );
-    Gap::new(GapSubject::Topic(topic.to_owned()), KEYS_MOVED, cause)
-        .at(format_args!("{partitions} partitions of topic id {id}"))
-        .with_remedy("Its repair waits until the sinks have passed the earlier records.")
-        .repaired_by(Repair::Verification)
+    let gap = Gap::new(GapSubject::Topic(topic.to_owned()), KEYS_MOVED, cause)
+        .at(format_args!("{partitions} partitions of topic id {id}"));
+
+    match has_tables {
+        true => gap
+            .with_remedy("Its repair waits until the sinks have passed the earlier records.")
+            .repaired_by(Repair::Verification),
+        false => gap.with_remedy(
+            "If a consumer had a backlog, or reads the topic from its start, let it catch up and \
+             compare its data with the source.",
+        ),
+    }
 }
 
 struct Checker {
@@ -174,13 +194,13 @@ struct Checker {
     admin: SharedAdmin,
     context: Context,
     plugin: Plugin,
-    /// The topics that the task has used since it started.
-    used: BTreeSet<String>,
+    /// The topics that the task has used since it started, and whether each has had keys.
+    used: BTreeMap<String, bool>,
     has_new_partitions: Arc<AtomicBool>,
 }
 
 impl Checker {
-    async fn run(mut self, mut new_topics: mpsc::UnboundedReceiver<Arc<str>>) {
+    async fn run(mut self, mut new_topics: mpsc::UnboundedReceiver<Usage>) {
         loop {
             // The task itself reports an outage of the brokers.
             let is_settled = self.check().await.unwrap_or_else(|error| {
@@ -189,14 +209,18 @@ impl Checker {
             });
 
             sleep(SHORT_INTERVAL).await;
-            if is_settled && let Ok(Some(topic)) = timeout(CHECK_INTERVAL, new_topics.recv()).await
+            if is_settled && let Ok(Some(usage)) = timeout(CHECK_INTERVAL, new_topics.recv()).await
             {
-                self.used.insert(topic.to_string());
+                self.add(usage);
             }
-            while let Ok(topic) = new_topics.try_recv() {
-                self.used.insert(topic.to_string());
+            while let Ok(usage) = new_topics.try_recv() {
+                self.add(usage);
             }
         }
+    }
+
+    fn add(&mut self, (topic, has_keys): Usage) {
+        *self.used.entry(topic.to_string()).or_default() |= has_keys;
     }
 
     /// Compares and stores the ids. Returns false if one is still to be stored.
@@ -207,7 +231,7 @@ impl Checker {
         // The first task also checks the topics to which nothing is written at present.
         let has_idle_topics =
             matches!(self.plugin, Plugin::Source(_)) && self.context.task_id() == 0;
-        let mut names = self.used.clone();
+        let mut names = BTreeSet::from_iter(self.used.keys().cloned());
         names.extend(known.keys().filter(|_| has_idle_topics).cloned());
         if names.is_empty() {
             return Ok(true);
@@ -219,10 +243,13 @@ impl Checker {
         let has_tables = matches!(self.plugin, Plugin::Source(it) if it.tables().is_some());
         for (name, (id, partitions)) in &present {
             let earlier = known.get(name);
+            let has_keys = has_tables
+                || self.used.get(name) == Some(&true)
+                || earlier.is_some_and(|it| it.partitions.is_some());
             let topic = KnownTopic {
                 topic_id: id.to_string(),
                 offsets_topic_id: offsets_topic_id.clone(),
-                partitions: has_tables.then_some(*partitions),
+                partitions: has_keys.then_some(*partitions),
             };
             if earlier == Some(&topic) {
                 continue;
@@ -235,7 +262,7 @@ impl Checker {
                     continue;
                 }
 
-                let gap = keys_moved(name, *id, *partitions);
+                let gap = keys_moved(name, *id, *partitions, has_tables);
                 if earlier.partitions.is_some() && is_new(&gap, &self.context) {
                     self.has_new_partitions.store(true, Ordering::SeqCst);
                     self.context.report_gap(gap);
@@ -253,7 +280,7 @@ impl Checker {
             return Ok(changed.is_empty());
         }
         self.worker.offsets.add_known_topics(connector, &changed).await?;
-        Ok(self.used.iter().all(|name| known.contains_key(name) || present.contains_key(name)))
+        Ok(self.used.keys().all(|name| known.contains_key(name) || present.contains_key(name)))
     }
 
     /// The ids and partition counts of those of the topics that exist. Brokers before Kafka 2.8 have

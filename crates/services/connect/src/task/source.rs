@@ -291,7 +291,10 @@ impl Running<'_, '_> {
     async fn write(&mut self, batch: Batch) -> Result<Vec<RecordFailure>> {
         for run in batch.encoded.records.chunk_by(|left, right| left.topic == right.topic) {
             self.attempt.task.status.note_topic(&run[0].topic);
-            self.topic_watch.note(&run[0].topic);
+            match run.iter().any(|record| record.key.is_some() && record.partition.is_none()) {
+                true => self.topic_watch.note_keyed(&run[0].topic),
+                false => self.topic_watch.note(&run[0].topic),
+            }
             if self.topics.is_due(&run[0].topic) {
                 self.source.wait(self.topics.create(&run[0].topic)).await??;
             }

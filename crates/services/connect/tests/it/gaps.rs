@@ -158,3 +158,34 @@ fn a_topic_that_is_recreated_during_a_stop_is_a_gap_unless_the_offsets_are_reset
         );
     }
 }
+
+#[test]
+fn more_partitions_are_a_gap_of_any_source_that_writes_keys() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    let keys = json!({
+        "transforms": "wrap,key",
+        "transforms.wrap.type": "org.apache.kafka.connect.transforms.HoistField$Value",
+        "transforms.wrap.field": "id",
+        "transforms.key.type": "org.apache.kafka.connect.transforms.ValueToKey",
+        "transforms.key.fields": "id",
+    });
+    worker.put_source("keyed", keys);
+    worker.put_source("keyless", json!({}));
+    advance(&worker, "keyed", 2);
+    advance(&worker, "keyless", 2);
+
+    let counts_partitions = || {
+        let mut values = committed_values(&broker, "_headwater-connect-offsets");
+        values.retain(|value| value.contains("offsets_topic_id"));
+        let mut found = Vec::from_iter(values.iter().map(|value| value.contains("partitions")));
+        found.sort_unstable();
+        found
+    };
+    eventually(counts_partitions, vec![false, true]);
+
+    block_on(admin(&broker).create_partitions("keyed", 3)).unwrap();
+    let gaps = || open_gaps(&worker, "keyed", &["subject", "kind", "is_repairable"]);
+    eventually(gaps, json!([["keyed", "keys-moved", false]]));
+    advance(&worker, "keyed", 4);
+}
