@@ -2,12 +2,16 @@
 //! `conformance/services/connectors` tests them in a worker.
 
 use std::ops::Range;
+use std::time::{Duration, Instant};
 
 use headwater_client::config::properties;
 use headwater_client::shared::SharedProducer;
 use headwater_connect_data::{Record, Value};
 use headwater_connector_api::suite::{SourceFixture, check_source};
-use headwater_connector_api::{Connector as _, Context, FileAccess, Properties};
+use headwater_connector_api::{
+    Connector as _, Context, FileAccess, Properties, SourceConnector as _, SourceOffsets,
+    SourceTask,
+};
 use headwater_test_broker::TestBroker;
 
 use crate::MirrorSource;
@@ -82,4 +86,73 @@ fn client_settings_cannot_name_files_outside_the_allowed_directory() {
         let problems = MirrorSource.validate(&given, &context);
         assert!(problems.iter().any(|it| it.message.contains(expected)), "{name}: {problems:?}");
     }
+}
+
+async fn start(broker: &TestBroker, offsets: &SourceOffsets) -> (Box<dyn SourceTask>, Context) {
+    let context = Context::new("c", 0, FileAccess::Unrestricted);
+    let mut given = settings(broker.bootstrap_servers());
+    given.insert("source.consumer.max.poll.records".to_owned(), "1".to_owned());
+    given.extend(MirrorSource.task_configs(&given, 1, &context).await.expect("tasks").remove(0));
+    (MirrorSource.start(&given, offsets, context.clone()).await.expect("a task"), context)
+}
+
+/// Appends equal records, which also have the same timestamp.
+async fn produce(broker: &TestBroker, topic: &str, count: usize) {
+    let producer = SharedProducer::builder(broker.bootstrap_servers()).build().expect("a producer");
+    for _ in 0..count {
+        let record = headwater_client::Record::new(topic, "same");
+        let record = headwater_client::Record { timestamp: Some(4_000), ..record };
+        producer.send(record).await.expect("an acknowledgement");
+    }
+}
+
+async fn copy(task: &mut dyn SourceTask, count: usize) -> SourceOffsets {
+    let deadline = Instant::now() + Duration::from_secs(60);
+    let mut offsets = SourceOffsets::new();
+    let mut copied = 0;
+    while copied < count {
+        assert!(Instant::now() < deadline, "only {copied} records");
+        let batch = task.poll().await.expect("a poll");
+        copied += batch.records.len();
+        offsets.merge(batch.offsets);
+    }
+    offsets
+}
+
+#[tokio::test]
+async fn only_a_first_start_warns_of_records_in_the_target() {
+    let broker = TestBroker::builder().topic("items", 1).start().expect("a broker");
+    let appended = |context: &Context| context.report().gauges.get("appended_partitions").copied();
+    produce(&broker, "items", 1).await;
+    assert_eq!(appended(&start(&broker, &SourceOffsets::new()).await.1), None);
+
+    produce(&broker, "a.items", 1).await;
+    let (mut task, context) = start(&broker, &SourceOffsets::new()).await;
+    assert_eq!(appended(&context), Some(1));
+    assert!(context.report().warnings.concat().contains("a.items already has records"));
+
+    let offsets = copy(&mut *task, 1).await;
+    assert_eq!(appended(&start(&broker, &offsets).await.1), None);
+}
+
+#[tokio::test]
+async fn a_record_that_returns_after_each_copy_is_a_gap_unlike_a_backlog_of_equal_records() {
+    let broker = TestBroker::builder().topic("items", 1).start().expect("a broker");
+    produce(&broker, "items", 4).await;
+    let (mut task, context) = start(&broker, &SourceOffsets::new()).await;
+    for _ in 0..4 {
+        copy(&mut *task, 1).await;
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
+    assert!(context.open_gaps().is_empty());
+
+    // The test plays the opposite mirror.
+    for _ in 0..3 {
+        produce(&broker, "items", 1).await;
+        copy(&mut *task, 1).await;
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
+    let kinds = Vec::from_iter(context.open_gaps().into_iter().map(|it| it.gap.kind));
+    assert_eq!(kinds, ["mirror-loop"]);
+    assert_eq!(context.report().gauges["looping_partitions"], 1);
 }

@@ -3,6 +3,7 @@
 
 mod acls;
 pub(crate) mod limits;
+mod loops;
 pub(crate) mod position;
 pub(crate) mod processes;
 mod syncs;

@@ -18,6 +18,7 @@ use tokio::time::sleep;
 use tracing::Instrument as _;
 
 use super::limits::{self, COMPRESSION, Limits, WriteBlocker};
+use super::loops::LoopDetector;
 use super::position::{Position, is_other_topic};
 use super::processes::has_opposite_mirror;
 use super::syncs::SyncWriter;
@@ -52,6 +53,7 @@ pub(super) struct MirrorTask {
     position_check: Timer,
     bytes: Schema,
     syncs: Option<SyncWriter>,
+    loops: LoopDetector,
     /// Copies topic settings and ACLs until the task is dropped.
     _background: JoinSet<()>,
 }
@@ -111,6 +113,7 @@ impl MirrorTask {
             position_check: Timer::new(Some(POLL_TIMEOUT)),
             bytes: Schema::optional(SchemaType::Bytes),
             syncs: syncs.transpose()?,
+            loops: LoopDetector::default(),
             _background: copy_settings_and_acls(&flow, config, admins, &partitions),
             flow,
         };
@@ -344,6 +347,22 @@ impl MirrorTask {
         Ok(None)
     }
 
+    async fn detect_loops(&mut self, consumed: &[ConsumedRecord<'_>]) -> Result<()> {
+        let runs = consumed.chunk_by(is_same_partition);
+        let returned = runs.filter(|records| self.loops.has_return(records));
+        let partitions = BTreeSet::from_iter(returned.map(|records| records[0].place()));
+        if partitions.is_empty() {
+            return Ok(());
+        }
+
+        let source = self.admins.of(Cluster::Source);
+        let ends = self.flow.list_offsets(source, partitions, OffsetSpec::Latest).await?;
+        for (partition, end) in ends {
+            self.loops.count_return(&partition, end, &self.flow);
+        }
+        Ok(())
+    }
+
     /// Converts consumed records of one source partition for the target topic, and adds them to
     /// `batch`.
     async fn copy(
@@ -401,6 +420,8 @@ impl SourceTask for MirrorTask {
         match self.consumer.poll_batch(POLL_TIMEOUT).await {
             Ok(polled) => {
                 let consumed = Vec::from_iter(polled.records());
+                self.detect_loops(&consumed).await?;
+
                 batch.records.reserve(consumed.len());
                 for records in consumed.chunk_by(is_same_partition) {
                     self.copy(records, &mut batch).await?;
