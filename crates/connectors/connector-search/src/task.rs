@@ -54,6 +54,7 @@ impl SinkTask for Task {
 
     fn set_topic(&mut self, topic: TopicInfo) {
         self.end_offsets.clear();
+        self.origins.forget(&topic.name);
         self.indexes.set_topic(topic);
     }
 
@@ -240,14 +241,20 @@ impl Task {
         stored: Option<i64>,
         put: &mut PutContext,
     ) -> Result<bool> {
-        if let Some((version, stored)) = action.version.as_ref().zip(stored)
-            && !self.is_replay(version, stored, put).await?
-        {
-            self.indexes
-                .supersede(&mut self.cluster, &self.context, &action.index, version, stored)
-                .await?;
-            return Ok(true);
+        if let Some((version, stored)) = action.version.as_ref().zip(stored) {
+            if !self.is_replay(version, stored, put).await? {
+                self.indexes
+                    .supersede(&mut self.cluster, &self.context, &action.index, version, stored)
+                    .await?;
+                return Ok(true);
+            }
+
+            let stored_offset = version.epoch.own_offset(stored);
+            if let Some(offset) = stored_offset.filter(|it| *it > records[action.record].offset) {
+                self.origins.expect(action, offset, &self.context);
+            }
         }
+
         let is_unexplained = action.operation == Operation::Create || stored.is_none();
         let on_error = if is_unexplained {
             self.settings.on_unexplained_conflict
@@ -314,6 +321,7 @@ impl Task {
                 continue;
             }
 
+            self.origins.confirm(action, records[action.record].offset, &self.context);
             match outcome(action, item) {
                 Outcome::Done => {}
                 Outcome::Conflict { why, stored_version } => {

@@ -473,3 +473,23 @@ async fn an_id_in_two_partitions_is_a_gap_unless_the_topic_has_grown() -> Result
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn a_conflict_with_the_version_of_another_tasks_partition_is_a_gap() -> Result<()> {
+    // The first task writes the document 1 at offset 52. The second reads the offsets 50 to 52.
+    for (ids, is_shared) in [([1, 2, 3], true), ([1, 2, 1], false)] {
+        for batch_size in ["1", "30"] {
+            let fixture = Fixture::new().await;
+            let partition =
+                Partition { topic: "Items".into(), index: if is_shared { 0 } else { 2 } };
+            let first = SinkRecord { record: fixture.record(1), partition, offset: 52 };
+            fixture.task(&[]).await.put(&[first], &mut BadRecords::new(true)).await?;
+
+            let mut task = fixture.task(&[("batch.size", batch_size)]).await;
+            put(&mut task, 50, ids.map(|id| fixture.record(id))).await?;
+            let kinds = Vec::from_iter(fixture.context.gaps().into_iter().map(|it| it.gap.kind));
+            assert_eq!(kinds, Vec::from_iter(is_shared.then_some("shared-ids")), "{ids:?}");
+        }
+    }
+    Ok(())
+}
