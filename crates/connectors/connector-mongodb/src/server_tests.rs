@@ -278,3 +278,24 @@ async fn changes_without_a_record_for_each_document_are_gaps() {
         assert_eq!(await_gaps(&mut *task, &context, expected.len()).await, expected);
     }
 }
+
+#[tokio::test]
+#[ignore = "needs MongoDB"]
+async fn a_snapshot_in_place_of_the_stored_position_is_a_gap() {
+    let mut items = Items::new("repeated", &[]).await;
+    items.append(0..1).await;
+    let mut offsets = SourceOffsets::default();
+    let mut task = items.start(&DebeziumSource, &offsets).await;
+    next_records(&mut *task, &mut offsets).await;
+    items.append(1..2).await;
+    next_records(&mut *task, &mut offsets).await;
+    drop(task);
+
+    for (mode, expected) in [("initial", None), ("always", Some("missed-deletes"))] {
+        items.properties.insert("snapshot.mode".to_owned(), mode.to_owned());
+        let context = Context::new("test", 0, FileAccess::Unrestricted);
+        DebeziumSource.start(&items.properties, &offsets, context.clone()).await.expect("a task");
+        let kinds = Vec::from_iter(context.open_gaps().into_iter().map(|it| it.gap.kind));
+        assert_eq!(kinds, Vec::from_iter(expected), "{mode}");
+    }
+}

@@ -148,3 +148,15 @@ pub(crate) fn connect_error(error: Error) -> ConnectError {
         false => ConnectError::fatal(format!("{error:#}")).with_source(error),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_partition_that_was_not_attempted_is_retried_unlike_one_that_was_refused() {
+        let is_retried = |code| connect_error(Error::api(code, None)).is_retriable();
+        assert!(is_retried(ErrorCode::OperationNotAttempted));
+        assert!(!is_retried(ErrorCode::TopicAuthorizationFailed));
+    }
+}

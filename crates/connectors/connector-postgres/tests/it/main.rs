@@ -10,3 +10,4 @@ mod settings;
 mod slots;
 mod snapshots;
 mod streams;
+mod values;

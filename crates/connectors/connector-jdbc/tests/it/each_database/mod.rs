@@ -3,6 +3,7 @@ mod fidelity;
 mod sink;
 mod source;
 mod verification;
+mod warnings;
 
 use headwater_connector_api::{Context, FileAccess, Properties};
 use headwater_database::testing::TestDatabase;

@@ -1,0 +1,69 @@
+//! Tests the warnings and gauges of changed values and of long waits.
+
+use std::time::Duration;
+
+use headwater_connect_data::Value;
+use headwater_connector_api::{Connector as _, SourceConnector as _, SourceOffsets};
+use headwater_connector_jdbc::JdbcSource;
+use headwater_database::Dialect;
+use tokio::time::{sleep, timeout};
+
+use super::evolution::{event, required, start};
+use super::sink::{DEBEZIUM, put};
+use super::{context, databases, properties};
+
+const PATIENCE: Duration = Duration::from_secs(60);
+
+#[tokio::test]
+async fn the_source_counts_zero_dates_and_times_that_it_cuts() {
+    let all = databases("zeros").await;
+    let Some(mut database) = all.into_iter().find(|it| it.dialect == Dialect::MySql) else {
+        return;
+    };
+    database
+        .run(
+            "SET sql_mode = ''; CREATE TABLE zeros (a DATE, b DATE NOT NULL, c DATE, d TIME(6)); \
+             INSERT INTO zeros VALUES ('0000-00-00', '2024-00-00', NULL, '10:00:00.000001')",
+        )
+        .await;
+
+    let context = context();
+    let mut properties = properties(&database, "table.whitelist=zeros; mode=bulk");
+    let mut configs = JdbcSource.task_configs(&properties, 1, &context).await.expect("tasks");
+    properties.extend(configs.remove(0));
+    let offsets = SourceOffsets::new();
+    let mut task = JdbcSource.start(&properties, &offsets, context.clone()).await.expect("a task");
+    let row = task.poll().await.expect("a poll").records.remove(0).value.value;
+
+    assert_eq!([row.get("a"), row.get("b")], [Some(&Value::Null), Some(&Value::Date(0))]);
+    let report = context.report();
+    assert_eq!((report.gauges["zero_dates"], report.gauges["truncated_times"]), (2, 1));
+    assert!(report.warnings.concat().contains("Zero dates of"), "{report:?}");
+}
+
+#[tokio::test]
+async fn a_batch_that_waits_for_a_lock_is_shown_until_it_is_written() {
+    let all = databases("locked").await;
+    let Some(mut database) = all.into_iter().find(|it| it.dialect == Dialect::Postgres) else {
+        return;
+    };
+    let (mut task, context) = start(&database, DEBEZIUM).await;
+    let write = |text| vec![event("locked", "u", 1, vec![required("t", text)])];
+    put(&mut *task, write("old")).await;
+
+    // A transaction that has written would hold up the sources of other tests.
+    database.run("BEGIN; LOCK TABLE locked IN SHARE MODE").await;
+    let blocked = || context.report().gauges.get("blocked_batches").copied();
+    let release = async {
+        while blocked() != Some(1) {
+            sleep(Duration::from_millis(100)).await;
+        }
+        database.run("COMMIT").await;
+    };
+    let both = async { tokio::join!(put(&mut *task, write("new")), release) };
+    timeout(PATIENCE, both).await.expect("the wait is shown");
+
+    assert_eq!(blocked(), Some(0));
+    assert!(context.report().warnings.concat().contains("may hold locks"));
+    assert_eq!(database.rows("SELECT t FROM locked").await, ["new"]);
+}
