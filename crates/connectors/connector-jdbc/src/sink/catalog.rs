@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 
 use headwater_database::{Connection, Dialect, Result, Row, TableName};
 
+use super::widening::ElementType;
+
 /// A table's definition. It is read again for each batch, and a change invalidates mappings and
 /// prepared statements.
 #[derive(Debug, PartialEq)]
@@ -29,6 +31,8 @@ pub(super) struct ColumnDefinition {
     pub has_default: bool,
     /// The digits of a second that the column keeps, if it has a time.
     pub fraction_digits: Option<usize>,
+    /// The type of a PostgreSQL array's elements, if they are numbers, dates or times.
+    pub element_type: Option<ElementType>,
     /// Further column attributes, used only to detect a changed definition.
     details: String,
 }
@@ -62,6 +66,7 @@ impl Definition {
                     has_default: flag(4),
                     details: text(5),
                     fraction_digits: text(6).parse().ok(),
+                    element_type: ElementType::parse(&text(7)),
                 },
             )
         };
@@ -136,7 +141,9 @@ impl Queries {
                    concat_ws(' ', attrelid, atttypid, atttypmod, attnotnull, attgenerated,
                      (SELECT indkey FROM pg_index WHERE indrelid = attrelid AND indisprimary)),
                    CASE WHEN base.typname IN ('time', 'timetz', 'timestamp', 'timestamptz')
-                     THEN coalesce(nullif(greatest(atttypmod, t.typtypmod), -1), 6) END
+                     THEN coalesce(nullif(greatest(atttypmod, t.typtypmod), -1), 6) END,
+                   (SELECT format_type(coalesce(nullif(e.typbasetype, 0), e.oid), greatest(atttypmod, t.typtypmod, e.typtypmod))
+                     FROM pg_type e WHERE e.typarray = base.oid AND e.oid = base.typelem)
                  FROM pg_attribute JOIN pg_type t ON t.oid = atttypid JOIN pg_type base ON base.oid = coalesce(nullif(t.typbasetype, 0), t.oid)
                    LEFT JOIN pg_collation c ON c.oid = attcollation
                  WHERE attrelid = {oid} AND attnum > 0 AND NOT attisdropped"

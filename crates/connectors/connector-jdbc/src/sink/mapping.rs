@@ -267,6 +267,7 @@ impl Binding {
             column_type: self.column.column_type,
             type_name: &self.definition.type_name,
             fraction_digits: self.definition.fraction_digits,
+            element_type: self.definition.element_type,
         }
     }
 

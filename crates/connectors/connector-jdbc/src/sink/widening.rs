@@ -15,12 +15,69 @@ const MYSQL_MAX_PRECISION: u16 = 65;
 const MYSQL_MAX_SCALE: i16 = 30;
 
 /// What a column does with a value that it cannot hold.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Misfit {
     /// The database stores a nearby value without an error.
     Rounded,
     /// The database rejects the row.
     Rejected,
+}
+
+/// The type of the elements of a PostgreSQL array.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) struct ElementType {
+    column_type: ColumnType,
+    type_name: &'static str,
+    fraction_digits: Option<usize>,
+}
+
+impl ElementType {
+    /// Parses a result of `format_type`, such as `time(3) with time zone`. `None` unless it is a
+    /// number, a date or a time.
+    pub(super) fn parse(text: &str) -> Option<Self> {
+        let (start, rest) = text.split_once('(').unwrap_or((text, ")"));
+        let (arguments, end) = rest.split_once(')')?;
+        let decimal = arguments
+            .split_once(',')
+            .and_then(|(precision, scale)| precision.parse().ok().zip(scale.parse().ok()));
+
+        let (column_type, type_name) = match format!("{start}{end}").as_str() {
+            "smallint" => (ColumnType::Integer(16), "int2"),
+            "integer" => (ColumnType::Integer(32), "int4"),
+            "bigint" => (ColumnType::Integer(64), "int8"),
+            "real" => (ColumnType::Float(32), "float4"),
+            "double precision" => (ColumnType::Float(64), "float8"),
+            "numeric" => (ColumnType::Decimal(decimal), "numeric"),
+            "date" => (ColumnType::Date, "date"),
+            "time without time zone" => (ColumnType::Time, "time"),
+            "time with time zone" => (ColumnType::Other, "timetz"),
+            "timestamp without time zone" => (ColumnType::Timestamp, "timestamp"),
+            "timestamp with time zone" => (ColumnType::Instant, "timestamptz"),
+            _ => return None,
+        };
+        let fraction_digits =
+            type_name.starts_with("time").then(|| arguments.parse().unwrap_or(MAX_FRACTION_DIGITS));
+        Some(Self { column_type, type_name, fraction_digits })
+    }
+
+    fn capacity(self) -> Capacity<'static> {
+        let Self { column_type, type_name, fraction_digits } = self;
+        let dialect = Dialect::Postgres;
+        Capacity { dialect, column_type, type_name, fraction_digits, element_type: None }
+    }
+
+    /// The worst misfit of the elements of an array literal.
+    fn misfit(self, literal: &str) -> Option<Misfit> {
+        let cell = |text: &str| match (self.column_type, text.parse()) {
+            (ColumnType::Float(32), Ok(number)) => Cell::Float(number),
+            _ => Cell::from(text),
+        };
+
+        // No number, date or time contains a character of the array's syntax.
+        let elements = literal.split(['{', '}', ',', '"']).map(str::trim);
+        let values = elements.filter(|text| !text.is_empty() && *text != "NULL");
+        values.filter_map(|text| self.capacity().misfit(&cell(text))).max()
+    }
 }
 
 /// The values that a column can hold.
@@ -31,6 +88,7 @@ pub(super) struct Capacity<'a> {
     pub type_name: &'a str,
     /// The digits of a second that the column keeps, if it has a time.
     pub fraction_digits: Option<usize>,
+    pub element_type: Option<ElementType>,
 }
 
 impl Capacity<'_> {
@@ -66,7 +124,7 @@ impl Capacity<'_> {
                 let time = text.split(' ').nth(1).filter(|time| time.contains(':'))?;
                 rounded_if(time.contains(|it: char| matches!(it, '1'..='9')))
             }
-            (ColumnType::Array, _) => None,
+            (ColumnType::Array, _) => self.element_type?.misfit(&cell.to_text()?),
             (_, Cell::Text(text)) => {
                 let kept = self.fraction_digits?;
                 let fraction =
@@ -99,6 +157,12 @@ impl Capacity<'_> {
 
     /// A SQL type that holds the column's present values and those of a field with this schema.
     pub(super) fn wider_type(self, schema: &Schema) -> Option<String> {
+        if let Some(element_type) = self.element_type {
+            // One PostgreSQL type holds arrays with any number of dimensions.
+            let nested = std::iter::successors(schema.value_schema(), |it| it.value_schema());
+            return Some(element_type.capacity().wider_type(nested.last()?)? + "[]");
+        }
+
         let meaning = LogicalType::of(schema);
         let is_float = matches!(schema.schema_type(), SchemaType::Float32 | SchemaType::Float64);
         let is_integer = meaning == LogicalType::Plain
@@ -207,9 +271,35 @@ mod tests {
             (ColumnType::Timestamp, "2024-02-29 00:00:01.123400".into(), Some(Rounded)),
         ] {
             let fraction_digits = (column_type == ColumnType::Timestamp).then_some(3);
-            let capacity =
-                Capacity { dialect: Dialect::MySql, column_type, type_name: "", fraction_digits };
+            let capacity = Capacity {
+                dialect: Dialect::MySql,
+                column_type,
+                type_name: "",
+                fraction_digits,
+                element_type: None,
+            };
             assert_eq!(capacity.misfit(&cell), expected, "{cell:?} in {column_type:?}");
         }
+    }
+
+    #[test]
+    fn an_array_has_the_worst_misfit_of_its_elements() {
+        use Misfit::{Rejected, Rounded};
+
+        for (name, literal, expected) in [
+            ("numeric(4,2)", r#"{"1.50",NULL}"#, None),
+            ("numeric(4,2)", "{{1.5,2},{1.234,NULL}}", Some(Rounded)),
+            ("numeric(4,2)", "{100,1.234}", Some(Rejected)),
+            ("numeric", "{1.234}", None),
+            ("real", "{0.1,0.10000000149011612,NaN}", None),
+            ("smallint", "{}", None),
+            ("time(3) with time zone", r#"{"10:00:00.123+02"}"#, None),
+            ("timestamp(0) without time zone", r#"{"2024-02-29 10:00:00.5"}"#, Some(Rounded)),
+            ("timestamp with time zone", r#"{"2024-02-29 10:00:00.123456"}"#, None),
+        ] {
+            let element_type = ElementType::parse(name).expect(name);
+            assert_eq!(element_type.misfit(literal), expected, "{literal} in {name}");
+        }
+        assert_eq!(ElementType::parse("character varying(3)"), None);
     }
 }

@@ -1,5 +1,6 @@
 mod evolution;
 mod fidelity;
+mod narrow_arrays;
 mod sink;
 mod source;
 mod verification;

@@ -1,0 +1,36 @@
+//! Tests that the elements of a PostgreSQL array are not rounded without a sign.
+
+use headwater_connect_data::{SchemaBuilder, Value};
+use headwater_database::Dialect;
+
+use super::databases;
+use super::evolution::{event, start, wide_values};
+use super::sink::{DEBEZIUM, put};
+
+#[tokio::test]
+async fn an_array_column_is_widened_or_its_rounded_elements_are_a_gap() {
+    for (index, (column, schema, value, text)) in wide_values().into_iter().enumerate() {
+        let schema = SchemaBuilder::array(schema.to_builder().optional().build()).build();
+        let field = ("v", schema, Value::Array(vec![Value::Null, value]));
+
+        // The database rejects the later values of the list, unless their column is widened.
+        let fixed = (index < 4).then_some("primary.key.mode=record_key");
+        for settings in fixed.into_iter().chain([DEBEZIUM]) {
+            let all = databases("arrays").await;
+            let Some(mut database) = all.into_iter().find(|it| it.dialect == Dialect::Postgres)
+            else {
+                return;
+            };
+            database
+                .run(&format!("CREATE TABLE arrays (id BIGINT PRIMARY KEY, v {column}[])"))
+                .await;
+            let (mut task, context) = start(&database, settings).await;
+            put(&mut *task, vec![event("arrays", "c", 1, vec![field.clone()])]).await;
+
+            let is_exact = database.rows("SELECT v[2] FROM arrays").await == [text];
+            let gaps = Vec::from_iter(context.open_gaps().into_iter().map(|it| it.gap.kind));
+            assert_eq!(is_exact, settings == DEBEZIUM, "{column}");
+            assert_eq!(gaps, Vec::from_iter((!is_exact).then_some("rounded-values")), "{column}");
+        }
+    }
+}
