@@ -9,6 +9,9 @@ use headwater_change_events::{
 use headwater_connect_data::{
     Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
 };
+use headwater_connector_api::Context;
+use headwater_connector_api::gaps::{Gap, GapSubject};
+use headwater_connector_api::tables::UNREPRESENTABLE_VALUES;
 
 use crate::events::{Events, Source};
 use crate::schema::{Column, Definition, TableId};
@@ -30,6 +33,7 @@ pub struct Table {
     /// override.
     identity: Projection,
     failures: ConversionFailures,
+    context: Context,
 }
 
 /// The columns that form a record's key or value struct.
@@ -89,6 +93,7 @@ impl Table {
                 session.settings.config.conversion_failures,
                 &session.context,
             ),
+            context: session.context.clone(),
             topic: topic.into(),
             definition,
             id,
@@ -123,11 +128,35 @@ impl Table {
     }
 
     pub fn convert(&self, row: &[Cell<'_>]) -> Result<KeyedRow> {
+        for field in self.value.fields.iter().filter(|it| row[it.column].is_zero_date()) {
+            self.report_zero_date(field);
+        }
+
         let key = self
             .key
             .as_ref()
             .map_or(Ok(SchemaAndValue::NULL), |key| self.project(key, row).map(Into::into))?;
         Ok((key, self.project(&self.value, row)?.into()))
+    }
+
+    /// The gap has no position, so an operator who accepts the replacement acknowledges it once.
+    #[cold]
+    fn report_zero_date(&self, field: &Field) {
+        self.context.add_to_gauge("zero_dates", 1);
+        // A verification reads this gauge, and then does not claim to have compared everything.
+        self.context.add_to_gauge(UNREPRESENTABLE_VALUES, 1);
+
+        let column = format!("{}.{}", self.id, self.definition.columns[field.column].name);
+        let replacement = if field.absent.is_null() { "null" } else { "its default or 1970-01-01" };
+        let cause = format!(
+            "The column {column} has dates with a zero month or day, for which events have \
+             {replacement}. The gauge zero_dates counts them."
+        );
+        self.context.report_gap(
+            Gap::new(GapSubject::Resource(column), "zero-dates", cause).with_remedy(
+                "Update those rows, and add NO_ZERO_DATE and NO_ZERO_IN_DATE to a strict sql_mode.",
+            ),
+        );
     }
 
     fn project(&self, projection: &Projection, row: &[Cell<'_>]) -> Result<Struct> {

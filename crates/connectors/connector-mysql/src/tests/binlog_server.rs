@@ -562,3 +562,27 @@ async fn a_definition_that_was_stored_without_unique_indexes_gets_them() {
         Some(complete)
     );
 }
+
+#[tokio::test]
+#[ignore = "needs MySQL"]
+async fn zero_dates_of_the_snapshot_and_the_stream_are_counted_and_are_gaps() {
+    let mut database = Database::create("zeros").await;
+    let values = "'0000-00-00', '2024-00-01 10:00:00', '0000-00-00 00:00:00', NULL, '1970-01-01'";
+    database
+        .run(&format!(
+            "SET sql_mode = ''; ALTER TABLE t ADD a date, ADD b datetime NOT NULL, ADD c timestamp \
+             NULL, ADD absent date, ADD epoch date NOT NULL; INSERT INTO t VALUES (1, {values})"
+        ))
+        .await;
+    let snapshot = database.read(&[], 1).await.expect("a snapshot");
+    assert_eq!(database.context.report().gauges["zero_dates"], 3);
+
+    database.run(&format!("INSERT INTO t VALUES (2, {values})")).await;
+    let streamed = database.read(&[], 1).await.expect("an event");
+    assert_eq!(streamed[0].replace("id=2", "id=1"), snapshot[0]);
+    assert_eq!(database.context.report().gauges["zero_dates"], 6);
+
+    let gaps = database.context.open_gaps().into_iter();
+    let gaps = Vec::from_iter(gaps.map(|it| format!("{} {}", it.gap.kind, it.gap.subject.name())));
+    assert_eq!(gaps, ["a", "b", "c"].map(|column| format!("zero-dates zeros.t.{column}")));
+}

@@ -47,6 +47,16 @@ pub enum Cell<'a> {
     JsonText(&'a [u8]),
 }
 
+impl Cell<'_> {
+    pub fn is_zero_date(&self) -> bool {
+        match self {
+            Self::DateTime(time) => time.is_zero(),
+            Self::Timestamp(us) => *us == 0,
+            _ => false,
+        }
+    }
+}
+
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DateTime {
     pub year: u16,
@@ -232,7 +242,8 @@ impl Kind {
     /// represent it. A zero date becomes null.
     pub fn value(&self, cell: &Cell<'_>, schema: &Schema) -> Option<Value> {
         Some(match (self, cell) {
-            (_, Cell::Null | Cell::Timestamp(0)) => Value::Null,
+            (_, Cell::Null) => Value::Null,
+            _ if cell.is_zero_date() => Value::Null,
             (_, &Cell::Integer { bits, bytes }) => self.integer(bits, bytes)?,
             (Self::Float32, Cell::Float(number)) => Value::Float32(*number),
             (Self::Float32, Cell::Double(number)) => Value::Float32(*number as f32),
@@ -252,7 +263,6 @@ impl Kind {
                 Ipv6Addr::from(*padded(bytes, 16).first_chunk::<16>()?).to_string().into()
             }
             (_, Cell::Bytes(bytes) | Cell::Unpadded(bytes)) => self.bytes(bytes, schema)?,
-            (_, Cell::DateTime(time)) if time.is_zero() => Value::Null,
             (Self::Date { unit, adjusts_year }, Cell::DateTime(time)) => {
                 unit.date(time.instant(*adjusts_year).days)?
             }

@@ -125,7 +125,9 @@ impl Job {
         let scan = context.report();
         scan.warnings.iter().for_each(|warning| self.note(warning));
         if let Some(count) = scan.gauges.get(UNREPRESENTABLE_VALUES) {
-            self.omit(&format!("Values that no event can hold were read as null: {count}."));
+            self.omit(&format!(
+                "Values that no event can hold were read as null or a default: {count}."
+            ));
         }
         Ok(())
     }
