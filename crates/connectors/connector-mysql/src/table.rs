@@ -33,6 +33,8 @@ pub struct Table {
     /// override.
     identity: Projection,
     failures: ConversionFailures,
+    /// Whether a setting excludes or masks one of the table's columns.
+    hides_columns: bool,
     context: Context,
 }
 
@@ -68,6 +70,15 @@ impl Table {
             ));
         }
 
+        rules.warn_of_hidden_key(key.iter().map(|index| names[*index]), &session.context);
+        let hides_columns = names.iter().any(|name| rules.hides(name) || !rules.includes(name));
+        if hides_columns && session.settings.config.includes_queries {
+            session.context.warn(format!(
+                "Events of {id} have no source.query, because a statement can contain the values \
+                 of its excluded or masked columns."
+            ));
+        }
+
         let topic = common.topic(&[&common.prefix, &id.database, &id.name]);
         let builder = Builder {
             id: &id,
@@ -93,6 +104,7 @@ impl Table {
                 session.settings.config.conversion_failures,
                 &session.context,
             ),
+            hides_columns,
             context: session.context.clone(),
             topic: topic.into(),
             definition,
@@ -128,8 +140,13 @@ impl Table {
     }
 
     pub fn convert(&self, row: &[Cell<'_>]) -> Result<KeyedRow> {
-        for field in self.value.fields.iter().filter(|it| row[it.column].is_zero_date()) {
-            self.report_zero_date(field);
+        for field in &self.value.fields {
+            if let Some(loss) = field.kind.loss(&row[field.column]) {
+                self.count_loss(field.column, loss);
+            }
+            if row[field.column].is_zero_date() {
+                self.report_zero_date(field);
+            }
         }
 
         let key = self
@@ -157,6 +174,16 @@ impl Table {
                 "Update those rows, and add NO_ZERO_DATE and NO_ZERO_IN_DATE to a strict sql_mode.",
             ),
         );
+    }
+
+    #[cold]
+    fn count_loss(&self, column: usize, loss: &str) {
+        self.context.add_to_gauge(UNREPRESENTABLE_VALUES, 1);
+        self.context.warn(format!(
+            "Values of {}.{} {loss}, and run headwater connectors verify with --repair. The gauge \
+             {UNREPRESENTABLE_VALUES} counts them.",
+            self.id, self.definition.columns[column].name
+        ));
     }
 
     fn project(&self, projection: &Projection, row: &[Cell<'_>]) -> Result<Struct> {
@@ -199,6 +226,9 @@ impl Table {
         records: &mut Vec<Record>,
     ) {
         let operation = change.operation;
+        let without_query = (self.hides_columns && !source.query.is_null())
+            .then(|| Source { query: Value::Null, ..source.clone() });
+        let source = without_query.as_ref().unwrap_or(source);
         let source = events.source(source, &self.id.database, self.id.name.clone().into());
         let record =
             events.envelopes.change(&self.topic, &self.envelope, change, source, transaction);

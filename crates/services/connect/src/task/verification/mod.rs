@@ -126,7 +126,7 @@ impl Job {
         scan.warnings.iter().for_each(|warning| self.note(warning));
         if let Some(count) = scan.gauges.get(UNREPRESENTABLE_VALUES) {
             self.omit(&format!(
-                "Values that no event can hold were read as null or a default: {count}."
+                "Values that were not compared because no event holds them: {count}."
             ));
         }
         Ok(())
