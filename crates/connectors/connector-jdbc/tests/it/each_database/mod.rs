@@ -1,6 +1,7 @@
 mod coercion;
 mod evolution;
 mod fidelity;
+mod narrow_arrays;
 mod sink;
 mod source;
 mod verification;
