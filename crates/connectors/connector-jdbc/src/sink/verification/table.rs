@@ -46,8 +46,9 @@ pub(super) struct VerifiedTable {
     definition: Definition,
     /// Each mapping with the index of its shape, newest first.
     mappings: Vec<(Mapping, usize)>,
-    /// Each shape with the timestamp of its newest record.
-    shapes: Vec<(Shape, Option<i64>)>,
+    /// Each shape with the timestamp and offset of its newest record. The records from both sides
+    /// of a migration can have the same timestamp.
+    shapes: Vec<(Shape, (Option<i64>, i64))>,
     /// The columns by which rows are compared.
     key: Vec<String>,
     /// The present key for each former key whose row is not in the table.
@@ -111,8 +112,8 @@ impl VerifiedTable {
         }
 
         let (mapping, shape) = &self.mappings[known.unwrap_or(0)];
-        let (shape, newest_ms) = &mut self.shapes[*shape];
-        *newest_ms = record.timestamp_ms.max(*newest_ms);
+        let (shape, latest) = &mut self.shapes[*shape];
+        *latest = (record.timestamp_ms, source.offset).max(*latest);
 
         let change = mapping.change(index, source, row, settings)?;
         let mut unavailable = Vec::new();
@@ -159,7 +160,7 @@ impl VerifiedTable {
         }
         let index =
             self.shapes.iter().position(|(known, _)| *known == shape).unwrap_or_else(|| {
-                self.shapes.push((shape, None));
+                self.shapes.push((shape, (None, -1)));
                 self.shapes.len() - 1
             });
         self.mappings.truncate(MAX_MAPPINGS - 1);
@@ -169,7 +170,7 @@ impl VerifiedTable {
 
     /// Returns whether the newest record has another key than the one used so far.
     pub(super) fn adopt_newest_key(&mut self) -> bool {
-        let newest = self.shapes.iter().max_by_key(|(_, newest_ms)| *newest_ms);
+        let newest = self.shapes.iter().max_by_key(|(_, latest)| *latest);
         let Some((shape, _)) = newest.filter(|(shape, _)| shape.key != self.key) else {
             return false;
         };
@@ -249,8 +250,8 @@ impl VerifiedTable {
 
     pub(super) fn describe(&self, coverage: &mut Coverage) {
         let writes = || self.shapes.iter().filter(|(shape, _)| !shape.is_delete);
-        let newest_ms = writes().map(|(_, newest_ms)| *newest_ms).max();
-        let newest = || writes().filter(|(_, ms)| Some(*ms) == newest_ms).map(|(shape, _)| shape);
+        let latest = writes().map(|(_, latest)| *latest).max();
+        let newest = || writes().filter(|(_, it)| Some(*it) == latest).map(|(shape, _)| shape);
 
         let mut absences = BTreeMap::new();
         for (shape, _) in writes() {
