@@ -1,5 +1,6 @@
 //! Tests against a server that it is reported if events change or disclose a value.
 
+use headwater_change_events::partition;
 use headwater_connector_api::suite::SourceFixture as _;
 use headwater_connector_api::tables::UNREPRESENTABLE_VALUES;
 
@@ -52,6 +53,10 @@ async fn a_setting_that_changes_the_form_of_events_is_a_gap() {
         database.append(0..1).await;
         database.read(&[EXCLUDED, HASHED], 1).await.expect("a snapshot");
         assert!(!format!("{:?}", database.offsets).contains("pepper"));
+
+        let offset = database.offsets.get(&partition("reformed")).expect("an offset");
+        let stored = include_str!("../../testdata/stored-representation.json");
+        assert_eq!(offset.text("headwater_representation"), Some(stored.trim_end()));
 
         database.start(settings).await.expect("a task");
         let gaps = database.context.open_gaps();
