@@ -1,6 +1,7 @@
 //! Stores what a task reports about gaps: an occurrence before the offsets that pass it, and the
 //! outcome of a repair after the repair's records.
 
+use headwater_client::ConsumedRecord;
 use headwater_connect_data::Result;
 use headwater_connector_api::gaps::{FinishedRepair, Gap, GapLedger, GapSubject, RepairOutcome};
 use headwater_connector_api::{Plugin, now_us};
@@ -58,6 +59,27 @@ impl Attempt<'_> {
         if context.open_gaps().iter().all(|it| it.id != id) {
             context.report_gap(gap.at(format_args!("time {} µs", now_us())));
         }
+    }
+
+    /// Reports a record that a sink has skipped, if it is a change event. A dead letter does not end
+    /// that gap, because a redrive would apply it after the row's later changes.
+    pub(super) fn report_undelivered_change(&self, record: &ConsumedRecord<'_>) {
+        if !record.headers().any(|(name, _)| name.starts_with(b"__debezium.")) {
+            return;
+        }
+
+        let cause = format!(
+            "Change events of {} that were not accepted have been skipped, because of \
+             errors.tolerance=all, so the destination differs from the topic.",
+            record.topic
+        );
+        let gap = Gap::new(GapSubject::Topic(record.topic.to_owned()), "skipped-events", cause)
+            .at(format_args!("offset {} of {}", record.offset(), record.place()))
+            .with_remedy(
+                "Remove the cause, which errors.log.enable=true logs. To write the rows again, stop \
+                 the connector and reset its offsets.",
+            );
+        self.task.status.context.report_gap(gap);
     }
 
     /// The repairs that the task has finished since the last call.

@@ -1,7 +1,9 @@
 //! Tests that a gap is stored with its offset, is shown, and ends only by a repair or an
 //! acknowledgement.
 
+use headwater_client::Record;
 use headwater_client::admin::NewTopic;
+use headwater_client::shared::SharedProducer;
 use headwater_connector_api::gaps::Repair;
 use serde_json::{Value, json};
 
@@ -188,4 +190,24 @@ fn more_partitions_are_a_gap_of_any_source_that_writes_keys() {
     let gaps = || open_gaps(&worker, "keyed", &["subject", "kind", "is_repairable"]);
     eventually(gaps, json!([["keyed", "keys-moved", false]]));
     advance(&worker, "keyed", 4);
+}
+
+#[test]
+fn a_change_event_that_a_tolerant_sink_skips_is_a_gap_unlike_another_record() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    let producer = SharedProducer::builder(broker.bootstrap_servers()).build().unwrap();
+    for (topic, header) in [("captured", "__debezium.context.runId"), ("plain", "own")] {
+        for value in ["first", "refused", "last"] {
+            let record = Record::new(topic, value).with_partition(0).with_header(header, "1");
+            block_on(producer.send(record)).unwrap();
+        }
+
+        worker.put_sink(topic, topic, json!({"errors.tolerance": "all"}));
+        eventually(|| worker.first_offset(topic), json!({"kafka_offset": 3}));
+    }
+
+    let gaps = |name| open_gaps(&worker, name, &["kind", "position"]);
+    assert_eq!(gaps("captured"), json!([["skipped-events", "offset 1 of captured-0"]]));
+    assert_eq!(gaps("plain"), json!([]));
 }

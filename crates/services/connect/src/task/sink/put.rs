@@ -249,10 +249,11 @@ impl Running<'_, '_> {
         self.outputs.send_dead_letter(self.attempt, consumed, failure).await?;
         let location = RecordLocation::new(consumed.topic, consumed.partition, consumed.offset());
         self.attempt.task.status.note_bad_record(location, self.attempt.is_tolerant());
-        self.attempt.tolerate(
-            failure,
-            &format!("the record at offset {} of {}", consumed.offset(), consumed.place()),
-        )
+
+        let record = format!("the record at offset {} of {}", consumed.offset(), consumed.place());
+        self.attempt.tolerate(failure, &record)?;
+        self.attempt.report_undelivered_change(consumed);
+        Ok(())
     }
 }
 
