@@ -32,9 +32,11 @@ class MySQL(databases.Database):
     def ping(self) -> None:
         self.sql("SELECT 1")
 
+    def client(self) -> list[str]:
+        return [self.program("bin/mysql"), "--no-defaults", "-h127.0.0.1", f"-P{self.port}", "-uroot", "--batch", "--skip-column-names", "test"]
+
     def sql(self, statements: str) -> list[list[str]]:
-        client = [self.program("bin/mysql"), "--no-defaults", "-h127.0.0.1", f"-P{self.port}", "-uroot", "--batch", "--skip-column-names", "test"]
-        return [line.split("\t") for line in self.output(client, statements).splitlines()]
+        return [line.split("\t") for line in self.output(self.client(), statements).splitlines()]
 
 
 Server = MySQL | MariaDB

@@ -98,9 +98,26 @@ class PostgreSQL(Database):
     def ping(self) -> None:
         self.sql("SELECT 1")
 
+    def client(self) -> list[str]:
+        return [self.program("psql"), "-h", "127.0.0.1", "-p", str(self.port), "-U", "postgres", "-qAtX", "-F", "\t", "-v", "ON_ERROR_STOP=1"]
+
     def sql(self, statements: str) -> list[list[str]]:
-        client = [self.program("psql"), "-h", "127.0.0.1", "-p", str(self.port), "-U", "postgres", "-qAtX", "-F", "\t", "-v", "ON_ERROR_STOP=1"]
-        return [line.split("\t") for line in self.output(client, statements).splitlines()]
+        return [line.split("\t") for line in self.output(self.client(), statements).splitlines()]
+
+
+class Standby(PostgreSQL):
+    """A physical replica of a running server."""
+
+    def __init__(self, primary: PostgreSQL) -> None:
+        super().__init__()
+        self.primary = primary
+
+    def program(self, path: str) -> str:
+        return self.primary.program(path)
+
+    def initialize(self) -> None:
+        self.output([*self.unprivileged(), self.program("pg_basebackup"), "-D", str(self.data), "-h", "127.0.0.1", "-p", str(self.primary.port),
+                     "-U", "postgres", "--write-recovery-conf", "--checkpoint=fast", "--no-sync", "--no-manifest"])
 
 
 class MariaDB(Database):
@@ -122,9 +139,11 @@ class MariaDB(Database):
     def ping(self) -> None:
         self.sql("SELECT 1")
 
+    def client(self) -> list[str]:
+        return [self.program("usr/bin/mariadb"), "--no-defaults", "-h127.0.0.1", f"-P{self.port}", "-uroot", "--batch", "--skip-column-names", "test"]
+
     def sql(self, statements: str) -> list[list[str]]:
-        client = [self.program("usr/bin/mariadb"), "--no-defaults", "-h127.0.0.1", f"-P{self.port}", "-uroot", "--batch", "--skip-column-names", "test"]
-        return [line.split("\t") for line in self.output(client, statements).splitlines()]
+        return [line.split("\t") for line in self.output(self.client(), statements).splitlines()]
 
 
 class Redis(Database):

@@ -7,22 +7,12 @@ from pathlib import Path
 
 from harness.broker import Broker
 from harness.connect import Worker
-from harness.databases import PostgreSQL
+from harness.databases import PostgreSQL, Standby
 from harness.paths import HEADWATER
 from harness.results import must, wait_for
 
 PATIENCE_S = 240
 MODES = {"by-id": "incrementing", "by-time": "timestamp+incrementing"}
-
-
-class Standby(PostgreSQL):
-    def __init__(self, primary: PostgreSQL) -> None:
-        super().__init__()
-        self.primary = primary
-
-    def initialize(self) -> None:
-        self.output([*self.unprivileged(), self.program("pg_basebackup"), "-D", str(self.data), "-h", "127.0.0.1", "-p", str(self.primary.port),
-                     "-U", "postgres", "--write-recovery-conf", "--checkpoint=fast", "--no-sync"])
 
 
 def after(step: int) -> str:

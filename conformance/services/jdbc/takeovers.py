@@ -1,7 +1,6 @@
 """A sink whose worker is frozen, while another worker takes over its partitions."""
 import contextlib
 import json
-import os
 import signal
 import subprocess
 from collections.abc import Iterator
@@ -9,6 +8,7 @@ from pathlib import Path
 
 from harness.broker import Broker
 from harness.connect import Worker
+from harness.freezes import stopped_backend
 from harness.paths import HEADWATER
 from harness.results import eventually, must, wait_for
 from servers import Postgres
@@ -63,29 +63,20 @@ class Takeover:
         eventually(lambda: self.must_have(3), PATIENCE_S)
 
 
-def has_unread_input(server_port: int, client_port: int) -> bool:
-    rows = (line.split() for line in Path("/proc/net/tcp").read_text().splitlines()[1:])
-    return any(row[1].endswith(f":{server_port:04X}") and row[2].endswith(f":{client_port:04X}") and int(row[4].split(":")[1], 16) for row in rows)
-
-
 def stale_batch(postgres: Postgres, broker: Broker, work: Path) -> None:
     """The first worker freezes while it awaits the database's first answer for a batch, and wakes after its successor has written."""
     takeover = Takeover("stale", postgres, broker, work)
     with takeover.running() as first:
-        backend, client_port = int(takeover.session("pid")), int(takeover.session("client_port"))
-        os.kill(backend, signal.SIGSTOP)
-        try:
+        with stopped_backend(postgres, takeover.name) as backend:
             takeover.produce(2)
-            wait_for(lambda: has_unread_input(postgres.port, client_port), PATIENCE_S, "the sink sends nothing")
+            wait_for(backend.has_unread_input, PATIENCE_S, "the sink sends nothing")
             first.signal(signal.SIGSTOP)
-        finally:
-            os.kill(backend, signal.SIGCONT)
         takeover.succeed()
 
         # Without a successor, nothing can cover up what the first worker writes.
         takeover.workers[1].stop()
         first.signal(signal.SIGCONT)
-        wait_for(lambda: not postgres.sql(f"SELECT 1 FROM pg_stat_activity WHERE pid = {backend}"), PATIENCE_S, "the old task goes on")
+        wait_for(lambda: not postgres.sql(f"SELECT 1 FROM pg_stat_activity WHERE pid = {backend.pid}"), PATIENCE_S, "the old task goes on")
         takeover.must_have(3)
 
 

@@ -19,9 +19,9 @@ def texts(*values: str) -> tuple[str, ...]:
     return tuple("'" + value.replace("'", "''") + "'" for value in values)
 
 
-def toasted(aggregate: str) -> str:
-    """A value that PostgreSQL stores out of line, made from many hashes `h` of numbers `n`."""
-    return f"(SELECT {aggregate} FROM generate_series(1, 700) n, md5(n::text) h)"
+def toasted(aggregate: str, count: int) -> str:
+    """A value that PostgreSQL stores out of line, made from `count` hashes `h` of numbers `n`. It must exceed 2 kB after compression."""
+    return f"(SELECT {aggregate} FROM generate_series(1, {count}) n, md5(n::text) h)"
 
 
 DATE = ColumnType("date", texts("2024-02-29", "1969-12-31", "9999-12-31"), has_default=True)
@@ -43,23 +43,23 @@ POSTGRESQL = [
     ColumnType("numeric", ("1.5", "-1e40")),
     ColumnType("money", texts("12.34", "-0.01"), is_creatable=False),
     ColumnType("char(3)", texts("a", "abc"), is_plain=True),
-    ColumnType("text", (*texts("a\\b"), toasted("string_agg(h, '')")), is_plain=True, has_default=True),
-    ColumnType("bytea", (*texts("\\x00ff", ""), toasted("decode(string_agg(h, ''), 'hex')")), is_plain=True),
+    ColumnType("text", (*texts("a\\b"), toasted("string_agg(h, '')", 100)), is_plain=True, has_default=True),
+    ColumnType("bytea", (*texts("\\x00ff", ""), toasted("decode(string_agg(h, ''), 'hex')", 200)), is_plain=True),
     ColumnType("date", texts("infinity", "-infinity", "0044-03-15 BC")),
     ColumnType("timestamp", (*TIMESTAMPS, "'infinity'"), has_default=True),
     ColumnType("timestamptz", texts("2024-05-06 17:45:10.5+05:30", "-infinity", "0044-03-15 12:00:00+00 BC"), has_default=True),
     ColumnType("timetz", texts("10:00:00.25+00")),
     ColumnType("interval", texts("04:05:06.5", "-100:00:00")),
     ColumnType("uuid", texts("6ba7b810-9dad-11d1-80b4-00c04fd430c8"), is_plain=True, has_default=True),
-    ColumnType("jsonb", (*texts('{"a": [1, null]}', '"x"'), toasted("jsonb_agg(h)")), has_default=True),
-    ColumnType("hstore", (*texts('a=>NULL, "b \\""=>c', ""), toasted("hstore(array_agg(h), array_agg(h))"))),
+    ColumnType("jsonb", (*texts('{"a": [1, null]}', '"x"'), toasted("jsonb_agg(h)", 100)), has_default=True),
+    ColumnType("hstore", (*texts('a=>NULL, "b \\""=>c', ""), toasted("hstore(array_agg(h), array_agg(h))", 100))),
     ColumnType("bit(10)", texts("0000000011", "1000000000", "0000000000")),
     ColumnType("inet", texts("10.0.0.1/8", "::1"), is_plain=True),
     ColumnType("int4range", texts("[1,5)", "empty"), is_plain=True),
-    ColumnType("text[]", (*texts('{a,NULL,"NULL","\\""}', "{}"), toasted("array_agg(h)"))),
-    ColumnType("uuid[]", (*texts("{}"), toasted("array_agg(h::uuid)"))),
-    ColumnType("int[]", (*texts("{1,NULL}"), toasted("array_agg(hashtext(h))"))),
-    ColumnType("float8[]", (*texts("{0.1}"), toasted("array_agg(sqrt(n))"))),
+    ColumnType("text[]", (*texts('{a,NULL,"NULL","\\""}', "{}"), toasted("array_agg(h)", 100))),
+    ColumnType("uuid[]", (*texts("{}"), toasted("array_agg(h::uuid)", 200))),
+    ColumnType("int[]", (*texts("{1,NULL}"), toasted("array_agg(hashtext(h))", 700))),
+    ColumnType("float8[]", (*texts("{0.1}"), toasted("array_agg(sqrt(n))", 400))),
     *(ColumnType(name, texts(*values), is_creatable=False) for name, *values in [
         ("point", "(1.5,-2)"), ("line", "{1,-1,0.5}"), ("lseg", "[(0,0),(1,2)]"), ("box", "(3,4),(1,2)"), ("circle", "<(1,2),3>"),
         ("path", "[(0,0),(1,2),(3,1)]", "((0,0),(1,2),(3,1))"), ("polygon", "((0,0),(1,2),(3,1))")]),

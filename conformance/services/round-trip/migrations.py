@@ -2,14 +2,18 @@
 
 Left out:
 - New columns and names in the key, and a type of another kind, such as text for a number. The sink changes no keys, and only widens types.
-- RENAME TO, SET SCHEMA and DROP TABLE, whose gaps only an acknowledgement ends. The connectors' own tests have them.
-- On PostgreSQL: generated columns, which it does not stream before version 18; attributes of composite types, whose columns events leave out; INHERIT, OF,
-  row-level security, rules, triggers, owners, tablespaces, access methods and SET UNLOGGED.
-- On MySQL: DISCARD and IMPORT TABLESPACE, encryption, MariaDB's system versioning, and foreign keys that cascade.
+- On PostgreSQL: generated columns, which it does not stream before version 18; INHERIT, OF, row-level security, rules, triggers, owners, tablespaces,
+  access methods and SET UNLOGGED.
+- On MySQL: DISCARD and IMPORT TABLESPACE, encryption, and MariaDB's system versioning.
+
+coverage_migrations.py has those after which changes have no events: RENAME TO, SET SCHEMA, DROP TABLE, and MySQL's foreign keys that cascade.
 """
 import itertools
 import random
 from dataclasses import dataclass
+
+from comparison import Selection
+from plan import Feature, Plan
 
 ROWS = 24
 
@@ -22,10 +26,13 @@ class Migration:
     columns: str = "n s e"
     is_partitioned: bool = False
     moves_keys: bool = False
+    # Whether the table has a column `pair` of the composite type `$_pair`.
+    has_composite: bool = False
 
 
 ADDED = "n s e c"
 TRUNCATE = Migration("TRUNCATE $")
+NOTHING = Migration("SELECT 1")
 
 HARMLESS = [
     Migration("@ ADD c int", ADDED),
@@ -59,6 +66,8 @@ POSTGRESQL_CHANGING = [
     Migration("@ ALTER s TYPE text USING upper(s)"),
     Migration("@ ALTER n TYPE bigint USING n * 10000000000"),
     Migration("ALTER TYPE $_mood RENAME VALUE 'ok' TO 'fine'"),
+    Migration("ALTER TYPE $_pair ADD ATTRIBUTE c int", has_composite=True),
+    Migration("ALTER TYPE $_pair DROP ATTRIBUTE a", has_composite=True),
     Migration("@ DETACH PARTITION $_low", is_partitioned=True),
     Migration("TRUNCATE $_low", is_partitioned=True),
     Migration("CREATE TABLE $_next (LIKE $ INCLUDING ALL); INSERT INTO $_next SELECT * FROM $ WHERE id > 3; "
@@ -113,7 +122,14 @@ class MigratedTable:
 
         columns = f"id int, part int NOT NULL, version int, required int NOT NULL DEFAULT 0, n int, s varchar(20), e {mood}, PRIMARY KEY ({self.key})"
         rows = ", ".join(f"({key}, {key % 3}, 0, 1, {key * 50}, 'row {key}', '{('sad', 'ok')[key % 2]}')" for key in range(ROWS))
-        return self.named(f"{before}CREATE TABLE $ ({columns}) {after}; INSERT INTO $ VALUES {rows}")
+        composite = "; CREATE TYPE $_pair AS (a int, b int); @ ADD pair $_pair; UPDATE $ SET pair = ROW(id, n)" if self.migration.has_composite else ""
+        return self.named(f"{before}CREATE TABLE $ ({columns}) {after}; INSERT INTO $ VALUES {rows}{composite}")
+
+    def change(self, numbers: random.Random) -> str:
+        """A concurrent writer's change of one row. It spares the rows that show whether the migration is repaired."""
+        key = numbers.randrange(50, 54)
+        update = f"UPDATE $ SET version = version + 1 WHERE id = {numbers.choice([key, numbers.randrange(ROWS // 2, ROWS)])}"
+        return self.named(numbers.choice([update, f"DELETE FROM $ WHERE id = {key}", f"INSERT INTO $ (id, part, version) VALUES ({key}, 0, 0)"]))
 
     def migrate(self) -> str:
         """Some rows change before and after the migration. The others show whether it is repaired."""
@@ -122,21 +138,27 @@ class MigratedTable:
         insert = "INSERT INTO $ (id, part, version, n) VALUES (100, 0, 0, 1)"
         return self.named(f"{update}; {self.migration.sql}; {update}; {delete}; {insert}")
 
-    def cells(self, schema: str) -> str:
+    def selection(self, is_migrated: bool) -> Selection:
         text = "{}::text" if self.is_postgres else "CONCAT({})"
-        return "".join(f"SELECT '{self.name}.{name} after {self.migration.sql.replace(chr(39), '')}', id, {text.format(name)} FROM {schema}.{self.name};"
-                       for name in ["part", "version", *self.migration.columns.split()])
+        columns = {name: text.format(name) for name in ["part", "version", *(self.migration if is_migrated else NOTHING).columns.split()]}
+        if self.migration.has_composite:
+            # Events have the bytes of the value's text.
+            columns["pair"] = "encode(pair::text::bytea, 'escape')"
+        return Selection(self.name, columns, history=self.migration.sql if is_migrated and self.migration != NOTHING else "")
 
 
-def migrated_tables(seed: int, is_postgres: bool, numbers: random.Random) -> list[MigratedTable]:
+def migrated_tables(plan: Plan, numbers: random.Random) -> list[MigratedTable]:
     """Consecutive seeds take consecutive migrations, so four seeds have all of them."""
     def share(migrations: list[Migration]) -> list[Migration]:
         count = -(-len(migrations) // 4)
         # Every fourth seed starts one place later, so that each migration meets each converter.
-        first = (seed * count + seed // 4) % len(migrations)
+        first = (plan.seed * count + plan.seed // 4) % len(migrations)
         return list(itertools.islice(itertools.cycle(migrations), first, first + count))
 
-    harmless, changing, moving = (POSTGRESQL_HARMLESS, POSTGRESQL_CHANGING, POSTGRESQL_MOVING) if is_postgres else (MYSQL_HARMLESS, MYSQL_CHANGING, MYSQL_MOVING)
-    named = [*((f"harmless{index}", it) for index, it in enumerate(share(harmless))), *((f"changed{index}", it) for index, it in enumerate(share(changing))),
-             ("moved", share(moving)[0]), ("truncated", TRUNCATE)]
-    return [MigratedTable(name, migration, name.startswith("harmless"), is_postgres, numbers) for name, migration in named]
+    postgresql, mysql = (POSTGRESQL_HARMLESS, POSTGRESQL_CHANGING, POSTGRESQL_MOVING), (MYSQL_HARMLESS, MYSQL_CHANGING, MYSQL_MOVING)
+    harmless, changing, moving = postgresql if plan.is_postgres else mysql
+    tables = [*((Feature.HARMLESS, f"harmless{index}", it) for index, it in enumerate(share(harmless))),
+              *((Feature.REWRITES, f"changed{index}", it) for index, it in enumerate(share(changing))),
+              (Feature.KEYS, "moved", share(moving)[0]), (Feature.TRUNCATE, "truncated", TRUNCATE), (Feature.COMPACTION, "compacted", NOTHING)]
+    return [MigratedTable(name, migration, migration in [NOTHING, *harmless], plan.is_postgres, numbers)
+            for feature, name, migration in tables if feature in plan.features]

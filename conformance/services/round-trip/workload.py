@@ -1,15 +1,20 @@
 """The SQL of one seed: tables in the schema `origin`, some of their copies in `copy`, and changes."""
+import copy
 import itertools
 import random
 from dataclasses import dataclass
+from typing import Self
 
 from column_types import BIGINT, DATE, INTEGER, MYSQL, POSTGRESQL, TIMESTAMPS, ColumnType, texts
+from comparison import Selection
 
 NUMBERS = tuple(map(str, range(12)))
 WORDS = texts("ann", "Ann", "ANN", "bob", "Bob", "eve", "Eve")
 SPELLINGS = [texts(word, word.title(), word.title().swapcase(), word.upper()) for word in ("ann", "bob", "eve")]
 # Columns of `existing`. The first is widened while all connectors run, and the second while one is paused.
 NARROW = ("narrow_running", "narrow_paused")
+# An upsert keeps the spelling of an existing key.
+RESPELLED = Selection("respelled", {"version": "version"}, key="lower(id)")
 
 
 @dataclass
@@ -34,15 +39,22 @@ class Workload:
         # The parent of each row of `tree` but its root, 0.
         self.parents: dict[int, int] = {}
 
+    def fork(self) -> Self:
+        """A generator of changes for another thread. It knows only the present columns."""
+        fork = copy.copy(self)
+        fork.numbers = random.Random(self.numbers.random())
+        fork.tables = [Table(table.name, table.keys, dict(table.columns)) for table in self.tables]
+        return fork
+
     def table(self, name: str, keys: tuple[str, ...], types: list[ColumnType]) -> Table:
         return Table(name, keys, {f"c{index}": kind for index, kind in enumerate(self.numbers.sample(types, len(types) // 2))})
 
     def create(self) -> list[str]:
         if self.is_postgres:
-            statements = ["CREATE EXTENSION IF NOT EXISTS hstore", "CREATE EXTENSION IF NOT EXISTS citext", "DROP SCHEMA IF EXISTS origin, copy CASCADE",
-                          "CREATE SCHEMA origin", "CREATE SCHEMA copy"]
+            statements = ["CREATE EXTENSION IF NOT EXISTS hstore", "CREATE EXTENSION IF NOT EXISTS citext", "DROP SCHEMA IF EXISTS origin, archive, copy CASCADE",
+                          "CREATE SCHEMA origin", "CREATE SCHEMA archive", "CREATE SCHEMA copy"]
         else:
-            statements = [f"DROP SCHEMA IF EXISTS {schema}; CREATE SCHEMA {schema} CHARSET utf8mb4" for schema in ("origin", "copy")]
+            statements = [f"DROP SCHEMA IF EXISTS {schema}; CREATE SCHEMA {schema} CHARSET utf8mb4" for schema in ("origin", "archive", "copy")]
         word = "citext" if self.is_postgres else "varchar(9)"
         for table in self.tables:
             key = "int" if table.keys == NUMBERS else word
@@ -65,13 +77,16 @@ class Workload:
     def insert(self, table: Table, key: str) -> str:
         # This column is never NULL in a new row, so the first row after it is widened shows a truncation.
         values = (self.numbers.choice(kind.values) if name == NARROW[0] else self.value(kind) for name, kind in table.columns.items())
-        return f"INSERT INTO origin.{table.name} VALUES ({key}, {', '.join(values)})"
+        return f"INSERT INTO origin.{table.name} (id, {', '.join(table.columns)}) VALUES ({key}, {', '.join(values)})"
 
-    def markers(self) -> list[str]:
-        """A new row in each table, so that a copy is equal only once the sink has written all earlier records."""
-        return [self.insert(table, f"'{next(self.serial)}'") for table in self.tables]
+    def markers(self) -> tuple[list[str], str]:
+        """Inserts of a new row into each table, and a query for those of them that the copy has. The sink writes them after all earlier records."""
+        key = f"'{next(self.serial)}'"
+        query = " UNION ALL ".join(f"SELECT '{table.name}' FROM copy.{table.name} WHERE id = {key}" for table in self.tables)
+        return [self.insert(table, key) for table in self.tables], query
 
-    def change(self) -> str:
+    def change(self) -> tuple[str, str]:
+        """The start of a transaction, and its end."""
         table = self.numbers.choice(self.tables)
         key, other = self.numbers.sample(table.keys, 2)
         name, kind = self.numbers.choice(list(table.columns.items()))
@@ -79,10 +94,7 @@ class Workload:
         update = f"UPDATE origin.{table.name} SET {name} = {self.value(kind)} WHERE id IN ({key}, {other})"
         move = f"{delete} AND id <> {other}; UPDATE origin.{table.name} SET id = {key} WHERE id = {other}"
         [sql] = self.numbers.choices([f"{delete}; {self.insert(table, key)}", update, delete, move], [4, 4, 1, 1])
-        return f"BEGIN; {sql}; {'ROLLBACK' if self.numbers.random() < 0.1 else 'COMMIT'}"
-
-    def changes(self, count: int) -> list[str]:
-        return [self.change() for _ in range(count)]
+        return f"BEGIN; {sql}", "ROLLBACK" if self.numbers.random() < 0.1 else "COMMIT"
 
     def add_column(self) -> str:
         table = self.numbers.choice(self.tables)
@@ -114,10 +126,17 @@ class Workload:
         self.parents = {child: parent if old == node else old for child, old in self.parents.items()}
         return f"UPDATE origin.tree SET parent = {parent} WHERE parent = {node}; DELETE FROM origin.tree WHERE id = {node}"
 
-    def cells(self, schema: str) -> str:
-        """Queries for each cell's place and the text of its value."""
+    def change_tree(self) -> str:
+        return self.prune_tree() if len(self.parents) > 3 and self.numbers.random() < 0.4 else self.grow_tree()
+
+    def damage(self, keys: list[str]) -> list[str]:
+        """Changes of the copy: a missing row, an extra row, and a random value in each of these rows of `existing`. Some values stay the same."""
+        missing, *others = self.numbers.sample(keys, len(keys))
+        columns = self.numbers.choices(list(self.existing.columns.items()), k=len(others))
+        return [f"DELETE FROM copy.existing WHERE id = {missing}", f"INSERT INTO copy.{self.numbers.choice(self.tables).name} (id) VALUES ('9999')",
+                *(f"UPDATE copy.existing SET {name} = {self.value(kind)} WHERE id = {key}" for key, (name, kind) in zip(others, columns))]
+
+    def selections(self) -> list[Selection]:
         text = "to_jsonb({})" if self.is_postgres else "HEX(CONCAT({}))"
-        # An upsert keeps the spelling of an existing key.
-        respelled = f"SELECT 'respelled.version int', lower(id), version FROM {schema}.respelled;"
-        return respelled + "".join(f"SELECT '{table.name}.{name} {kind.sql.split('(')[0]}', id, {text.format(name)} FROM {schema}.{table.name};"
-                                   for table in [*self.tables, Table("tree", (), {"parent": INTEGER})] for name, kind in table.columns.items())
+        return [Selection(table.name, {name: text.format(name) for name in table.columns}, {name: kind.sql for name, kind in table.columns.items()})
+                for table in [*self.tables, Table("tree", (), {"parent": INTEGER})]]

@@ -461,7 +461,7 @@ pub const SUITES: &[Suite] = &[
     Suite {
         name: "round-trip",
         run: "conformance/services/round-trip/run postgresql --planted && \
-              conformance/services/round-trip/run mariadb --seeds 2",
+              conformance/services/round-trip/run mariadb --from 13 --seeds 2",
         ..DEFAULTS
     },
     Suite {
