@@ -35,7 +35,6 @@ class Pipeline:
         self.tables: list[str] = []
         # Connectors that a feature adds.
         self.others: dict[str, Config] = {}
-        self.stopped: set[str] = set()
         self.worker = self.new_worker("worker")
         self.requested_repairs: set[tuple[str, str, int]] = set()
 
@@ -53,12 +52,17 @@ class Pipeline:
     def converters(self) -> Config:
         options = {".replace.null.with.default": "false"}
         if self.plan.converter != JSON_CONVERTER:
-            options = {".schema.registry.url": self.servers.registry, ".ignore.default.for.nullables": "true", ".optional.for.nullables": "true"}
+            options = {".schema.registry.url": self.servers.registry, ".ignore.default.for.nullables": "true"}
+        if "protobuf" in self.plan.converter:
+            options[".optional.for.nullables"] = "true"
         return {f"{part}.converter{name}": value for part in ("key", "value") for name, value in {"": self.plan.converter, **options}.items()}
 
     def source_config(self) -> Config:
         plan, database = self.plan, self.servers.database
-        settings = {**self.converters(), "table.include.list": ",".join([*self.tables, "origin.respelled"])}
+        # The worker compiles each entry whenever it reads the settings, so only the table that may be renamed has an entry of its own.
+        own = [table for table in self.tables if table.endswith("covered")]
+        shared = "|".join(table.removeprefix("origin.") for table in [*self.tables, "origin.respelled"] if table not in own)
+        settings = {**self.converters(), "table.include.list": ",".join([rf"origin\.({shared})", *own])}
         if plan.follows_guide:
             settings |= {"gaps.auto.repair": "true", "skipped.operations": "none"}
         if Feature.UNWRAP_SOURCE in plan.features:
@@ -79,11 +83,8 @@ class Pipeline:
         config = {**sink_config(self.servers.database), **self.converters()}
         if self.plan.is_postgres:
             config["connection.url"] += f"&ApplicationName={name}"
-        # After a kill, a static member gets its partitions back at once. A takeover needs a session that expires instead. So does a sink that
-        # is stopped while its topic grows, because a static member returns without a rebalance, as in Kafka.
-        if self.plan.features & {Feature.FROZEN, Feature.COMPACTION} and name == self.sink:
-            return config | {"consumer.override.session.timeout.ms": "2000", "consumer.override.heartbeat.interval.ms": "300"}
-        return config | {"consumer.override.group.instance.id": "sink"}
+        # A killed or frozen worker keeps its partitions until its session expires.
+        return config | {"consumer.override.session.timeout.ms": "2000", "consumer.override.heartbeat.interval.ms": "500"}
 
     def sink_config(self, name: str, tables: list[str]) -> Config:
         features = self.plan.features
@@ -112,19 +113,15 @@ class Pipeline:
         self.apply(*self.configs())
 
     def must_not_have_failed(self) -> None:
-        for name in {self.source, self.sink, self.upserts, *self.others} - self.stopped:
-            self.worker.must_not_have_failed(name)
+        for name, connector in self.worker.request("GET", "/connectors?expand=status").items():
+            if any(part["state"] == "FAILED" for part in [connector["status"]["connector"], *connector["status"]["tasks"]]):
+                self.worker.must_not_have_failed(name)
 
     def pause(self, name: str) -> None:
         self.worker.request("PUT", f"/connectors/{name}/pause")
         eventually(lambda: must(self.worker.task(name)["state"] == "PAUSED", f"{name} is not paused"), self.patience_s)
 
-    def stop(self, name: str) -> None:
-        self.stopped.add(name)
-        self.worker.stop_connector(name)
-
     def resume(self, name: str) -> None:
-        self.stopped.discard(name)
         self.worker.request("PUT", f"/connectors/{name}/resume")
 
     def gaps(self, name: str) -> list[Gap]:

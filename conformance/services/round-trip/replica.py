@@ -53,7 +53,7 @@ class Replica:
         def checked() -> None:
             self.pipeline.must_not_have_failed()
             attempt()
-        eventually(checked, self.patience_s, every=0.25)
+        eventually(checked, self.patience_s, every=0.4)
 
     def differences(self, selections: list[Selection]) -> list[Difference]:
         return [it for selection in selections for it in differences(self.session, selection, selection.read(self.session, selection.origin))]

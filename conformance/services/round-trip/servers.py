@@ -32,6 +32,8 @@ class Postgres(PostgreSQL):
         # A standby copies this file. It must find its primary again after a restart.
         with open(self.data / "postgresql.conf", "a") as settings:
             settings.write("fsync = off\nwal_keep_size = 64MB\nwal_retrieve_retry_interval = 200ms\n")
+            # A verification waits for three of these delays at each of its barriers.
+            settings.write("wal_writer_delay = 50ms\n")
 
 
 class MariaDB(binlog.MariaDB):

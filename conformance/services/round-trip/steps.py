@@ -102,7 +102,7 @@ class RoundTrip:
         held = pipeline.sink if compacts else replica.numbers.choice([pipeline.source, pipeline.sink])
         if compacts:
             # A paused consumer could fetch records before they are compacted.
-            pipeline.stop(held)
+            pipeline.worker.stop_connector(held)
         else:
             pipeline.pause(held)
         if self.grows_topic:

@@ -36,6 +36,8 @@ class Workload:
         self.tables = [self.existing, self.table("words", WORDS, self.types),
                        self.table("created", NUMBERS, creatable), self.table("partitioned", NUMBERS, creatable)]
         self.existing.columns |= dict.fromkeys(NARROW, INTEGER if is_plain else DATE)
+        # The sink chooses the types of later columns, so only these are sure to take the same values in the copy.
+        self.first_columns = list(self.existing.columns)
         # The parent of each row of `tree` but its root, 0.
         self.parents: dict[int, int] = {}
 
@@ -132,9 +134,9 @@ class Workload:
     def damage(self, keys: list[str]) -> list[str]:
         """Changes of the copy: a missing row, an extra row, and a random value in each of these rows of `existing`. Some values stay the same."""
         missing, *others = self.numbers.sample(keys, len(keys))
-        columns = self.numbers.choices(list(self.existing.columns.items()), k=len(others))
+        names = self.numbers.choices(self.first_columns, k=len(others))
         return [f"DELETE FROM copy.existing WHERE id = {missing}", f"INSERT INTO copy.{self.numbers.choice(self.tables).name} (id) VALUES ('9999')",
-                *(f"UPDATE copy.existing SET {name} = {self.value(kind)} WHERE id = {key}" for key, (name, kind) in zip(others, columns))]
+                *(f"UPDATE copy.existing SET {name} = {self.value(self.existing.columns[name])} WHERE id = {key}" for key, name in zip(others, names))]
 
     def selections(self) -> list[Selection]:
         text = "to_jsonb({})" if self.is_postgres else "HEX(CONCAT({}))"
