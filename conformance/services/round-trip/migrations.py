@@ -159,6 +159,8 @@ def migrated_tables(plan: Plan, numbers: random.Random) -> list[MigratedTable]:
     harmless, changing, moving = postgresql if plan.is_postgres else mysql
     tables = [*((Feature.HARMLESS, f"harmless{index}", it) for index, it in enumerate(share(harmless))),
               *((Feature.REWRITES, f"changed{index}", it) for index, it in enumerate(share(changing))),
-              (Feature.KEYS, "moved", share(moving)[0]), (Feature.TRUNCATE, "truncated", TRUNCATE), (Feature.COMPACTION, "compacted", NOTHING)]
+              # The settings alternate with each seed, so these alternate with every second one.
+              (Feature.KEYS, "moved", moving[plan.seed // 2 % len(moving)]),
+              (Feature.TRUNCATE, "truncated", TRUNCATE), (Feature.COMPACTION, "compacted", NOTHING)]
     return [MigratedTable(name, migration, migration in [NOTHING, *harmless], plan.is_postgres, numbers)
             for feature, name, migration in tables if feature in plan.features]
