@@ -36,7 +36,7 @@ def late_commit(broker: Broker, work: Path) -> None:
             for name, mode in MODES.items():
                 worker.put(name, {"connector.class": "io.confluent.connect.jdbc.JdbcSourceConnector", "table.whitelist": "late", "mode": mode,
                                   "connection.url": f"jdbc:postgresql://127.0.0.1:{standby.port}/postgres?user=postgres", "topic.prefix": f"{name}-",
-                                  "timestamp.column.name": "at", "poll.interval.ms": "50"})
+                                  "timestamp.column.name": "at", "timestamp.granularity": "micros_long", "poll.interval.ms": "50"})
             wait_for(lambda: len(worker.owners()) == len(MODES), PATIENCE_S, "a task is not running")
             # This leaves time for polls that would pass row 1.
             time.sleep(2)
@@ -48,4 +48,5 @@ def late_commit(broker: Broker, work: Path) -> None:
                                        "--from-beginning", "--max-messages", "2", "--timeout-ms", "60000"], capture_output=True, text=True, check=False)
             ids = sorted(json.loads(line)["payload"]["id"] for line in consumed.stdout.splitlines())
             must(ids == [1, 2], f"{name} has read {ids}: {consumed.stderr}")
-        must("is a replica" in str(worker.task("by-time").get("warnings")) and not worker.task("by-id").get("warnings"), "the warnings are wrong")
+        warnings = {name: worker.task(name).get("warnings") for name in MODES}
+        must("is a replica" in str(warnings["by-time"]) and not warnings["by-id"], f"the warnings are {warnings}")

@@ -1,6 +1,7 @@
 """Checks that `headwater connectors verify` agrees with the test's own comparison, whether the copy is right or wrong."""
 import json
 from collections.abc import Collection
+from concurrent.futures import ThreadPoolExecutor, wait
 from typing import Any
 
 from comparison import summary
@@ -15,7 +16,12 @@ Verdicts = dict[tuple[str, str], str]
 
 def verify(replica: Replica, name: str) -> Report:
     """Runs a verification, and checks its exit code against its report."""
-    done = headwater("connectors", "verify", name, "--url", replica.pipeline.worker.url, "--format", "json")
+    with ThreadPoolExecutor(1) as pool:
+        command = pool.submit(headwater, "connectors", "verify", name, "--url", replica.pipeline.worker.url, "--format", "json")
+        while wait([command], timeout=0.2).not_done:
+            replica.flush_log()
+
+    done = command.result()
     must(done.stdout, f"verify {name} exits with {done.returncode}: {done.stderr}")
     report: Report = json.loads(done.stdout)
     must(report["state"] == "COMPLETED", f"verify {name} has failed: {report.get('error')}")

@@ -49,8 +49,14 @@ class Replica:
                 must(CONFLICT.search(str(error)), str(error))
         self.sql(*(self.workload.change_tree() for _ in range(count // 5)))
 
+    def flush_log(self) -> None:
+        """Commits an empty transaction. On an idle PostgreSQL server, each barrier of a verification waits two seconds for WAL that no commit flushes."""
+        if self.plan.is_postgres:
+            self.sql("SELECT txid_current()")
+
     def eventually(self, attempt: Callable[[], object]) -> None:
         def checked() -> None:
+            self.flush_log()
             self.pipeline.must_not_have_failed()
             attempt()
         eventually(checked, self.patience_s, every=0.4)
