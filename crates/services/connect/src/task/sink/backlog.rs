@@ -6,7 +6,8 @@ use headwater_client::{Batch, ConsumedRecord};
 use headwater_connect_data::Result;
 use headwater_connector_api::{Partition, SinkRecord};
 
-use crate::pipeline::{Pipeline, StageError};
+use super::decoder::Decoder;
+use crate::pipeline::StageError;
 
 pub(super) struct Backlog {
     batch: Batch,
@@ -38,7 +39,7 @@ impl Backlog {
     /// tolerated, because the task will fail at that record.
     pub(super) async fn convert(
         batch: Batch,
-        pipeline: &mut Pipeline,
+        decoder: &mut Decoder,
         is_tolerant: bool,
     ) -> Result<Self> {
         let mut records = Vec::with_capacity(batch.len());
@@ -51,7 +52,7 @@ impl Backlog {
                 partition.topic = consumed.topic.into();
             }
             partition.index = consumed.partition;
-            match pipeline.decode(&partition.topic, consumed).await {
+            match decoder.decode(&partition.topic, consumed).await {
                 Ok(Some(record)) => {
                     records.push(SinkRecord {
                         record,

@@ -13,6 +13,7 @@
 //! cost the group membership.
 
 mod backlog;
+mod decoder;
 mod lease;
 mod outputs;
 mod progress;
@@ -35,6 +36,7 @@ use super::{Attempt, Command, stop_in_time};
 use crate::clients::{ClientSettings, connect_error};
 use crate::pipeline::Pipeline;
 use backlog::Backlog;
+pub(super) use decoder::Decoder;
 use lease::Lease;
 use outputs::Outputs;
 use progress::Progress;
@@ -54,6 +56,7 @@ pub(super) async fn run(
 ) -> Result<()> {
     let task = attempt.task;
     let pipeline = Pipeline::of_task(&task.worker.config, attempt.connector, &task.status.context)?;
+    let decoder = Decoder::new(pipeline, &task.worker.config, attempt.connector)?;
 
     let start = async {
         sleep_until(throttle.next_put).await;
@@ -74,7 +77,7 @@ pub(super) async fn run(
         attempt,
         throttle,
         sink,
-        pipeline,
+        decoder,
         outputs,
         consumer,
         is_consumer_paused: false,
@@ -171,7 +174,7 @@ struct Running<'a, 'b> {
     attempt: &'a mut Attempt<'b>,
     throttle: &'a mut PutThrottle,
     sink: Box<dyn SinkTask>,
-    pipeline: Pipeline,
+    decoder: Decoder,
     outputs: Outputs,
     topic_watch: TopicWatch,
     consumer: SharedConsumer,
@@ -343,7 +346,7 @@ impl Running<'_, '_> {
             }
         }
         self.backlogs.push_back(
-            Backlog::convert(batch, &mut self.pipeline, self.attempt.is_tolerant()).await?,
+            Backlog::convert(batch, &mut self.decoder, self.attempt.is_tolerant()).await?,
         );
         Ok(())
     }

@@ -16,9 +16,12 @@ use super::topics::TopicReader;
 use super::verdict::Destination;
 use super::{Job, commits};
 use crate::pipeline::Pipeline;
+use crate::task::sink::Decoder;
 
 pub(super) async fn verify(job: &Job, mut tables: Box<dyn SinkTables>) -> Result<()> {
-    let mut pipeline = Pipeline::keeping_nulls(&job.worker.config, &job.connector)?;
+    let pipeline = Pipeline::keeping_nulls(&job.worker.config, &job.connector)?;
+    let mut decoder =
+        Decoder::new(pipeline, &job.worker.config, &job.connector)?.keeping_truncates();
     let topics = commits::topics(&job.worker, &job.connector).await?;
 
     // Read the topics first, because only their records identify the tables and columns to scan.
@@ -28,7 +31,7 @@ pub(super) async fn verify(job: &Job, mut tables: Box<dyn SinkTables>) -> Result
         reader.recent = commits::await_own(job, &reader.ends).await?;
 
         let mut comparison = Comparison::default();
-        read(job, &mut reader, &mut pipeline, &mut *tables, &mut comparison).await?;
+        read(job, &mut reader, &mut decoder, &mut *tables, &mut comparison).await?;
         if !tables.adopt_newest_keys() {
             break (reader, comparison);
         }
@@ -46,7 +49,7 @@ pub(super) async fn verify(job: &Job, mut tables: Box<dyn SinkTables>) -> Result
         }
         Ok(())
     })?;
-    read(job, &mut reader, &mut pipeline, &mut *tables, &mut comparison).await?;
+    read(job, &mut reader, &mut decoder, &mut *tables, &mut comparison).await?;
 
     for topic in &reader.unread_topics {
         // The sink cannot have written a row for a topic that never had a record.
@@ -70,7 +73,7 @@ pub(super) async fn verify(job: &Job, mut tables: Box<dyn SinkTables>) -> Result
 async fn read(
     job: &Job,
     reader: &mut TopicReader<'_>,
-    pipeline: &mut Pipeline,
+    decoder: &mut Decoder,
     tables: &mut dyn SinkTables,
     comparison: &mut Comparison,
 ) -> Result<()> {
@@ -85,7 +88,7 @@ async fn read(
                 Partition { topic: Arc::from(consumed.topic), index: consumed.partition };
             let position = reader.position(&consumed);
             match unless_invalid(
-                pipeline.decode(&partition.topic, &consumed).await.map_err(|failure| failure.error),
+                decoder.decode(&partition.topic, &consumed).await.map_err(|failure| failure.error),
             )? {
                 Some(Some(record)) => {
                     records.push(SinkRecord { record, partition, offset: position.offset });

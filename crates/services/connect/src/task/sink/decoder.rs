@@ -1,0 +1,140 @@
+//! Decodes a sink's records, and recovers the deletes that `ExtractNewRecordState` would lose.
+//!
+//! That transform turns a delete event into a null value, and drops the tombstone that follows it.
+//! Compaction removes the event, and the tombstone is then the only record of the delete.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use headwater_client::ConsumedRecord;
+use headwater_connect_data::transforms::TransformChain;
+use headwater_connect_data::{Header, Properties, Record, Result, Value};
+use headwater_connector_api::Partition;
+
+use crate::config::ConnectorConfig;
+use crate::converters::{self, Part, TaskConverter};
+use crate::pipeline::{Pipeline, StageError};
+use crate::settings::WorkerConfig;
+
+pub(in crate::task) struct Decoder {
+    pipeline: Pipeline,
+    /// `None` if the connector has no `ExtractNewRecordState`.
+    bypass: Option<Bypass>,
+}
+
+/// What a record needs to pass the connector's transforms without `ExtractNewRecordState`.
+struct Bypass {
+    transforms: TransformChain,
+    header: TaskConverter,
+    /// Whether the sink gets a null value for a delete event.
+    has_null_deletes: bool,
+    keeps_truncates: bool,
+    last_offsets: HashMap<Partition, i64>,
+}
+
+impl Decoder {
+    pub(in crate::task) fn new(
+        pipeline: Pipeline,
+        worker: &WorkerConfig,
+        connector: &ConnectorConfig,
+    ) -> Result<Self> {
+        let properties = connector.properties();
+        let aliases = properties.get("transforms").into_iter().flat_map(|list| list.split(','));
+        let (unwrapping, others): (Vec<_>, Vec<_>) = aliases.map(str::trim).partition(|alias| {
+            setting(properties, alias, "type")
+                .is_some_and(|it| it.contains("ExtractNewRecordState"))
+        });
+        if unwrapping.is_empty() {
+            return Ok(Self { pipeline, bypass: None });
+        }
+
+        let mut remaining = properties.clone();
+        remaining.insert("transforms".to_owned(), others.join(","));
+        let bypass = Bypass {
+            transforms: TransformChain::new(&remaining)?,
+            header: converters::create_with(worker, properties, Part::Header, &[])?,
+            has_null_deletes: unwrapping.iter().all(|alias| has_null_deletes(properties, alias)),
+            keeps_truncates: false,
+            last_offsets: HashMap::new(),
+        };
+        Ok(Self { pipeline, bypass: Some(bypass) })
+    }
+
+    /// Also returns the truncate events that the transform drops. A verification needs them, because
+    /// a table that still has the truncated rows would otherwise count as equal.
+    pub(in crate::task) fn keeping_truncates(mut self) -> Self {
+        self.bypass.iter_mut().for_each(|bypass| bypass.keeps_truncates = true);
+        self
+    }
+
+    /// Deserializes and transforms a record; `None` if a transform drops it.
+    pub(in crate::task) async fn decode(
+        &mut self,
+        topic: &Arc<str>,
+        consumed: &ConsumedRecord<'_>,
+    ) -> std::result::Result<Option<Record>, StageError> {
+        let Some(bypass) = &mut self.bypass else {
+            return self.pipeline.decode(topic, consumed).await;
+        };
+
+        // A tombstone directly follows its delete event, unless compaction has left a hole. After
+        // a transaction marker or a restart the delete is repeated, which changes nothing.
+        let partition = Partition { topic: Arc::clone(topic), index: consumed.partition };
+        let previous = bypass.last_offsets.insert(partition, consumed.offset());
+        let is_wanted = match consumed.value() {
+            None => bypass.has_null_deletes && previous != Some(consumed.offset() - 1),
+            Some(_) => bypass.keeps_truncates,
+        };
+
+        let decoded = self.pipeline.decode(topic, consumed).await?;
+        if decoded.is_some() || !is_wanted {
+            return Ok(decoded);
+        }
+
+        let class = bypass.header.class;
+        let record = read(&mut self.pipeline, &mut bypass.header, consumed).await;
+        let record =
+            record.map_err(|error| StageError { stage: "TRANSFORMATION", class, error })?;
+        let operation = record.value.value.get("op").and_then(Value::as_str);
+        if consumed.value().is_some() && operation != Some("t") {
+            return Ok(None);
+        }
+
+        // The other transforms still route the record, or filter it out.
+        let transformed = bypass.transforms.apply(record);
+        transformed.map_err(|(class, error)| StageError { stage: "TRANSFORMATION", class, error })
+    }
+}
+
+/// A record as it is before the transforms.
+async fn read(
+    pipeline: &mut Pipeline,
+    header: &mut TaskConverter,
+    consumed: &ConsumedRecord<'_>,
+) -> Result<Record> {
+    let mut record = pipeline.read(consumed).await?;
+    for (name, bytes) in consumed.headers() {
+        let value = header.deserialize(consumed, bytes).await?;
+        record.headers.push(Header::new(String::from_utf8_lossy(name), value));
+    }
+
+    (record.partition, record.offset) = (Some(consumed.partition), Some(consumed.offset()));
+    record.timestamp_ms = Some(consumed.timestamp()).filter(|timestamp| *timestamp >= 0);
+    Ok(record)
+}
+
+fn setting<'a>(properties: &'a Properties, alias: &str, name: &str) -> Option<&'a str> {
+    properties.get(&format!("transforms.{alias}.{name}")).map(|value| value.trim())
+}
+
+/// Whether the `ExtractNewRecordState` with this alias turns a delete event into a null value.
+fn has_null_deletes(properties: &Properties, alias: &str) -> bool {
+    let setting = |name| setting(properties, alias, name);
+    match (setting("delete.tombstone.handling.mode"), setting("delete.handling.mode")) {
+        (Some(mode), _) => {
+            ["tombstone", "delete-to-tombstone"].iter().any(|it| it.eq_ignore_ascii_case(mode))
+        }
+        (None, Some(legacy_mode)) => legacy_mode.eq_ignore_ascii_case("none"),
+        (None, None) => setting("drop.tombstones").is_none(),
+    }
+}
