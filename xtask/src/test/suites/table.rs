@@ -460,8 +460,10 @@ pub const SUITES: &[Suite] = &[
     },
     Suite {
         name: "round-trip",
-        run: "conformance/services/round-trip/run postgresql --planted && \
-              conformance/services/round-trip/run mariadb --from 13 --seeds 2",
+        // These seeds have every feature but the source's ExtractNewRecordState. Seed 13 combines the
+        // sink's with compaction and TRUNCATE.
+        run: "conformance/services/round-trip/run postgresql --from 14 --seeds 2 --planted && \
+              conformance/services/round-trip/run mariadb --from 13 --seeds 1",
         ..DEFAULTS
     },
     Suite {

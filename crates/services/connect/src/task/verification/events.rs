@@ -33,9 +33,10 @@ pub(super) struct Topic {
     key_schema: Option<Schema>,
     /// The names of the tables' key schemas, which contain the prefix and the table's name.
     key_names: Vec<Option<String>>,
-    /// The table's columns, each with its unavailable-value marker, if any. A change event contains
-    /// that marker when the database's log omits an unchanged value.
-    columns: BTreeMap<Arc<str>, Option<Value>>,
+    /// The tables' columns, each with its unavailable-value markers. A change event contains one when
+    /// the database's log omits an unchanged value. Tables that share the topic can have columns of
+    /// one name and different types, and so different markers.
+    columns: BTreeMap<Arc<str>, Vec<Value>>,
     /// The columns that have had a default, which a consumer assumes for records without them.
     pub defaulted_columns: BTreeSet<Arc<str>>,
     /// The columns in which the converter or a transform has changed a value of the table.
@@ -205,9 +206,9 @@ impl Events {
             };
             let marker =
                 placeholders.as_ref().and_then(|it| row_at(&it.received, path)?.get(&field.name));
-            topic
-                .columns
-                .insert(Arc::clone(&field.name), marker.filter(|it| *it != blank).cloned());
+            let markers = topic.columns.entry(Arc::clone(&field.name)).or_default();
+            let marker = marker.filter(|it| *it != blank && !markers.contains(it));
+            markers.extend(marker.cloned());
         }
 
         topic
@@ -316,9 +317,9 @@ impl Events {
             return Ok(Effect::Invalid);
         };
 
-        let columns = topic.columns.iter().filter_map(|(name, marker)| {
+        let columns = topic.columns.iter().filter_map(|(name, markers)| {
             let value = row.get(name)?;
-            let is_marker = Some(value) == marker.as_ref();
+            let is_marker = markers.contains(value);
             Some((Arc::clone(name), if is_marker { unavailable_value() } else { value.clone() }))
         });
         Ok(Effect::Write(TableRow { table, key, columns: columns.collect() }))
