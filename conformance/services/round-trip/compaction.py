@@ -19,7 +19,7 @@ def create_topics(replica: Replica, partitions: dict[str, int]) -> None:
             settings = [word for setting in SETTINGS for word in ("--config", setting) if name in compacted]
             replica.servers.kafka_topics("--create", "--topic", replica.pipeline.topic(f"origin.{name}"), "--partitions", str(partitions.get(name, 1)), *settings)
 
-    # Compaction can leave only the placeholder of a TOAST value. The source warns of placeholders, and advises this.
+    # Compaction can leave only the marker for an unchanged TOAST value. The source warns of such markers, and advises this.
     if compacted and replica.plan.is_postgres:
         replica.sql("ALTER TABLE origin.existing REPLICA IDENTITY FULL")
 

@@ -460,9 +460,9 @@ pub const SUITES: &[Suite] = &[
     },
     Suite {
         name: "round-trip",
-        // These seeds have every feature but the source's ExtractNewRecordState. Seed 13 combines the
-        // sink's with compaction and TRUNCATE.
-        run: "conformance/services/round-trip/run postgresql --from 14 --seeds 2 --planted && \
+        // These seeds have every feature but the routers. Seed 13 combines the sink's
+        // ExtractNewRecordState with compaction and TRUNCATE.
+        run: "conformance/services/round-trip/run postgresql --from 2 --seeds 2 --planted && \
               conformance/services/round-trip/run mariadb --from 13 --seeds 1",
         ..DEFAULTS
     },
