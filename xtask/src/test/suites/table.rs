@@ -460,8 +460,10 @@ pub const SUITES: &[Suite] = &[
     },
     Suite {
         name: "round-trip",
-        run: "conformance/services/round-trip/run postgresql --planted && \
-              conformance/services/round-trip/run mariadb --seeds 2",
+        // These seeds have every feature but the routers. Seed 13 combines the sink's
+        // ExtractNewRecordState with compaction and TRUNCATE.
+        run: "conformance/services/round-trip/run postgresql --from 2 --seeds 2 --planted && \
+              conformance/services/round-trip/run mariadb --from 13 --seeds 1",
         ..DEFAULTS
     },
     Suite {
