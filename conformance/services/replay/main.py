@@ -1,140 +1,67 @@
 """See `run`."""
 import contextlib
 import signal
-import subprocess
 import sys
-import time
-from dataclasses import dataclass, field
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Any
 
+from contents import Session
 from harness.broker import Broker
-from harness.connect import JSON_CONVERTER, Worker
+from harness.connect import Worker
 from harness.databases import PostgreSQL
-from harness.paths import HEADWATER
-from harness.results import Checks, Failed, eventually, must
-from migrate import EMPTIED
-from source import source_config
+from harness.results import Checks, Failed, must
+from history import HERE, Outcome, Replay
 
-HERE = Path(__file__).parent
-PATIENCE_S = 120
-# The gap of a new table has no repair until the task has published the table, so an operator waits this long.
-OPERATOR_DELAY_S = 3
 UNATTENDED_SHARE = 0.98
-KEEP_NULLS = {"value.converter": JSON_CONVERTER, "value.converter.replace.null.with.default": "false"}
-# Only migrations write these tables. Wagtail's migrations expect exactly one root collection.
-WITHOUT_GENERATED_ROWS = ["django_migrations", "alembic_version", "wagtailcore_collection"]
-# Migrations that fail in the application itself if a table has rows. That table gets its first rows after them.
-NEEDS_EMPTY_TABLE = {"address.0005_regenerate_user_address_hashes": "address_useraddress"}
 
 
-@dataclass
-class Outcome:
-    migrations: int = 0
-    # The migrations after which a gap did not end by itself.
-    attended: set[str] = field(default_factory=set)
+class UnsyncedPostgreSQL(PostgreSQL):
+    def command(self) -> list[str]:
+        return [*super().command(), "-c", "fsync=off"]
 
 
-class Replay:
-    def __init__(self, name: str, database: PostgreSQL, worker: Worker) -> None:
-        self.name = name
-        self.database = database
-        self.worker = worker
-        self.source, self.sink = f"{name}-source", f"{name}-sink"
-        self.outcome = Outcome()
-        self.empty_tables = dict(NEEDS_EMPTY_TABLE)
-
-    def start(self) -> None:
-        # A filtered publication needs a table.
-        self.database.sql((HERE / "rows.sql").read_text() + "CREATE TABLE first (id int PRIMARY KEY)")
-        self.worker.start()
-
-        prefix = self.name.replace("-", "_")
-        guide = {"publication.autocreate.mode": "filtered", "skipped.operations": "none", "gaps.auto.repair": "true", **KEEP_NULLS}
-        # The two intervals only shorten the waits for new tables and topics.
-        self.worker.put(self.source, source_config(self.database, prefix, {**guide, "schema.include.list": "public", "status.update.interval.ms": "500"}))
-        self.worker.put(self.sink, {
-            "connector.class": "io.debezium.connector.jdbc.JdbcSinkConnector", "topics.regex": rf"{prefix}\.public\..*", **KEEP_NULLS,
-            "connection.url": f"jdbc:postgresql://127.0.0.1:{self.database.port}/postgres?user=postgres", "collection.name.format": "copy.${source.table}",
-            "insert.mode": "upsert", "primary.key.mode": "record_key", "delete.enabled": "true", "truncate.enabled": "true", "schema.evolution": "basic",
-            "consumer.override.metadata.max.age.ms": "300"})
-        self.settle("the start")
-
-    def open_gaps(self, connector: str) -> list[dict[str, Any]]:
-        return [gap for gap in self.worker.request("GET", f"/connectors/{connector}/gaps")["gaps"] if gap["state"] in ("OPEN", "REPAIRING")]
-
-    def attend(self, migration: str, connector: str, gap: dict[str, Any]) -> None:
-        """Does what an operator is told to do: a forced repair, or an acknowledgement if there is no repair."""
-        print(f"# {migration}: {gap['cause']} {gap['repair_error'] or ''}", flush=True)
-        self.outcome.attended.add(migration)
-        verb, options = ("repair", ["--force"]) if gap["is_repairable"] else ("acknowledge", [])
-        # A failure is no AssertionError, so `eventually` does not repeat it.
-        subprocess.run([HEADWATER, "connectors", verb, connector, gap["id"], *options, "--url", self.worker.url], stdout=subprocess.DEVNULL,
-                       timeout=PATIENCE_S, check=True)
-
-    def settle(self, migration: str) -> None:
-        """Writes rows, and waits until the copy is equal and no gap is open."""
-        def compare() -> None:
-            for connector in self.source, self.sink:
-                self.worker.must_not_have_failed(connector)
-                gaps = self.open_gaps(connector)
-                for gap in gaps:
-                    is_old = time.time() - gap["revision"] / 1000 > OPERATOR_DELAY_S
-                    if is_old and gap["state"] == "OPEN" and (gap["repair_error"] or not gap["is_repairable"]):
-                        self.attend(migration, connector, gap)
-                must(not gaps, f"these gaps are open after {migration}: {gaps}")
-
-            differences = self.database.sql("SET jit = off; TABLE replay.differences")
-            must(not differences, f"the copy differs after {migration}: {differences}")
-
-        self.empty_tables.pop(migration, None)
-        skipped = ",".join([*WITHOUT_GENERATED_ROWS, *self.empty_tables.values()])
-        self.database.sql(f"SET jit = off; SELECT replay.write('{{{skipped}}}')")
-        eventually(compare, PATIENCE_S, every=0.2)
-
-    def run(self, python: str, work: Path) -> Outcome:
-        self.start()
-        log = work / "migrations.log"
-        command = [python, str(HERE / "migrate.py"), self.name, str(self.database.port)]
-        with log.open("w") as errors, subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, bufsize=0,
-                                                       env={"HOME": str(work)}) as migrator:
-            assert migrator.stdin and migrator.stdout
-            while migrator.stdin.write(b"\n") and (migration := migrator.stdout.readline().decode().strip()):
-                self.outcome.migrations += 1
-                self.settle(migration)
-        must(migrator.returncode == 0, f"migration {self.outcome.migrations + 1} has failed in the source: {log.read_text()[-1200:]}")
-
-        [[tables, filled]] = self.database.sql("SELECT count(*), count(*) FILTER (WHERE EXISTS (SELECT replay.rows('copy', name))) FROM replay.tables")
-        must(int(filled) >= 0.9 * int(tables), f"only {filled} of {tables} tables have rows")
-        emptied = [line for line in log.read_text().splitlines() if line.startswith(EMPTIED)]
-        print(f"# {self.name}: {len(emptied)} tables were emptied, because a migration refused their generated rows")
-        print(f"# {self.name}: {self.outcome.migrations} migrations of {tables} tables; {len(self.outcome.attended)} needed an operator", flush=True)
-        return self.outcome
-
-
-def replay(name: str, python: str, work: Path) -> Outcome:
+def prepare(name: str, work: Path, servers: contextlib.ExitStack) -> Replay:
+    """Gives an application a database, a broker and a worker of its own, which end with `servers`."""
     work.mkdir()
+    database = servers.enter_context(UnsyncedPostgreSQL())
+    session = servers.enter_context(contextlib.closing(Session(database)))
+
     broker = Broker("headwater", str(work / "broker"), settings=["group.initial.rebalance.delay.ms=0"])
-    with PostgreSQL() as database, contextlib.ExitStack() as ends:
-        ends.callback(broker.kill)
-        broker.start()
-        worker = ends.enter_context(Worker("headwater", broker.bootstrap, work, name, connectors=[]))
-        return Replay(name, database, worker).run(python, work)
+    servers.callback(broker.kill)
+    broker.start()
+
+    worker = servers.enter_context(Worker("headwater", broker.bootstrap, work, name, {"offset.flush.interval.ms": 200}, connectors=[]))
+    return Replay(name, database.port, session, worker)
+
+
+def require_no_false_gap(outcomes: list[Outcome]) -> None:
+    false_gaps = [gap for it in outcomes for gap in it.false_gaps]
+    must(not false_gaps, f"these gaps are false: {false_gaps}")
 
 
 def require_unattended_share(outcomes: list[Outcome]) -> None:
     share = 1 - sum(len(it.attended) for it in outcomes) / sum(it.migrations for it in outcomes)
-    must(share >= UNATTENDED_SHARE, f"only {share:.1%} of the migrations needed no operator")
+    print(f"# {share:.1%} of the migrations needed no operator")
+    must(share >= UNATTENDED_SHARE, f"the share is below {UNATTENDED_SHARE:.0%}")
 
 
 def main() -> int:
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))
+    work = Path(sys.argv[1])
+    pythons = dict(argument.split("=", 1) for argument in sys.argv[2:])
+
+    # The replays mostly wait, so they run at the same time. After a signal, the end of their servers ends them.
     checks = Checks()
     outcomes = []
-    for name, python in (argument.split("=", 1) for argument in sys.argv[2:]):
-        with contextlib.suppress(Failed):
-            outcomes.append(checks.check(name, replay, name, python, Path(sys.argv[1]) / name))
+    with ThreadPoolExecutor(len(pythons)) as threads, contextlib.ExitStack() as servers:
+        replays = {name: threads.submit(prepare(name, work / name, servers).run, python, work / name) for name, python in pythons.items()}
+        for name, replay in replays.items():
+            with contextlib.suppress(Failed):
+                outcomes.append(checks.check(name, replay.result))
 
+    if outcomes:
+        with contextlib.suppress(Failed):
+            checks.check("no-false-gap", require_no_false_gap, outcomes)
     if len(outcomes) == len(list((HERE / "requirements").iterdir())):
         with contextlib.suppress(Failed):
             checks.check("unattended-share", require_unattended_share, outcomes)

@@ -1,38 +1,42 @@
 """Applies an application's migrations one at a time: `migrate.py APPLICATION PORT`, with the application's Python.
 
 Each line of the standard input applies the next migration, and is answered with its name. The output ends after the last one.
+If a migration refuses a table's rows, the answer is `refused TABLE NAME`, and the next line repeats the migration.
 The applications are imported by name, because they are not installed where this file's types are checked.
 """
 import os
 import re
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Generator, Iterator
 from importlib import import_module
 from typing import TypeVar
 
 T = TypeVar("T")
 
-# Starts a line of the standard error that names a table whose rows a migration has refused.
-EMPTIED = "emptied "
-MAX_ATTEMPTS = 30
+REFUSED = "refused "
 DJANGO = [f"django.contrib.{name}" for name in ("admin", "auth", "contenttypes", "sessions", "messages", "staticfiles")]
 WAGTAIL = ["wagtail", "taggit", *(f"wagtail.{name}" for name in ("admin", "documents", "embeds", "images", "search", "snippets", "users")),
            *(f"wagtail.contrib.{name}" for name in ("forms", "redirects", "search_promotions", "simple_translation"))]
 
 
-def apply(migration: Callable[[], T], port: str) -> T:
-    """Runs a migration. If it assumes an empty table, or a rule that generated rows do not follow, that table is emptied first."""
-    for _ in range(MAX_ATTEMPTS):
+def apply(name: str, migration: Callable[[], T]) -> Generator[str, None, T]:
+    """Runs a migration, and yields the answers. It is repeated if it assumes an empty table, or a rule that generated rows do not follow."""
+    refused = set()
+    while True:
         try:
-            return migration()
+            result = migration()
+            break
         except Exception as error:  # each framework has its own IntegrityError
             table = re.search(r'(?:relation|on table) "(\w+)"', str(error))
-            if type(error).__name__ != "IntegrityError" or not table:
+            if type(error).__name__ != "IntegrityError" or not table or table[1] in refused:
                 raise
-            print(f"{EMPTIED}{table[1]}")
-            with import_module("psycopg").connect(host="127.0.0.1", port=port, user="postgres") as connection:
-                connection.execute(f'TRUNCATE "{table[1]}" CASCADE')
-    return migration()
+            print(error)
+
+        refused.add(table[1])
+        yield f"{REFUSED}{table[1]} {name}"
+
+    yield name
+    return result
 
 
 def django(port: str, settings: dict[str, object]) -> Iterator[str]:
@@ -45,8 +49,7 @@ def django(port: str, settings: dict[str, object]) -> Iterator[str]:
     executor.recorder.ensure_schema()
     state = import_module("django.db.migrations.state").ProjectState(real_apps=executor.loader.unmigrated_apps)
     for migration, _ in executor.migration_plan(executor.loader.graph.leaf_nodes()):
-        state = apply(lambda: executor.apply_migration(state.clone(), migration), port)
-        yield str(migration)
+        state = yield from apply(str(migration), lambda: executor.apply_migration(state.clone(), migration))
 
 
 def oscar(port: str) -> Iterator[str]:
@@ -65,8 +68,8 @@ def prefect(port: str) -> Iterator[str]:
     # Prefect's Alembic environment must run in a worker thread of an event loop.
     with import_module("anyio.from_thread").start_blocking_portal() as portal:
         for script in reversed(list(scripts.walk_revisions())):
-            apply(lambda: portal.call(import_module("anyio.to_thread").run_sync, commands.alembic_upgrade, script.revision), port)
-            yield os.path.basename(script.path).removesuffix(".py")
+            name = os.path.basename(script.path).removesuffix(".py")
+            yield from apply(name, lambda: portal.call(import_module("anyio.to_thread").run_sync, commands.alembic_upgrade, script.revision))
 
 
 def main() -> None:
@@ -75,8 +78,8 @@ def main() -> None:
     answers, sys.stdout = sys.stdout, sys.stderr
     migrations = {"wagtail": lambda: django(port, {"INSTALLED_APPS": [*DJANGO, *WAGTAIL]}), "django-oscar": lambda: oscar(port),
                   "prefect": lambda: prefect(port)}[application]()
-    for _, name in zip(sys.stdin, migrations):
-        print(name, file=answers, flush=True)
+    for _, answer in zip(sys.stdin, migrations):
+        print(answer, file=answers, flush=True)
 
 
 if __name__ == "__main__":

@@ -1,10 +1,22 @@
--- Generates rows for any table of the schema `public`, and compares those tables with their copies in the schema `copy`.
+-- Generates rows for any table of the schema `public`, and reads those tables and their copies in the schema `copy`.
 CREATE SCHEMA copy;
 CREATE SCHEMA replay;
+CREATE EXTENSION hstore SCHEMA replay;
 CREATE SEQUENCE replay.numbers START 1000;
 CREATE TABLE replay.seen (name text PRIMARY KEY, definition text);
 -- The number of columns that each table had when it got its first rows.
 CREATE TABLE replay.widths (relation oid PRIMARY KEY, width int);
+
+-- The columns whose values a later migration interprets or constrains, each with a SQL expression that is valid for the application.
+CREATE TABLE replay.valid_values (name text, attname name, expression text);
+INSERT INTO replay.valid_values VALUES
+  ('flow_run_notification_policy', 'message_template', $$'The run {flow_run_name} has ended.'$$),
+  ('flow_run_input', 'flow_run_id', 'SELECT min(id::text) FROM flow_run'),
+  ('automation_bucket', 'trigger_id', $$md5('trigger')$$),
+  ('worker_pool', 'type', $$'process'$$),
+  ('worker_pool', 'default_queue_id', 'NULL'),
+  ('work_pool', 'type', $$'process'$$),
+  ('work_pool', 'default_queue_id', 'NULL');
 
 CREATE VIEW replay.tables AS
   SELECT oid, relname::text AS name FROM pg_class WHERE relnamespace = 'public'::regnamespace AND relkind = 'r';
@@ -13,8 +25,10 @@ CREATE VIEW replay.columns AS
   FROM pg_attribute a JOIN pg_type t ON t.oid = atttypid WHERE attnum > 0 AND NOT attisdropped;
 
 -- A SQL expression for a column's value in the row number `n`. Text is valid JSON, because migrations convert it.
+-- It is not in the form that `jsonb` prints, so a copy that has missed such a conversion differs.
 CREATE FUNCTION replay.value(c replay.columns, n bigint) RETURNS text LANGUAGE sql AS $$
   SELECT format('(%s)::%s', CASE
+    WHEN valid IS NOT NULL THEN valid
     -- One migration adds a column, the next fills it and a third forbids NULL, so new rows have values in added columns.
     WHEN NOT c.attnotnull AND (n + c.attnum) % 3 = 0 AND c.attnum <= (SELECT width FROM replay.widths WHERE relation = c.attrelid) THEN 'NULL'
     WHEN parent IS NOT NULL THEN parent
@@ -27,11 +41,12 @@ CREATE FUNCTION replay.value(c replay.columns, n bigint) RETURNS text LANGUAGE s
     WHEN c.typname = 'interval' THEN quote_literal(n || '.000001 seconds')
     WHEN c.typname = 'uuid' THEN quote_literal(md5(n::text))
     WHEN c.typname = 'inet' THEN quote_literal('10.0.0.' || n % 250)
-    WHEN c.typname IN ('json', 'jsonb', 'text') THEN quote_literal(format('{"n": %s, "text": "é"}', n))
+    WHEN c.typname IN ('json', 'jsonb', 'text') THEN quote_literal(format('{"text":"é","n":%s}', n))
     ELSE quote_literal(reverse(n::text)) END, format_type(c.atttypid, c.atttypmod))
   FROM (SELECT min(format('SELECT %I FROM %s ORDER BY md5(%1$I::text || %3$s) LIMIT 1', attname, confrelid::regclass, n)) AS parent
         FROM pg_constraint JOIN pg_attribute ON attrelid = confrelid AND attnum = confkey[1]
-        WHERE contype = 'f' AND conrelid = c.attrelid AND conkey = ARRAY[c.attnum]) f
+        WHERE contype = 'f' AND conrelid = c.attrelid AND conkey = ARRAY[c.attnum]) f,
+       (SELECT min(expression) AS valid FROM replay.valid_values WHERE (to_regclass(name), attname) = (c.attrelid, c.attname)) v
 $$;
 
 -- Runs a write, unless the application's constraints forbid it.
@@ -70,20 +85,23 @@ BEGIN
   END LOOP;
 END $$;
 
--- A table's rows, with the values other than NULL in the source's present columns.
-CREATE FUNCTION replay.rows(schema text, name text) RETURNS SETOF jsonb LANGUAGE plpgsql AS $$
+-- The definitions and rows of a schema's tables, or of those in `names`. hstore gives each value as its type's own text.
+CREATE FUNCTION replay.read(schema regnamespace, names text[]) RETURNS jsonb LANGUAGE plpgsql AS $$
+DECLARE
+  t record;
+  rows jsonb;
+  tables jsonb := '{}';
 BEGIN
-  IF to_regclass(format('%I.%I', schema, name)) IS NOT NULL THEN
-    RETURN QUERY EXECUTE format('SELECT (SELECT jsonb_object_agg(key, value) FROM jsonb_each(to_jsonb(r.*)) WHERE value <> ''null'' AND key = ANY($1)) FROM %I.%I r', schema, name)
-      USING ARRAY(SELECT attname::text FROM replay.columns WHERE attrelid = format('public.%I', name)::regclass);
-  END IF;
+  FOR t IN SELECT oid, relname, relfilenode FROM pg_class WHERE relnamespace = schema AND relkind = 'r' AND (names IS NULL OR relname = ANY(names)) LOOP
+    EXECUTE format('SELECT jsonb_agg(replay.hstore_to_jsonb(replay.hstore(r.*))) FROM %s r', t.oid::regclass) INTO rows;
+    tables := tables || jsonb_build_object(t.relname, jsonb_build_object(
+      'oid', t.oid::bigint,
+      'file', t.relfilenode::bigint,
+      'key', (SELECT string_agg(concat_ws(' ', attname, format_type(atttypid, NULL), pg_get_expr(adbin, adrelid)), ', ' ORDER BY attnum)
+              FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY(indkey) LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)
+              WHERE indrelid = t.oid AND indisprimary),
+      'columns', (SELECT jsonb_object_agg(attname, format_type(atttypid, atttypmod)) FROM pg_attribute WHERE attrelid = t.oid AND attnum > 0 AND NOT attisdropped),
+      'rows', coalesce(rows, '[]')));
+  END LOOP;
+  RETURN tables;
 END $$;
-
--- For each table that differs, a row that only the source has, and one that only the copy has.
-CREATE VIEW replay.differences AS
-  SELECT * FROM (
-    SELECT name,
-      (SELECT min(r::text) FROM (SELECT replay.rows('public', name) EXCEPT ALL SELECT replay.rows('copy', name)) d(r)) AS missing,
-      (SELECT min(r::text) FROM (SELECT replay.rows('copy', name) EXCEPT ALL SELECT replay.rows('public', name)) d(r)) AS extra
-    FROM replay.tables OFFSET 0) d
-  WHERE missing IS NOT NULL OR extra IS NOT NULL;

@@ -1,0 +1,34 @@
+"""The connectors' settings. They are read from the guides, so that the replay tests what users are told."""
+import json
+import re
+
+from harness.connect import JSON_CONVERTER
+from harness.paths import CONFORMANCE
+
+
+def example(page: str, connector_class: str) -> dict[str, str]:
+    text = (CONFORMANCE.parent / "docs/connectors" / page).read_text()
+    configs = [json.loads(block)["config"] for block in re.findall(r"```json\n(.*?)```", text, re.DOTALL)]
+    [config] = [it for it in configs if it["connector.class"] == connector_class]
+    return dict(config)
+
+
+def source_settings(port: int) -> dict[str, str]:
+    settings = example("postgresql.md", "io.debezium.connector.postgresql.PostgresConnector")
+    # The application's tables do not exist yet, so their schema is listed.
+    del settings["table.include.list"]
+    return settings | {
+        "schema.include.list": "public",
+        "database.hostname": "127.0.0.1", "database.port": str(port), "database.dbname": "postgres", "database.user": "postgres",
+        "database.sslmode": "disable",
+        # The guide asks for these in its text.
+        "value.converter": JSON_CONVERTER, "value.converter.replace.null.with.default": "false",
+        # This only shortens the wait for the next check of the catalog.
+        "status.update.interval.ms": "500"}
+
+
+def sink_settings(port: int) -> dict[str, str]:
+    return example("jdbc-sink.md", "io.debezium.connector.jdbc.JdbcSinkConnector") | {
+        "connection.url": f"jdbc:postgresql://127.0.0.1:{port}/postgres", "connection.username": "postgres",
+        # This only shortens the wait for new topics.
+        "consumer.override.metadata.max.age.ms": "500"}
