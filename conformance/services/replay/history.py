@@ -180,7 +180,7 @@ class Replay:
     def faults(self, source: Tables) -> dict[str, str]:
         """The tables of the copy that differ. One whose source is gone may stay if a gap has reported that."""
         copy = self.session.tables("copy")
-        reported = {table_of(gap) for gap in self.gaps.values() if "renamed" in gap["cause"] and gap["kind"] != "altered"}
+        reported = {table_of(gap) for gap in self.gaps.values() if gap["kind"] in ("renamed", "missed-changes")}
         return differences(source, copy) | dict.fromkeys(copy.keys() - source.keys() - reported, "no gap says that its source is gone")
 
     def require_no_gap(self, migration: str) -> None:

@@ -7,16 +7,18 @@ CREATE TABLE replay.seen (name text PRIMARY KEY, definition text);
 -- The number of columns that each table had when it got its first rows.
 CREATE TABLE replay.widths (relation oid PRIMARY KEY, width int);
 
--- The columns whose values a later migration interprets or constrains, each with a SQL expression that is valid for the application.
-CREATE TABLE replay.valid_values (name text, attname name, expression text);
+-- The columns whose values a later migration interprets or constrains: patterns for the table and the column, and a SQL expression that is
+-- valid for the application.
+CREATE TABLE replay.valid_values (table_pattern text, column_pattern text, expression text);
 INSERT INTO replay.valid_values VALUES
+  ('wagtailcore_(page)?revision', 'content(_json)?', $$SELECT json_build_object('title', 'é', 'content_type', min(id)) FROM django_content_type$$),
+  ('wagtailcore_workflowstate', 'object_id', 'SELECT min(id) FROM wagtailcore_page'),
+  ('wagtailcore_grouppagepermission', 'permission_type', $$'lock'$$),
   ('flow_run_notification_policy', 'message_template', $$'The run {flow_run_name} has ended.'$$),
   ('flow_run_input', 'flow_run_id', 'SELECT min(id::text) FROM flow_run'),
   ('automation_bucket', 'trigger_id', $$md5('trigger')$$),
-  ('worker_pool', 'type', $$'process'$$),
-  ('worker_pool', 'default_queue_id', 'NULL'),
-  ('work_pool', 'type', $$'process'$$),
-  ('work_pool', 'default_queue_id', 'NULL');
+  ('work(er)?_pool', 'type', $$'process'$$),
+  ('work(er)?_pool', 'default_queue_id', 'NULL');
 
 CREATE VIEW replay.tables AS
   SELECT oid, relname::text AS name FROM pg_class WHERE relnamespace = 'public'::regnamespace AND relkind = 'r';
@@ -46,7 +48,7 @@ CREATE FUNCTION replay.value(c replay.columns, n bigint) RETURNS text LANGUAGE s
   FROM (SELECT min(format('SELECT %I FROM %s ORDER BY md5(%1$I::text || %3$s) LIMIT 1', attname, confrelid::regclass, n)) AS parent
         FROM pg_constraint JOIN pg_attribute ON attrelid = confrelid AND attnum = confkey[1]
         WHERE contype = 'f' AND conrelid = c.attrelid AND conkey = ARRAY[c.attnum]) f,
-       (SELECT min(expression) AS valid FROM replay.valid_values WHERE (to_regclass(name), attname) = (c.attrelid, c.attname)) v
+       (SELECT min(expression) AS valid FROM replay.valid_values WHERE c.attrelid::regclass::text SIMILAR TO table_pattern AND c.attname SIMILAR TO column_pattern) v
 $$;
 
 -- Runs a write, unless the application's constraints forbid it.
