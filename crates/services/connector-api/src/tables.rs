@@ -21,6 +21,13 @@ const UNAVAILABLE: &str = "headwater.UnavailableValue";
 /// partitions. The worker verifies it only when the sinks have passed the earlier records.
 pub const KEYS_MOVED: &str = "keys-moved";
 
+/// The [kind](crate::gaps::Gap::kind) of the gap of a renamed table's former topic. The worker ends
+/// it when no consumer reads only that topic, and the table equals its [new one](NEW_TOPIC).
+pub const RENAMED: &str = "renamed";
+
+/// The field of a [`RENAMED`] gap's [details](crate::gaps::Gap::details) that names the new topic.
+pub const NEW_TOPIC: &str = "new_topic";
+
 /// Lists and scans the database tables of a source connector that writes Debezium change events,
 /// for verification. The connector's task must implement
 /// [`SourceTask::has_reached`](crate::SourceTask::has_reached).
