@@ -10,7 +10,7 @@ use std::time::Duration;
 use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::Plugin;
 use headwater_connector_api::gaps::{GapState, GapSubject, Repair, RepairOutcome, StoredGap};
-use headwater_connector_api::tables::{CapturedTable, KEYS_MOVED};
+use headwater_connector_api::tables::{CapturedTable, KEYS_MOVED, NEW_TOPIC, RENAMED};
 use headwater_host::HttpError;
 use headwater_host::platform::verification::{Counts, Report, State};
 use tokio::task::{AbortHandle, JoinSet};
@@ -18,6 +18,7 @@ use tokio::time::sleep;
 use tracing::Instrument as _;
 
 use crate::config::ConnectorConfig;
+use crate::former_topic::require_consumers_moved;
 use crate::java::JavaWorker;
 use crate::status::LiveStatus;
 use crate::store::configs::Configs;
@@ -99,8 +100,14 @@ fn awaits_verification(gap: &StoredGap) -> bool {
     gap.state == GapState::Repairing && gap.gap.repair == Repair::Verification
 }
 
-fn is_moved(gap: &StoredGap) -> bool {
-    gap.gap.kind == KEYS_MOVED
+/// The topic that a renamed table has now, if the gap is that of its former topic.
+fn new_topic(gap: &StoredGap) -> Option<&str> {
+    gap.gap.details.text(NEW_TOPIC).filter(|_| gap.gap.kind == RENAMED)
+}
+
+/// Whether an equal topic alone does not end the gap.
+fn depends_on_consumers(gap: &StoredGap) -> bool {
+    gap.gap.kind == KEYS_MOVED || new_topic(gap).is_some()
 }
 
 /// A gap's id with one of its revisions.
@@ -139,7 +146,7 @@ impl Job {
             // A verification that is already running may have begun before the gaps did.
             self.last_report().await;
             let (gaps, is_forced) =
-                self.requested(|gap| !is_moved(gap) || passed.contains(&revision(gap)));
+                self.requested(|gap| !depends_on_consumers(gap) || passed.contains(&revision(gap)));
             let Some(connector) = self.connector().filter(|_| !gaps.is_empty()) else { break };
 
             let secrets = connector.secrets.clone();
@@ -156,8 +163,10 @@ impl Job {
             }
 
             for gap in gaps {
+                let new_topic = new_topic(&gap).map(|name| GapSubject::Topic(name.to_owned()));
+                let subject = new_topic.as_ref().unwrap_or(&gap.gap.subject);
                 let outcome = match &verified {
-                    Ok(verified) => verified.outcome(&gap.gap.subject, round < MAX_ROUNDS),
+                    Ok(verified) => verified.outcome(subject, round < MAX_ROUNDS),
                     Err(error) => Some(RepairOutcome::Failed(secrets.scrub(error.message()))),
                 };
                 if let Some(outcome) = outcome {
@@ -170,7 +179,7 @@ impl Job {
     }
 
     /// Waits while the only requested gaps are those of moved keys whose old records a sink has not
-    /// passed. Returns the gaps of moved keys that need not wait any more.
+    /// passed. Returns the gaps that depend on consumers and can be verified now.
     async fn await_due_gap(&self, known: &mut OldRecordsByGap) -> Result<Vec<Revision>> {
         loop {
             let mut gaps = self.worker.gaps.of(&self.name).unwrap_or_default();
@@ -181,8 +190,8 @@ impl Job {
             };
 
             let mut passed = Vec::new();
-            for gap in gaps.iter().filter(|gap| is_moved(gap)) {
-                match self.have_sinks_passed(gap, &source, known).await {
+            for gap in gaps.iter().filter(|gap| depends_on_consumers(gap)) {
+                match self.are_consumers_ready(gap, &source, known).await {
                     Ok(has_passed) => passed.extend(has_passed.then(|| revision(gap))),
                     Err(error) if error.is_retriable() || !is_running() => return Err(error),
                     Err(error) => {
@@ -193,19 +202,24 @@ impl Job {
                 }
             }
 
-            if gaps.is_empty() || !passed.is_empty() || !gaps.iter().all(is_moved) {
+            if gaps.is_empty() || !passed.is_empty() || !gaps.iter().all(depends_on_consumers) {
                 return Ok(passed);
             }
             sleep(SINK_CHECK_INTERVAL).await;
         }
     }
 
-    async fn have_sinks_passed(
+    async fn are_consumers_ready(
         &self,
         gap: &StoredGap,
         source: &ConnectorConfig,
         known: &mut OldRecordsByGap,
     ) -> Result<bool> {
+        if let Some(topic) = new_topic(gap) {
+            require_consumers_moved(&self.worker, source, gap.gap.subject.name(), topic).await?;
+            return Ok(true);
+        }
+
         let records = match known.entry(revision(gap)) {
             Entry::Occupied(entry) => entry.into_mut(),
             Entry::Vacant(entry) => {

@@ -11,7 +11,7 @@
 //! | `herder.rs` | starts and stops tasks until they match the configurations and the assignment |
 //! | `leader.rs` | task configurations, and fencing earlier tasks |
 //! | `task/` | a running source or sink: offsets, transactions, errors |
-//! | `gap_repair.rs` | repairs the gaps that need a verification |
+//! | `gap_repair.rs` | repairs the gaps that need a verification; `former_topic.rs` finds the consumers that a table's rename leaves behind |
 //! | `pipeline.rs`, `converters.rs` | a task's transforms and converters; `substitutions.rs` counts the values that their defaults change |
 //! | `java/` | Kafka's own worker as a child process, for Java plugins |
 //! | `status/`, `status_publisher.rs` | the statuses of local connectors and tasks, and their records in the status topic |
@@ -38,6 +38,7 @@ mod connector_file;
 mod converters;
 mod embedded;
 mod features;
+mod former_topic;
 mod gap_repair;
 mod group;
 mod herder;

@@ -39,6 +39,8 @@ pub struct System {
     pub lost: Vec<i64>,
     /// What repairs those gaps. The task's repair is a record with the value `repair`.
     pub repair: Repair,
+    /// A gap that the source reports in its next poll.
+    pub gap: Option<Gap>,
     /// Makes the source fail in the poll that reports a gap.
     pub fails_at_gap: bool,
     /// The number of repair requests that the source's tasks have received.
@@ -183,6 +185,9 @@ impl SourceTask for NumbersTask {
         let (available, is_open, oversized) = with(self.context.connector_name(), |it| {
             (it.available, it.is_in_transaction, it.oversized)
         });
+        if let Some(gap) = with(self.context.connector_name(), |it| it.gap.take()) {
+            self.context.report_gap(gap);
+        }
         if let Some(request) = self.context.take_repair_requests().pop() {
             return Ok(self.repair(&request, is_open));
         }

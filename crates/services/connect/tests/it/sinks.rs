@@ -1,9 +1,12 @@
 //! Tests of sink tasks that write only part of a batch, or whose consumer positions have become
-//! invalid.
+//! invalid, and of consumers whose topic a rename has ended.
 
 use headwater_client::admin::NewTopic;
 use headwater_client::shared::SharedConsumer;
 use headwater_client::{PartitionIndex, TopicPartition};
+use headwater_connector_api::Fields;
+use headwater_connector_api::gaps::{Gap, GapSubject, Repair};
+use headwater_connector_api::tables::{NEW_TOPIC, RENAMED};
 use serde_json::json;
 
 use crate::connectors::with;
@@ -152,4 +155,44 @@ fn a_null_that_a_transform_replaces_is_counted() {
     worker.put_sink("defaults", "t", settings);
     eventually(|| stored("defaults").concat(), "33".to_owned());
     assert_eq!(worker.tasks("defaults", "gauges"), json!([{"nulls_replaced_by_transforms": 1}]));
+}
+
+#[test]
+fn the_gap_of_a_rename_stays_open_while_a_consumer_reads_only_the_former_topic() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    let admin = admin(&broker);
+    let commit = |topic: &str| {
+        let partition = TopicPartition { topic: topic.into(), partition: PartitionIndex(0) };
+        let offsets = vec![(partition, 0.into())];
+        block_on(admin.alter_group_offsets("application", offsets)).unwrap();
+    };
+    for topic in ["former", "present"] {
+        block_on(admin.create_topic(NewTopic::new(topic))).unwrap();
+    }
+    commit("former");
+    worker.put_sink("former-reader", "former", json!({}));
+
+    let gap = Gap::new(GapSubject::Topic("former".to_owned()), RENAMED, "A table was renamed.")
+        .repaired_by(Repair::Verification)
+        .with_details(Fields::new().with(NEW_TOPIC, "present"));
+    let repair = format!("POST /connectors/renaming/gaps/{}/repair", gap.id());
+    with("renaming", |system| system.gap = Some(gap));
+    worker.put_source("renaming", json!({}));
+    eventually(|| open_gaps(&worker, "renaming", &["kind"]), json!([["renamed"]]));
+
+    let repair_fails_with = |reason: &str| {
+        worker.ask(&repair);
+        let failure = || open_gaps(&worker, "renaming", &["repair_error"])[0][0].clone();
+        eventually(|| failure().is_string(), true);
+        assert!(failure().to_string().contains(reason), "{}", failure());
+    };
+    repair_fails_with("The sink former-reader reads former and not present");
+
+    worker.put_sink("former-reader", "", json!({"topics.regex": "former|present"}));
+    repair_fails_with("The consumer group application reads former and not present");
+
+    // The repair now reaches the verification, which this source does not support.
+    commit("present");
+    repair_fails_with("can be verified");
 }
