@@ -68,15 +68,19 @@ impl<'a> Setup<'a> {
         if statements.is_empty() {
             return Ok(());
         }
-        // Run the statements in one transaction with a lock timeout, because a pending lock request
-        // blocks the application's statements.
+
+        // A periodic check often meets a migration. If it held one table's lock while it waited for
+        // another's, PostgreSQL could end a deadlock by aborting that migration.
         let sql = statements.join("; ");
-        let outcome =
-            catalog.connection.query(&format!("SET LOCAL lock_timeout = '10s'; {sql}")).await;
+        let transactions = match phase {
+            SetupPhase::Start => std::slice::from_ref(&sql),
+            SetupPhase::Interval => &statements[..],
+        };
+        let outcome = execute(catalog, transactions).await;
         let new_tables = self.new_tables.clone();
         *self = Self { new_tables, ..Self::read(catalog, self.settings).await? };
         match outcome {
-            Ok(_) => info!(sql, "changed the source database"),
+            Ok(()) => info!(sql, "changed the source database"),
             Err(error) if self.plan(phase)?.statements == statements => {
                 return Err(error.context(format_args!(
                     "Cannot prepare the publication {} with {sql}",
@@ -93,7 +97,7 @@ impl<'a> Setup<'a> {
     /// Plans the creation or repair of the publication. Planning changes nothing, so validation
     /// uses it too.
     pub fn plan(&self, phase: SetupPhase) -> Result<Plan> {
-        let mut plan = match &self.publication {
+        let plan = match &self.publication {
             None => self.create(phase)?,
             Some(existing) => self.repair(existing, phase)?,
         };
@@ -111,14 +115,18 @@ impl<'a> Setup<'a> {
                 list(&blocked)
             )));
         }
+
+        // A table needs its replica identity before it is published.
+        let mut statements = Vec::new();
         for table in &self.tables {
             let identity = self.identity(table, &plan.publication, phase);
             if identity != table.replica_identity {
-                plan.statements
+                statements
                     .push(format!("ALTER TABLE {} REPLICA IDENTITY {identity}", table.id.quoted()));
             }
         }
-        Ok(plan)
+        statements.extend(plan.statements);
+        Ok(Plan { statements, ..plan })
     }
 
     fn create(&self, phase: SetupPhase) -> Result<Plan> {
@@ -141,7 +149,7 @@ impl<'a> Setup<'a> {
             publication.has_all_tables = blocks_none;
         }
 
-        let tables = match (mode, self.add_captured(&mut publication, phase)) {
+        let tables = match (mode, table_list(self.add_captured(&mut publication, phase))) {
             (PublicationMode::Disabled, _) => {
                 return Err(ConnectError::fatal(format!(
                     "The publication {name} does not exist, and publication.autocreate.mode is \
@@ -160,11 +168,12 @@ impl<'a> Setup<'a> {
         };
 
         let name = identifier(name);
-        let statements = vec![
-            format!("CREATE PUBLICATION {name} {tables} WITH ({})", options(&publication)),
-            format!("COMMENT ON PUBLICATION {name} IS {}", literal(CREATED_BY_CONNECTOR)),
-        ];
-        Ok(Plan { statements, publication })
+        let creation = format!(
+            "CREATE PUBLICATION {name} {tables} WITH ({}); COMMENT ON PUBLICATION {name} IS {}",
+            options(&publication),
+            literal(CREATED_BY_CONNECTOR)
+        );
+        Ok(Plan { statements: vec![creation], publication })
     }
 
     fn repair(&self, existing: &Publication, phase: SetupPhase) -> Result<Plan> {
@@ -200,9 +209,13 @@ impl<'a> Setup<'a> {
             });
             clauses.extend(table_list(unused).map(|names| format!("DROP TABLE {names}")));
         }
-        clauses.extend(
-            self.add_captured(&mut publication, phase).map(|names| format!("ADD TABLE {names}")),
-        );
+
+        let added = self.add_captured(&mut publication, phase);
+        let lists = match phase {
+            SetupPhase::Start => Vec::from_iter(table_list(added)),
+            SetupPhase::Interval => added.into_iter().filter_map(|it| table_list([it])).collect(),
+        };
+        clauses.extend(lists.iter().map(|names| format!("ADD TABLE {names}")));
 
         let statements = clauses
             .iter()
@@ -212,10 +225,10 @@ impl<'a> Setup<'a> {
     }
 
     /// Adds missing captured tables to a publication that the connector manages, and returns the
-    /// list of added tables. A new table is not added until it has a replica identity.
-    fn add_captured(&self, publication: &mut Publication, phase: SetupPhase) -> Option<String> {
+    /// added tables. A new table is not added until it has a replica identity.
+    fn add_captured(&self, publication: &mut Publication, phase: SetupPhase) -> Vec<&TableEntry> {
         if !publication.is_managed(self.settings) {
-            return None;
+            return Vec::new();
         }
         let mut missing: Vec<_> = self
             .captured()
@@ -234,7 +247,7 @@ impl<'a> Setup<'a> {
             }
             !waits
         });
-        table_list(missing)
+        missing
     }
 
     /// Whether changes to table partitions should be published as changes to their root table. If
@@ -294,6 +307,15 @@ impl<'a> Setup<'a> {
                 && !self.is_blocked(table)
         })
     }
+}
+
+/// Runs each transaction with a lock timeout, because a pending lock request blocks the
+/// application's statements.
+async fn execute(catalog: &mut Catalog, transactions: &[String]) -> Result<()> {
+    for sql in transactions {
+        catalog.connection.query(&format!("SET LOCAL lock_timeout = '10s'; {sql}")).await?;
+    }
+    Ok(())
 }
 
 pub fn table_list<'a>(tables: impl IntoIterator<Item = &'a TableEntry>) -> Option<String> {
