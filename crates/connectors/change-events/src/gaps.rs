@@ -3,8 +3,9 @@
 
 use std::fmt::{self, Display};
 
+use headwater_connector_api::Fields;
 use headwater_connector_api::gaps::{Gap, GapSubject, Repair};
-use headwater_connector_api::tables::KEYS_MOVED;
+use headwater_connector_api::tables::{KEYS_MOVED, NEW_TOPIC, RENAMED};
 
 use crate::warnings::list;
 
@@ -140,6 +141,18 @@ pub fn removed(table: &impl Display) -> Gap {
     );
     undelivered(table, cause)
         .with_remedy("If it was renamed, make sure that the connector captures the new name.")
+}
+
+/// A table is captured under another name now. Each argument has a name with its topic.
+pub fn renamed((old, old_topic): (&str, &str), (new, new_topic): (&str, &str)) -> Gap {
+    let cause = format!(
+        "The table {old} was renamed to {new}, so its changes go to the topic {new_topic}. The \
+         topic {old_topic} and its copies keep their rows, and get no more changes."
+    );
+    Gap::new(GapSubject::Topic(old_topic.to_owned()), RENAMED, cause)
+        .repaired_by(Repair::Verification)
+        .with_details(Fields::new().with(NEW_TOPIC, new_topic))
+        .with_remedy("Let its consumers read the new topic. Its repair checks that they do.")
 }
 
 /// Changes of any table may be missing.

@@ -378,16 +378,19 @@ impl Catalog {
     /// visible, and long before if it waits for a synchronous standby.
     pub async fn await_visible(&mut self, xids: &[u32]) -> Result<bool> {
         for _ in 0..VISIBILITY_ATTEMPTS {
-            let snapshot = self.connection.query_one("SELECT txid_current_snapshot()").await?;
-            let sees_all = sees_all(snapshot.text(0), xids);
-            if sees_all
-                .ok_or_else(|| ConnectError::fatal("PostgreSQL sent a malformed snapshot."))?
-            {
+            if self.have_ended(xids).await? {
                 return Ok(true);
             }
             tokio::time::sleep(VISIBILITY_PAUSE).await;
         }
         Ok(false)
+    }
+
+    /// Whether each of these transactions is visible to queries, or has aborted.
+    pub async fn have_ended(&mut self, xids: &[u32]) -> Result<bool> {
+        let snapshot = self.connection.query_one("SELECT txid_current_snapshot()").await?;
+        sees_all(snapshot.text(0), xids)
+            .ok_or_else(|| ConnectError::fatal("PostgreSQL sent a malformed snapshot."))
     }
 }
 

@@ -16,6 +16,7 @@ use headwater_connect_data::{ConnectError, Result, Value};
 use headwater_connector_api::{Progress, Signal, now_us};
 
 use crate::catalog::TableId;
+use crate::migrations::writers;
 use crate::publication::published_part;
 use crate::session::Session;
 use crate::source::Source;
@@ -33,6 +34,8 @@ struct TableScan {
     rows: u64,
     /// The end of the WAL when the table's definition was read.
     defined_at: Lsn,
+    /// The transactions that must end before the first chunk is read.
+    writers: Vec<u32>,
 }
 
 impl TableScan {
@@ -112,18 +115,30 @@ impl Incremental {
                 self.queue.abandon(&error, &session.context);
                 self.current = None;
             }
-            outcome => self.chunk = Some(outcome?),
+            outcome => self.chunk = outcome?,
         }
         Ok(())
     }
 
-    async fn query(&mut self, request: &SnapshotRequest, session: &mut Session) -> Result<Chunk> {
+    /// Returns `None` while the snapshot waits for a transaction.
+    async fn query(
+        &mut self,
+        request: &SnapshotRequest,
+        session: &mut Session,
+    ) -> Result<Option<Chunk>> {
         let current = match &mut self.current {
             Some(current) => current,
             empty => empty.insert(open(request, session).await?),
         };
 
         let table = &current.table;
+        let is_first = self.queue.last_key().is_none();
+        if is_first && !session.catalog.have_ended(&current.writers).await? {
+            let description = format!("waiting for open transactions that wrote to {}", table.id);
+            session.context.set_progress(Some(Progress { description, done: 0, total: None }));
+            return Ok(None);
+        }
+
         let size = session.settings.common.incremental.chunk_rows;
         let order = table.quoted_columns(current.order.iter().copied());
         let after = self.queue.last_key().map(|key| {
@@ -150,7 +165,7 @@ impl Incremental {
         let texts = |row: &Row, columns: &[usize]| {
             columns.iter().map(|index| row.text(*index).to_owned()).collect::<Vec<_>>()
         };
-        Ok(Chunk {
+        Ok(Some(Chunk {
             high_watermark: session.catalog.end_of_log().await?,
             last_key: rows.get(size - 1).map(|last| texts(last, &current.order)),
             by_key: rows
@@ -159,7 +174,7 @@ impl Incremental {
                 .map(|(index, row)| (texts(row, current.identity()), index))
                 .collect(),
             rows: rows.into_iter().map(Some).collect(),
-        })
+        }))
     }
 
     /// Removes a row from the pending incremental snapshot chunk because a streamed change
@@ -283,7 +298,14 @@ async fn open(request: &SnapshotRequest, session: &mut Session) -> Result<TableS
         ));
     }
 
+    // The stream never has what a transaction wrote before its table was published, even if it
+    // commits later. Only a table with a gap can have been published that recently.
+    let has_gap =
+        session.context.open_gaps().iter().any(|it| it.gap.subject.name() == request.table);
+    let writers =
+        if has_gap { writers(&mut session.catalog, &entry.id).await? } else { Vec::new() };
+
     let defined_at = session.catalog.end_of_inserts().await?;
     let estimated_rows = entry.estimated_rows;
-    Ok(TableScan { table, order, row_filter, estimated_rows, rows: 0, defined_at })
+    Ok(TableScan { table, order, row_filter, estimated_rows, rows: 0, defined_at, writers })
 }

@@ -98,7 +98,7 @@ impl Table {
                 .collect()
         };
 
-        let topic = settings.common.topic(&[&settings.common.prefix, &id.schema, &id.name]);
+        let topic = settings.topic(&id);
         let builder =
             Builder { id: &id, topic: &topic, columns: &columns, rules: &rules, settings, context };
         let included: Vec<_> =

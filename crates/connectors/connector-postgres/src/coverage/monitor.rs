@@ -11,7 +11,7 @@ use super::partitions::{MAX_STORED_PARTITIONS, PartitionChanges, Partitions};
 use super::{creation_warning, delivered, problems};
 use crate::catalog::TableId;
 use crate::incremental;
-use crate::migrations::Migrations;
+use crate::migrations::{Migrations, is_empty, writers};
 use crate::origins::is_shadow_table;
 use crate::session::Session;
 use crate::settings::{Settings, SnapshotMode};
@@ -187,6 +187,13 @@ async fn may_read(id: &TableId, session: &mut Session) -> Result<bool> {
     Ok(is_allowed && incremental::can_read(id, session).await?)
 }
 
+/// Whether a table that is published now is known to have no row from before that. The writers are
+/// checked first, because one that commits in between would escape both checks.
+async fn has_missed_nothing(id: &TableId, session: &mut Session) -> Result<bool> {
+    let catalog = &mut session.catalog;
+    Ok(writers(catalog, id).await?.is_empty() && is_empty(catalog, id).await?)
+}
+
 async fn plan_partition_snapshots(
     changes: PartitionChanges,
     position: &str,
@@ -257,6 +264,10 @@ async fn plan_gap_snapshots(
             Gap::Replaced | Gap::Interrupted => gaps::missed_changes(&id, missing(&name)),
         };
         let gap_id = gap.id();
+        let is_open = session.context.open_gaps().iter().any(|it| it.id == gap_id);
+        if kind == Gap::Created && !is_open && has_missed_nothing(&id, session).await? {
+            continue;
+        }
         session.context.report_gap(gap.at(position));
 
         let is_wanted = kind == Gap::Created

@@ -1,11 +1,12 @@
 //! Reports a gap when DDL changes what existing rows read as, moves keys to other partitions, or
-//! removes a table. PostgreSQL streams no DDL, so each captured table's definition in the catalog is
+//! renames or removes a table. PostgreSQL streams no DDL, so each captured table's definition in the catalog is
 //! compared with its `state` at the previous check.
 //!
 //! Each state is the source offset of a partition of its own, and is written only when it changes.
 //! The worker stores a gap before the offsets of the same poll, so a crash cannot lose one.
 
 mod queries;
+mod renames;
 mod state;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -22,6 +23,8 @@ use crate::origins::is_shadow_table;
 use crate::session::Session;
 use crate::setup::Setup;
 use queries::Version;
+pub use queries::{is_empty, writers};
+use renames::{report_absence, report_reused_topic};
 pub use state::StreamedColumns;
 use state::TableState;
 
@@ -101,7 +104,8 @@ impl Migrations {
             }
 
             if is_captured {
-                report(gaps::removed(&id), session).await?;
+                let present = versions.tables.get(&id.oid).map(|version| &version.id);
+                report_absence(&id, present, session).await?;
             }
             self.checks.remove(&id.oid);
             self.store(name, None);
@@ -171,6 +175,9 @@ impl Migrations {
             let old = self.states.get(&name);
             if old.is_some_and(|old| old.key != state.key) {
                 report(gaps::keys_moved(id), session).await?;
+            }
+            if old.is_none() {
+                report_reused_topic(id, session).await?;
             }
 
             // The publication's check reports a table that has replaced another.

@@ -165,6 +165,18 @@ pub async fn is_empty(catalog: &mut Catalog, id: &TableId) -> Result<bool> {
     is_true(catalog, &format!("SELECT NOT EXISTS (SELECT FROM {})", id.quoted())).await
 }
 
+/// The open transactions that have written to a table or to one of its partitions.
+pub async fn writers(catalog: &mut Catalog, id: &TableId) -> Result<Vec<u32>> {
+    let sql = format!(
+        "{}, locks AS (SELECT * FROM pg_locks WHERE granted)
+         SELECT transactionid FROM locks WHERE locktype = 'transactionid' AND virtualtransaction IN (
+           SELECT virtualtransaction FROM locks JOIN tree ON relation = tree.oid JOIN pg_database d ON database = d.oid
+           WHERE datname = current_database() AND mode = 'RowExclusiveLock')",
+        partition_tree(&id.oid.to_string())
+    );
+    catalog.connection.query(&sql).await?.iter().map(|row| row.parse(0)).collect()
+}
+
 /// Whether a column is known to have no NULL. The search is cut short, because it stalls the stream.
 pub async fn has_no_null(catalog: &mut Catalog, id: &TableId, column: &str) -> Result<bool> {
     let sql = format!(

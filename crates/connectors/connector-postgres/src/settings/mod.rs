@@ -52,6 +52,10 @@ impl Settings {
         Ok(connection)
     }
 
+    pub fn topic(&self, table: &TableId) -> String {
+        self.common.topic(&[&self.common.prefix, &table.schema, &table.name])
+    }
+
     pub fn streams(&self) -> bool {
         self.config.snapshot_mode != SnapshotMode::InitialOnly
     }

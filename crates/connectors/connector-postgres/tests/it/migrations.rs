@@ -3,9 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use headwater_connector_api::gaps::GapState;
+use headwater_connector_api::gaps::{GapState, Repair, RepairOutcome};
+use headwater_connector_api::tables::{NEW_TOPIC, RENAMED};
 
-use crate::database::{Database, ITEMS, field, replica};
+use crate::database::{Database, ITEMS, connect, field, replica};
+
+const FILTERED: (&str, &str) = ("publication.autocreate.mode", "filtered");
 
 const MASKS: [(&str, &str); 2] = [
     ("column.exclude.list", "public.users.card"),
@@ -226,8 +229,7 @@ async fn a_rename_that_escapes_a_mask_fails_the_task_before_any_event() {
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
 async fn an_unpublished_table_is_a_gap_until_its_snapshot_ends() {
-    let settings = [("publication.autocreate.mode", "filtered")];
-    let mut database = Database::create("late", ITEMS, &settings).await;
+    let mut database = Database::create("late", ITEMS, &[FILTERED]).await;
     let mut task = database.start().await;
     task.catch_up(&mut database).await;
     for (migration, gaps) in [
@@ -236,6 +238,112 @@ async fn an_unpublished_table_is_a_gap_until_its_snapshot_ends() {
     ] {
         database.sql(migration).await;
         while task.gaps() != gaps {
+            task.poll(&mut database).await;
+        }
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_new_table_is_a_gap_only_if_it_was_written_before_it_was_published() {
+    let mut database = Database::create("written_early", ITEMS, &[FILTERED]).await;
+    database.start().await.catch_up(&mut database).await;
+    database.sql("CREATE TABLE empty (LIKE items INCLUDING ALL)").await;
+    database.sql("CREATE TABLE written (LIKE items INCLUDING ALL)").await;
+    let writer = connect("written_early").await;
+    writer.batch_execute("BEGIN; INSERT INTO written VALUES (1, 0, 'a')").await.expect("an insert");
+
+    // The stream will never have this row, and no snapshot can see it yet.
+    let mut task = database.start().await;
+    let mut records = Vec::new();
+    for _ in 0..3 {
+        records.extend(task.catch_up(&mut database).await);
+    }
+    assert_eq!(task.gaps(), ["late-table public.written"]);
+
+    writer.batch_execute("COMMIT").await.expect("a commit");
+    database.sql("INSERT INTO empty VALUES (2, 0, 'b')").await;
+    while !task.gaps().is_empty() {
+        records.extend(task.poll(&mut database).await);
+    }
+    records.extend(task.catch_up(&mut database).await);
+
+    for table in ["empty", "written"] {
+        assert_eq!(replica(&records, table), database.rows(table).await, "{table}");
+    }
+    assert_eq!(task.context.gaps().len(), 1, "the empty table never had a gap");
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn publishing_new_tables_does_not_deadlock_with_a_migration() {
+    let mut database = Database::create("deadlock", ITEMS, &[FILTERED]).await;
+    let mut task = database.start().await;
+    task.catch_up(&mut database).await;
+    database.sql("CREATE TABLE a (id int PRIMARY KEY); CREATE TABLE b (id int PRIMARY KEY)").await;
+
+    // PostgreSQL aborts the migration if it closes a cycle after the task's own deadlock check.
+    let migration = connect("deadlock").await;
+    migration.batch_execute("BEGIN; ALTER TABLE b ADD n int").await.expect("a lock");
+    let migrate = migration.batch_execute(
+        "DO $$ BEGIN
+           WHILE NOT EXISTS (SELECT FROM pg_locks WHERE relation = 'b'::regclass AND NOT granted) LOOP
+             PERFORM pg_sleep(0.02);
+           END LOOP;
+         END $$;
+         SELECT pg_sleep(1.5); ALTER TABLE a ADD n int; COMMIT",
+    );
+    let publish = async {
+        while database.text("SELECT count(*) FROM pg_publication_rel").await != "3" {
+            task.poll(&mut database).await;
+        }
+    };
+    tokio::join!(async { migrate.await.expect("the migration succeeds") }, publish);
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_table_that_is_renamed_within_the_lists_has_gaps_that_a_repair_ends() {
+    let settings = [("table.exclude.list", "public.archive")];
+    let mut database = Database::create("renamed", ITEMS, &settings).await;
+    let mut task = database.start().await;
+    task.catch_up(&mut database).await;
+
+    database.sql("ALTER TABLE items RENAME TO goods").await;
+    while task.gaps() != ["renamed p.public.items", "unread-rows public.goods"] {
+        task.poll(&mut database).await;
+    }
+    for gap in task.context.gaps() {
+        assert_ne!(gap.gap.repair, Repair::Manual, "{}", gap.gap.cause);
+        let new_topic = (gap.gap.kind == RENAMED).then_some("p.public.goods");
+        assert_eq!(gap.gap.details.text(NEW_TOPIC), new_topic);
+        task.context.finish_repair(&gap.id, gap.revision, RepairOutcome::Repaired);
+    }
+    assert!(task.warnings().contains("p.public.items and its copies keep"), "{}", task.warnings());
+
+    database.sql("ALTER TABLE goods RENAME TO archive").await;
+    while task.gaps() != ["missed-changes public.goods"] {
+        task.poll(&mut database).await;
+    }
+    assert_eq!(task.context.open_gaps()[0].gap.repair, Repair::Manual);
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn each_table_that_takes_the_name_of_a_renamed_one_is_a_gap() {
+    // These are more names than the history of the publication keeps.
+    const TABLES: usize = 40;
+    let for_each =
+        |sql: &str| String::from_iter((0..TABLES).map(|it| sql.replace('$', &format!("t{it}"))));
+    let creation = for_each("CREATE TABLE $ (id int PRIMARY KEY);");
+    let mut database = Database::create("reused_names", &creation, &[]).await;
+    let mut task = database.start().await;
+    task.catch_up(&mut database).await;
+
+    let renames = for_each("ALTER TABLE $ RENAME TO former_$;");
+    for (migration, kind) in [(renames, "renamed"), (creation, "missed-changes")] {
+        database.sql(&migration).await;
+        while task.gaps().iter().filter(|gap| gap.starts_with(kind)).count() < TABLES {
             task.poll(&mut database).await;
         }
     }
