@@ -7,7 +7,6 @@ use std::collections::BTreeSet;
 
 use headwater_client::ErrorCode;
 use headwater_connect_data::{ConnectError, Result, java};
-use headwater_connector_api::Plugin;
 
 use crate::clients::{ClientSettings, connect_error};
 use crate::config::ConnectorConfig;
@@ -31,9 +30,8 @@ pub(crate) async fn require_consumers_moved(
     let configs = worker.configs.table.read(|configs| {
         Vec::from_iter(configs.connectors.values().map(|stored| stored.config.clone()))
     });
-    let connectors = configs.iter().filter_map(|it| ConnectorConfig::read(&worker.config, it).ok());
     let mut sink_groups = BTreeSet::new();
-    for sink in connectors.filter(|it| matches!(it.plugin, Plugin::Sink(_))) {
+    for sink in configs.iter().filter_map(|it| ConnectorConfig::read_sink(&worker.config, it)) {
         if subscribes(&sink, former)? && !subscribes(&sink, present)? {
             return left_behind(format!("sink {}", sink.name()));
         }
