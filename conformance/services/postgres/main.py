@@ -39,7 +39,7 @@ class SecuredPostgreSQL(PostgreSQL):
         (self.data / "pg_hba.conf").write_text(HOST_RULES)
 
     def command(self) -> list[str]:
-        return [*super().command(), "-c", "ssl=on", "-c", "fsync=off", "-c", "max_replication_slots=50", "-c", "max_wal_senders=50"]
+        return [*super().command(), "-c", "ssl=on", "-c", "fsync=off", "-c", "max_replication_slots=100", "-c", "max_wal_senders=50"]
 
 
 def connector_tests() -> int:
