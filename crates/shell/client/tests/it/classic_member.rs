@@ -210,6 +210,26 @@ impl World {
                 };
                 self.member.joined(self.last, now, 0, Ok(response))
             }
+            // Script syntax: `returned NOW GENERATION`, for a static member that is alone.
+            "returned" => {
+                let metadata = Assignor::Range.subscription(&["a".to_owned()], &[], -1);
+                let member_id = "m1".to_owned();
+                let response = JoinGroupResponse {
+                    generation_id: words[2].parse().unwrap(),
+                    protocol_type: Some("consumer".to_owned()),
+                    protocol_name: Some("range".to_owned()),
+                    member_id: member_id.clone(),
+                    leader: member_id.clone(),
+                    skip_assignment: true,
+                    members: vec![JoinGroupResponseMember {
+                        member_id,
+                        metadata,
+                        ..Default::default()
+                    }],
+                    ..JoinGroupResponse::default()
+                };
+                self.member.joined(self.last, now, 0, Ok(response))
+            }
             "join-code" => {
                 let response = JoinGroupResponse {
                     error_code: words[2].parse().unwrap(),

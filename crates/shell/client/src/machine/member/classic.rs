@@ -147,6 +147,9 @@ pub struct ClassicMember {
     /// Topics that did not exist are only in `led_names`.
     led: Option<BTreeMap<String, i32>>,
     led_names: Vec<String>,
+    /// The number of partitions that this member must get, if it is the group's only member and the
+    /// coordinator has kept the assignment of its previous run.
+    expected_partitions: Option<usize>,
     work: Option<AssignmentChange>,
     last_poll_ms: u64,
 }
@@ -175,6 +178,7 @@ impl ClassicMember {
             remembered_generation: -1,
             led: None,
             led_names: Vec::new(),
+            expected_partitions: None,
             work: None,
             last_poll_ms: 0,
         }
@@ -324,6 +328,7 @@ impl ClassicMember {
         self.work = None;
         self.led = None;
         self.led_names.clear();
+        self.expected_partitions = None;
     }
 
     /// If the membership has ended, clears the generation and makes the next poll drop all
@@ -424,6 +429,11 @@ impl ClassicMember {
             member_id,
             assignment: write_assignment(&share),
         };
+
+        let is_kept = |it: &JoinGroupResponse| it.skip_assignment && it.members.len() == 1;
+        let partitions = counts.values().map(|count| usize::try_from(*count).unwrap_or(0)).sum();
+        self.expected_partitions =
+            self.group.join_response().is_some_and(is_kept).then_some(partitions);
         self.led_names = self.names();
         self.led = Some(counts);
         self.group.assign(shares.into_iter().map(one).collect());
@@ -440,7 +450,8 @@ impl ClassicMember {
         self.group.end_request(number).then_some(())?;
         let assignment = self.group.handle_sync(ResponseContext { now_ms, random }, answer);
         let effect = match assignment.map(|bytes| read_assignment(&bytes)) {
-            Ok(Some(target)) => {
+            Ok(Some(mut target)) => {
+                self.reject_outdated(&mut target);
                 self.work = Some(AssignmentChange { target, ..AssignmentChange::default() });
                 None
             }
@@ -451,6 +462,21 @@ impl ClassicMember {
         };
         self.note_loss();
         effect
+    }
+
+    /// A static member gets the assignment of its previous run without a rebalance, even if its
+    /// subscription or the topics have changed since. It then drops the partitions that it no longer
+    /// subscribes to, and rejoins.
+    fn reject_outdated(&mut self, target: &mut Vec<TopicPartition>) {
+        if self.group.settings().instance_id.is_none() {
+            return;
+        }
+
+        let assigned = target.len();
+        target.retain(|partition| self.joined_with.contains(&partition.topic));
+
+        let is_incomplete = self.expected_partitions.is_some_and(|count| count != assigned);
+        self.rejoin_if(is_incomplete || target.len() != assigned);
     }
 
     /// Handles the result of a heartbeat: the response's error code, or a failure.
