@@ -211,3 +211,29 @@ fn a_change_event_that_a_tolerant_sink_skips_is_a_gap_unlike_another_record() {
     assert_eq!(gaps("captured"), json!([["skipped-events", "offset 1 of captured-0"]]));
     assert_eq!(gaps("plain"), json!([]));
 }
+
+#[test]
+fn a_tombstone_without_its_delete_event_reaches_the_sink_or_is_a_gap() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    let producer = SharedProducer::builder(broker.bootstrap_servers()).build().unwrap();
+    let tombstone = Record { value: None, ..Record::new("t", "").with_key("7") };
+    block_on(producer.send(tombstone.with_partition(0))).unwrap();
+
+    for (mode, records, gaps) in [
+        ("tombstone", 1, json!([])),
+        ("rewrite", 0, json!([["dropped-tombstone", "offset 0 of t-0"]])),
+        ("drop", 0, json!([])),
+    ] {
+        let settings = json!({
+            "transforms": "unwrap",
+            "transforms.unwrap.type": "io.debezium.transforms.ExtractNewRecordState",
+            "transforms.unwrap.delete.tombstone.handling.mode": mode,
+        });
+        worker.put_sink(mode, "t", settings);
+        eventually(|| worker.first_offset(mode), json!({"kafka_offset": 1}));
+
+        assert_eq!(with(mode, |system| system.stored.len()), records, "{mode}");
+        assert_eq!(open_gaps(&worker, mode, &["kind", "position"]), gaps, "{mode}");
+    }
+}

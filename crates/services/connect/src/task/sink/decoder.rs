@@ -1,7 +1,8 @@
 //! Decodes a sink's records, and recovers the deletes that `ExtractNewRecordState` would lose.
 //!
 //! That transform turns a delete event into a null value, and drops the tombstone that follows it.
-//! Compaction removes the event, and the tombstone is then the only record of the delete.
+//! Compaction removes the event, and the tombstone is then the only record of the delete. If the
+//! transform rewrites deletes as rows, that row cannot be recovered, which is a gap.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -9,7 +10,8 @@ use std::sync::Arc;
 use headwater_client::ConsumedRecord;
 use headwater_connect_data::transforms::TransformChain;
 use headwater_connect_data::{Header, Properties, Record, Result, Value};
-use headwater_connector_api::Partition;
+use headwater_connector_api::gaps::{Gap, GapSubject};
+use headwater_connector_api::{Context, Partition};
 
 use crate::config::ConnectorConfig;
 use crate::converters::{self, Part, TaskConverter};
@@ -28,7 +30,11 @@ struct Bypass {
     header: TaskConverter,
     /// Whether the sink gets a null value for a delete event.
     has_null_deletes: bool,
+    /// Whether the sink gets a row that is marked as deleted for a delete event.
+    has_rewritten_deletes: bool,
     keeps_truncates: bool,
+    /// `None` outside a task.
+    context: Option<Context>,
     last_offsets: HashMap<Partition, i64>,
 }
 
@@ -54,10 +60,20 @@ impl Decoder {
             transforms: TransformChain::new(&remaining)?,
             header: converters::create_with(worker, properties, Part::Header, &[])?,
             has_null_deletes: unwrapping.iter().all(|alias| has_null_deletes(properties, alias)),
+            has_rewritten_deletes: unwrapping
+                .iter()
+                .any(|alias| rewrites_deletes(properties, alias)),
             keeps_truncates: false,
+            context: None,
             last_offsets: HashMap::new(),
         };
         Ok(Self { pipeline, bypass: Some(bypass) })
+    }
+
+    /// Reports the deletes that cannot be recovered as gaps.
+    pub(super) fn reporting_to(mut self, context: &Context) -> Self {
+        self.bypass.iter_mut().for_each(|bypass| bypass.context = Some(context.clone()));
+        self
     }
 
     /// Also returns the truncate events that the transform drops. A verification needs them, because
@@ -81,8 +97,9 @@ impl Decoder {
         // a transaction marker or a restart the delete is repeated, which changes nothing.
         let partition = Partition { topic: Arc::clone(topic), index: consumed.partition };
         let previous = bypass.last_offsets.insert(partition, consumed.offset());
+        let follows_hole = previous != Some(consumed.offset() - 1);
         let is_wanted = match consumed.value() {
-            None => bypass.has_null_deletes && previous != Some(consumed.offset() - 1),
+            None => (bypass.has_null_deletes || bypass.has_rewritten_deletes) && follows_hole,
             Some(_) => bypass.keeps_truncates,
         };
 
@@ -102,8 +119,34 @@ impl Decoder {
 
         // The other transforms still route the record, or filter it out.
         let transformed = bypass.transforms.apply(record);
-        transformed.map_err(|(class, error)| StageError { stage: "TRANSFORMATION", class, error })
+        let transformed = transformed.map_err(|(class, error)| StageError {
+            stage: "TRANSFORMATION",
+            class,
+            error,
+        })?;
+        if consumed.value().is_some() || bypass.has_null_deletes {
+            return Ok(transformed);
+        }
+
+        if let (Some(context), Some(_)) = (&bypass.context, transformed) {
+            context.report_gap(lost_delete(consumed));
+        }
+        Ok(None)
     }
+}
+
+fn lost_delete(tombstone: &ConsumedRecord<'_>) -> Gap {
+    let cause = format!(
+        "A tombstone of {} has no delete event before it, as after a compaction. \
+         ExtractNewRecordState drops it, so its row may not be marked as deleted.",
+        tombstone.topic
+    );
+    Gap::new(GapSubject::Topic(tombstone.topic.to_owned()), "dropped-tombstone", cause)
+        .at(format_args!("offset {} of {}", tombstone.offset(), tombstone.place()))
+        .with_remedy(
+            "Mark the rows that the source no longer has. To avoid this, move the transform to the \
+             source, or set min.compaction.lag.ms above the sink's longest backlog.",
+        )
 }
 
 /// A record as it is before the transforms.
@@ -137,4 +180,11 @@ fn has_null_deletes(properties: &Properties, alias: &str) -> bool {
         (None, Some(legacy_mode)) => legacy_mode.eq_ignore_ascii_case("none"),
         (None, None) => setting("drop.tombstones").is_none(),
     }
+}
+
+/// Whether the `ExtractNewRecordState` with this alias turns a delete event into a marked row.
+fn rewrites_deletes(properties: &Properties, alias: &str) -> bool {
+    let setting = |name| setting(properties, alias, name);
+    let mode = setting("delete.tombstone.handling.mode").or(setting("delete.handling.mode"));
+    mode.is_some_and(|mode| mode.eq_ignore_ascii_case("rewrite"))
 }

@@ -56,7 +56,8 @@ pub(super) async fn run(
 ) -> Result<()> {
     let task = attempt.task;
     let pipeline = Pipeline::of_task(&task.worker.config, attempt.connector, &task.status.context)?;
-    let decoder = Decoder::new(pipeline, &task.worker.config, attempt.connector)?;
+    let decoder = Decoder::new(pipeline, &task.worker.config, attempt.connector)?
+        .reporting_to(&task.status.context);
 
     let start = async {
         sleep_until(throttle.next_put).await;
