@@ -102,7 +102,8 @@ fn event_json(SinkRecord { record, partition, offset }: &SinkRecord) -> Result<V
         out.extend_from_slice(prefix.as_bytes());
         // Ignore the schema of a null value, because a tombstone may carry a non-optional schema.
         let schema = data.schema.as_ref().filter(|_| !data.value.is_null());
-        json::write(out, schema, &data.value, json::Options::default())
+        let options = json::Options { replace_null_with_default: false, numeric_decimals: false };
+        json::write(out, schema, &data.value, options)
     }
     let mut out = Vec::new();
     let plain = |value: Value| SchemaAndValue::schemaless(value);
@@ -119,4 +120,25 @@ fn event_json(SinkRecord { record, partition, offset }: &SinkRecord) -> Result<V
     }
     out.extend_from_slice(if record.headers.is_empty() { b"}}" } else { b"}]}}" });
     Ok(out)
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_connect_data::{Record, SchemaBuilder, SchemaType, Struct};
+    use headwater_connector_api::Partition;
+
+    use super::*;
+
+    #[test]
+    fn a_null_is_kept_even_if_its_field_has_a_default() -> Result<()> {
+        let tier = SchemaBuilder::new(SchemaType::Int32).optional().default_value(3).build();
+        let schema = SchemaBuilder::structure().field("tier", tier).build();
+        let value = Struct::from_values(schema, vec![Value::Null]);
+        let record = Record::new("t", SchemaAndValue::NULL, value.into());
+        let partition = Partition { topic: "t".into(), index: 0 };
+
+        let event = event_json(&SinkRecord { record, partition, offset: 0 })?;
+        assert!(String::from_utf8_lossy(&event).contains(r#""value":{"tier":null}"#));
+        Ok(())
+    }
 }

@@ -185,7 +185,7 @@ fn bytes(value: &Value) -> Result<Cow<'_, [u8]>> {
                 &mut text,
                 schema,
                 value,
-                Options { numeric_decimals: true, ..Options::default() },
+                Options { numeric_decimals: true, replace_null_with_default: false },
             )?;
             text.into()
         }

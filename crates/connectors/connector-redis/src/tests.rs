@@ -80,7 +80,7 @@ fn a_hash_keeps_the_field_of_an_unavailable_value() {
 }
 
 #[test]
-fn a_null_deletes_a_field_of_a_hash_even_if_it_has_a_default() {
+fn a_null_is_kept_even_if_its_field_has_a_default() {
     let schema = r#"{"type": "struct", "fields": [
         {"field": "tier", "type": "int32", "optional": true, "default": 3}
     ]}"#;
@@ -92,6 +92,10 @@ fn a_null_deletes_a_field_of_a_hash_even_if_it_has_a_default() {
 
     let update = Record::new("t", SchemaAndValue::schemaless(7), value);
     assert_eq!(commands(&[("redis.type", "HASH")], &update).as_deref(), Some("HDEL t:7 tier"));
+    for (kind, command) in [("STRING", "SET t:7"), ("JSON", "JSON.SET t:7 $")] {
+        let expected = format!(r#"{command} {{"tier":null}}"#);
+        assert_eq!(commands(&[("redis.type", kind)], &update), Some(expected));
+    }
 }
 
 #[test]

@@ -184,7 +184,7 @@ impl Settings {
             return Ok(bytes.to_vec());
         }
         let mut part = Vec::new();
-        let options = json::Options { numeric_decimals: true, ..json::Options::default() };
+        let options = json::Options { numeric_decimals: true, replace_null_with_default: false };
         json::write(&mut part, schema.as_ref(), value, options)?;
         Ok(part)
     }

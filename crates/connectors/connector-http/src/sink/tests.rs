@@ -1,6 +1,8 @@
 use std::collections::VecDeque;
 
-use headwater_connect_data::{ErrorKind, Record, SchemaAndValue, Value};
+use headwater_connect_data::{
+    ErrorKind, Record, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
+};
 use headwater_connector_api::suite::{
     Faults, FaultySinkFixture, SinkFixture, check_sink, check_sink_under_faults,
 };
@@ -108,6 +110,19 @@ impl Fixture {
 #[tokio::test]
 async fn it_passes_the_shared_suite() {
     check_sink(&HttpSink, &mut Fixture::new().await).await;
+}
+
+#[tokio::test]
+async fn a_null_is_kept_even_if_its_field_has_a_default() -> Result<()> {
+    let tier = SchemaBuilder::new(SchemaType::Int32).optional().default_value(3).build();
+    let schema = SchemaBuilder::structure().field("tier", tier).build();
+    let value = Struct::from_values(schema, vec![Value::Null]);
+    let records = vec![Record::new("items", SchemaAndValue::NULL, value.into())];
+
+    let fixture = Fixture::new().await;
+    fixture.put(&fixture.settings("/", &[]), &[], records).await?;
+    assert_eq!(fixture.0.state().accepted[0].body, r#"{"tier":null}"#);
+    Ok(())
 }
 
 #[tokio::test]
