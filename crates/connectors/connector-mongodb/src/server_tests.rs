@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use headwater_connect_data::{Record, SchemaAndValue};
+use headwater_connect_data::{Record, SchemaAndValue, json};
 use headwater_connector_api::suite::{SinkFixture, SourceFixture, check_sink, check_source};
 use headwater_connector_api::{
     Context, FileAccess, Partition, Properties, PutContext, SinkConnector, SinkRecord,
@@ -231,6 +231,46 @@ async fn a_warning_names_the_topic_partition_and_offset_of_a_skipped_record() {
         warnings[1].starts_with("The record at offset 9 of consumed-2 was skipped"),
         "{warnings:?}"
     );
+}
+
+#[tokio::test]
+#[ignore = "needs MongoDB"]
+async fn a_document_keeps_the_field_of_an_unavailable_value() {
+    const MARKED: &str = r#"{"n": "$n", "large": "__debezium_unavailable_value"}"#;
+    let class = |name| format!("com.mongodb.kafka.connect.sink.{name}");
+
+    for (setting, name) in [
+        ("change.data.capture.handler", "cdc.debezium.rdbms.RdbmsHandler"),
+        ("writemodel.strategy", "writemodel.strategy.ReplaceOneDefaultStrategy"),
+        ("writemodel.strategy", "writemodel.strategy.UpdateOneDefaultStrategy"),
+    ] {
+        let ids = class("processor.id.strategy.FullKeyStrategy");
+        let settings = [(setting, &*class(name)), ("document.id.strategy", &ids)];
+        let items = Items::new("unavailable", &settings).await;
+        let context = Context::new("test", 0, FileAccess::Unrestricted);
+        let mut task = MongoSink.start(&items.properties, context.clone()).await.expect("a task");
+        let mut put = async |id: i32, row: &str| {
+            let event = format!(r#"{{"op": "u", "after": {row}}}"#);
+            let text = if name.starts_with("cdc") { &event } else { row };
+            let value = json::read(text, None, json::Options::default()).expect("JSON");
+            let key = SchemaAndValue::string(format!("{{id: {id}}}"));
+            let record = Record::new("items", key, SchemaAndValue::schemaless(value));
+            let partition = Partition { topic: "items".into(), index: 0 };
+            let records = [SinkRecord { record, partition, offset: 0 }];
+            task.put(&records, &mut PutContext::new(false)).await.expect("a put");
+        };
+
+        put(1, r#"{"n": "old", "large": "kept"}"#).await;
+        put(1, MARKED).await;
+        let collection = items.database.collection::<Document>("items");
+        let stored = collection.find_one(doc! {}).await.expect("a query");
+        assert_eq!(stored, Some(doc! { "_id": { "id": 1 }, "n": "$n", "large": "kept" }), "{name}");
+        assert!(context.open_gaps().is_empty(), "{name}");
+
+        put(2, MARKED).await;
+        assert_eq!(context.open_gaps()[0].gap.kind, "unavailable-value", "{name}");
+        items.run(doc! { "dropDatabase": 1 }).await;
+    }
 }
 
 /// Polls a task until it has `count` gaps, and returns their kinds and subjects.

@@ -36,11 +36,20 @@ impl Handler {
             Self::DebeziumMongoDb => {
                 Ok(vec![debezium_mongodb(documents.required(Part::Key)?, &event)?])
             }
-            Self::DebeziumSql => Ok(vec![debezium_sql(
-                documents.get(Part::Key)?.cloned().unwrap_or_default(),
-                event,
-            )?]),
+            Self::DebeziumSql => Ok(vec![debezium_sql(&mut documents, event)?]),
         }
+    }
+
+    /// The delete that a Debezium tombstone stands for. It normally repeats the delete event before
+    /// it, but compaction removes that event. `None` if the key identifies no document.
+    pub fn delete(self, documents: &mut Documents) -> Option<Write> {
+        let key = documents.get(Part::Key).ok()?.filter(|key| !key.is_empty())?;
+        let id = match self {
+            Self::ChangeStream => return None,
+            Self::DebeziumMongoDb => parse(key.get_str("id").ok()?).ok()?,
+            Self::DebeziumSql => key.clone().into(),
+        };
+        Write::delete(doc! { "_id": id }).ok()
     }
 }
 
@@ -115,7 +124,8 @@ fn debezium_mongodb(key: &Document, event: &Document) -> Result<Write> {
 
 /// Converts a Debezium event from a SQL database to a write. The key columns form the `_id`; a row
 /// without a key is matched by all of its `before` values.
-fn debezium_sql(key: Document, mut event: Document) -> Result<Write> {
+fn debezium_sql(documents: &mut Documents, mut event: Document) -> Result<Write> {
+    let key = documents.get(Part::Key)?.cloned().unwrap_or_default();
     let operation = text(&event, "op")?.to_owned();
     let row = |event: &mut Document| {
         take(event, "after").map(|row| {
@@ -126,8 +136,16 @@ fn debezium_sql(key: Document, mut event: Document) -> Result<Write> {
         "c" | "r" if key.is_empty() => Write::insert(&row(&mut event)?),
         "u" if key.is_empty() => Write::replace(take(&mut event, "before")?, row(&mut event)?),
         "d" if key.is_empty() => Write::delete(take(&mut event, "before")?),
-        "c" | "r" | "u" => Write::replace(doc! { "_id": &key }, row(&mut event)?),
+        "c" | "r" | "u" => {
+            let row = row(&mut event)?;
+            let kept = documents.unavailable_fields(&row);
+            Write::replace_except(doc! { "_id": &key }, row, kept)
+        }
         "d" => Write::delete(doc! { "_id": &key }),
+        "t" => Err(ConnectError::data(
+            "The source table was truncated, which this sink does not apply. Empty the \
+             collection, and move the connector's offset past this record.",
+        )),
         _ => Err(missing("op")),
     }
 }

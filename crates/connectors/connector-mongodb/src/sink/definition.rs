@@ -187,6 +187,12 @@ settings! {
         /// The handler class for a change data capture format. If set, records are treated as
         /// change events and applied to the collection, instead of being stored as documents.
         handler: HandlerClass = string("change.data.capture.handler").default("");
+        /// The marker that a change event carries in place of an unchanged value. A document keeps
+        /// its field.
+        placeholder: Named<String> = string("unavailable.value.placeholder")
+            .default("__debezium_unavailable_value")
+            .non_empty()
+            .low();
         .group("Processors");
         /// The post-processors that modify each document before it is written.
         processors: Vec<ProcessorClass> = list("post.processor.chain")

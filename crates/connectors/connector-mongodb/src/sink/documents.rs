@@ -1,5 +1,6 @@
 //! Converts a sink record's key and value to MongoDB documents.
 
+use headwater_change_events::UnavailableValue;
 use headwater_connect_data::java::decimal_text;
 use headwater_connect_data::{ConnectError, Record, Result, SchemaAndValue, Value};
 use mongodb::bson::raw::RawIter;
@@ -26,15 +27,25 @@ pub struct Documents {
     /// the key is used.
     key: Result<Option<Document>>,
     pub value: Option<Document>,
+    /// The markers that the record's row has in place of unchanged values.
+    markers: Vec<Bson>,
 }
 
 impl Documents {
-    pub fn of(record: &Record) -> Result<Self> {
+    pub fn of(record: &Record, unavailable: &UnavailableValue) -> Result<Self> {
         let key = document(&record.key).map_err(|error| error.context("The key"));
         Ok(Self {
             key,
             value: document(&record.value).map_err(|error| error.context("The value"))?,
+            markers: markers(&record.value.value, unavailable)?,
         })
+    }
+
+    /// The fields of `row` that have only a marker. They are found by value, because a processor
+    /// may have renamed them.
+    pub fn unavailable_fields(&self, row: &Document) -> Vec<String> {
+        let marked = row.iter().filter(|(_, value)| self.markers.contains(value));
+        marked.map(|(name, _)| name.clone()).collect()
     }
 
     /// The record's key or value as a document; `None` if it is null.
@@ -48,6 +59,16 @@ impl Documents {
     pub fn required(&mut self, part: Part) -> Result<&mut Document> {
         self.get(part)?
             .ok_or_else(|| ConnectError::data(format!("The record has no {}.", part.name())))
+    }
+}
+
+/// The markers among the fields of a flat row, or of a change event's `after`.
+fn markers(value: &Value, unavailable: &UnavailableValue) -> Result<Vec<Bson>> {
+    let marker = |value: &Value| unavailable.matches(value).then(|| bson(value));
+    match value.get("op").and(value.get("after")).unwrap_or(value) {
+        Value::Struct(row) => row.values().iter().filter_map(marker).collect(),
+        Value::Map(row) => row.iter().filter_map(|(_, value)| marker(value)).collect(),
+        _ => Ok(Vec::new()),
     }
 }
 
@@ -127,7 +148,10 @@ fn bson(value: &Value) -> Result<Bson> {
         }
         Value::Struct(structure) => {
             let fields = structure.iter().map(|(field, value)| {
-                Ok((field.name.to_string(), bson(value.or_default(&field.schema))?))
+                // The converter decides whether an optional field's null becomes its default.
+                let is_optional = field.schema.is_optional();
+                let value = if is_optional { value } else { value.or_default(&field.schema) };
+                Ok((field.name.to_string(), bson(value)?))
             });
             Bson::Document(fields.collect::<Result<_>>()?)
         }

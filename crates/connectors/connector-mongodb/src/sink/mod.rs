@@ -4,6 +4,7 @@ mod cdc;
 mod definition;
 mod documents;
 mod ids;
+mod key_forms;
 mod processors;
 mod projection;
 mod settings;

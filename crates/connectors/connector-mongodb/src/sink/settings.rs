@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use headwater_change_events::UnavailableValue;
 use headwater_connect_data::{ConfigProblem, ConnectError, ErrorTolerance, Properties, Result};
 use headwater_connector_api::{Context, Problem, SinkRecord};
 use mongodb::bson::{Bson, DateTime, Document, doc};
@@ -140,6 +141,10 @@ impl Name {
         })
     }
 
+    fn is_in_value(&self) -> bool {
+        matches!(self.field, Some((Part::Value, _)))
+    }
+
     fn of(&self, documents: &mut Documents, topic: &str) -> Result<String> {
         if let Some((part, path)) = &self.field {
             match documents.get(*part)?.and_then(|document| lookup(document, path)?.as_str()) {
@@ -163,6 +168,7 @@ pub struct TopicSettings {
     database: Name,
     collection: Name,
     handler: Option<Handler>,
+    unavailable: UnavailableValue,
     processors: Vec<Processor>,
     ids: IdStrategy,
     action: Action,
@@ -213,6 +219,9 @@ impl TopicSettings {
             database: Name::parse(config, config.database.as_ref(), &config.database_fields)?,
             collection: Name::parse(config, config.collection.as_ref(), &config.collection_fields)?,
             handler: Handler::of(config.handler),
+            unavailable: UnavailableValue::parse(&config.placeholder).ok_or_else(|| {
+                config.placeholder.invalid("Pairs of hexadecimal digits must follow hex:")
+            })?,
             processors: Processor::parse_chain(config, &ids)?,
             ids,
             action,
@@ -225,16 +234,27 @@ impl TopicSettings {
         })
     }
 
+    /// Whether a record's key says which document it replaces.
+    pub fn identifies_by_key(&self) -> bool {
+        self.handler.is_some() || self.ids.uses_key()
+    }
+
     /// Converts a record to MongoDB writes. Any error means that the record is invalid.
     pub fn writes(&self, record: &SinkRecord) -> Result<(Namespace, Vec<Write>)> {
-        let mut documents = Documents::of(&record.record)?;
+        let mut documents = Documents::of(&record.record, &self.unavailable)?;
         let topic = &record.record.topic;
         let namespace = Namespace::new(
             self.database.of(&mut documents, topic)?,
             self.collection.of(&mut documents, topic)?,
         );
         if let Some(handler) = self.handler {
-            return Ok((namespace, handler.writes(documents)?));
+            // A tombstone must not delete from the collection that is only the fallback of a mapper.
+            let is_routed = self.database.is_in_value() || self.collection.is_in_value();
+            let writes = match documents.value {
+                None if !is_routed => Vec::from_iter(handler.delete(&mut documents)),
+                _ => handler.writes(documents)?,
+            };
+            return Ok((namespace, writes));
         }
         for processor in &self.processors {
             processor.apply(&mut documents, record)?;
@@ -261,9 +281,10 @@ impl TopicSettings {
             self.key(id, self.has_business_key)
         };
 
+        let kept = documents.unavailable_fields(&value);
         match self.action {
             Action::Insert => Write::insert(&value),
-            Action::Replace => Write::replace(key(&mut value)?, value),
+            Action::Replace => Write::replace_except(key(&mut value)?, value, kept),
             Action::Delete => Write::delete(key(&mut value)?),
             Action::DeleteByRecordKey => {
                 let key = documents.required(Part::Key)?.clone();
@@ -273,18 +294,22 @@ impl TopicSettings {
                     doc! { "_id": key }
                 })
             }
-            Action::Update { has_timestamps: false } => {
-                Write::update(key(&mut value)?, doc! { "$set": value }, true)
-            }
-            Action::Update { has_timestamps: true } => {
+            Action::Update { has_timestamps } => {
                 let key = key(&mut value)?;
-                let now = DateTime::now();
-                value.insert("_modifiedTS", now);
-                Write::update(
-                    key,
-                    doc! { "$set": value, "$setOnInsert": { "_insertedTS": now } },
-                    true,
-                )
+                let marked =
+                    kept.iter().filter_map(|name| Some((name.clone(), value.remove(name)?)));
+                let mut if_new = Document::from_iter(marked);
+                if has_timestamps {
+                    let now = DateTime::now();
+                    value.insert("_modifiedTS", now);
+                    if_new.insert("_insertedTS", now);
+                }
+
+                let mut operators = doc! { "$set": value };
+                if !if_new.is_empty() {
+                    operators.insert("$setOnInsert", if_new);
+                }
+                Ok(Write { is_partial: !kept.is_empty(), ..Write::update(key, operators, true)? })
             }
         }
     }

@@ -5,6 +5,7 @@ use std::collections::HashSet;
 use std::ops::ControlFlow;
 
 use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::gaps::{Gap, GapSubject};
 use headwater_connector_api::{Context, Durable, PutContext, SinkRecord, SinkTask, async_trait};
 use mongodb::Client;
 use mongodb::bson::{
@@ -12,6 +13,7 @@ use mongodb::bson::{
 };
 use mongodb::options::{Acknowledgment, WriteConcern};
 
+use super::key_forms::KeyForms;
 use super::settings::{Settings, TopicSettings};
 use super::write::{Command, Write};
 use crate::connection::{Namespace, classify, code, invalid_bson, is_transient};
@@ -55,6 +57,7 @@ enum Outcome {
 
 pub struct Task {
     settings: Settings,
+    key_forms: KeyForms,
     writer: Writer,
 }
 
@@ -88,6 +91,7 @@ impl Task {
                 context,
             },
             settings,
+            key_forms: KeyForms::default(),
         })
     }
 }
@@ -98,6 +102,12 @@ impl SinkTask for Task {
         let mut planned = Vec::with_capacity(records.len());
         for (index, record) in records.iter().enumerate() {
             let settings = self.settings.of_topic(&record.record.topic)?;
+            if settings.identifies_by_key()
+                && let Some(gap) = self.key_forms.check(record)
+            {
+                self.writer.context.report_gap(gap);
+            }
+
             match settings.writes(record) {
                 Ok((namespace, writes)) => {
                     planned.extend(writes.into_iter().map(|write| PlannedWrite {
@@ -243,11 +253,34 @@ impl Writer {
             }
         };
         match self.client.database(&namespace.database).run_raw_command(command).await {
-            Ok(response) => outcome(&response),
+            Ok(response) => {
+                self.report_partial_inserts(writes, &response);
+                outcome(&response)
+            }
             Err(error) if code(&error).is_some_and(|code| STATEMENT_CODES.contains(&code)) => {
                 Ok(Outcome::Rejected(error.kind.to_string()))
             }
             Err(error) => Err(classify(&error)),
+        }
+    }
+
+    /// Reports the documents that were created from a record with the marker of an unchanged value.
+    fn report_partial_inserts(&self, writes: &[PlannedWrite<'_>], response: &Document) {
+        let upserted = response.get_array("upserted").into_iter().flatten();
+        let indexes = upserted.filter_map(|it| it.as_document()?.get_i32("index").ok());
+        let inserted = indexes.filter_map(|index| writes.get(usize::try_from(index).ok()?));
+
+        for PlannedWrite { namespace, record, .. } in inserted.filter(|it| it.write.is_partial) {
+            let cause = format!(
+                "A document was inserted into {namespace} from a record that has only a marker for \
+                 an unavailable value, so it has the marker in place of that value."
+            );
+            let SinkRecord { partition, offset, .. } = record;
+            let gap =
+                Gap::new(GapSubject::Table(namespace.to_string()), "unavailable-value", cause)
+                    .at(format_args!("offset {offset} of {}-{}", partition.topic, partition.index))
+                    .with_remedy("Take an incremental snapshot of the source table.");
+            self.context.report_gap(gap);
         }
     }
 

@@ -1,7 +1,9 @@
 //! Tests of records that the MongoDB sink must not write unchanged. The comparison tests against
 //! the Java sink do not cover these cases.
 
-use headwater_connect_data::{Properties, Record, Result, SchemaAndValue};
+use headwater_connect_data::{
+    Properties, Record, Result, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
+};
 use headwater_connector_api::{Context, FileAccess, Partition, SinkRecord};
 
 use super::settings::Settings;
@@ -31,8 +33,11 @@ fn settings(pairs: &[(&str, &str)]) -> Result<Settings, String> {
 }
 
 fn statements(pairs: &[(&str, &str)], value: &str) -> Result<Vec<String>> {
-    let record =
-        Record::new("a.b", SchemaAndValue::string("not JSON"), SchemaAndValue::string(value));
+    statements_of(pairs, "not JSON", SchemaAndValue::string(value))
+}
+
+fn statements_of(pairs: &[(&str, &str)], key: &str, value: SchemaAndValue) -> Result<Vec<String>> {
+    let record = Record::new("a.b", SchemaAndValue::string(key), value);
     let record =
         SinkRecord { record, partition: Partition { topic: "a.b".into(), index: 0 }, offset: 0 };
     let (_, writes) = settings(pairs).expect("valid settings").of_topic("a.b")?.writes(&record)?;
@@ -67,6 +72,37 @@ fn an_update_truncates_arrays_before_it_sets_their_items() {
     let expected =
         expected.map(|update| format!(r#"{{"q": {{"_id": 1}}, "u": {update}, "upsert": false}}"#));
     assert_eq!(statements(&handler, event), Ok(expected.to_vec()));
+}
+
+#[test]
+fn a_null_is_kept_even_if_its_field_has_a_default() -> Result<()> {
+    let tier = SchemaBuilder::new(SchemaType::Int32).optional().default_value(3).build();
+    let schema = SchemaBuilder::structure().field("tier", tier).build();
+    let written = statements_of(&[], "", Struct::from_values(schema, vec![Value::Null]).into())?;
+    assert!(written[0].contains(r#""u": {"tier": null}"#), "{written:?}");
+    Ok(())
+}
+
+#[test]
+fn a_debezium_tombstone_deletes_without_its_delete_event() -> Result<()> {
+    for (class, key, id) in [
+        ("rdbms.RdbmsHandler", "{id: 7}", r#"{"id": 7}"#),
+        ("mongodb.MongoDbHandler", "{id: '7'}", "7"),
+    ] {
+        let class = format!("com.mongodb.kafka.connect.sink.cdc.debezium.{class}");
+        let handler = ("change.data.capture.handler", class.as_str());
+        assert_eq!(
+            statements_of(&[handler], key, SchemaAndValue::NULL)?,
+            [format!(r#"{{"q": {{"_id": {id}}}, "limit": 1}}"#)]
+        );
+        assert!(statements_of(&[handler], "not JSON", SchemaAndValue::NULL)?.is_empty());
+
+        let mapper = "com.mongodb.kafka.connect.sink.namespace.mapping.FieldPathNamespaceMapper";
+        let field = ("namespace.mapper.value.collection.field", "source.table");
+        let routed = [handler, ("namespace.mapper", mapper), field];
+        assert!(statements_of(&routed, key, SchemaAndValue::NULL)?.is_empty());
+    }
+    Ok(())
 }
 
 #[test]

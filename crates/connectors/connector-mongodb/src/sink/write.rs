@@ -20,6 +20,8 @@ pub enum Command {
 pub struct Write {
     pub command: Command,
     pub statement: RawDocumentBuf,
+    /// Whether the write leaves fields as they are, because the record lacks their values.
+    pub is_partial: bool,
 }
 
 impl Write {
@@ -31,6 +33,26 @@ impl Write {
     pub fn replace(key: Document, document: Document) -> Result<Self> {
         document.keys().try_for_each(|name| check_name(name))?;
         Self::update(key, document, true)
+    }
+
+    /// Like [`Self::replace`], but the `kept` fields keep their stored values, if they have any.
+    pub fn replace_except(key: Document, document: Document, kept: Vec<String>) -> Result<Self> {
+        if kept.is_empty() {
+            return Self::replace(key, document);
+        }
+        document.keys().try_for_each(|name| check_name(name))?;
+
+        // The names are data too, and a field path would split them at dots.
+        let names = Vec::from_iter(kept.into_iter().chain(["_id".to_owned()]));
+        let stored = doc! { "$arrayToObject": { "$filter": {
+            "input": { "$objectToArray": "$$ROOT" },
+            "cond": { "$in": ["$$this.k", { "$literal": names }] },
+        } } };
+        let stage =
+            doc! { "$replaceWith": { "$mergeObjects": [{ "$literal": document }, stored] } };
+
+        let statement = doc! { "q": filter(key)?, "u": [stage], "upsert": true };
+        Ok(Self { is_partial: true, ..Self::new(Command::Update, &statement)? })
     }
 
     /// Builds a MongoDB update statement for the document with `key`. The update `operators` are
@@ -46,7 +68,7 @@ impl Write {
     fn new(command: Command, statement: &Document) -> Result<Self> {
         let statement = RawDocumentBuf::try_from(statement).map_err(invalid_bson)?;
         match statement.as_bytes().len() {
-            ..=MAX_BYTES => Ok(Self { command, statement }),
+            ..=MAX_BYTES => Ok(Self { command, statement, is_partial: false }),
             bytes => Err(ConnectError::data(format!(
                 "The write has {bytes} bytes, and MongoDB accepts {MAX_BYTES}."
             ))),
