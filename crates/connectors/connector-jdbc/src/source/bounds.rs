@@ -1,12 +1,17 @@
 //! Positions in a table, and the conditions that select the rows between two of them.
 
 use headwater_connect_data::{ConnectError, Result};
-use headwater_connector_api::Fields;
+use headwater_connector_api::{Context, Fields};
 use headwater_database::{Cell, Column, ColumnType, Dialect, Table};
 use jiff::tz::TimeZone;
 
 use super::settings::Settings;
-use crate::time::{self, MILLISECOND, Nanos, SECOND};
+use super::tables::Subject;
+use crate::time::{self, DAY, MILLISECOND, Nanos, SECOND};
+
+/// Where a table's first poll begins. MySQL's zero dates and `-infinity` are before it, because no
+/// offset can hold them.
+const EARLIEST: &str = "'0001-01-01 00:00:00'";
 
 /// A row's values in the timestamp column and the incrementing column. Each is `None` if the
 /// connector's `mode` does not use that column.
@@ -50,6 +55,8 @@ pub(super) struct Order {
     pub incrementing: Option<String>,
     /// The time zone in which the values of the timestamp column are interpreted.
     zone: TimeZone,
+    /// Whether the timestamp column is a DATE.
+    has_days: bool,
 }
 
 impl Order {
@@ -58,8 +65,13 @@ impl Order {
     pub(super) fn new(table: &Table, is_table: bool, settings: &Settings) -> Result<Self> {
         let dialect = settings.database.dialect();
         let name = table.name.to_string();
-        let mut order =
-            Self { dialect, timestamp: None, incrementing: None, zone: settings.time_zone.clone() };
+        let mut order = Self {
+            dialect,
+            timestamp: None,
+            incrementing: None,
+            zone: settings.time_zone.clone(),
+            has_days: false,
+        };
 
         let check_not_null = |columns: &[&Column]| match columns
             .iter()
@@ -114,6 +126,7 @@ impl Order {
             if columns[0].column_type == ColumnType::Instant {
                 order.zone = TimeZone::UTC;
             }
+            order.has_days = columns.iter().all(|column| column.column_type == ColumnType::Date);
             order.timestamp = Some(timestamp_expression(&columns, dialect));
         }
 
@@ -158,8 +171,17 @@ impl Order {
             };
             return format!("{} AND {id} <= {end}", after(id));
         };
-        let start = self.literal(last.instant.unwrap_or(0));
-        let end = self.literal(end.instant.unwrap_or(0));
+
+        let mut end = time::to_local(end.instant.unwrap_or(0), &self.zone);
+        if self.waits_for_whole_days() {
+            end -= end.rem_euclid(DAY);
+        }
+        let end = self.local_literal(end);
+        let Some(start) = last.instant.map(|instant| self.literal(instant)) else {
+            let has_id = self.incrementing.iter().map(|id| format!(" AND {id} IS NOT NULL"));
+            return format!("{time} >= {EARLIEST} AND {time} < {end}{}", String::from_iter(has_id));
+        };
+
         match &self.incrementing {
             Some(id) => format!(
                 "{time} >= {start} AND {time} < {end} AND ({time} > {start} AND {id} IS NOT NULL \
@@ -170,8 +192,44 @@ impl Order {
         }
     }
 
+    /// The SQL condition that selects the rows up to position `last`; `None` if none was read.
+    pub(super) fn up_to(&self, last: Position) -> Option<String> {
+        let id =
+            self.incrementing.as_ref().zip(last.id).map(|(id, last)| format!("{id} <= {last}"));
+        let Some(time) = &self.timestamp else { return id };
+
+        let start = self.literal(last.instant?);
+        Some(match id {
+            Some(id) => format!("{time} <= {start} AND ({time} < {start} OR {id})"),
+            None => format!("{time} <= {start}"),
+        })
+    }
+
+    /// Whether a day is read only when it is over, since the next poll begins after it. PostgreSQL
+    /// compares a DATE that way by itself, and a DATE of SQLite can hold a time.
+    fn waits_for_whole_days(&self) -> bool {
+        self.has_days
+            && match self.dialect {
+                Dialect::Postgres => true,
+                Dialect::MySql => self.incrementing.is_none(),
+                Dialect::Sqlite => false,
+            }
+    }
+
+    pub(super) fn warn_of_dates(&self, subject: &Subject, context: &Context) {
+        if self.has_days && !self.waits_for_whole_days() {
+            context.warn(format!(
+                "The timestamp column of {subject} is a DATE, so a poll can miss a row that changes \
+                 after another one of the same day was read. Use a column with a time."
+            ));
+        }
+    }
+
     fn literal(&self, instant: Nanos) -> String {
-        let local = time::to_local(instant, &self.zone);
+        self.local_literal(time::to_local(instant, &self.zone))
+    }
+
+    fn local_literal(&self, local: Nanos) -> String {
         let text =
             |nanos| time::timestamp_text(nanos).unwrap_or_else(|| "9999-12-31 23:59:59".to_owned());
         match self.dialect {

@@ -2,6 +2,7 @@
 //! turn.
 
 mod bounds;
+mod migrations;
 mod poller;
 mod rows;
 mod settings;
@@ -86,7 +87,12 @@ impl SourceConnector for JdbcSource {
             Some(query) => vec![Subject::Query(query.clone())],
             None => tables::assigned(properties, settings.database.dialect())?,
         };
-        let connection = Connection::open(&settings.database).await?;
+        let mut connection = Connection::open(&settings.database).await?;
+        if context.task_id() == 0 && settings.query.is_none() {
+            migrations::report_removed_tables(&mut connection, offsets, &settings, &context)
+                .await?;
+        }
+
         for subject in &subjects {
             let offset = offsets.get(&subject.partition()).map(tracing::field::display);
             tracing::info!(mode = %settings.mode, offset, "polling {subject}");

@@ -10,6 +10,7 @@ use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use super::bounds::{Order, Position};
+use super::migrations::{Migrations, removed};
 use super::rows;
 use super::settings::{Mode, Settings, WAIT_FOR_WRITERS};
 use super::tables::Subject;
@@ -43,6 +44,9 @@ pub(super) struct Poller {
     /// The range that waits for its writers, or that a LIMIT has left partly unread.
     range: Option<Range>,
     has_checked_server: bool,
+    migrations: Migrations,
+    /// Whether [`Self::migrations`] has yet to see the current columns.
+    has_new_shape: bool,
     /// The current columns and their record schema. The schema is reused until the columns change,
     /// because converters cache by schema identity.
     shape: Option<(Vec<Column>, Schema)>,
@@ -54,8 +58,11 @@ impl Poller {
             Subject::Table(table) => format!("{}{}", settings.topic_prefix, table.name),
             Subject::Query(_) => settings.topic_prefix.clone(),
         };
-        let last = offsets.get(&subject.partition()).map(Position::from_offset).unwrap_or_default();
+        let offset = offsets.get(&subject.partition());
+        let last = offset.map(Position::from_offset).unwrap_or_default();
         Self {
+            migrations: Migrations::new(subject.clone(), offset),
+            has_new_shape: false,
             subject,
             due: Instant::now(),
             topic: topic.into(),
@@ -105,6 +112,7 @@ impl Poller {
         if self.shape.as_ref().is_none_or(|(columns, _)| *columns != table.columns) {
             let schema = rows::schema(name, &table.columns, settings)?;
             self.shape = Some((table.columns, schema));
+            self.has_new_shape = true;
         }
         Ok(Some(order))
     }
@@ -118,8 +126,20 @@ impl Poller {
         context: &Context,
         batches: &Batches,
     ) -> Result<bool> {
-        let Some(order) = self.describe(connection, settings).await? else { return Ok(false) };
+        let Some(order) = self.describe(connection, settings).await? else {
+            context.report_gap(removed(&self.subject, self.last));
+            return Ok(false);
+        };
+
         let polled = async {
+            if std::mem::take(&mut self.has_new_shape)
+                && let Some((_, schema)) = &self.shape
+            {
+                order.warn_of_dates(&self.subject, context);
+                let position = (&order, self.last);
+                self.migrations.check_columns(connection, schema, position, context).await?;
+            }
+
             let Some(sql) = self.next_query(connection, &order, settings, context, batches).await?
             else {
                 return Ok(false);
@@ -216,8 +236,11 @@ impl Poller {
         }
 
         let end = self.choose_end(connection, order, settings, batches).await?;
-        if settings.mode == Mode::Incrementing && end.id <= self.last.id {
-            return Ok(None);
+        if settings.mode == Mode::Incrementing {
+            self.migrations.check_ids(connection, (order, self.last), end, context).await?;
+            if end.id <= self.last.id {
+                return Ok(None);
+            }
         }
 
         let writers = Writers::new(connection, settings).await?;
@@ -322,7 +345,8 @@ impl Poller {
     async fn send(&self, records: Vec<Record>, batches: &Batches) -> Result<()> {
         let mut batch = SourceBatch { records, ..SourceBatch::default() };
         if self.last != Position::default() {
-            batch.offsets.set(self.subject.partition(), self.last.to_offset());
+            let offset = self.migrations.add_to_offset(self.last.to_offset());
+            batch.offsets.set(self.subject.partition(), offset);
         }
         batches.send(Ok(batch)).await.map_err(|_| ConnectError::fatal("the task has stopped"))
     }

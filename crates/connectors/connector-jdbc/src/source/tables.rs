@@ -73,6 +73,24 @@ pub(super) async fn discover(
         }));
     }
 
+    let mut names = selected(names, dialect, settings)?;
+    names.sort_by(|left, right| left.name.cmp(&right.name));
+    match names.windows(2).find(|pair| pair[0].name == pair[1].name) {
+        Some(pair) => Err(database::Error::fatal(format!(
+            "the tables {} and {} would share a topic: choose one with table.whitelist",
+            pair[0], pair[1]
+        ))),
+        None => Ok(names),
+    }
+}
+
+/// Keeps the tables that the connector's lists and patterns select.
+pub(super) fn selected(
+    mut names: Vec<TableName>,
+    dialect: Dialect,
+    settings: &Settings,
+) -> database::Result<Vec<TableName>> {
+    let config = &settings.tables;
     let compile = |pattern: &str| full_match_regex(pattern).map_err(database::Error::fatal_from);
     let like =
         if dialect == Dialect::MySql { &config.catalog_pattern } else { &config.schema_pattern };
@@ -107,14 +125,7 @@ pub(super) async fn discover(
                 .is_none_or(|(pattern, schema)| pattern.is_match(schema))
     });
 
-    names.sort_by(|left, right| left.name.cmp(&right.name));
-    match names.windows(2).find(|pair| pair[0].name == pair[1].name) {
-        Some(pair) => Err(database::Error::fatal(format!(
-            "the tables {} and {} would share a topic: choose one with table.whitelist",
-            pair[0], pair[1]
-        ))),
-        None => Ok(names),
-    }
+    Ok(names)
 }
 
 pub(super) fn distribute(names: &[TableName], max_tasks: usize) -> Vec<Properties> {

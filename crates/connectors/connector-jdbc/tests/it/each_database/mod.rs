@@ -2,6 +2,7 @@ mod coercion;
 mod evolution;
 mod fidelity;
 mod narrow_arrays;
+mod polled_migrations;
 mod sink;
 mod source;
 mod verification;

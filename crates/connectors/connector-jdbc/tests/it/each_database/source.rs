@@ -46,7 +46,7 @@ async fn start(
 
 /// Polls the task until it has returned at least `count` records. Returns all records and their
 /// merged source offsets.
-async fn read(task: &mut dyn SourceTask, count: usize) -> (Vec<Record>, SourceOffsets) {
+pub async fn read(task: &mut dyn SourceTask, count: usize) -> (Vec<Record>, SourceOffsets) {
     let deadline = Instant::now() + Duration::from_secs(60);
     let mut records = Vec::new();
     let mut offsets = SourceOffsets::new();
@@ -59,7 +59,7 @@ async fn read(task: &mut dyn SourceTask, count: usize) -> (Vec<Record>, SourceOf
     (records, offsets)
 }
 
-async fn read_ids(task: &mut dyn SourceTask, count: usize) -> Vec<u64> {
+pub async fn read_ids(task: &mut dyn SourceTask, count: usize) -> Vec<u64> {
     read(task, count).await.0.iter().filter_map(id_of).collect()
 }
 
@@ -156,7 +156,7 @@ async fn offsets_are_confluents_and_never_split_a_timestamp() {
             read(&mut *start(&database, settings, &SourceOffsets::new()).await, 1).await;
         assert_eq!((records.len(), &*records[0].topic), (2000, "db-ties"));
         assert_eq!(
-            offsets.get(&partition).expect("an offset").to_string(),
+            offsets.get(&partition).expect("an offset").without(&["headwater_columns"]).to_string(),
             r#"{"timestamp_nanos":39000000,"timestamp":1704067201039}"#
         );
         let mut rest = read_ids(&mut *start(&database, settings, &offsets).await, 1).await;
