@@ -11,6 +11,20 @@ use headwater_registry_converters::{self as registry, RegistryConverter, Registr
 use crate::local_registry;
 use crate::settings::WorkerConfig;
 
+/// The settings of converters that change the bytes of a key, or the schema whose id they contain.
+const FORMAT_SETTINGS: [&str; 10] = [
+    "connect.meta.data",
+    "converter.encoding",
+    "decimal.format",
+    "object.additional.properties",
+    "optional.for.nullables",
+    "schemas.enable",
+    "scrub.invalid.names",
+    "use.latest.version",
+    "use.schema.id",
+    "wrapper.for.nullables",
+];
+
 /// The part of a record that a converter handles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Part {
@@ -110,6 +124,20 @@ pub(crate) struct TaskConverter {
 }
 
 impl TaskConverter {
+    /// The class, and those of its [`FORMAT_SETTINGS`] that differ from their defaults, such as
+    /// `JsonConverter schemas.enable=false`. The text is stored, so its form must not change.
+    pub(crate) fn format(&self) -> String {
+        let definition = Class::find(self.class, self.part).expect("it was created").definition();
+        let changed = FORMAT_SETTINGS.into_iter().filter_map(|name| {
+            let value = self.settings.get(name)?.trim().to_lowercase();
+            let default = definition.setting(name)?.default.as_deref().map(str::to_lowercase);
+            (default.as_ref() != Some(&value)).then(|| format!(" {name}={value}"))
+        });
+
+        let class = self.class.rsplit('.').next().unwrap_or(self.class);
+        format!("{class}{}", String::from_iter(changed))
+    }
+
     pub(crate) async fn serialize(
         &mut self,
         topic: &str,

@@ -22,6 +22,9 @@ pub(crate) struct KnownTopic {
     /// The number of partitions, if a source writes keys or the change events of tables to the topic.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub partitions: Option<usize>,
+    /// For the same topics, the source's [key format](crate::converters::TaskConverter::format).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key_format: Option<String>,
 }
 
 /// The known topics, by connector and topic name.
@@ -72,8 +75,13 @@ mod tests {
             topic_id: "a".to_owned(),
             offsets_topic_id: "b".to_owned(),
             partitions: None,
+            key_format: None,
         };
         assert_eq!(ids.of("shop")["orders"], known);
         assert_eq!(entry("shop", "orders", Some(&known)).key, key.as_bytes());
+
+        let keyed = r#"{"offsets_topic_id":"b","topic_id":"a","partitions":2,"key_format":"c"}"#;
+        let known = KnownTopic { partitions: Some(2), key_format: Some("c".to_owned()), ..known };
+        assert_eq!(serde_json::from_str(keyed).ok(), Some(known));
     }
 }

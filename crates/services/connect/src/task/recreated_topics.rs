@@ -1,5 +1,5 @@
 //! Reports a gap if a topic that a connector writes or reads is deleted and created again, or
-//! if a topic to which a source writes keys gets more partitions.
+//! if a topic to which a source writes keys gets more partitions or another format of keys.
 //!
 //! A source's offsets do not depend on its topics, and the brokers delete a sink's offsets with the
 //! topic. So the worker stores the id of each topic, and compares it with the present one.
@@ -23,6 +23,7 @@ use tracing::Instrument as _;
 
 use super::Attempt;
 use crate::clients::{ClientSettings, connect_error};
+use crate::converters::{self, Part};
 use crate::settings::Mode;
 use crate::store::topic_ids::KnownTopic;
 use crate::worker::Worker;
@@ -74,7 +75,9 @@ impl TopicWatch {
             .client_id(&format!("connector-topics-{}", attempt.task.id))
             .set_all(&overrides);
 
+        let keys = converters::create(&worker.config, attempt.connector.properties(), Part::Key)?;
         let checker = Checker {
+            key_format: keys.format(),
             worker: Arc::clone(worker),
             admin: admin.build().map_err(connect_error)?,
             context: attempt.task.status.context.clone(),
@@ -170,15 +173,32 @@ fn is_new(gap: &Gap, context: &Context) -> bool {
     !context.gaps().iter().any(|it| it.id == id && it.gap.position == gap.position)
 }
 
-fn keys_moved(topic: &str, id: Uuid, partitions: usize, has_tables: bool) -> Gap {
-    let cause = format!(
-        "The topic {topic} has more partitions, so a key's new records can be in another partition \
-         than its earlier ones. A consumer with a backlog can apply them in the wrong order."
-    );
-    let gap = Gap::new(GapSubject::Topic(topic.to_owned()), KEYS_MOVED, cause)
-        .at(format_args!("{partitions} partitions of topic id {id}"));
+/// The gap of a topic whose keys may now be written to other partitions; `None` if they are not.
+fn keys_moved(
+    topic: &str,
+    earlier: &KnownTopic,
+    now: &KnownTopic,
+    has_tables: bool,
+) -> Option<Gap> {
+    let (partitions, id) = (now.partitions?, &now.topic_id);
+    let (change, position) = match (&earlier.key_format, &now.key_format) {
+        (Some(old), Some(new)) if old != new => (
+            format!("gets its keys from {new} instead of {old}"),
+            format!("{new} with {partitions} partitions of topic id {id}"),
+        ),
+        _ if earlier.partitions? < partitions => {
+            ("has more partitions".to_owned(), format!("{partitions} partitions of topic id {id}"))
+        }
+        _ => return None,
+    };
 
-    match has_tables {
+    let cause = format!(
+        "The topic {topic} {change}, so a key's new records can be in another partition than its \
+         earlier ones. A consumer with a backlog can apply them in the wrong order."
+    );
+    let gap = Gap::new(GapSubject::Topic(topic.to_owned()), KEYS_MOVED, cause).at(position);
+
+    Some(match has_tables {
         true => gap
             .with_remedy("Its repair waits until the sinks have passed the earlier records.")
             .repaired_by(Repair::Verification),
@@ -186,7 +206,7 @@ fn keys_moved(topic: &str, id: Uuid, partitions: usize, has_tables: bool) -> Gap
             "If a consumer had a backlog, or reads the topic from its start, let it catch up and \
              compare its data with the source.",
         ),
-    }
+    })
 }
 
 struct Checker {
@@ -194,6 +214,7 @@ struct Checker {
     admin: SharedAdmin,
     context: Context,
     plugin: Plugin,
+    key_format: String,
     /// The topics that the task has used since it started, and whether each has had keys.
     used: BTreeMap<String, bool>,
     has_new_partitions: Arc<AtomicBool>,
@@ -250,6 +271,7 @@ impl Checker {
                 topic_id: id.to_string(),
                 offsets_topic_id: offsets_topic_id.clone(),
                 partitions: has_keys.then_some(*partitions),
+                key_format: has_keys.then(|| self.key_format.clone()),
             };
             if earlier == Some(&topic) {
                 continue;
@@ -262,9 +284,10 @@ impl Checker {
                     continue;
                 }
 
-                let gap = keys_moved(name, *id, *partitions, has_tables);
-                if earlier.partitions.is_some() && is_new(&gap, &self.context) {
-                    self.has_new_partitions.store(true, Ordering::SeqCst);
+                let gap = keys_moved(name, earlier, &topic, has_tables);
+                if let Some(gap) = gap.filter(|gap| is_new(gap, &self.context)) {
+                    let has_grown = topic.partitions > earlier.partitions;
+                    self.has_new_partitions.fetch_or(has_grown, Ordering::SeqCst);
                     self.context.report_gap(gap);
                 }
             } else if let Some(earlier) = earlier

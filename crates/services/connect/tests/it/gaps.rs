@@ -193,6 +193,33 @@ fn more_partitions_are_a_gap_of_any_source_that_writes_keys() {
 }
 
 #[test]
+fn another_format_of_keys_is_a_gap_unlike_a_setting_that_changes_no_key() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    let mut settings = json!({
+        "key.converter": "org.apache.kafka.connect.json.JsonConverter",
+        "transforms": "wrap,key",
+        "transforms.wrap.type": "org.apache.kafka.connect.transforms.HoistField$Value",
+        "transforms.wrap.field": "id",
+        "transforms.key.type": "org.apache.kafka.connect.transforms.ValueToKey",
+        "transforms.key.fields": "id",
+    });
+    worker.put_source("keyed", settings.clone());
+    advance(&worker, "keyed", 2);
+    let stored = || committed_values(&broker, "_headwater-connect-offsets").concat();
+    eventually(|| stored().contains(r#""key_format":"JsonConverter""#), true);
+
+    settings["key.converter.decimal.format"] = json!("BASE64");
+    settings["key.converter.schemas.cache.size"] = json!("10");
+    settings["key.converter.schemas.enable"] = json!("false");
+    worker.put_source("keyed", settings);
+    let gaps = || open_gaps(&worker, "keyed", &["subject", "kind"]);
+    eventually(gaps, json!([["keyed", "keys-moved"]]));
+    let cause = open_gaps(&worker, "keyed", &["cause"]).to_string();
+    assert!(cause.contains("from JsonConverter schemas.enable=false instead of JsonConverter,"));
+}
+
+#[test]
 fn a_change_event_that_a_tolerant_sink_skips_is_a_gap_unlike_another_record() {
     let broker = broker();
     let worker = Worker::open(&options(&broker));
