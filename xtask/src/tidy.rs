@@ -89,6 +89,11 @@ const ALLOWED: &[Allowed] = &[
         reason: "one of the words is part of the name of a Debezium setting",
     },
     Allowed {
+        path: "crates/connectors/connector-mongodb/src/sink/definition.rs",
+        rule: "unfinished",
+        reason: "one of the words is part of the name of a Debezium setting",
+    },
+    Allowed {
         path: "crates/connectors/connector-mysql/src/settings/definitions.rs",
         rule: "unfinished",
         reason: "one of the words is part of the name of a Debezium setting",

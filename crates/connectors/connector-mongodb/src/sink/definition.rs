@@ -189,7 +189,7 @@ settings! {
         handler: HandlerClass = string("change.data.capture.handler").default("");
         /// The marker that a change event carries in place of an unchanged value. A document keeps
         /// its field.
-        placeholder: Named<String> = string("unavailable.value.placeholder")
+        marker: Named<String> = string("unavailable.value.placeholder")
             .default("__debezium_unavailable_value")
             .non_empty()
             .low();

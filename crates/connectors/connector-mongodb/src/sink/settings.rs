@@ -219,8 +219,8 @@ impl TopicSettings {
             database: Name::parse(config, config.database.as_ref(), &config.database_fields)?,
             collection: Name::parse(config, config.collection.as_ref(), &config.collection_fields)?,
             handler: Handler::of(config.handler),
-            unavailable: UnavailableValue::parse(&config.placeholder).ok_or_else(|| {
-                config.placeholder.invalid("Pairs of hexadecimal digits must follow hex:")
+            unavailable: UnavailableValue::parse(&config.marker).ok_or_else(|| {
+                config.marker.invalid("Pairs of hexadecimal digits must follow hex:")
             })?,
             processors: Processor::parse_chain(config, &ids)?,
             ids,
