@@ -25,13 +25,13 @@ def create_topics(replica: Replica, partitions: dict[str, int]) -> None:
 
 
 def lone_tombstones(replica: Replica, topic: str) -> int:
-    """The number of keys whose only record is a tombstone."""
-    command = ["kcat", "-C", "-b", replica.servers.bootstrap, "-t", topic, "-e", "-q", "-X", "fetch.wait.max.ms=10", "-f", "%S %k<end>"]
-    sizes: dict[bytes, list[bytes]] = {}
+    """The number of keys whose only record is a tombstone, or the null payload that ExtractNewRecordState leaves in JSON, as in Debezium."""
+    command = ["kcat", "-C", "-b", replica.servers.bootstrap, "-t", topic, "-e", "-q", "-X", "fetch.wait.max.ms=10", "-f", "%S %k<value>%s<end>"]
+    deletes: dict[bytes, list[bool]] = {}
     for record in subprocess.check_output(command, timeout=replica.patience_s).split(b"<end>")[:-1]:
-        size, key = record.split(b" ", 1)
-        sizes.setdefault(key, []).append(size)
-    return list(sizes.values()).count([b"-1"])
+        size, key = record.partition(b"<value>")[0].split(b" ", 1)
+        deletes.setdefault(key, []).append(size == b"-1" or record.endswith(b'"payload":null}'))
+    return list(deletes.values()).count([True])
 
 
 def await_compaction(replica: Replica, tables: list[MigratedTable]) -> None:
