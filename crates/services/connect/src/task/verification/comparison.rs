@@ -98,9 +98,16 @@ pub(super) struct Comparison {
     /// By destination and column, where it is not [`Absence::Null`].
     absences: HashMap<(usize, usize), Absence>,
     invalid_records: u64,
+    /// See [`KeyState::passed_ms`].
+    passed_ms: Option<i64>,
 }
 
 impl Comparison {
+    /// A comparison with topics whose moved keys were repaired up to this time.
+    pub(super) fn after_repaired_moves(passed_ms: Option<i64>) -> Self {
+        Self { passed_ms, ..Self::default() }
+    }
+
     pub(super) async fn add_row(&mut self, row: TableRow) -> Result<()> {
         let entry = self.entry(row, None, true);
         push(&mut self.entries, entry).await
@@ -145,7 +152,7 @@ impl Comparison {
         report.send_modify(|report| report.step = "comparing".to_owned());
         let report = report.clone();
         let Self { names, mut entries, former_entries, truncations, absences, .. } = self;
-        let invalid_records = self.invalid_records;
+        let (invalid_records, passed_ms) = (self.invalid_records, self.passed_ms);
 
         on_disk(move || {
             let mut results = Results::new(names);
@@ -168,6 +175,7 @@ impl Comparison {
             })?;
 
             entries.for_each_key(&truncations, &report, |last, mut state| {
+                state.passed_ms = passed_ms;
                 let absence = |column| absences.get(&(last.destination, column)).copied();
                 let verdict = state.verdict(destination, |it| absence(it).unwrap_or(Absence::Null));
                 results.add(last.destination, last.key, state, verdict);

@@ -5,7 +5,8 @@
 //! second. So a key without a record after the first pause must match the scanned row.
 
 use headwater_connect_data::{ConnectError, Properties, Result};
-use headwater_connector_api::tables::{Absence, Effect, SourceTables};
+use headwater_connector_api::gaps::GapState;
+use headwater_connector_api::tables::{Absence, Effect, KEYS_MOVED, SourceTables};
 use headwater_connector_api::{Context, Fields};
 use headwater_host::platform::verification::Counts;
 use tokio::sync::mpsc;
@@ -57,7 +58,7 @@ pub(super) async fn verify(
         tables.check_repair(properties, context, &task_position).await?;
     }
 
-    let mut comparison = Comparison::default();
+    let mut comparison = Comparison::after_repaired_moves(last_repaired_move_ms(job));
     read_tables(job, tables, context, &task_position, &mut events, &mut comparison).await?;
     drop(job.reach_barrier().await?);
     read_topics(job, &mut reader, &mut events, &mut comparison).await?;
@@ -78,6 +79,16 @@ pub(super) async fn verify(
         Repair::new(job, events, reader).run(findings, tables, context, &task_position).await?;
     }
     Ok(())
+}
+
+/// When keys last moved, if each such gap was repaired. That repair has waited for the sinks, so a
+/// row's later change cannot be overtaken by its records from before the move.
+fn last_repaired_move_ms(job: &Job) -> Option<i64> {
+    let mut moves = job.worker.gaps.of(job.connector.name())?;
+    moves.retain(|it| it.gap.kind == KEYS_MOVED);
+
+    let are_repaired = moves.iter().all(|it| it.state == GapState::Repaired);
+    moves.iter().map(|it| it.revision).max().filter(|_| are_repaired)
 }
 
 async fn read_tables(

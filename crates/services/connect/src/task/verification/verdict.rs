@@ -108,6 +108,8 @@ pub(super) struct KeyState {
     pub histories: Vec<History>,
     /// The writers of the records.
     pub writers: Vec<Writer>,
+    /// The time up to which the sinks have passed the records from before keys moved.
+    pub passed_ms: Option<i64>,
     is_recent: bool,
 }
 
@@ -154,7 +156,7 @@ impl KeyState {
             ([], _) => compare(&History::default()),
             ([only], _) => compare(only),
             ([.., second, newest], Destination::Topic)
-                if newest.superseding_ms >= Some(second.last.timestamp_ms) =>
+                if newest.superseding_ms.max(self.passed_ms) >= Some(second.last.timestamp_ms) =>
             {
                 compare(newest)
             }
@@ -277,6 +279,21 @@ mod tests {
         assert_eq!(verdict(Table, Some(NEW), &moved(Some(NEW))), Verdict::Equal);
         assert_eq!(verdict(Table, Some(OLD), &moved(Some(NEW))), different());
         assert_eq!(verdict(Table, Some(OLD), &moved(None)), extra());
+    }
+
+    #[test]
+    fn a_change_after_the_repair_of_moved_keys_supersedes_the_records_from_before_the_move() {
+        for (passed_ms, row, is_equal) in [(5, NEW, true), (5, OLD, false), (4, NEW, false)] {
+            let mut state = KeyState { passed_ms: Some(passed_ms), ..KeyState::default() };
+            state.add(None, Some(vec![(0, row)]));
+            for (partition, timestamp_ms, digest) in [(0, 5, OLD), (1, 9, NEW)] {
+                let position = RecordPosition { partition, timestamp_ms, ..Default::default() };
+                state.add(Some(position), Some(vec![(0, digest)]));
+            }
+
+            let verdict = state.verdict(Topic, |_| Absence::Null);
+            assert_eq!(verdict == Verdict::Equal, is_equal, "{passed_ms} {row}");
+        }
     }
 
     #[test]
