@@ -228,9 +228,9 @@ fn what_was_dropped_from_the_page_cache_is_cold() {
             let look_at_once =
                 || file.read_cached_at(&mut [0], 4 << 20).map_err(|error| error.kind());
             // Try several times to get a page cache miss: the non-blocking read starts a disk read,
-            // which may complete before the call returns.
-            let is_cold = |_| real.drop_from_cache() && look_at_once() == Ok(None);
-            assert!((0..10).any(is_cold), "no read has waited");
+            // which may complete before the call returns, often so on a busy machine.
+            let is_cold = || real.drop_from_cache() && look_at_once() == Ok(None);
+            headwater_testkit::wait_until("a read misses the page cache", is_cold);
 
             assert_eq!(look(4 << 20), Ok(1), "others wait");
             assert_eq!(look_at_once(), Ok(Some(1)));
