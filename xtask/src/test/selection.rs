@@ -62,11 +62,11 @@ mod tests {
     }
 
     #[test]
-    fn the_two_commands_of_ci_run_all_suites_and_share_only_builds() {
+    fn the_two_commands_of_ci_run_each_suite_once() {
         let (basic, rest) = (names(&Selection::Basic), names(&Selection::Rest));
 
         assert_eq!(&basic | &rest, names(&Selection::All));
-        assert_eq!(&basic & &rest, BTreeSet::from(["build", "build-tests"]));
+        assert_eq!(&basic & &rest, BTreeSet::new());
     }
 
     #[test]

@@ -25,7 +25,7 @@ const BROKER: Suite = Suite { crates: Crates::Broker(&[]), ..DEFAULTS };
 
 /// Rust tests that need nothing else. They run as in `cargo test`, since nextest is a further tool.
 const RUST_TESTS: Suite =
-    Suite { when: When::Basic, after: &["build-tests"], crates: Crates::All, ..DEFAULTS };
+    Suite { when: When::Basic, after: &["build-basic"], crates: Crates::All, ..DEFAULTS };
 
 /// A connector and a real server that is slow to install or to start.
 const HEAVY_SERVER: Suite = Suite { when: When::InRotation, after: WITH_TESTS, ..DEFAULTS };
@@ -87,7 +87,6 @@ pub const SUITES: &[Suite] = &[
     Suite {
         name: "build",
         load: Load::Background,
-        when: When::Basic,
         after: &[],
         // With the examples, cargo resolves the same features as for the tests.
         run: "xtask/cargo-checked build --bins --examples",
@@ -96,9 +95,19 @@ pub const SUITES: &[Suite] = &[
     Suite {
         name: "build-tests",
         load: Load::Background,
-        when: When::Basic,
         after: &["build"],
         run: "xtask/cargo-checked build --tests",
+        ..DEFAULTS
+    },
+    // The part of those two builds that `./test` runs. The client's tests start these examples.
+    Suite {
+        name: "build-basic",
+        load: Load::Background,
+        when: When::Basic,
+        after: &[],
+        run: "xtask/cargo-checked build --bin headwater --bin headwater-sim --test it --test \
+              postgres --test processes --example database --example 'ac9e3a4-*' && \
+              xtask/cargo-checked test --no-run --lib --bins",
         ..DEFAULTS
     },
     Suite {
@@ -202,6 +211,14 @@ pub const SUITES: &[Suite] = &[
         after: &["build-tests"],
         crates: Crates::Tests(&["crates/testing/sim"]),
         run: "xtask/cargo-checked test --test simulation",
+        ..DEFAULTS
+    },
+    Suite {
+        name: "sql-simulation",
+        load: Load::Background,
+        after: &["build-tests"],
+        crates: Crates::Tests(&["crates/testing/pipelines"]),
+        run: "xtask/cargo-checked test --test pipelines",
         ..DEFAULTS
     },
     Suite {

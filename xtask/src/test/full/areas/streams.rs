@@ -10,7 +10,7 @@ pub(super) const SQL_PIPELINES: Area = Area {
         total: 20_000,
         count: 1000,
         run: "HEADWATER_FIRST_SEED=$from HEADWATER_SEEDS=$count xtask/cargo-checked test --test \
-              it generated_pipelines",
+              pipelines generated_pipelines",
     },
 };
 
