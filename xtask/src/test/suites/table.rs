@@ -341,6 +341,14 @@ pub const SUITES: &[Suite] = &[
         ..DEFAULTS
     },
     Suite {
+        name: "pipeline",
+        load: Load::Heavy,
+        when: When::Usually,
+        // This seed kills a node and cuts one off, while the database and the store fail.
+        run: "conformance/scenarios/pipeline/run 8 1 --short",
+        ..DEFAULTS
+    },
+    Suite {
         name: "console-messages",
         load: Load::Heavy,
         run: "conformance/services/console/run headwater messages",
