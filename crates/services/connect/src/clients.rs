@@ -82,6 +82,9 @@ fn defaults(worker: &WorkerConfig, connector: &ConnectorConfig, role: &str) -> P
             ),
             ("max.poll.records", "2000"),
             ("fetch.max.bytes", "8388608"),
+            // A source writes to a new partition or topic within seconds. With Kafka's default, a
+            // sink would not read it for five minutes.
+            ("metadata.max.age.ms", "10000"),
         ]),
         _ => Properties::new(),
     }

@@ -2,8 +2,8 @@
 //! invalid, and of consumers whose topic a rename has ended.
 
 use headwater_client::admin::NewTopic;
-use headwater_client::shared::SharedConsumer;
-use headwater_client::{PartitionIndex, TopicPartition};
+use headwater_client::shared::{SharedConsumer, SharedProducer};
+use headwater_client::{PartitionIndex, Record, TopicPartition};
 use headwater_connector_api::Fields;
 use headwater_connector_api::gaps::{Gap, GapSubject, Repair};
 use headwater_connector_api::tables::{NEW_TOPIC, RENAMED};
@@ -133,6 +133,20 @@ fn a_sink_subscribes_by_a_pattern_in_the_syntax_of_java() {
     produce(&broker, "shop.orders", &["wanted"]);
     worker.put_sink("quoted", "", json!({"topics.regex": r"\Qshop.\E[a-z]+"}));
     eventually(|| stored("quoted"), vec!["wanted".to_owned()]);
+}
+
+#[test]
+fn a_running_sink_soon_reads_an_added_partition() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    produce(&broker, "growing", &["old"]);
+    worker.put_sink("grown", "growing", json!({}));
+    eventually(|| stored("grown"), vec!["old".to_owned()]);
+
+    block_on(admin(&broker).create_partitions("growing", 2)).unwrap();
+    let producer = SharedProducer::builder(broker.bootstrap_servers()).build().unwrap();
+    block_on(producer.send(Record::new("growing", "new").with_partition(1))).unwrap();
+    eventually(|| stored("grown"), vec!["old".to_owned(), "new".to_owned()]);
 }
 
 #[test]
