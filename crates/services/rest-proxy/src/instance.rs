@@ -7,12 +7,13 @@ use std::time::Duration;
 
 use headwater_client::config::RenewableToken;
 use headwater_client::consumer::{ConsumerEvent, LogPosition, Offsets};
-use headwater_client::shared::{ConsumerRecord, ConsumerRecords, SharedConsumer};
+use headwater_client::shared::{ConsumerRecord, ConsumerRecords, SharedAdmin, SharedConsumer};
 use headwater_client::{ErrorCode, TopicPartition};
 use headwater_host::{Abandoned, AclOperation, Caller};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
+use crate::added_partitions::AddedPartitions;
 use crate::error::{ErrorKind, Result};
 use crate::format::Format;
 use crate::warnings::Warnings;
@@ -22,7 +23,8 @@ const JOIN_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long the next request waits for a connection to take the previous response. After that, the
 /// response's records are returned again.
 const RECEIPT_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long an instance that gives up its partitions waits for their committed offsets.
+/// How long an instance waits for the partitions of a subscription, or for the committed offsets of
+/// those that it gives up.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Clone)]
@@ -65,6 +67,8 @@ pub(crate) struct Instance {
     pub consumer: SharedConsumer,
     pub format: Format,
     pub default_timeout: Duration,
+    /// Set with `auto.offset.reset=latest`.
+    pub added_partitions: Option<AddedPartitions>,
     /// The consumer's token, if the instance was created with one.
     token: Option<RenewableToken>,
     /// Whether the current request has replaced `token`.
@@ -99,6 +103,7 @@ impl Instance {
             consumer,
             format,
             default_timeout,
+            added_partitions: None,
             token,
             is_renewed: false,
             user_groups: Some(caller.groups().to_vec()),
@@ -168,6 +173,7 @@ impl Instance {
                 self.subscription = subscription;
                 self.membership = Membership::Settled;
                 self.lost_positions.clear();
+                self.added_partitions.as_mut().map(std::mem::take);
                 return Ok(self.consumer.unsubscribe().await?);
             }
         }
@@ -177,6 +183,24 @@ impl Instance {
             self.membership = Membership::Joining;
         }
         Ok(())
+    }
+
+    /// Notes which partitions of a new subscription exist. A subscription needs no broker, so a
+    /// failure is only a warning.
+    pub(crate) async fn count_partitions(&mut self, admin: &SharedAdmin) {
+        let Some(added) = &mut self.added_partitions else { return };
+        let topics = match &self.subscription {
+            Subscription::Topics(topics) => Some(&topics[..]),
+            _ => None,
+        };
+
+        let counted = tokio::time::timeout(LOOKUP_TIMEOUT, added.count(admin, topics)).await;
+        if !matches!(counted, Ok(Ok(()))) {
+            tracing::warn!(
+                "cannot count the partitions of a subscription; auto.offset.reset=latest can skip \
+                 the first records of a partition that is added later"
+            );
+        }
     }
 
     pub(crate) async fn assign(&mut self, partitions: Vec<TopicPartition>) -> Result<()> {
@@ -274,6 +298,10 @@ impl Instance {
         let mut deadline = Instant::now() + if is_joining { JOIN_TIMEOUT } else { timeout };
         let mut denial = None;
         loop {
+            if let Some(added) = &mut self.added_partitions {
+                added.seek(&mut self.consumer).await?;
+            }
+
             let remaining = deadline.saturating_duration_since(Instant::now());
             let poll = abandoned.run_until_cancelled(self.consumer.poll_event(remaining));
             let Some(event) = poll.await else {
@@ -293,6 +321,10 @@ impl Instance {
                     return Ok(records);
                 }
                 Ok(ConsumerEvent::Assigned(partitions)) => {
+                    if let Some(added) = &mut self.added_partitions {
+                        let is_unread = |it: &&_| !self.lost_positions.contains_key(it);
+                        added.note_assigned(partitions.iter().filter(is_unread));
+                    }
                     self.restore_positions(partitions).await?;
                     if self.membership == Membership::Joining {
                         self.membership = Membership::Settled;

@@ -18,6 +18,7 @@
 //! - A consumer instance skips and commits no record until an open connection has taken a response
 //!   with it.
 
+mod added_partitions;
 mod call;
 mod encoded;
 mod error;

@@ -15,6 +15,7 @@ use headwater_client::{PartitionIndex, TopicPartition};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::added_partitions::AddedPartitions;
 use crate::call::Call;
 use crate::error::{ErrorKind, Result};
 use crate::format::Format;
@@ -25,6 +26,8 @@ use crate::settings::of_clients;
 /// The fetch size limit of a REST Proxy consumer instance, which bounds the memory of its
 /// prefetched records.
 const FETCH_MAX_BYTES: usize = 4 << 20;
+/// How soon an instance finds a new partition, or a new topic of its pattern.
+const METADATA_MAX_AGE_MS: u64 = 10_000;
 
 /// The URL path parameters that identify a consumer instance: the group id and the instance name.
 pub(super) type InstancePath = Path<(String, String)>;
@@ -94,6 +97,7 @@ pub(super) async fn create(
         call.caller.clients().config()?.consumer().client_id("headwater-rest").group(&group);
     let mut builder = builder
         .set("fetch.max.bytes", FETCH_MAX_BYTES)
+        .set("metadata.max.age.ms", METADATA_MAX_AGE_MS)
         .set_all(&of_clients(call.proxy.context.settings(), "consumer."));
 
     let token = call.bearer_token().map(RenewableToken::new).transpose()?;
@@ -131,11 +135,13 @@ pub(super) async fn create(
     let mut consumer = builder.build()?;
     consumer.report_discontinuities().await?;
 
+    let mut instance =
+        Instance::new(consumer, &call.caller, token, group_at_latest, format, timeout);
+    instance.added_partitions =
+        (config.reset == ResetPolicy::Latest).then(AddedPartitions::default);
+
     let base_uri = call.url(&["consumers", &group, "instances", &name]);
-    call.proxy.instances.insert(
-        instance_id(&call, (group, name.clone())),
-        Instance::new(consumer, &call.caller, token, group_at_latest, format, timeout),
-    )?;
+    call.proxy.instances.insert(instance_id(&call, (group, name.clone())), instance)?;
     Ok(Json(Created { instance_id: name, base_uri }))
 }
 
@@ -158,6 +164,7 @@ pub(super) async fn subscribe(call: Call, path: InstancePath, body: Bytes) -> Re
         }
     };
     instance.subscribe(subscription).await?;
+    instance.count_partitions(&call.admin()?).await;
     Ok(StatusCode::NO_CONTENT)
 }
 

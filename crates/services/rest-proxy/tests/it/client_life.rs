@@ -5,6 +5,7 @@ use std::io::Write as _;
 use std::net::TcpStream;
 
 use headwater_client::consumer::LogPosition;
+use headwater_client::shared::SharedAdmin;
 use headwater_client::{Consumer, Error, PartitionIndex, TopicPartition};
 use headwater_testkit::wait_for;
 use serde_json::Value::Null;
@@ -191,4 +192,29 @@ fn positions_can_be_times() {
     seek("2023-01-01T00:00:00+02:00");
     proxy.produce([1]);
     assert_eq!(proxy.next_values(&instance), json!([1]));
+}
+
+#[test]
+fn an_added_partition_is_read_soon_and_from_its_beginning() {
+    let proxy = Proxy::start(&[]);
+    proxy.produce([0]);
+
+    let subscriptions = [("a", json!({"topics": ["t"]})), ("b", json!({"topic_pattern": "t"}))];
+    let instances = subscriptions.map(|(group, subscription)| {
+        let path = format!("/consumers/{group}/instances/i");
+        let settings = json!({"name": "i", "format": "json"});
+        proxy.send(&format!("POST /consumers/{group}"), "", settings, 200);
+        proxy.send(&format!("POST {path}/subscription"), "", subscription, 204);
+        assert_eq!(proxy.fetch(&path, "timeout=100", "value"), json!([]));
+        path
+    });
+
+    let admin = SharedAdmin::builder(proxy._broker.bootstrap_servers()).build().unwrap();
+    headwater_client::run(async |_| admin.create_partitions("t", 2).await).unwrap();
+    wait_for("the partition", || proxy.get("/topics/t/partitions").get(1).cloned());
+    proxy.send("POST /topics/t/partitions/1", "json", json!({"records": [{"value": 1}]}), 200);
+
+    for instance in instances {
+        assert_eq!(proxy.next_values(&instance), json!([1]));
+    }
 }
