@@ -1,8 +1,10 @@
 //! The short commands that change a topic's partitions and a group's offsets, and the warnings of
 //! `consume` and `doctor`.
 
+use std::fs::File;
 use std::io::Write as _;
 
+use headwater_testkit::{TempDir, eventually};
 use serde_json::{Value, json};
 
 use crate::membership::{User, ended, succeeded};
@@ -11,11 +13,35 @@ fn start_with_records(lines: &str) -> User {
     let user = User::with_own_address();
     user.ok("start --background --data node --listen HOST:9092 --services off");
     user.ok("topics create t --config retention.ms=3d");
+    produce(&user, "produce t", lines);
+    user
+}
 
-    let mut producer = user.spawn("produce t");
+fn produce(user: &User, command: &str, lines: &str) {
+    let mut producer = user.spawn(command);
     producer.stdin.take().unwrap().write_all(lines.as_bytes()).unwrap();
     succeeded(producer);
-    user
+}
+
+#[test]
+fn a_follower_reads_an_added_partition_and_a_recreated_topic_from_the_beginning() {
+    let user = start_with_records("a\n");
+    let directory = TempDir::new("follow");
+    let file = File::create(directory.join("output")).unwrap();
+    let follower = user.command("consume t --follow -n 4").stdout(file).spawn().unwrap();
+    let output = || std::fs::read_to_string(directory.join("output")).unwrap();
+    eventually(output, "a\n");
+
+    user.ok("topics config t --partitions 2");
+    user.until("topics describe t --format json", r#""partition":1"#);
+    produce(&user, "produce t --partition 1", "b\n");
+    eventually(output, "a\nb\n");
+
+    user.ok("topics delete t");
+    user.ok("topics create t");
+    produce(&user, "produce t", "c\nd\n");
+    eventually(output, "a\nb\nc\nd\n");
+    assert!(succeeded(follower).contains("Reading continues at offset 0."));
 }
 
 #[test]

@@ -2,6 +2,7 @@
 //! too.
 
 mod decoder;
+mod follow;
 mod json;
 mod selection;
 
@@ -24,6 +25,7 @@ use crate::remote::servers::{ServerOption, ask};
 use crate::remote::watch::Watch;
 use crate::terminal::OutputFormat;
 use decoder::Decoder;
+use follow::Follower;
 use selection::{Selection, SelectionArguments};
 
 /// Arguments of `consume`.
@@ -145,7 +147,9 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
         }
 
         reader.start(&starts, ends)?;
-        reader.run().await?;
+        reader
+            .run(arguments.follow.then(|| Follower::new(&runtime, &consumer, &admin, arguments)))
+            .await?;
         consumer.close().await?;
         Ok(ExitCode::SUCCESS)
     })
@@ -217,7 +221,7 @@ impl Reader<'_> {
     ) -> Result<BTreeMap<TopicPartition, VecDeque<i64>>, Failure> {
         let mut last = BTreeMap::<_, VecDeque<_>>::new();
         while !self.open.is_empty()
-            && let Some(batch) = self.next_batch(false).await?
+            && let Some(batch) = self.next_batch().await?
         {
             for record in batch.records() {
                 let place = record.place();
@@ -235,9 +239,18 @@ impl Reader<'_> {
         Ok(last)
     }
 
-    async fn run(mut self) -> Result<(), Failure> {
+    async fn run(mut self, mut follower: Option<Follower<'_>>) -> Result<(), Failure> {
         while self.left > 0 && (self.arguments.follow || !self.open.is_empty()) {
-            let Some(batch) = self.next_batch(self.arguments.follow).await? else { break };
+            let batch = match &mut follower {
+                Some(follower) => Some(follower.next_batch().await?),
+                None => self.next_batch().await?,
+            };
+            let Some(batch) = batch else { break };
+
+            if let Some(count) = follower.as_ref().and_then(Follower::grown_to) {
+                self.partition_count = Some(count);
+            }
+
             let (text, next_offsets) = self.format(&batch).await?;
             let mut out = io::stdout();
             match out.write_all(&text).and_then(|()| out.flush()) {
@@ -264,7 +277,7 @@ impl Reader<'_> {
     }
 
     /// The next records, or `None` at the end of the topic.
-    async fn next_batch(&self, follows: bool) -> Result<Option<Batch>, Failure> {
+    async fn next_batch(&self) -> Result<Option<Batch>, Failure> {
         let mut silences = 0;
         let mut earlier_positions = None;
 
@@ -272,9 +285,6 @@ impl Reader<'_> {
             let batch = self.consumer.poll(SILENCE).await?;
             if !batch.is_empty() {
                 return Ok(Some(batch));
-            }
-            if follows {
-                continue;
             }
 
             // Compare the positions with the end offsets, because markers and aborted records may

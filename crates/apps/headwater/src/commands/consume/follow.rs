@@ -1,0 +1,86 @@
+//! `consume --follow`: waits for records, also in added partitions and in a recreated topic.
+
+use std::time::Duration;
+
+use headwater_client::{Admin, Batch, Consumer, PartitionIndex, Runtime, TopicPartition};
+use headwater_runtime::Tick;
+
+use super::{ConsumeArguments, SILENCE};
+use crate::failure::Failure;
+
+/// The interval between the lookups of the topic's partitions, and the timeout of each.
+const LOOKUP_INTERVAL: Duration = Duration::from_secs(2);
+
+pub(super) struct Follower<'a> {
+    runtime: &'a Runtime,
+    consumer: &'a Consumer,
+    admin: &'a Admin,
+    arguments: &'a ConsumeArguments,
+    next_lookup: Tick,
+    grown_to: Option<usize>,
+}
+
+impl<'a> Follower<'a> {
+    pub(super) fn new(
+        runtime: &'a Runtime,
+        consumer: &'a Consumer,
+        admin: &'a Admin,
+        arguments: &'a ConsumeArguments,
+    ) -> Self {
+        consumer.report_discontinuities();
+
+        let next_lookup = runtime.now() + LOOKUP_INTERVAL;
+        Self { runtime, consumer, admin, arguments, next_lookup, grown_to: None }
+    }
+
+    /// The topic's partition count, if it has grown.
+    pub(super) fn grown_to(&self) -> Option<usize> {
+        self.grown_to
+    }
+
+    pub(super) async fn next_batch(&mut self) -> Result<Batch, Failure> {
+        loop {
+            if self.arguments.selection.partitions.is_empty()
+                && self.runtime.now() >= self.next_lookup
+            {
+                self.assign_added_partitions().await?;
+                self.next_lookup = self.runtime.now() + LOOKUP_INTERVAL;
+            }
+
+            match self.consumer.poll(SILENCE).await {
+                Ok(batch) if batch.is_empty() => {}
+                Ok(batch) => return Ok(batch),
+                Err(error) => {
+                    let Some(discontinuity) = error.discontinuity() else {
+                        return Err(error.into());
+                    };
+                    let offset = discontinuity.resume_at.offset;
+                    eprintln!("Warning: {discontinuity}. Reading continues at offset {offset}.");
+                    self.consumer.resume_after(discontinuity);
+                }
+            }
+        }
+    }
+
+    async fn assign_added_partitions(&mut self) -> Result<(), Failure> {
+        let topics = [self.arguments.topic.name().to_owned()];
+        let deadline = self.runtime.now() + LOOKUP_INTERVAL;
+        let lookup = self.runtime.timeout_at(deadline, self.admin.describe_topics(&topics));
+
+        // The command outlasts outages, and the next lookup finds what this one misses.
+        let Ok(Ok(mut described)) = lookup.await else { return Ok(()) };
+        let Some((topic, Ok(described))) = described.pop() else { return Ok(()) };
+
+        let known = self.consumer.assignment().len();
+        let count = described.partitions.len();
+        if count > known {
+            let partition =
+                |index| TopicPartition { topic: topic.clone(), partition: PartitionIndex(index) };
+            let partitions = Vec::from_iter((0..count as i32).map(partition));
+            self.consumer.assign(partitions.clone());
+            self.consumer.seek_to_beginning(&partitions[known..])?;
+            self.grown_to = Some(count);
+        }
+        Ok(())
+    }
+}
