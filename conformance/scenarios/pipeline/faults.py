@@ -6,6 +6,7 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from enum import Enum
+from functools import partial
 from typing import NamedTuple
 
 from clients import EVENTS, JOBS
@@ -77,6 +78,11 @@ def upgrade(world: World, _: Node) -> Iterator[None]:
         world.cluster.wait_until_it_can_stop(node)
         with restart(world, node):
             node.binary = HEADWATER
+
+    # Every node must run its services again.
+    for node in world.cluster.nodes:
+        eventually(partial(world.cluster.request, "GET", f"{node.url}/sql/info"), WAIT_S, 1)
+    world.pipeline.finish_upgrade()
     yield
 
 
@@ -268,5 +274,5 @@ FAULTS = {
     "add-captured-partition": Fault(Kind.UNRECOVERABLE, add_captured_partition, (SOURCE, COPY.name)),
     "rewrite-table": Fault(Kind.UNRECOVERABLE, rewrite_table, (SOURCE,)),
     "recreate-topic": Fault(Kind.UNRECOVERABLE, recreate_topic, (*CONNECTORS, QUERIES)),
-    "upgrade": Fault(Kind.UPGRADE, upgrade),
+    "upgrade": Fault(Kind.UPGRADE, upgrade, (QUERIES,)),
 }

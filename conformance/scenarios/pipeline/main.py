@@ -13,7 +13,7 @@ from pathlib import Path
 from alarms import Alarms
 from controls import controls
 from copies import verify_store
-from faults import FAULTS
+from faults import FAULTS, QUERIES
 from pipeline import DESTINATIONS
 from plan import Planner, Round
 from resources import ALLOWANCES, Resources
@@ -76,14 +76,20 @@ class Seed:
                 return
         must(False, f"gaps remain after {MAX_REMEDIES} remedies")
 
+    def check_destinations(self) -> None:
+        self.deadline = time.monotonic() + SETTLE_S
+        for destination in DESTINATIONS:
+            self.settles(f"{destination.name} equals its query in PostgreSQL", partial(self.world.pipeline.must_equal_oracle, destination))
+
     def check_at_rest(self, alarms: Alarms) -> None:
         world, clients = self.world, self.world.clients
+        if alarms.excused == {QUERIES}:
+            # An upgrade only warns of the earlier release's plans, so their state must be right before the remedy.
+            self.check_destinations()
         if alarms.excused:
             self.check("the remedies of the reported gaps succeed", partial(self.run_remedies, alarms))
 
-        self.deadline = time.monotonic() + SETTLE_S
-        for destination in DESTINATIONS:
-            self.settles(f"{destination.name} equals its query in PostgreSQL", partial(world.pipeline.must_equal_oracle, destination))
+        self.check_destinations()
         self.settles("no job is missing", clients.must_have_done_all_jobs)
         self.settles("the REST consumer has seen each event", clients.must_have_seen_all_events)
         self.settles("each acknowledged event is stored once", clients.must_store_each_event_once)

@@ -9,9 +9,10 @@ from pathlib import Path
 from clients import Clients
 from copies import Backups, Mirror
 from nodes import WAIT_S, Cluster
-from pipeline import DESTINATIONS, Pipeline
+from pipeline import Pipeline
 from shop import Database, Shop
 
+from harness.paths import HEADWATER
 from harness.results import eventually, must
 
 
@@ -43,7 +44,8 @@ class World:
         self.cleanup, self.cluster = cleanup, Cluster(work, binary, cleanup)
         self.database = cleanup.enter_context(Database(self.cluster.network))
         self.shop = Shop(self.database, seed)
-        self.pipeline = Pipeline(self.cluster, self.database, partitions=random.Random(f"partitions {seed}").randint(1, 3))
+        partitions = random.Random(f"partitions {seed}").randint(1, 3)
+        self.pipeline = Pipeline(self.cluster, self.database, partitions, awaits_upgrade=binary != HEADWATER)
         self.clients, self.mirror, self.backups = Clients(self.cluster), Mirror(self.cluster, cleanup), Backups(self.cluster, cleanup)
         self.writers: dict[str, Activity] = {}
         self.readers: dict[str, Activity] = {}
@@ -56,7 +58,7 @@ class World:
         self.pipeline.create()
         self.mirror.target.start()
         self.mirror.start()
-        for destination in DESTINATIONS:
+        for destination in self.pipeline.destinations():
             eventually(partial(self.pipeline.must_equal_oracle, destination), WAIT_S, 1)
 
         backups = partial(self.backups.run_on_schedule, lambda: None if self.is_disturbed else self.rounds)
