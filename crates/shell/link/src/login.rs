@@ -49,6 +49,7 @@ impl Login {
     pub(crate) fn handshaken(
         &mut self,
         answer: &SaslHandshakeResponse,
+        is_reauthentication: bool,
     ) -> Result<SaslAuthenticateRequest> {
         let mechanism = self.mechanism;
         let enabled = format!("[{}]", answer.mechanisms.join(", "));
@@ -63,6 +64,12 @@ impl Login {
                      mechanisms are {enabled}"
                 );
                 (code, message)
+            }
+            // A broker allows one re-authentication a second, and they become more frequent shortly
+            // before a token expires. A new connection has no such limit.
+            ErrorCode::IllegalSaslState if is_reauthentication => {
+                let message = "the broker refused a re-authentication on this connection";
+                return Err(LinkError::new(LinkErrorKind::Disconnected, message));
             }
             code @ ErrorCode::IllegalSaslState => {
                 let message = format!(

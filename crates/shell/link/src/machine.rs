@@ -389,7 +389,7 @@ impl ConnectionMachine {
         let next = if request.key == ApiKey::SaslHandshake {
             type Answer = <SaslHandshakeRequest as Request>::Response;
             let answer = Answer::decode_message(reader, request.version).map_err(unreadable)?;
-            Step::Ask(login.handshaken(&answer)?)
+            Step::Ask(login.handshaken(&answer, self.session_lifetime_ms.is_some())?)
         } else {
             type Answer = <SaslAuthenticateRequest as Request>::Response;
             login.answered(Answer::decode_message(reader, request.version).map_err(unreadable)?)?

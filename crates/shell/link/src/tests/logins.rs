@@ -26,6 +26,8 @@ use crate::frames::Frames;
 use crate::{Link, LinkConfig, LinkErrorKind, Security};
 
 const SESSION_MS: i64 = 2_000;
+/// The server refuses further handshakes on a connection.
+const MAX_HANDSHAKES: usize = 20;
 
 /// The APIs of the requests that the server has handled.
 type HandledApis = Rc<RefCell<Vec<ApiKey>>>;
@@ -34,6 +36,7 @@ async fn serve(stream: Stream, served: HandledApis) {
     let mut frames = Frames::new(1 << 20);
     let mut buffer = [0; 1_000];
     let mut is_known = false;
+    let mut handshakes = 0;
 
     while let Ok(count @ 1..) = stream.read(&mut buffer).await {
         frames.buffer().0.extend_from_slice(&buffer[..count]);
@@ -67,8 +70,11 @@ async fn serve(stream: Stream, served: HandledApis) {
                 }
                 ApiKey::SaslHandshake => {
                     is_known = false;
+                    handshakes += 1;
+                    let refused = ErrorCode::IllegalSaslState.code();
+                    let error_code = if handshakes > MAX_HANDSHAKES { refused } else { 0 };
                     let mechanisms = vec!["PLAIN".to_owned()];
-                    frame_of(key, version, id, &SaslHandshakeResponse { error_code: 0, mechanisms })
+                    frame_of(key, version, id, &SaslHandshakeResponse { error_code, mechanisms })
                 }
                 ApiKey::SaslAuthenticate => {
                     let message = SaslAuthenticateRequest::decode_message(&mut reader, version);
@@ -149,6 +155,22 @@ fn authenticates_first_and_again_before_the_session_expires() {
             "{}",
             count(ApiKey::SaslHandshake)
         );
+    });
+}
+
+#[test]
+fn a_refused_reauthentication_is_retried_like_a_disconnect() {
+    with_server(|runtime, address, _| async move {
+        let link = link(&runtime, address, SaslMechanism::Plain, "secret");
+        link.ready().await.unwrap();
+
+        let error = loop {
+            match heartbeat(&link, 4, Tick::NEVER).await {
+                Ok(_) => runtime.sleep(Duration::from_millis(100)).await,
+                Err(error) => break error,
+            }
+        };
+        assert!(error.is_retried() && error.message.contains("re-authentication"), "{error}");
     });
 }
 
