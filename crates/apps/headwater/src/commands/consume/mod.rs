@@ -126,6 +126,9 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
             given.entry("auto.offset.reset".to_owned()).or_insert_with(|| "earliest".to_owned());
         }
 
+        // Otherwise `--follow` would create a deleted topic again, with default settings.
+        given.entry("allow.auto.create.topics".to_owned()).or_insert_with(|| "false".to_owned());
+
         let consumer = Consumer::from_properties(&runtime, &given)?;
         let left = arguments.max_messages.unwrap_or(u64::MAX);
         let mut reader = Reader {
