@@ -73,6 +73,12 @@ const ALLOWED: &[Allowed] = &[
         reason: "a format is shared by a query's threads, and resolves a schema at its first record",
     },
     Allowed {
+        path: "crates/core/connect-data/src/template.rs",
+        rule: "interior-mutability",
+        reason: "the bytes and the full list of values follow from an immutable template, and are \
+                 computed when a shared reader first needs them",
+    },
+    Allowed {
         path: "crates/core/subjects/src/lazy.rs",
         rule: "interior-mutability",
         reason: "texts and GUIDs follow from the records alone, and are computed when a shared \

@@ -9,6 +9,7 @@
 //! Invariants:
 //! - A schema is immutable and shared. Converters and transforms cache by its identity, so a source
 //!   builds a table's schema once.
+//! - A struct from a [`StructTemplate`] has the same values and bytes as one that is built in full.
 //! - A value with a logical type has its own variant (`Decimal`, `Date`, `Time`, `Timestamp`),
 //!   never the underlying bytes or integer.
 //! - Maps keep their insertion order. Java's order depends on hash codes.
@@ -25,6 +26,7 @@ mod plugin;
 pub mod predicates;
 mod record;
 mod schema;
+mod template;
 pub mod transforms;
 mod value;
 
@@ -37,4 +39,5 @@ pub use error::{ConnectError, ErrorKind, Result};
 pub use plugin::{Converter, HeaderConverter, Plugin, Predicate, Transform, Written};
 pub use record::{Header, Record, SchemaAndValue};
 pub use schema::{Field, Logical, Schema, SchemaBuilder, SchemaCache, SchemaType};
+pub use template::{Encoding, StructTemplate};
 pub use value::{Struct, Value, decimal_from_bytes, decimal_to_bytes};

@@ -105,6 +105,7 @@ enum Shared {
 impl std::ops::Deref for Shared {
     type Target = Built;
 
+    #[inline]
     fn deref(&self) -> &Built {
         match self {
             Self::Static(built) => built,
@@ -118,13 +119,14 @@ struct Built {
     parts: SchemaBuilder,
     logical: Option<Logical>,
     field_indexes: BTreeMap<Arc<str>, usize>,
+    has_plain_field_names: bool,
 }
 
 impl Built {
     const fn primitive(schema_type: SchemaType, optional: bool) -> Self {
         let mut parts = SchemaBuilder::new(schema_type);
         parts.optional = optional;
-        Self { parts, logical: None, field_indexes: BTreeMap::new() }
+        Self { parts, logical: None, field_indexes: BTreeMap::new(), has_plain_field_names: true }
     }
 
     const fn required_and_optional(index: usize) -> [Self; 2] {
@@ -288,7 +290,11 @@ impl SchemaBuilder {
             .enumerate()
             .map(|(index, field)| (field.name.clone(), index))
             .collect();
-        Schema(Shared::Counted(Arc::new(Built { parts: self, logical, field_indexes })))
+        let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'_';
+        let has_plain_field_names = self.fields.iter().all(|it| it.name.bytes().all(is_plain));
+
+        let built = Built { parts: self, logical, field_indexes, has_plain_field_names };
+        Schema(Shared::Counted(Arc::new(built)))
     }
 
     /// Refuses duplicate field names, and a decimal without a scale.
@@ -356,18 +362,22 @@ impl Schema {
     }
 
     /// Whether both are clones of one schema. `==` also compares the contents.
+    #[inline]
     pub fn is_same(&self, other: &Self) -> bool {
         std::ptr::eq(&*self.0, &*other.0)
     }
 
+    #[inline]
     pub fn schema_type(&self) -> SchemaType {
         self.0.parts.schema_type
     }
 
+    #[inline]
     pub fn logical(&self) -> Option<Logical> {
         self.0.logical
     }
 
+    #[inline]
     pub fn is_optional(&self) -> bool {
         self.0.parts.optional
     }
@@ -392,13 +402,21 @@ impl Schema {
         self.parameters().iter().find(|(known, _)| known == key).map(|(_, value)| value.as_str())
     }
 
+    #[inline]
     pub fn default_value(&self) -> Option<&Value> {
         self.0.parts.default_value.as_ref()
     }
 
     /// A struct's fields; empty for other types.
+    #[inline]
     pub fn fields(&self) -> &[Field] {
         &self.0.parts.fields
+    }
+
+    /// Whether the names of all fields have only ASCII letters, digits and underscores, and so need
+    /// no escaping.
+    pub(crate) fn has_plain_field_names(&self) -> bool {
+        self.0.has_plain_field_names
     }
 
     pub fn field_index(&self, name: &str) -> Option<usize> {

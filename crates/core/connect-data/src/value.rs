@@ -1,12 +1,14 @@
 //! Values, and their validation against a schema.
 
 use std::collections::BTreeMap;
+use std::fmt;
 use std::sync::Arc;
 
-use bigdecimal::BigDecimal;
 use bigdecimal::num_bigint::BigInt;
+use bigdecimal::{BigDecimal, ToPrimitive as _};
 
-use crate::{ConnectError, Field, Logical, Result, Schema, SchemaType};
+use crate::template::FilledTemplate;
+use crate::{ConnectError, Encoding, Field, Logical, Result, Schema, SchemaType};
 
 pub(crate) const DAY_MS: i64 = 86_400_000;
 
@@ -89,6 +91,7 @@ impl Value {
         Self::Map(distinct)
     }
 
+    #[inline]
     pub fn is_null(&self) -> bool {
         matches!(self, Self::Null)
     }
@@ -139,6 +142,7 @@ impl Value {
     }
 
     /// The type of the schemas that can describe this value; none for null.
+    #[inline]
     pub fn schema_type(&self) -> Option<SchemaType> {
         Some(match self {
             Self::Null => return None,
@@ -170,6 +174,7 @@ impl Value {
 
     /// Whether the value's top-level type matches `schema`. Nested items and fields are not
     /// checked.
+    #[inline]
     pub fn has_type_of(&self, schema: &Schema) -> bool {
         match (self, schema.logical()) {
             (Self::Decimal(_), Some(Logical::Decimal { .. }))
@@ -212,6 +217,7 @@ impl Value {
     }
 
     /// Returns this value, or the schema's default if this value is null and the schema has one.
+    #[inline]
     pub fn or_default<'a>(&'a self, schema: &'a Schema) -> &'a Value {
         if self.is_null() { schema.default_value().unwrap_or(self) } else { self }
     }
@@ -231,17 +237,23 @@ fn null_for_required(schema: &Schema) -> ConnectError {
 
 /// A value for each field of a schema, in the schema's order. Types are checked by converters, not
 /// when a struct is built.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Clone)]
 pub struct Struct {
     schema: Schema,
-    values: Vec<Value>,
+    values: Values,
+}
+
+#[derive(Clone)]
+enum Values {
+    Owned(Vec<Value>),
+    Template(Arc<FilledTemplate>),
 }
 
 impl Struct {
     /// A struct whose fields are all null.
     pub fn new(schema: Schema) -> Self {
         let values = vec![Value::Null; schema.fields().len()];
-        Self { schema, values }
+        Self { schema, values: Values::Owned(values) }
     }
 
     /// Builds a struct from one value per field, in schema order. This is faster than setting
@@ -251,59 +263,128 @@ impl Struct {
     /// If the number of values is not the number of fields.
     pub fn from_values(schema: Schema, values: Vec<Value>) -> Self {
         assert_eq!(values.len(), schema.fields().len(), "a value for each field of {schema}");
-        Self { schema, values }
+        Self { schema, values: Values::Owned(values) }
     }
 
+    pub(crate) fn from_template(schema: Schema, filled: FilledTemplate) -> Self {
+        Self { schema, values: Values::Template(Arc::new(filled)) }
+    }
+
+    #[inline]
     pub fn schema(&self) -> &Schema {
         &self.schema
     }
 
     /// Whether `schema` has the same fields as this struct's schema. The schemas need not be equal,
     /// because a struct that is the default value of `schema` cannot itself refer to `schema`.
+    #[inline]
     pub fn has_fields_of(&self, schema: &Schema) -> bool {
         self.schema.is_same(schema) || self.schema.fields() == schema.fields()
     }
 
+    #[inline]
     pub fn values(&self) -> &[Value] {
-        &self.values
+        match &self.values {
+            Values::Owned(values) => values,
+            Values::Template(filled) => filled.values(),
+        }
     }
 
     pub fn values_mut(&mut self) -> &mut [Value] {
-        &mut self.values
+        if let Values::Template(filled) = &self.values {
+            self.values = Values::Owned(filled.to_values());
+        }
+        let Values::Owned(values) = &mut self.values else { unreachable!("they were just copied") };
+        values
     }
 
     pub fn into_values(self) -> Vec<Value> {
-        self.values
+        match self.values {
+            Values::Owned(values) => values,
+            Values::Template(filled) => filled.to_values(),
+        }
     }
 
+    fn value(&self, index: usize) -> &Value {
+        match &self.values {
+            Values::Owned(values) => &values[index],
+            Values::Template(filled) => filled.value(index),
+        }
+    }
+
+    #[inline]
     pub fn iter(&self) -> impl Iterator<Item = (&Field, &Value)> {
-        self.schema.fields().iter().zip(&self.values)
+        self.schema.fields().iter().zip(self.values())
+    }
+
+    /// Appends each field with `write_field`, which gets its index, definition and value. The bytes
+    /// of a [template's](crate::StructTemplate) constant fields are reused, so they must depend
+    /// only on those arguments and on `encoding`.
+    #[inline]
+    pub fn write_fields(
+        &self,
+        out: &mut Vec<u8>,
+        encoding: Encoding,
+        write_field: impl Fn(&mut Vec<u8>, usize, &Field, &Value) -> Result<()>,
+    ) -> Result<()> {
+        if let Values::Template(filled) = &self.values
+            && filled.try_write(out, encoding, &write_field)?
+        {
+            return Ok(());
+        }
+
+        let values = self.values();
+        for (index, field) in self.schema.fields().iter().enumerate() {
+            write_field(out, index, field, &values[index])?;
+        }
+        Ok(())
     }
 
     /// Returns the value of a struct's field, or `None` if there is no such field. A null value is
     /// not replaced by the field's default.
     pub fn get(&self, name: &str) -> Option<&Value> {
-        self.schema.field_index(name).map(|index| &self.values[index])
+        self.schema.field_index(name).map(|index| self.value(index))
     }
 
     /// Returns the field's value, or its default if the value is null, like Java's `Struct.get`.
     pub fn get_or_default(&self, name: &str) -> Option<&Value> {
         let index = self.schema.field_index(name)?;
-        Some(self.values[index].or_default(&self.schema.fields()[index].schema))
+        Some(self.value(index).or_default(&self.schema.fields()[index].schema))
     }
 
     pub fn put(&mut self, name: &str, value: impl Into<Value>) -> Result<()> {
         let index = self.schema.field_index(name);
         let index =
             index.ok_or_else(|| ConnectError::data(format!("{name} is not a valid field name")))?;
-        self.values[index] = value.into();
+        self.values_mut()[index] = value.into();
         Ok(())
+    }
+}
+
+impl PartialEq for Struct {
+    fn eq(&self, other: &Self) -> bool {
+        self.schema == other.schema && self.values() == other.values()
+    }
+}
+
+impl fmt::Debug for Struct {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter
+            .debug_struct("Struct")
+            .field("schema", &self.schema)
+            .field("values", &self.values())
+            .finish()
     }
 }
 
 /// A decimal's unscaled value in big-endian two's complement, as Kafka and Avro store it.
 pub fn decimal_to_bytes(decimal: &BigDecimal) -> Vec<u8> {
-    decimal.as_bigint_and_scale().0.to_signed_bytes_be()
+    let (unscaled, _) = decimal.as_bigint_and_scale();
+    let Some(small) = unscaled.to_i64() else { return unscaled.to_signed_bytes_be() };
+
+    // Leave out the leading bytes that only repeat the sign bit.
+    let sign_bits = if small < 0 { small.leading_ones() } else { small.leading_zeros() };
+    small.to_be_bytes()[(sign_bits as usize - 1) / 8..].to_vec()
 }
 
 pub fn decimal_from_bytes(bytes: &[u8], scale: i32) -> BigDecimal {

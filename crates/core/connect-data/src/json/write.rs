@@ -9,7 +9,9 @@ use bigdecimal::BigDecimal;
 
 use super::Options;
 use crate::java::{FloatText, decimal_text};
-use crate::{ConnectError, Logical, Result, Schema, SchemaType, Struct, Value, decimal_to_bytes};
+use crate::{
+    ConnectError, Encoding, Logical, Result, Schema, SchemaType, Struct, Value, decimal_to_bytes,
+};
 
 /// Appends `value`, and checks it against `schema` if there is one.
 pub fn write(
@@ -64,7 +66,10 @@ fn write_null(out: &mut Vec<u8>, schema: &Schema, options: Options) -> Result<()
         Some(default) if options.replace_null_with_default => {
             write(out, Some(schema), default, options)
         }
-        _ if schema.is_optional() => write(out, None, &Value::Null, options),
+        _ if schema.is_optional() => {
+            out.extend_from_slice(b"null");
+            Ok(())
+        }
         _ => Err(ConnectError::data(
             "Conversion error: null value for field that is required and has no default value",
         )),
@@ -99,12 +104,30 @@ fn write_struct(
             "Mismatching schema: the struct does not have the fields of {schema}"
         )));
     }
-    write_list(out, b"{}", value.iter(), |out, (field, value)| {
-        write_string(out, &field.name);
-        out.push(b':');
+
+    let Options { replace_null_with_default, numeric_decimals } = options;
+    let encoding = Encoding::Json { replace_null_with_default, numeric_decimals };
+    let has_plain_names = value.schema().has_plain_field_names();
+
+    out.push(b'{');
+    value.write_fields(out, encoding, |out, index, field, value| {
+        if index > 0 {
+            out.push(b',');
+        }
+        if has_plain_names {
+            out.push(b'"');
+            out.extend_from_slice(field.name.as_bytes());
+            out.extend_from_slice(b"\":");
+        } else {
+            write_string(out, &field.name);
+            out.push(b':');
+        }
+
         write(out, Some(&field.schema), value, options)
             .map_err(|error| error.context(format_args!("Field \"{}\"", field.name)))
-    })
+    })?;
+    out.push(b'}');
+    Ok(())
 }
 
 /// Writes a map as a JSON object if its keys are strings, and otherwise as an array of key-value

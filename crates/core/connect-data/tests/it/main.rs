@@ -6,5 +6,6 @@ mod differences;
 mod recorded;
 mod seeded;
 mod settings;
+mod templates;
 mod typed_settings;
 mod values;

@@ -3,7 +3,7 @@
 use headwater_connect_data::java::{SimpleDateFormat, parse_literal};
 use headwater_connect_data::{
     Logical, Properties, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
-    converters, decimal_from_bytes,
+    converters, decimal_from_bytes, decimal_to_bytes,
 };
 use headwater_testkit::{Random, seeds};
 
@@ -11,7 +11,7 @@ fn text(random: &mut Random, pieces: &[&str]) -> String {
     (0..random.below(12)).map(|_| *random.pick(pieces)).collect()
 }
 
-fn schema(random: &mut Random, depth: usize) -> Schema {
+pub fn schema(random: &mut Random, depth: usize) -> Schema {
     let builder = match random.below(if depth < 3 { 8 } else { 4 }) {
         0 => random
             .pick(&[SchemaBuilder::decimal(3), SchemaBuilder::date(), SchemaBuilder::timestamp()])
@@ -29,7 +29,7 @@ fn schema(random: &mut Random, depth: usize) -> Schema {
     builder.optional_if(random.one_in(2)).build()
 }
 
-fn value(random: &mut Random, schema: &Schema) -> Value {
+pub fn value(random: &mut Random, schema: &Schema) -> Value {
     let bits = random.next_u64();
     match (schema.logical(), schema.schema_type()) {
         _ if schema.is_optional() && random.one_in(4) => Value::Null,
@@ -92,6 +92,17 @@ fn json_reads_what_it_wrote_and_survives_damage() {
             {
                 assert_eq!(value.validate(&schema), Ok(()), "seed {seed}");
             }
+        }
+    }
+}
+
+#[test]
+fn a_decimal_has_its_shortest_bytes_around_each_power_of_two() {
+    for power in (0..70).flat_map(|bits| [1_i128 << bits, -1 << bits]) {
+        for number in power - 1..=power + 1 {
+            let decimal = decimal_from_bytes(&number.to_be_bytes(), 2);
+            let expected = decimal.as_bigint_and_scale().0.to_signed_bytes_be();
+            assert_eq!(decimal_to_bytes(&decimal), expected, "{number}");
         }
     }
 }
