@@ -1,6 +1,6 @@
 //! Registers and fetches schemas, and frames records with their ids.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Weak};
 
 use headwater_connect_data::{
@@ -24,7 +24,7 @@ pub struct RegistryConverter {
     options: Options,
     client: RegistryClient,
     /// Cached serialization targets, by Connect schema identity and then by topic.
-    targets: SchemaCache<HashMap<String, Arc<Target>>>,
+    targets: SchemaCache<BTreeMap<String, Arc<Target>>>,
     /// A cache of the schemas to serialize with, keyed by topic and schema text. It serves
     /// schemaless values, and Connect schemas that are equal but are separate objects.
     targets_by_text: HashMap<(String, String), Arc<Target>>,
@@ -95,14 +95,13 @@ impl RegistryConverter {
         out: &mut Vec<u8>,
     ) -> Result<Written> {
         let schema = data.schema.as_ref();
-        let options = self.options;
         if data.value.is_null() {
             return Ok(Written::Null);
         }
 
         let target = match schema.and_then(|schema| self.targets.get(schema)?.get(topic)) {
-            Some(target) => Arc::clone(target),
-            None => Box::pin(self.target(topic, schema)).await?,
+            Some(target) => target,
+            None => &Box::pin(self.target(topic, schema)).await?,
         };
         out.extend_from_slice(&target.prefix);
         let start = out.len();
@@ -112,7 +111,7 @@ impl RegistryConverter {
             let record = out.split_off(start);
             target.codec.resolve(own, &record, out).map_err(bad_record)?;
         }
-        if options.validates_json {
+        if self.options.validates_json {
             target.codec.validate(&out[start..]).map_err(bad_record)?;
         }
         Ok(Written::Bytes)

@@ -1,6 +1,6 @@
 //! Converts Connect schemas and values to Avro.
 
-use headwater_connect_data::{ConnectError, Logical, Result, Schema, SchemaType, Value};
+use headwater_connect_data::{ConnectError, Encoding, Logical, Result, Schema, SchemaType, Value};
 use headwater_schema::binary::avro::{write_block, write_bytes, write_long};
 
 use super::{ANYTHING, ANYTHING_FIELDS, DEFAULT_NAME, DEFAULT_PRECISION, PRECISION};
@@ -257,7 +257,9 @@ pub(super) fn write_value(
             write_value(out, nested(), value, options)
         })?,
         Value::Struct(fields) => {
-            fields.iter().try_for_each(|(field, value)| {
+            let replace_null_with_default = options.json.replace_null_with_default;
+            let encoding = Encoding::Avro { replace_null_with_default };
+            fields.write_fields(out, encoding, |out, _, field, value| {
                 write_value(out, &field.schema, value, options).map_err(in_field(&field.name))
             })?;
         }
@@ -273,9 +275,14 @@ fn write_scalar(out: &mut Vec<u8>, value: &Value) {
         Value::Float64(number) => out.extend(number.to_le_bytes()),
         Value::String(text) => write_bytes(out, text.as_bytes()),
         Value::Bytes(bytes) => write_bytes(out, bytes),
-        Value::Date(number) | Value::Time(number) => write_long(out, (*number).into()),
-        Value::Timestamp(number) => write_long(out, *number),
-        other => other.as_i64().into_iter().for_each(|number| write_long(out, number)),
+        Value::Int32(number) | Value::Date(number) | Value::Time(number) => {
+            write_long(out, (*number).into())
+        }
+        Value::Int64(number) | Value::Timestamp(number) => write_long(out, *number),
+        Value::Int8(number) => write_long(out, (*number).into()),
+        Value::Int16(number) => write_long(out, (*number).into()),
+        // Null has no bytes, and the callers write the other kinds.
+        Value::Null | Value::Decimal(_) | Value::Array(_) | Value::Map(_) | Value::Struct(_) => {}
     }
 }
 

@@ -1,7 +1,8 @@
 //! Round-trip tests that convert Connect data to each schema registry format and back.
 
 use headwater_connect_data::{
-    ErrorKind, Properties, Schema, SchemaAndValue, SchemaBuilder, SchemaType, json,
+    ErrorKind, Properties, Schema, SchemaAndValue, SchemaBuilder, SchemaType, StructTemplate,
+    Value, json,
 };
 use headwater_serdes::{Part, SchemaText, Version, block_on};
 use headwater_testkit::{Random, seeds};
@@ -225,4 +226,45 @@ fn an_outage_is_retriable_and_a_foreign_record_is_not() {
     assert!(read(converter, &[0, 0, 0, 0, 1, 2]).unwrap_err().is_retriable());
     let error = read(converter, b"{}").unwrap_err();
     assert!(error.kind() == ErrorKind::Data && error.message().contains("magic byte"), "{error}");
+}
+
+#[test]
+fn a_struct_from_a_template_has_the_same_bytes_and_errors_in_each_format() {
+    let registry = Registry::start();
+    let mut converters = [
+        ("avro", registry.converter("Avro", &[])),
+        ("avro", registry.converter("Avro", &[("ignore.default.for.nullables", "true")])),
+        ("json", registry.converter("JsonSchema", &[])),
+        ("protobuf", registry.converter("Protobuf", &[])),
+    ];
+    let row = data(row_schema().build(), ROW);
+    for (topic, converter) in &mut converters {
+        write(converter, topic, &row).unwrap();
+    }
+
+    let row = row.value.as_struct().unwrap();
+    for seed in seeds(200) {
+        let random = &mut Random::new(seed);
+        let mut full = row.clone();
+        for (field, value) in row.schema().fields().iter().zip(full.values_mut()) {
+            if random.one_in(if field.schema.is_optional() { 2 } else { 40 }) {
+                *value = Value::Null;
+            }
+        }
+
+        let variable = row.iter().filter(|_| random.one_in(3));
+        let (names, values): (Vec<_>, Vec<_>) =
+            variable.map(|(field, value)| (&*field.name, value.clone())).unzip();
+        let filled = StructTemplate::new(full.clone(), &names).fill(values.clone()).into();
+        for (name, value) in names.iter().zip(values) {
+            full.put(name, value).unwrap();
+        }
+
+        let full = full.into();
+        for _ in 0..4 {
+            let (topic, converter) = &mut converters[random.below(4)];
+            let expected = write(converter, topic, &full);
+            assert_eq!(write(converter, topic, &filled), expected, "seed {seed}");
+        }
+    }
 }
