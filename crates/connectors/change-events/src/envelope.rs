@@ -278,7 +278,10 @@ impl Envelopes {
             (self.operations[change.operation as usize].clone(), times(now_us()));
         let values = vec![change.before, change.after, source, transaction, operation, ms, us, ns];
         let envelope = Struct::from_values(envelope.clone(), values);
-        let headers = change.header.into_iter().chain(self.headers.iter().cloned()).collect();
+        let headers = match change.header {
+            Some(header) => std::iter::once(header).chain(self.headers.iter().cloned()).collect(),
+            None => self.headers.clone(),
+        };
         Record { headers, ..Record::new(topic.clone(), change.key, envelope.into()) }
     }
 
@@ -335,7 +338,7 @@ pub fn partition(prefix: &str) -> Fields {
 
 /// The values of a change event's `ts_ms`, `ts_us` and `ts_ns` fields.
 pub fn times(us: i64) -> [Value; 3] {
-    [us / 1000, us, us.saturating_mul(1000)].map(Value::Int64)
+    [Value::Int64(us / 1000), Value::Int64(us), Value::Int64(us.saturating_mul(1000))]
 }
 
 fn context_headers(connector: &str, prefix: &str, context: &Context) -> Vec<Header> {

@@ -53,8 +53,38 @@ impl DecimalMode {
     }
 }
 
+/// Reads the digits at the start of `text`, and returns their value and the rest. Returns `None` if
+/// there are none, or too many for 64 bits.
+pub fn leading_number(text: &[u8]) -> Option<(u64, &[u8])> {
+    let (mut number, mut rest) = (0_u64, text);
+    while let [digit @ b'0'..=b'9', after @ ..] = rest {
+        number = number.checked_mul(10)?.checked_add(u64::from(*digit - b'0'))?;
+        rest = after;
+    }
+    (rest.len() < text.len()).then_some((number, rest))
+}
+
 /// Parses a decimal number written without an exponent. Returns `None` for NaN and infinity.
 pub fn decimal(text: &str) -> Option<BigDecimal> {
+    short_decimal(text.as_bytes()).or_else(|| any_decimal(text))
+}
+
+/// Parses a decimal whose digits fit 64 bits, in one pass.
+fn short_decimal(text: &[u8]) -> Option<BigDecimal> {
+    let (sign, unsigned) = if let [b'-', rest @ ..] = text { (-1, rest) } else { (1, text) };
+    let (unscaled, scale) = match leading_number(unsigned)? {
+        (whole, []) => (whole, 0),
+        (whole, [b'.', digits @ ..]) => {
+            let (fraction, []) = leading_number(digits)? else { return None };
+            let scale = u32::try_from(digits.len()).ok()?;
+            (whole.checked_mul(10_u64.checked_pow(scale)?)?.checked_add(fraction)?, scale)
+        }
+        _ => return None,
+    };
+    Some(BigDecimal::new(BigInt::from(sign * i64::try_from(unscaled).ok()?), scale.into()))
+}
+
+fn any_decimal(text: &str) -> Option<BigDecimal> {
     const MAX_DIGITS_OF_I128: usize = 38;
     let unsigned = text.strip_prefix('-').unwrap_or(text);
     let (whole, fraction) = unsigned.split_once('.').unwrap_or((unsigned, ""));
@@ -130,4 +160,26 @@ pub fn uuid_text(mut bytes: [u8; 16], version: u8) -> String {
 /// Formats a UUID as hyphenated text.
 pub fn hyphenated(bytes: &[u8; 16]) -> String {
     [0..4, 4..6, 6..8, 8..10, 10..16].map(|group| to_hex(&bytes[group])).join("-")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_short_decimal_has_the_digits_and_scale_of_the_general_parser() {
+        let limits = ["9223372036854775807", "9223372036854775808", "18446744073709551616"];
+        let pieces = [&["", "-", ".", "0", "050", "9999999999", "NaN"], &limits[..]].concat();
+        let mut texts = vec![String::new()];
+        for _ in 0..4 {
+            let longer = |text| pieces.iter().map(move |piece| format!("{text}{piece}"));
+            texts = texts.into_iter().flat_map(longer).collect();
+        }
+
+        let parts = |number: Option<BigDecimal>| number.map(BigDecimal::into_bigint_and_scale);
+        assert_eq!(parts(short_decimal(b"-12.050")), Some((BigInt::from(-12_050), 3)));
+        for text in texts {
+            assert_eq!(parts(decimal(&text)), parts(any_decimal(&text)), "{text}");
+        }
+    }
 }

@@ -237,6 +237,7 @@ impl Incremental {
             snapshot: Some(SnapshotMarker::Incremental),
             ..Source::default()
         };
+        let source = session.events.shared_source(&current.table.id, &source);
         for row in chunk.rows.iter().flatten() {
             let table = &current.table;
             let cells = row.cells();
@@ -247,7 +248,7 @@ impl Incremental {
                 before: Value::Null,
                 after: table.value(&cells)?,
             };
-            batch.records.push(session.events.change(table, change, &source, Value::Null));
+            batch.records.push(session.events.change(table, change, source.clone(), Value::Null));
         }
 
         current.rows += chunk.rows.len() as u64;

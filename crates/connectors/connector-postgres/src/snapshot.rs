@@ -8,9 +8,9 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use headwater_change_events::values::to_hex;
+use headwater_change_events::values::{leading_number, to_hex};
 use headwater_change_events::{Batch, Change, Operation, SnapshotMarker};
-use headwater_connect_data::{ConnectError, Result, Value};
+use headwater_connect_data::{ConnectError, Result, Struct, Value};
 use headwater_connector_api::{Context, Fields, Progress, now_us};
 use md5::{Digest as _, Md5};
 use tracing::info;
@@ -22,16 +22,19 @@ use crate::publication::{Publication, published_part};
 use crate::settings::{LockingMode, Settings};
 use crate::source::Source;
 use crate::table::{Columns, Table};
-use crate::wire::{Cell, Connection, Frame, Lsn, column_names, data_row, literal};
+use crate::wire::{Cell, Connection, Frame, Lsn, column_names, data_row, literal, malformed};
 
 /// One table that the snapshot reads, with the layout of its query's result rows.
 struct Scan {
     index: usize,
     table: Table,
     /// Where each of the table's columns is in a result row. A user's own query may lack some.
-    places: Vec<Option<usize>>,
+    /// `None` if the row starts with the columns in their order.
+    places: Option<Vec<Option<usize>>>,
     /// Whether a result row ends with its `ctid`.
     has_addresses: bool,
+    /// The `source` block of all rows but the first and the last.
+    middle_source: Struct,
 }
 
 /// A snapshot row that is held back until the next row arrives, because its change event must say
@@ -156,7 +159,7 @@ impl Snapshot {
 
     /// Fills `batch` with the snapshot's next rows, and returns the source offset to store after
     /// them.
-    pub async fn poll(&mut self, events: &mut Events, batch: &mut Batch) -> Result<Option<Fields>> {
+    pub async fn poll(&mut self, events: &Events, batch: &mut Batch) -> Result<Option<Fields>> {
         while !batch.is_full() && !self.is_complete {
             let Some(scan) = &self.scan else {
                 self.next_scan(events, batch).await?;
@@ -193,7 +196,7 @@ impl Snapshot {
             .then(|| snapshot_fields(self.lsn, self.source.time_us, cursor)))
     }
 
-    async fn next_scan(&mut self, events: &mut Events, batch: &mut Batch) -> Result<()> {
+    async fn next_scan(&mut self, events: &Events, batch: &mut Batch) -> Result<()> {
         let index = self.next_table;
         let Some(entry) = self.tables.get(index) else {
             if let Some(last) = self.held.take() {
@@ -237,18 +240,23 @@ impl Snapshot {
         };
 
         self.catalog.connection.send_query(&sql).await?;
-        self.scan = Some(Arc::new(Scan { index, table, places: Vec::new(), has_addresses }));
+        self.source.snapshot = Some(SnapshotMarker::Middle);
+        let middle_source = events.shared_source(&table.id, &self.source);
+        self.scan =
+            Some(Arc::new(Scan { index, table, places: None, has_addresses, middle_source }));
         Ok(())
     }
 
     fn describe(&mut self, names: &[&str]) {
         if let Some(scan) = self.scan.as_mut().and_then(Arc::get_mut) {
-            scan.places = scan
+            let places: Vec<_> = scan
                 .table
                 .columns
                 .iter()
                 .map(|column| names.iter().position(|name| *name == column.name))
                 .collect();
+            let is_in_order = places.iter().enumerate().all(|(index, it)| *it == Some(index));
+            scan.places = (!is_in_order).then_some(places);
         }
     }
 
@@ -275,25 +283,32 @@ impl Snapshot {
         row: &HeldRow,
         marker: SnapshotMarker,
         ends_table: bool,
-        events: &mut Events,
+        events: &Events,
         batch: &mut Batch,
     ) -> Result<()> {
-        let (Scan { index, table, places, has_addresses }, result) =
-            (&*row.scan, data_row(&row.body)?);
+        let Scan { index, table, places, has_addresses, middle_source } = &*row.scan;
+        let result = data_row(&row.body)?;
         let cell = |place: &Option<usize>| {
             place.and_then(|place| result.get(place).copied()).unwrap_or(Cell::Null)
         };
-        let cells: Vec<_> = places.iter().map(cell).collect();
+        let cells = match places {
+            Some(places) => &Vec::from_iter(places.iter().map(cell)),
+            None => result.get(..table.columns.len()).ok_or_else(malformed)?,
+        };
 
         let change = Change {
             operation: Operation::Read,
             header: None,
-            key: table.key(&cells)?,
+            key: table.key(cells)?,
             before: Value::Null,
-            after: table.value(&cells)?,
+            after: table.value(cells)?,
         };
         self.source.snapshot = Some(marker);
-        batch.records.push(events.change(table, change, &self.source, Value::Null));
+        let source = match marker {
+            SnapshotMarker::Middle => middle_source.clone(),
+            _ => events.source(Some(&table.id), &self.source),
+        };
+        batch.records.push(events.change(table, change, source, Value::Null));
         batch.bytes += row.body.len();
         self.rows += 1;
 
@@ -362,6 +377,8 @@ name = literal(&id.quoted()), oid = id.oid);
 }
 
 fn row_address(ctid: &str) -> Option<RowAddress> {
-    let (page, item) = ctid.strip_prefix('(')?.strip_suffix(')')?.split_once(',')?;
-    Some((page.parse().ok()?, item.parse().ok()?))
+    let [b'(', rest @ ..] = ctid.as_bytes() else { return None };
+    let (page, [b',', rest @ ..]) = leading_number(rest)? else { return None };
+    let (item, [b')']) = leading_number(rest)? else { return None };
+    Some((page.try_into().ok()?, item.try_into().ok()?))
 }

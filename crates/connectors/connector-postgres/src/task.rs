@@ -172,7 +172,7 @@ impl Task {
         let mut batch = Batch::start();
         let (offset, is_in_transaction) = match &mut self.phase {
             Phase::Snapshot(snapshot) => {
-                (snapshot.poll(&mut self.session.events, &mut batch).await?, false)
+                (snapshot.poll(&self.session.events, &mut batch).await?, false)
             }
             Phase::Stream(stream) => {
                 let offset = match self

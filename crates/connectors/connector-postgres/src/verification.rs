@@ -47,7 +47,7 @@ impl SourceTables for PostgresConnector {
             ..Source::default()
         };
         let envelopes = Envelopes::new("postgresql", &settings.common, context);
-        let mut events = Events::new(&settings, context);
+        let events = Events::new(&settings, context);
 
         let entries = catalog.tables().await?;
         let names = Vec::from_iter(entries.iter().map(|entry| entry.id.to_string()));
@@ -61,7 +61,8 @@ impl SourceTables for PostgresConnector {
 
             let (definition, _) = published_part(&mut catalog, &settings, &entry.id).await?;
             let table = Table::new(definition, Columns::Needed, &settings, context)?;
-            let mut event = |change| events.change(&table, change, &source, Value::Null);
+            let source = events.source(Some(&table.id), &source);
+            let mut event = |change| events.change(&table, change, source.clone(), Value::Null);
             let [nulls, unchanged] =
                 [Cell::Null, Cell::Unchanged].map(|cell| vec![cell; table.columns.len()]);
             let nulls = (table.key(&nulls)?, table.value(&nulls)?);
@@ -113,12 +114,12 @@ impl SourceTables for PostgresConnector {
         begin_snapshot(&mut catalog.connection).await?;
         require_same_server(task_position.text(SERVER), &server_identity(&mut catalog).await?)?;
         let lsn = catalog.end_of_log().await?;
-        let mut events = Events::new(&settings, context);
+        let events = Events::new(&settings, context);
         let mut snapshot =
             Snapshot::start(catalog.connection, settings, context.clone(), lsn, None).await?;
         while !snapshot.is_complete() {
             let mut batch = Batch::start();
-            snapshot.poll(&mut events, &mut batch).await?;
+            snapshot.poll(&events, &mut batch).await?;
             if sender.send(batch.records).await.is_err() {
                 return Ok(());
             }

@@ -1,12 +1,12 @@
 //! Converts `pgoutput` messages to source records, and tracks the replication position that they
 //! have reached.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use headwater_change_events::fingerprints::key_fingerprint;
 use headwater_change_events::{Batch, Change, Operation, gaps};
-use headwater_connect_data::{ConnectError, Result, SchemaAndValue, Value};
+use headwater_connect_data::{ConnectError, Result, SchemaAndValue, StructTemplate, Value};
 use headwater_connector_api::now_us;
 
 use super::rows::{complete_from_old, reread_unchanged};
@@ -30,6 +30,7 @@ const RECENT_TRANSACTIONS: usize = 4096;
 struct CapturedRelation {
     table: Table,
     definition: TableDefinition,
+    source_template: StructTemplate,
     is_signal_table: bool,
     has_full_identity: bool,
 }
@@ -52,10 +53,14 @@ impl CapturedRelation {
                 }
             }
         }
-        let Some(definition) = definition else { return Ok(None) };
+        definition.map(|definition| self.redefined(definition, session)).transpose()
+    }
+
+    /// The same table with other definitions of its columns.
+    fn redefined(&self, definition: TableDefinition, session: &Session) -> Result<Self> {
         let table =
             Table::new(definition.clone(), Columns::All, &session.settings, &session.context)?;
-        Ok(Some(Self { table, definition, ..*self }))
+        Ok(Self { table, definition, source_template: self.source_template.clone(), ..*self })
     }
 }
 
@@ -65,9 +70,9 @@ pub struct Changes {
     /// The definitions with which rows were sent for the first time since the last poll.
     pub streamed: Vec<StreamedColumns>,
     /// The column types in each table's last Relation message, until a row follows it.
-    described: HashMap<u32, BTreeMap<String, u32>>,
+    described: BTreeMap<u32, BTreeMap<String, u32>>,
     /// The tables by OID; `None` for a table that is published but not captured.
-    relations: HashMap<u32, Option<Arc<CapturedRelation>>>,
+    relations: BTreeMap<u32, Option<Arc<CapturedRelation>>>,
     /// The position of the current transaction's last replication message, whether its event was
     /// emitted in this run or before a restart.
     step: Step,
@@ -87,8 +92,8 @@ impl Changes {
             position,
             incremental,
             streamed: Vec::new(),
-            described: HashMap::new(),
-            relations: HashMap::new(),
+            described: BTreeMap::new(),
+            relations: BTreeMap::new(),
             step: Step::default(),
             recent_xids: VecDeque::new(),
             has_warned_of_toast: false,
@@ -245,6 +250,7 @@ impl Changes {
             let types = relation.columns.iter().map(|it| (it.name.to_owned(), it.type_oid));
             self.described.insert(relation.oid, types.collect());
             captured = Some(Arc::new(CapturedRelation {
+                source_template: session.events.source_template(&table.id),
                 is_signal_table: session.settings.common.is_signal_table(&table.id),
                 has_full_identity: relation.identity == b'f',
                 definition,
@@ -285,9 +291,7 @@ impl Changes {
                     column.pg_type.clone_from(&it.pg_type);
                 }
             }
-            let table =
-                Table::new(definition.clone(), Columns::All, &session.settings, &session.context)?;
-            *captured = Arc::new(CapturedRelation { table, definition, ..**captured });
+            *captured = Arc::new(captured.redefined(definition, session)?);
         }
         Ok(())
     }
@@ -319,7 +323,7 @@ impl Changes {
         }
         let change =
             Change::new(Operation::Truncate, SchemaAndValue::NULL, Value::Null, Value::Null);
-        self.send(&captured.table, change, session, batch);
+        self.send(&captured, change, session, batch);
         Ok(())
     }
 
@@ -385,17 +389,18 @@ impl Changes {
         {
             self.incremental.signal(signal, session).await?;
         }
-        self.send_row(table, operation, (old.as_deref(), new.as_deref()), session, batch)
+        self.send_row(&captured, operation, (old.as_deref(), new.as_deref()), session, batch)
     }
 
     fn send_row(
         &mut self,
-        table: &Table,
+        captured: &CapturedRelation,
         operation: RowOperation,
         rows: Rows<'_>,
         session: &mut Session,
         batch: &mut Batch,
     ) -> Result<()> {
+        let table = &captured.table;
         let convert =
             |row: &[Cell<'_>]| Ok::<_, ConnectError>((table.key(row)?, table.value(row)?));
         let old = rows.0.map(convert).transpose()?;
@@ -403,18 +408,27 @@ impl Changes {
         let operation =
             [Operation::Create, Operation::Update, Operation::Delete][operation as usize];
         for change in session.events.envelopes.changes_of_row(operation, old, new) {
-            self.send(table, change, session, batch);
+            self.send(captured, change, session, batch);
         }
         Ok(())
     }
 
-    fn send(&mut self, table: &Table, change: Change, session: &mut Session, batch: &mut Batch) {
+    fn send(
+        &mut self,
+        captured: &CapturedRelation,
+        change: Change,
+        session: &mut Session,
+        batch: &mut Batch,
+    ) {
         if session.settings.common.skips(change.operation.code()) {
             return;
         }
+
+        let CapturedRelation { table, source_template, .. } = captured;
         let operation = change.operation;
         let block = self.count(&table.id);
-        let record = session.events.change(table, change, &self.source, block);
+        let source = session.events.streamed_source(&table.id, source_template, &self.source);
+        let record = session.events.change(table, change, source, block);
         session.events.envelopes.push(record, operation, &mut batch.records);
     }
 }

@@ -2,7 +2,7 @@
 //! interval style. The results do not depend on the host's time zone.
 
 use headwater_change_events::time::{DAY_US, Instant, SECOND_US, Unit, days_from_civil};
-use headwater_change_events::values::named;
+use headwater_change_events::values::{leading_number, named};
 use headwater_connect_data::{SchemaBuilder, SchemaType, Value};
 
 use super::Modes;
@@ -103,6 +103,31 @@ fn timestamp_value(text: &str, unit: Unit) -> Option<Value> {
 
 /// Parses a date or timestamp such as `2024-02-29[ 13:14:15[.123][+05:30]][ BC]`.
 fn parse_instant(text: &str) -> Option<Instant> {
+    usual_timestamp(text.as_bytes()).or_else(|| any_instant(text))
+}
+
+/// Parses the form that nearly all timestamps have, `2024-02-29 13:14:15[.123][+00]`, in one pass.
+fn usual_timestamp(text: &[u8]) -> Option<Instant> {
+    let (year @ ..10_000, [b'-', rest @ ..]) = leading_number(text)? else { return None };
+    let (month @ ..=12, [b'-', rest @ ..]) = leading_number(rest)? else { return None };
+    let (day @ ..=31, [b' ', rest @ ..]) = leading_number(rest)? else { return None };
+    let (hours @ ..24, [b':', rest @ ..]) = leading_number(rest)? else { return None };
+    let (minutes @ ..60, [b':', rest @ ..]) = leading_number(rest)? else { return None };
+    let (seconds @ ..60, mut rest) = leading_number(rest)? else { return None };
+
+    let mut us = ((hours * 60 + minutes) * 60 + seconds) * 1_000_000;
+    if let [b'.', digits @ ..] = rest {
+        let (fraction, zone) = leading_number(digits)?;
+        let missing_digits = 6_usize.checked_sub(digits.len() - zone.len())?;
+        us += fraction * 10_u64.pow(missing_digits as u32);
+        rest = zone;
+    }
+
+    let days = days_from_civil(year as i64, month as i64, day as i64);
+    matches!(rest, b"" | b"+00").then_some(Instant { days, us: us as i64 })
+}
+
+fn any_instant(text: &str) -> Option<Instant> {
     let (text, is_bc) = text.strip_suffix(" BC").map_or((text, false), |text| (text, true));
     let (date, time) = text.split_once(' ').unwrap_or((text, "00:00:00"));
     let [year, month, day] = three_numbers(date, b'-')?;
@@ -192,7 +217,29 @@ fn interval_value(text: &str, as_string: bool) -> Option<Value> {
 
 #[cfg(test)]
 mod tests {
+    use headwater_testkit::{Random, seeds};
+
     use super::*;
+
+    #[test]
+    fn a_usual_timestamp_is_the_instant_of_the_general_parser() {
+        let pieces: [&[&str]; 6] = [
+            &["0001", "1969", "2024", "9999", "294276"],
+            &["-01-01", "-02-29", "-12-31"],
+            &[" 00:00:00", " 13:04:15", " 23:59:59", " 24:00:00", ""],
+            &["", ".5", ".012", ".999999", ".1234567", "."],
+            &["", "", "+00", "+00:19:32", "-05"],
+            &["", "", " BC"],
+        ];
+        let parts = |instant: Option<Instant>| instant.map(|it| (it.days, it.us));
+        assert_eq!(parts(usual_timestamp(b"1970-01-02 00:00:01.5+00")), Some((1, 1_500_000)));
+
+        for seed in seeds(2000) {
+            let random = &mut Random::new(seed);
+            let text = pieces.map(|choices| *random.pick(choices)).concat();
+            assert_eq!(parts(parse_instant(&text)), parts(any_instant(&text)), "{text}");
+        }
+    }
 
     #[test]
     fn an_interval_keeps_each_microsecond() {

@@ -14,6 +14,7 @@ use headwater_connect_data::Result;
 pub use connection::{Connection, Frame, Row};
 pub use postgres_protocol::escape::{escape_identifier as identifier, escape_literal as literal};
 use reader::Reader;
+pub use reader::malformed;
 pub use replication::{Replication, ReplicationMessage};
 
 /// PostgreSQL's timestamp epoch, 2000-01-01, in microseconds since 1970.
