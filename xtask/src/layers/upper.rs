@@ -345,6 +345,7 @@ pub(super) const ROWS: &[Row] = &[
         folder: "crates/services/connect",
         ours: &[
             "base",
+            "records",
             "connect-data",
             "connector-api",
             "client",

@@ -20,7 +20,7 @@ use crate::connector_file::NewConnector;
 use crate::java::{self, JavaWorker};
 use crate::lifecycle;
 use crate::local_registry::LocalRegistry;
-use crate::settings::{Mode, WorkerConfig};
+use crate::settings::{Mode, WorkerConfig, sets_partitioner};
 use crate::store::statuses::RunState;
 use crate::worker::Worker;
 
@@ -64,6 +64,7 @@ impl Instance {
         let files = parent.map(|directory| directory.join(DEFAULT_FILES_DIRECTORY));
         let config = Arc::new(WorkerConfig {
             registry: LocalRegistry::find(&context),
+            has_client_partitioner: sets_partitioner(context.client_properties()),
             ..WorkerConfig::new(mode, context.settings().clone(), plugins, files)
         });
 

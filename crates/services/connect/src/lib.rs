@@ -37,6 +37,7 @@ mod config;
 mod connector_file;
 mod converters;
 mod embedded;
+mod encoded;
 mod features;
 mod former_topic;
 mod gap_repair;

@@ -3,19 +3,19 @@
 //! Each record consumes tokio's cooperative scheduling budget, so that a large batch does not delay
 //! REST requests and the herder.
 
-use std::ops::Range;
 use std::sync::Arc;
 
 use headwater_client::ConsumedRecord;
 use headwater_connect_data::transforms::TransformChain;
 use headwater_connect_data::{
-    ConnectError, ErrorKind, Header, Record, Result, SchemaAndValue, Written,
+    ConnectError, ErrorKind, Header, Record, Result, SchemaAndValue, Value, Written,
 };
 use headwater_connector_api::{Context, Plugin};
 use tokio::task::coop::consume_budget;
 
 use crate::config::ConnectorConfig;
 use crate::converters::{self, Class, Part, TaskConverter};
+use crate::encoded::{EncodedRecord, EncodedRecords, Span};
 use crate::settings::WorkerConfig;
 use crate::substitutions::{KEEPING_NULLS, Substitutions, may_have_replaced_null};
 
@@ -32,27 +32,6 @@ impl StageError {
     pub(crate) fn is_fault_of_record(&self) -> bool {
         self.error.kind() == ErrorKind::Data
     }
-}
-
-/// Source records as bytes, all in one buffer.
-#[derive(Default)]
-pub(crate) struct EncodedRecords {
-    pub bytes: Vec<u8>,
-    pub records: Vec<EncodedRecord>,
-}
-
-pub(crate) struct EncodedRecord {
-    /// The record's index in the connector's batch.
-    pub index: usize,
-    pub topic: Arc<str>,
-    pub partition: Option<i32>,
-    /// The record's offset in the source, if it has one and no transform has changed its topic or
-    /// partition.
-    pub source_offset: Option<i64>,
-    pub timestamp_ms: Option<i64>,
-    pub key: Option<Range<usize>>,
-    pub value: Option<Range<usize>>,
-    pub headers: Vec<(Arc<str>, Option<Range<usize>>)>,
 }
 
 /// A source record after the transforms, before and after the converters.
@@ -136,19 +115,22 @@ impl Pipeline {
     pub(crate) async fn encode(
         &mut self,
         index: usize,
-        record: Record,
+        mut record: Record,
         out: &mut EncodedRecords,
     ) -> StageResult<()> {
         consume_budget().await;
 
-        let origin =
-            record.offset.map(|offset| (offset, Arc::clone(&record.topic), record.partition));
-        let Some(record) = self.transform(record)? else { return Ok(()) };
-        let source_offset = origin
-            .filter(|(_, topic, partition)| {
-                *topic == record.topic && *partition == record.partition
-            })
-            .map(|(offset, ..)| offset);
+        let mut source_offset = record.offset;
+        if !self.transforms.is_empty() {
+            let origin = source_offset.map(|_| (Arc::clone(&record.topic), record.partition));
+            let Some(transformed) = self.transform(record)? else { return Ok(()) };
+            record = transformed;
+            if origin.is_some_and(|(topic, partition)| {
+                topic != record.topic || partition != record.partition
+            }) {
+                source_offset = None;
+            }
+        }
 
         if let Some(substitutions) = &mut self.substitutions {
             substitutions.check_serialized(&record);
@@ -156,13 +138,16 @@ impl Pipeline {
 
         let topic = record.topic;
         let bytes = &mut out.bytes;
-        let mut headers = Vec::with_capacity(record.headers.len());
-        for header in record.headers {
-            headers.push((
-                header.key,
-                serialize(&mut self.header, &topic, &header.value, bytes).await?,
-            ));
+        // Change events all have the same headers, which are then encoded once for each batch.
+        if !are_shared(&record.headers, &out.last_headers.0) {
+            let start = out.headers.len();
+            for header in &record.headers {
+                let value = serialize(&mut self.header, &topic, &header.value, bytes).await?;
+                out.headers.push((Arc::clone(&header.key), value));
+            }
+            out.last_headers = (record.headers, start..out.headers.len());
         }
+        let headers = out.last_headers.1.clone();
         let key = serialize(&mut self.key, &topic, &record.key, bytes).await?;
         let value = serialize(&mut self.value, &topic, &record.value, bytes).await?;
 
@@ -272,12 +257,28 @@ impl Pipeline {
     }
 }
 
+/// Whether both lists are clones of the same string headers. Equality would cost more, and would not
+/// imply equal bytes: 0.0 equals -0.0.
+fn are_shared(left: &[Header], right: &[Header]) -> bool {
+    let is_shared = |(left, right): (&Header, &Header)| {
+        let (Value::String(text), Value::String(other)) = (&left.value.value, &right.value.value)
+        else {
+            return false;
+        };
+        let schemas = left.value.schema.as_ref().zip(right.value.schema.as_ref());
+        Arc::ptr_eq(&left.key, &right.key)
+            && Arc::ptr_eq(text, other)
+            && schemas.is_some_and(|(left, right)| left.is_same(right))
+    };
+    left.len() == right.len() && left.iter().zip(right).all(is_shared)
+}
+
 async fn serialize(
     converter: &mut TaskConverter,
     topic: &str,
     data: &SchemaAndValue,
     out: &mut Vec<u8>,
-) -> StageResult<Option<Range<usize>>> {
+) -> StageResult<Span> {
     let start = out.len();
     match converter.serialize(topic, data, out).await {
         Ok(written) => Ok((written == Written::Bytes).then_some(start..out.len())),

@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use headwater_connect_data::ConnectError;
+use headwater_connect_data::{ConnectError, Properties};
 use headwater_connector_api::{FileAccess, Plugin};
 use headwater_host::Settings;
 use headwater_host::definition::{
@@ -96,6 +96,12 @@ pub(crate) struct WorkerConfig {
     pub plugins: &'static [Plugin],
     pub files: FileAccess,
     pub registry: Option<LocalRegistry>,
+    /// Whether the settings of all the services' Kafka clients include one of the partitioner.
+    pub has_client_partitioner: bool,
+}
+
+pub(crate) fn sets_partitioner(client: &Properties) -> bool {
+    client.keys().any(|name| name.starts_with("partitioner."))
 }
 
 impl WorkerConfig {
@@ -119,7 +125,7 @@ impl WorkerConfig {
             },
             (true, _) => FileAccess::Unrestricted,
         };
-        Self { mode, settings, plugins, files, registry: None }
+        Self { mode, settings, plugins, files, registry: None, has_client_partitioner: false }
     }
 
     /// A text setting; empty if it is not set.

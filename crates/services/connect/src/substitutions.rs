@@ -318,14 +318,12 @@ fn find_field<'a>(
             }
 
             let skips_before = !includes_before && name.ends_with(".Envelope");
-            structure
-                .iter()
-                .filter(|(field, _)| !(skips_before && &*field.name == "before"))
-                .find_map(
-                    |(field, value)| {
-                        if test(field, value) { Some(&*field.name) } else { within(value) }
-                    },
-                )
+            structure.iter().find_map(|(field, value)| match value {
+                _ if skips_before && &*field.name == "before" => None,
+                _ if test(field, value) => Some(&*field.name),
+                Value::Struct(_) | Value::Array(_) | Value::Map(_) => within(value),
+                _ => None,
+            })
         }
         Value::Array(items) => items.iter().find_map(within),
         Value::Map(entries) => entries.iter().find_map(|(_, value)| within(value)),

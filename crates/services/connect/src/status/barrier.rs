@@ -10,7 +10,7 @@ use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 use super::LiveStatus;
-use crate::pipeline::EncodedRecords;
+use crate::encoded::EncodedRecords;
 use crate::store::statuses::RunState;
 
 /// The longest time that a verification may pause a source task. After that the task resumes and

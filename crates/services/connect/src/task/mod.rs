@@ -11,6 +11,7 @@
 //! | `verification/` | compares a connector's tables with its topics, and repairs a source's topics |
 //! | `topic_creation.rs` | `topic.creation.*` |
 
+mod bulk;
 mod gaps;
 mod recreated_topics;
 mod signals;

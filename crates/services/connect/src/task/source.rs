@@ -17,7 +17,8 @@ use super::topic_creation::TopicCreation;
 use super::writer::{Batch, Event, Writer};
 use super::{Attempt, Command, stop_in_time, stop_requested};
 use crate::clients::connect_error;
-use crate::pipeline::{EncodedRecords, Pipeline, StageError};
+use crate::encoded::{EncodedRecord, EncodedRecords};
+use crate::pipeline::{Pipeline, StageError};
 use crate::status::barrier::BarrierRequest;
 use crate::store::offsets::ConnectorOffsets;
 
@@ -26,6 +27,8 @@ const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(1);
 const LAST_POLL: Duration = Duration::from_secs(1);
 /// The least time between two polls that return nothing.
 const MIN_IDLE: Duration = Duration::from_millis(5);
+/// The most memory that is reserved for a batch before its records are encoded.
+const MAX_RESERVED_BYTES: usize = 4 << 20;
 
 pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnector) -> Result<()> {
     let task = attempt.task;
@@ -73,6 +76,7 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
         writer,
         offsets,
         has_records: false,
+        record_bytes: 0,
         signals: None,
         barrier: None,
     };
@@ -149,6 +153,8 @@ struct Running<'a, 'b> {
     offsets: Arc<ConnectorOffsets>,
     /// Whether the source task has polled any record since it was last started or retried.
     has_records: bool,
+    /// The average encoded size of the last batch's records.
+    record_bytes: usize,
     signals: Option<Signals>,
     /// A pending request to pause the task for table verification, with the source position that
     /// the task must reach first.
@@ -256,6 +262,11 @@ impl Running<'_, '_> {
         let mut encoded = EncodedRecords::default();
         let mut failures = Vec::new();
         encoded.records.reserve(records.len());
+        // Reserve a little more than expected, because a buffer that grows is copied.
+        let expected_bytes =
+            records.len().saturating_mul(self.record_bytes + self.record_bytes / 8);
+        encoded.bytes.reserve(expected_bytes.min(MAX_RESERVED_BYTES));
+
         let is_idle = records.is_empty() && offsets.is_empty() && !confirm;
         for (index, record) in records.into_iter().enumerate() {
             let topic = Arc::clone(&record.topic);
@@ -269,6 +280,10 @@ impl Running<'_, '_> {
                     self.attempt.tolerate(&failure, &format!("a record for topic {topic}"))?
                 }
             }
+        }
+
+        if let Some(average) = encoded.bytes.len().checked_div(encoded.records.len()) {
+            self.record_bytes = average;
         }
 
         // Transforms and converters report gaps too.
@@ -289,7 +304,7 @@ impl Running<'_, '_> {
     /// Passes a batch to the producer. If `confirm` is set, waits for the outcome and returns the
     /// records that Kafka rejected.
     async fn write(&mut self, batch: Batch) -> Result<Vec<RecordFailure>> {
-        for run in batch.encoded.records.chunk_by(|left, right| left.topic == right.topic) {
+        for run in batch.encoded.records.chunk_by(EncodedRecord::has_topic_of) {
             self.attempt.task.status.note_topic(&run[0].topic);
             match run.iter().any(|record| record.key.is_some() && record.partition.is_none()) {
                 true => self.topic_watch.note_keyed(&run[0].topic),

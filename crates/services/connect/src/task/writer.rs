@@ -6,14 +6,13 @@
 //! are pipelined within a commit.
 
 use std::collections::VecDeque;
-use std::ops::Range;
 use std::pin::Pin;
 use std::slice;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
 
-use headwater_client::producer::{Header, RecordRef, Transaction, TransactionalProducer};
+use headwater_client::producer::{RecordRef, Transaction, TransactionalProducer};
 use headwater_client::{
     Delivery, Error, ErrorCode, ErrorKind, Producer, RecordMetadata, Result, Runtime,
 };
@@ -22,10 +21,11 @@ use headwater_connector_api::gaps::FinishedRepair;
 use headwater_connector_api::{RecordFailure, SourceOffsets, WriteObserver, WrittenRun};
 use tokio::sync::{mpsc, oneshot};
 
-use super::Attempt;
+use super::{Attempt, bulk};
 use crate::clients::{ClientSettings, connect_error, is_fault_of_record};
 use crate::config::common::TransactionBoundary;
-use crate::pipeline::{EncodedRecord, EncodedRecords};
+use crate::encoded::{Contents, EncodedRecord, EncodedRecords};
+use crate::settings::sets_partitioner;
 use crate::store::offsets::ConnectorOffsets;
 
 /// The maximum number of record batches queued for the producer. The source task is not polled
@@ -95,6 +95,8 @@ struct Policy {
     follows_source: bool,
     /// Whether records that Kafka rejects are skipped. This is not possible in a transaction.
     skips_records: bool,
+    /// Whether the producer is known to choose the partition of a record with a key by its hash.
+    hashes_keys: bool,
 }
 
 impl Writer {
@@ -109,7 +111,7 @@ impl Writer {
             ClientSettings::new(&worker.base, &worker.config, attempt.connector, "producer")?;
         settings.set_default("client.id", format!("connector-producer-{id}"));
 
-        let policy = policy(attempt);
+        let policy = policy(attempt, &settings);
         let is_transactional = worker.config.is_exactly_once();
         if is_transactional {
             let timeout = if policy.follows_source {
@@ -183,7 +185,7 @@ impl Writer {
     }
 }
 
-fn policy(attempt: &Attempt<'_>) -> Policy {
+fn policy(attempt: &Attempt<'_>, settings: &ClientSettings) -> Policy {
     let worker = &attempt.task.worker.config;
     let config = &attempt.connector.source;
     let plain = Policy {
@@ -191,6 +193,7 @@ fn policy(attempt: &Attempt<'_>) -> Policy {
         is_eager: false,
         follows_source: false,
         skips_records: false,
+        hashes_keys: !worker.has_client_partitioner && !sets_partitioner(&settings.overrides),
     };
     match config.transaction_boundary {
         _ if !worker.is_exactly_once() => Policy { skips_records: attempt.is_tolerant(), ..plain },
@@ -252,32 +255,11 @@ impl Session<'_> {
     /// Passes records to the producer in order, and stops at the first one that it rejects.
     async fn enqueue(
         &mut self,
-        bytes: &[u8],
+        contents: &Contents<'_>,
         records: &mut slice::Iter<'_, EncodedRecord>,
     ) -> Option<RejectedRecord> {
-        let part = |range: &Option<Range<usize>>| range.clone().map(|range| &bytes[range]);
-        let mut headers = Vec::new();
         for record in records {
-            headers.clear();
-            headers.extend(
-                record
-                    .headers
-                    .iter()
-                    .map(|(name, value)| Header { key: name.as_bytes(), value: part(value) }),
-            );
-
-            let topic = &*record.topic;
-            let partition = record.partition;
-            let timestamp = record.timestamp_ms;
-            let borrowed = RecordRef {
-                topic,
-                partition,
-                key: part(&record.key),
-                value: part(&record.value),
-                headers: &headers,
-                timestamp,
-            };
-
+            let borrowed = contents.of(record);
             let enqueued = match &self.channel {
                 Channel::Plain(producer) => producer.enqueue_ref(borrowed).await,
                 Channel::Transaction(transaction) => transaction.enqueue_ref(borrowed).await,
@@ -296,6 +278,29 @@ impl Session<'_> {
             }
         }
         None
+    }
+
+    /// Passes records of one topic to the producer in [groups](bulk). A failure does not tell which
+    /// record has caused it.
+    async fn enqueue_grouped(
+        &mut self,
+        contents: &Contents<'_>,
+        records: &[EncodedRecord],
+    ) -> Result<()> {
+        let first = &records[0];
+        let topic = match &self.channel {
+            Channel::Plain(producer) => producer.partitions_for(&first.topic).await?,
+            Channel::Transaction(transaction) => transaction.partitions_for(&first.topic).await?,
+        };
+
+        for group in bulk::by_partition(contents, records, topic.partitions.len()) {
+            let delivery = match &self.channel {
+                Channel::Plain(producer) => producer.enqueue_all(&group).await?,
+                Channel::Transaction(transaction) => transaction.enqueue_all(&group).await?,
+            };
+            self.deliveries.push_back((first.index, None, delivery));
+        }
+        Ok(())
     }
 
     /// Collects send results up to the first rejected record. With `waits` it waits for all pending
@@ -349,10 +354,10 @@ impl Session<'_> {
     /// for failures that no record has caused.
     async fn try_records(
         &mut self,
-        bytes: &[u8],
+        contents: &Contents<'_>,
         records: &[EncodedRecord],
     ) -> Result<Option<RejectedRecord>> {
-        let refusal = match self.enqueue(bytes, &mut records.iter()).await {
+        let refusal = match self.enqueue(contents, &mut records.iter()).await {
             None => self.settle(true).await,
             refusal => refusal,
         };
@@ -433,10 +438,7 @@ impl ProducerLoop {
         let mut repairs = Vec::new();
 
         let carried = loop {
-            let mut records = batch.encoded.records.iter();
-            while let Some(refusal) = session.enqueue(&batch.encoded.bytes, &mut records).await {
-                self.skip(refusal)?;
-            }
+            self.enqueue(&mut session, &batch.encoded).await?;
 
             // Collect the producer's acknowledgements after each batch, so that memory does not
             // grow with the number of records in a commit.
@@ -473,12 +475,31 @@ impl ProducerLoop {
         self.commit(session, offsets, repairs, false).await.map(|()| carried)
     }
 
+    async fn enqueue(&self, session: &mut Session<'_>, encoded: &EncodedRecords) -> Result<()> {
+        // Each skipped record is counted, so it needs a result of its own.
+        let may_group = self.policy.hashes_keys && !self.policy.skips_records;
+        let contents = encoded.contents();
+
+        for run in encoded.records.chunk_by(EncodedRecord::has_topic_of) {
+            if may_group && bulk::can_group(run) {
+                session.enqueue_grouped(&contents, run).await?;
+                continue;
+            }
+
+            let mut records = run.iter();
+            while let Some(refusal) = session.enqueue(&contents, &mut records).await {
+                self.skip(refusal)?;
+            }
+        }
+        Ok(())
+    }
+
     /// Writes a source batch and commits it separately from other batches. If Kafka rejects any of
     /// its records, reports the first such record instead.
     async fn write_confirmed(&mut self, producer: &mut AnyProducer, batch: Batch) -> Result<()> {
-        let EncodedRecords { bytes, records } = &batch.encoded;
+        let (contents, records) = (&batch.encoded.contents(), &batch.encoded.records);
         let mut session = producer.begin().await?;
-        let Some(mut refusal) = session.try_records(bytes, records).await? else {
+        let Some(mut refusal) = session.try_records(contents, records).await? else {
             return self.commit(session, batch.offsets, batch.repairs, true).await;
         };
         session.abort().await?;
@@ -490,7 +511,7 @@ impl ProducerLoop {
             while refused - accepted > 1 {
                 let middle = accepted.midpoint(refused);
                 let mut session = producer.begin().await?;
-                match session.try_records(bytes, &records[..middle]).await? {
+                match session.try_records(contents, &records[..middle]).await? {
                     Some(found) => (refused, refusal) = (middle, found),
                     None => accepted = middle,
                 }

@@ -24,6 +24,8 @@ pub struct System {
     pub is_in_transaction: bool,
     /// The item number for which the test source emits a record that is too large for Kafka.
     pub oversized: Option<i64>,
+    /// The records that the source returns from its next poll, instead of numbers.
+    pub prepared: Vec<Record>,
     pub is_down: bool,
     pub panics: bool,
     /// The source's first poll succeeds even during an outage.
@@ -190,6 +192,10 @@ impl SourceTask for NumbersTask {
         }
         if let Some(request) = self.context.take_repair_requests().pop() {
             return Ok(self.repair(&request, is_open));
+        }
+        let records = with(self.context.connector_name(), |it| std::mem::take(&mut it.prepared));
+        if !records.is_empty() {
+            return Ok(SourceBatch { records, ..SourceBatch::default() });
         }
         if self.next >= available {
             tokio::time::sleep(Duration::from_millis(20)).await;

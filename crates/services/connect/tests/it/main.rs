@@ -10,6 +10,7 @@ mod lifecycle;
 mod recovery;
 mod safety;
 mod sinks;
+mod sources;
 mod substitutions;
 mod support;
 mod workers;

@@ -22,7 +22,7 @@ use super::results::{Finding, Findings, Key};
 use super::topics::{SUPERSEDES, TopicReader};
 use super::writers::is_own_key;
 use super::{Job, commits};
-use crate::pipeline::EncodedRecords;
+use crate::encoded::EncodedRecords;
 
 /// The size limit for the records of one repair.
 const MAX_BYTES: usize = 32 << 20;
@@ -204,9 +204,7 @@ impl<'a> Repair<'a> {
             }
         }
 
-        for record in self.encoded.records.iter_mut().filter(|it| self.moved.contains(&it.index)) {
-            record.headers.push((SUPERSEDES.into(), None));
-        }
+        self.encoded.add_header(SUPERSEDES, |record| self.moved.contains(&record.index));
         Ok(())
     }
 

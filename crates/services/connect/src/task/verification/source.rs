@@ -19,7 +19,7 @@ use super::topics::TopicReader;
 use super::verdict::{Destination, RecordPosition};
 use super::writers::{exclude_shared_topics, exclude_suspect_topics};
 use crate::config::ROLES;
-use crate::pipeline::EncodedRecords;
+use crate::encoded::EncodedRecords;
 
 pub(super) async fn verify(
     job: &Job,
