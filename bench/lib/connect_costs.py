@@ -12,6 +12,7 @@ from typing import NamedTuple
 from harness.connect import JSON_CONVERTER, Worker
 from harness.paths import HEADWATER
 from harness.results import eventually, must
+from harness.services import Services
 
 # The heap of Kafka's `connect-distributed.sh`, and batches that make up for a Java worker's single request in flight.
 JVM = ("-Xms256M", "-Xmx2G")
@@ -39,6 +40,14 @@ class Bench:
         with contextlib.closing(Worker(kind, self.bootstrap, self.work, kind, jvm=JVM, plugins=plugins)) as worker:
             worker.start()
             yield worker
+
+    @contextlib.contextmanager
+    def avro(self) -> Iterator[dict[str, str]]:
+        """The settings of Avro converters, whose registry runs in a process of its own."""
+        with contextlib.closing(Services("registry", self.bootstrap, self.work)) as registry:
+            registry.start()
+            settings = {"converter": "io.confluent.connect.avro.AvroConverter", "converter.schema.registry.url": registry.url}
+            yield {f"{part}.{name}": value for part in ("key", "value") for name, value in settings.items()}
 
     def records(self, topic: str) -> int:
         command = [HEADWATER, "kafka-get-offsets", "--bootstrap-server", self.bootstrap, "--topic", topic]
@@ -77,6 +86,12 @@ def print_comparison(ours: dict[str, Cost], java: dict[str, Cost], peer: str = "
     for name, cost in ours.items():
         for unit, figure in figures.items():
             print(f"| {name}, {cost.rows:,} rows: {unit} | {figure(cost):,.0f} | {figure(java[name]):,.0f} | {figure(cost) / figure(java[name]):.2f} |")
+
+
+def print_alone(costs: dict[str, Cost]) -> None:
+    print("| | Rows per CPU second | Rows per second | Peak memory (MiB) |\n| --- | ---: | ---: | ---: |")
+    for name, cost in costs.items():
+        print(f"| {name}, {cost.rows:,} rows | {cost.rows / cost.cpu_s:,.0f} | {cost.rows / cost.wall_s:,.0f} | {cost.peak_mib:,.0f} |")
 
 
 def print_transaction(cost: Cost) -> None:

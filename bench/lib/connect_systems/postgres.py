@@ -1,8 +1,9 @@
 """A snapshot of PostgreSQL, its stream, and a JDBC sink into PostgreSQL."""
 import argparse
+import contextlib
 import subprocess
 
-from connect_costs import LARGE_BATCHES, WITHOUT_SCHEMAS, Bench, Cost, print_comparison, print_transaction, round_names
+from connect_costs import LARGE_BATCHES, WITHOUT_SCHEMAS, Bench, Cost, print_alone, print_comparison, print_transaction, round_names
 from source import source_config
 
 from harness.connect import Worker
@@ -16,8 +17,8 @@ VALUES = "n, n % 10000, n % 100000 / 100.0, 'shipped', md5(n::text), n % 2 = 0, 
 
 
 class Loads:
-    def __init__(self, bench: Bench, database: PostgreSQL) -> None:
-        self.bench, self.database = bench, database
+    def __init__(self, bench: Bench, database: PostgreSQL, converters: dict[str, str]) -> None:
+        self.bench, self.database, self.converters = bench, database, converters
 
     def source(self, worker: Worker, name: str, rows: int, settings: dict[str, str]) -> Cost:
         """Creates the table `name`, and takes its snapshot."""
@@ -42,7 +43,7 @@ class Loads:
         return self.bench.measure(worker, name, rows, lambda: worker.put(name, config), lambda: int(self.database.sql(f"SELECT count(*) FROM {name}")[0][0]))
 
     def compare(self, worker: Worker, name: str, rows: int, sink_rows: int) -> dict[str, Cost]:
-        costs = {"Snapshot": self.source(worker, name, rows, WITHOUT_SCHEMAS),
+        costs = {"Snapshot": self.source(worker, name, rows, self.converters),
                  "Stream of one UPDATE": self.stream(worker, name, rows, f"UPDATE {name} SET status = 'delivered'")}
         self.remove(worker, name)
         if not self.bench.records("input.public.input"):
@@ -55,20 +56,23 @@ class Loads:
 
     def transaction(self, worker: Worker, rows: int) -> Cost:
         # Compressed, so that the topic fits on a small disk.
-        self.source(worker, "large", 1, {**WITHOUT_SCHEMAS, "producer.override.compression.type": "lz4"})
+        self.source(worker, "large", 1, {**self.converters, "producer.override.compression.type": "lz4"})
         return self.stream(worker, "large", rows, f"INSERT INTO large SELECT {VALUES} FROM generate_series(2, {rows + 1}) n")
 
 
 def run(bench: Bench, options: argparse.Namespace) -> None:
     rows, sink_rows = (2000, 500) if options.tiny else (200_000, 50_000)
     subprocess.run([CONFORMANCE / "lib/install", "postgresql"], check=True)
-    with PostgreSQL() as database:
-        loads, costs = Loads(bench, database), []
+    with PostgreSQL() as database, bench.avro() if options.avro else contextlib.nullcontext(WITHOUT_SCHEMAS) as converters:
+        loads, costs = Loads(bench, database, converters), []
         for kind in ("headwater", "java"):
             with bench.worker(kind, ("postgres", "jdbc")) as worker:
                 if options.transaction:
                     print_transaction(loads.transaction(worker, options.transaction))
                     return
                 rounds = [loads.compare(worker, name, rows, sink_rows) for name in round_names(kind, options.warm_up)]
+                if options.alone or options.avro:
+                    print_alone(rounds[-1])
+                    return
                 costs.append(rounds[-1])
     print_comparison(costs[0], costs[1])
