@@ -1,6 +1,8 @@
 //! Evaluates the aggregate functions of one query. A group's state is stored as a SQL row with one
 //! column per function.
 
+mod direct;
+
 use std::sync::Arc;
 
 use headwater_topology::{Cause, Window};
@@ -14,6 +16,7 @@ use crate::format::internal::max_size;
 use crate::host::Host;
 use crate::plan::Aggregate;
 use crate::value::{Row, Value, row_bytes};
+use direct::DirectUpdate;
 
 /// The largest input row, in bytes, for which the size check of the aggregate state is skipped.
 /// Aggregate functions limit how many values they keep, so such small rows cannot make the state
@@ -85,6 +88,7 @@ impl From<AggregationError> for Error {
 
 struct Compiled {
     aggregator: Box<dyn Aggregator>,
+    direct_update: Option<DirectUpdate>,
     args: Vec<Program>,
     text: String,
     /// Whether the aggregate can overflow, which only a sum of integers or decimals can.
@@ -115,10 +119,18 @@ impl Compiled {
             && call.ty != crate::types::Type::Double;
         Ok(Compiled {
             aggregator,
+            direct_update: DirectUpdate::of(function_name(call), &call.args),
             can_overflow,
             args: Program::all(&call.args, host)?,
             text: call.to_string(),
         })
+    }
+
+    /// Adds a row by the fast path, and returns whether that was possible.
+    #[inline(always)]
+    fn add_directly(&self, state: &mut Value, row: &[Value]) -> bool {
+        let Some(update) = self.direct_update else { return false };
+        update.apply(state, row).is_some()
     }
 
     fn overflow(&self, failure: ValueError) -> AggregationError {
@@ -217,6 +229,7 @@ impl Aggregation {
 
     /// Adds a row to the states of all aggregate functions, or to none on an error. Returns their
     /// approximate memory growth in bytes.
+    #[inline]
     pub fn add(
         &self,
         states: &mut [Value],
@@ -241,8 +254,11 @@ impl Aggregation {
         self.add_to_sums(states, row, sequence)?;
 
         let mut grown = 0;
-        let all = self.calls.iter().zip(&mut *states).enumerate();
-        for (index, (call, state)) in all.filter(|(_, (call, _))| !call.can_overflow) {
+        for (index, call) in self.calls.iter().enumerate() {
+            let state = &mut states[index];
+            if call.can_overflow || call.add_directly(state, row) {
+                continue;
+            }
             call.with_args(row, |args| {
                 self.check_empty_result(index, state, args);
                 let before = length(state);
@@ -280,7 +296,10 @@ impl Aggregation {
         sequence: i64,
     ) -> Result<(), AggregationError> {
         let sums = || self.calls.iter().enumerate().filter(|(_, call)| call.can_overflow);
-        for (index, call) in sums() {
+        for (index, call) in self.calls.iter().enumerate() {
+            if !call.can_overflow || call.add_directly(&mut states[index], row) {
+                continue;
+            }
             let added = call.with_args(row, |args| {
                 self.check_empty_result(index, &states[index], args);
                 call.aggregator.add(&mut states[index], args, sequence)

@@ -135,6 +135,7 @@ impl Program {
 
     /// If the expression is a plain column reference, borrows that column's value from `row`
     /// without copying it.
+    #[inline]
     pub fn column<'a>(&self, row: &'a [Value]) -> Option<&'a Value> {
         if let Kind::Column(index) = self.root.kind { Some(&row[index]) } else { None }
     }
