@@ -59,7 +59,9 @@ pub use planner::{
     Bounds, Input, Insert, NewTopic, PROCESSING_LOG, Planned, Planner, Prepared, Select,
     processing_log_source,
 };
-pub use record::{KeyRewriter, RecordReader, RecordWriter, describe_bytes};
+pub use record::{
+    KeyRewriter, QueuedRecord, RecordBlock, RecordQueue, RecordReader, RecordWriter, describe_bytes,
+};
 pub use runtime::{Built, Decoded, InputDecoder, Next, ResultRow, Run, TableStore, WriteLimits};
 pub use source::{Column, ColumnRole, KeyWindow, Source, SourceKind, TimestampColumn};
 pub use types::{Field, Type};

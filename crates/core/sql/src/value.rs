@@ -58,6 +58,17 @@ impl Value {
         Value::Struct(Arc::new(fields.into_iter().collect()))
     }
 
+    /// Assigns a value, without calling the destructor of a NULL or a number.
+    #[inline(always)]
+    pub(crate) fn set(&mut self, value: Value) {
+        if let Value::Null | Value::Integer(_) | Value::BigInt(_) | Value::Double(_) = self {
+            std::mem::forget(std::mem::replace(self, value));
+        } else {
+            *self = value;
+        }
+    }
+
+    #[inline]
     pub fn is_null(&self) -> bool {
         matches!(self, Value::Null)
     }
@@ -170,7 +181,11 @@ impl Value {
     /// An estimate of the memory that the value occupies.
     #[inline]
     pub fn byte_size(&self) -> usize {
-        size_of::<Value>() + if self.is_null() { 0 } else { self.heap_size() }
+        let heap_size = match self {
+            Value::Null | Value::Integer(_) | Value::BigInt(_) | Value::Double(_) => 0,
+            _ => self.heap_size(),
+        };
+        size_of::<Value>() + heap_size
     }
 
     fn heap_size(&self) -> usize {
@@ -231,7 +246,13 @@ impl PartialOrd for Value {
 
 impl PartialEq for Value {
     fn eq(&self, other: &Value) -> bool {
-        std::mem::discriminant(self) == std::mem::discriminant(other) && self.cmp(other).is_eq()
+        match (self, other) {
+            (Value::String(a), Value::String(b)) => a == b,
+            _ => {
+                std::mem::discriminant(self) == std::mem::discriminant(other)
+                    && self.cmp(other).is_eq()
+            }
+        }
     }
 }
 

@@ -415,6 +415,7 @@ pub(super) struct FieldSet {
 }
 
 impl FieldSet {
+    #[inline(always)]
     pub fn insert(&mut self, index: usize) {
         match index.checked_sub(64) {
             None => self.low |= 1 << index,

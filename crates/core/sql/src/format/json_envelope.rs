@@ -21,15 +21,15 @@ pub(crate) struct Envelope<'a> {
 impl<'a> Envelope<'a> {
     /// A quick test that every envelope passes, and nearly no other record.
     #[inline]
-    pub fn may_be(text: &str) -> bool {
-        text.trim_ascii_start().strip_prefix('{').is_some_and(|members| {
+    pub fn may_be(bytes: &[u8]) -> bool {
+        bytes.trim_ascii_start().strip_prefix(b"{").is_some_and(|members| {
             let first = members.trim_ascii_start();
-            first.starts_with("\"schema\"") || first.starts_with("\"payload\"")
+            first.starts_with(b"\"schema\"") || first.starts_with(b"\"payload\"")
         })
     }
 
     pub fn parse(text: &'a str) -> Option<Envelope<'a>> {
-        Envelope::may_be(text).then(|| serde_json::from_str(text).ok())?
+        Envelope::may_be(text.as_bytes()).then(|| serde_json::from_str(text).ok())?
     }
 
     /// Whether a column has the name of one of the envelope's own members.

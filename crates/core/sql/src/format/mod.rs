@@ -8,11 +8,13 @@
 mod avro;
 pub(crate) mod correction;
 pub(crate) mod delimited;
+pub(crate) mod dictionary;
 pub(crate) mod internal;
 pub(crate) mod json;
 pub(crate) mod json_envelope;
 pub(crate) mod json_logical;
 pub(crate) mod json_object;
+mod json_scanner;
 pub(crate) mod json_schema;
 pub(crate) mod kafka;
 pub(crate) mod logical;

@@ -3,6 +3,7 @@
 
 pub(crate) mod infer;
 mod key_rewriter;
+mod queue;
 mod resolutions;
 mod rows;
 
@@ -19,6 +20,7 @@ use crate::types::Type;
 use crate::value::{Row, Value};
 
 pub use key_rewriter::KeyRewriter;
+pub use queue::{QueuedRecord, RecordBlock, RecordQueue};
 pub(crate) use rows::{RowReader, RowWriter, holds};
 
 /// Serializes rows for the topic of a source.

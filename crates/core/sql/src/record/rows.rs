@@ -9,6 +9,7 @@ use super::resolutions::{EnvelopeResolution, Resolutions, unavailable};
 use crate::error::{Error, Result, ValueError};
 use crate::expr::scope::PSEUDO_COLUMNS;
 use crate::format::correction::Correction;
+use crate::format::dictionary::Dictionaries;
 use crate::format::json::{self, Fields, Fit, Seed};
 use crate::format::json_envelope::Envelope;
 use crate::format::json_object::ObjectReader;
@@ -73,6 +74,7 @@ impl RowReader {
         .with_object_reader())
     }
 
+    #[inline]
     fn fields(&self) -> Fields<'_> {
         Fields {
             fields: &self.columns,
@@ -117,6 +119,13 @@ impl RowReader {
             self.check_whole_key(field.topic, bytes, &row);
         }
         Ok(row)
+    }
+
+    /// Whether reading this key is certain to raise neither an error nor a warning.
+    #[inline]
+    pub fn is_plain_key(&self, bytes: &[u8]) -> bool {
+        matches!((self.spec.format, &self.record_type), (Format::Kafka, Type::String))
+            && !bytes.starts_with(b"{")
     }
 
     /// Warns if a key's only column has taken a whole JSON object for its value, although the
@@ -183,24 +192,28 @@ impl RowReader {
 
     /// Deserializes like [`RowReader::read`], but reuses `row` for a flat JSON object. `row` must
     /// contain only NULLs, and may keep extra NULLs after the columns.
+    #[inline(always)]
     pub fn read_into(
         &self,
         field: topology::Field<'_>,
         bytes: &[u8],
         row: &mut Row,
+        dictionaries: &mut Dictionaries,
     ) -> Result<(), FormatError> {
         if let Some(reader) = &self.object_reader
             && self.spec.format == Format::Json
             && !self.spec.unwrapped
             && !self.columns.is_empty()
-            && let Ok(text) = std::str::from_utf8(without_prefix(bytes))
-            && !Envelope::may_be(text)
+            && let json = without_prefix(bytes)
+            && !Envelope::may_be(json)
         {
             if row.len() < self.columns.len() {
                 row.resize_with(self.capacity, Value::default);
             }
-            if reader.read_into(&self.fields(), text, row).is_some() {
-                self.check_timestamps(field.topic, row);
+            if reader.read_into(&self.fields(), json, row, dictionaries).is_some() {
+                if !self.timestamps.is_empty() {
+                    self.check_timestamps(field.topic, row);
+                }
                 return Ok(());
             }
         }
@@ -340,6 +353,7 @@ pub(super) fn id_header(field: topology::Field<'_>) -> Option<&[u8]> {
 }
 
 /// Strips a leading schema id or GUID, if there is one. No JSON begins with those magic bytes.
+#[inline]
 fn without_prefix(bytes: &[u8]) -> &[u8] {
     match bytes {
         [0, _, _, _, _, rest @ ..] => rest,

@@ -10,9 +10,10 @@ use headwater_topology::{
 
 use super::source::{Envelope, RowBuilder, TopicFormat};
 use crate::error::Result;
+use crate::format::dictionary::Dictionaries;
 use crate::host::Host;
 use crate::plan::Pipeline;
-use crate::source::KeyWindow;
+use crate::source::{KeyWindow, SourceKind};
 use crate::timestamp::TimestampReader;
 use crate::value::Row;
 
@@ -20,6 +21,8 @@ pub(super) type Key = (Row, Option<Window>);
 
 enum KeyFormat {
     Unused,
+    /// The query does not use the key, but an invalid key makes its record unreadable.
+    Checked(Box<TopicFormat>),
     Plain(Box<TopicFormat>),
     Windowed(Box<dyn Format<Windowed<Row>>>),
 }
@@ -40,12 +43,14 @@ impl Decoder {
         let key = TopicFormat::key(&source.key_format, source.fields(Part::Key), host)?;
         let uses_key =
             pipeline.used[source.fields(Part::Value).len()..source.columns.len()].contains(&true);
+        let needs_key = uses_key || source.kind == SourceKind::Table || source.timestamp.is_some();
         let value = TopicFormat::value(pipeline, host)?;
         Ok(Decoder {
             topic: source.topic.clone(),
             key: match source.window.map(KeyWindow::size_ms) {
                 _ if source.is_inferred() && !uses_key => KeyFormat::Unused,
-                None => KeyFormat::Plain(Box::new(key)),
+                None if needs_key => KeyFormat::Plain(Box::new(key)),
+                None => KeyFormat::Checked(Box::new(key)),
                 Some(Some(size_ms)) => {
                     KeyFormat::Windowed(Box::new(TimeWindowed::new(key, millis(size_ms as u64))))
                 }
@@ -57,11 +62,17 @@ impl Decoder {
         })
     }
 
+    #[inline(always)]
     pub fn key(&self, record: &InputRecord<'_>) -> Result<Key, FormatError> {
         let field = Field { topic: &self.topic, part: Part::Key, headers: &record.headers };
         match (&self.key, record.key) {
             (KeyFormat::Unused, _) | (_, None) => Ok((Row::new(), None)),
-            (KeyFormat::Plain(format), Some(bytes)) => Ok((format.decode(field, bytes)?, None)),
+            (KeyFormat::Checked(format), Some(bytes)) if format.reader.is_plain_key(bytes) => {
+                Ok((Row::new(), None))
+            }
+            (KeyFormat::Checked(format) | KeyFormat::Plain(format), Some(bytes)) => {
+                Ok((format.decode(field, bytes)?, None))
+            }
             (KeyFormat::Windowed(format), Some(bytes)) => {
                 format.decode(field, bytes).map(|it| (it.key, Some(it.window)))
             }
@@ -70,24 +81,25 @@ impl Decoder {
 
     /// Decodes a record into its row (`None` for a null value) and timestamp. `buffer` must contain
     /// only NULLs, and is not cleared after a row or an error.
+    #[inline(always)]
     pub fn row<'a>(
         &self,
         (key, window): &Key,
         partition: i32,
         record: &InputRecord<'_>,
         buffer: &'a mut Row,
+        dictionaries: &mut Dictionaries,
     ) -> Result<(Option<&'a Row>, i64), FormatError> {
         let field = Field { topic: &self.topic, part: Part::Value, headers: &record.headers };
         if let Some(bytes) = record.value {
-            self.value.reader.read_into(field, bytes, buffer)?;
+            self.value.reader.read_into(field, bytes, buffer, dictionaries)?;
         }
         let has_row = record.value.is_some() && !self.builder.is_null(buffer);
 
-        let timestamp = self
-            .timestamp
-            .as_ref()
-            .map(|reader| reader.read(key, has_row.then_some(&buffer[..]), record.timestamp));
-        let timestamp = timestamp.transpose()?.unwrap_or(record.timestamp);
+        let timestamp = match &self.timestamp {
+            Some(reader) => reader.read(key, has_row.then_some(&buffer[..]), record.timestamp)?,
+            None => record.timestamp,
+        };
 
         if has_row {
             self.builder.complete(

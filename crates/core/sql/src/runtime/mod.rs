@@ -82,9 +82,7 @@ impl Run {
         match &mut self.engine {
             Engine::Push(push) => push.feed(input, partition, record),
             Engine::History(history) => match history.decoder() {
-                Some(decoder) => {
-                    history.feed(&mut decoder.decode(&mut std::iter::once((partition, record))))
-                }
+                Some(decoder) => history.feed(&mut decoder.decode_one(partition, &record)),
                 None => Ok(()),
             },
         }

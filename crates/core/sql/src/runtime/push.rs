@@ -166,7 +166,11 @@ impl Push {
         let Some(decoder) = &self.time_decoders[input] else { return record.timestamp };
         decoder
             .key(record)
-            .and_then(|key| decoder.row(&key, 0, record, &mut Vec::new()).map(|(_, time)| time))
+            .and_then(|key| {
+                decoder
+                    .row(&key, 0, record, &mut Vec::new(), &mut Default::default())
+                    .map(|(_, time)| time)
+            })
             .unwrap_or(-1)
     }
 

@@ -153,22 +153,29 @@ impl RowBuilder {
     }
 
     /// Whether a value that was read represents null.
+    #[inline]
     pub fn is_null(&self, value: &[Value]) -> bool {
         value.len() < self.value_count
     }
 
+    #[inline(always)]
     pub fn complete(&self, row: &mut Row, envelope: &Envelope<'_>) {
-        let Envelope { key: (key, window), headers, timestamp, partition, offset } = *envelope;
         for &index in &self.unused_values {
             if !row[index].is_null() {
-                row[index] = Value::Null;
+                row[index].set(Value::Null);
             }
         }
 
-        if !self.uses_envelope {
-            return row.resize_with(self.value_count + self.appended.len(), Value::default);
+        let width = self.value_count + self.appended.len();
+        if self.uses_envelope {
+            self.append(row, envelope);
+        } else if row.len() != width {
+            row.resize_with(width, Value::default);
         }
+    }
 
+    fn append(&self, row: &mut Row, envelope: &Envelope<'_>) {
+        let Envelope { key: (key, window), headers, timestamp, partition, offset } = *envelope;
         row.truncate(self.value_count);
         row.extend(self.appended.iter().map(|column| {
             match column {

@@ -1,5 +1,7 @@
 //! The tests of the SQL engine, on topics and a registry in memory.
 
+mod allocations;
+mod fast_paths;
 mod formats;
 mod functions;
 mod logical_types;

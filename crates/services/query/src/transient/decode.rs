@@ -4,11 +4,9 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use headwater_client::consumer::SharedRecord;
-use headwater_sql::{Decoded, InputDecoder};
+use headwater_sql::{Decoded, InputDecoder, RecordQueue};
 use tokio::task::JoinHandle;
 
-use super::input_record;
 use crate::failure::{Failure, Result};
 use crate::server::cores;
 
@@ -18,7 +16,7 @@ const MAX_THREADS: usize = 8;
 
 /// A decoding task. It returns the rows decoded from a chunk, and the records left over once the
 /// memory limit was reached.
-type Job = JoinHandle<(Decoded, Vec<SharedRecord>)>;
+type Job = JoinHandle<(Decoded, RecordQueue)>;
 
 pub(super) struct ParallelDecoder {
     decoder: Arc<InputDecoder>,
@@ -37,7 +35,7 @@ impl ParallelDecoder {
         self.jobs.len() >= self.threads || self.jobs.front().is_some_and(Job::is_finished)
     }
 
-    pub(super) fn push(&mut self, records: Vec<SharedRecord>) {
+    pub(super) fn push(&mut self, records: RecordQueue) {
         self.jobs.extend(self.spawn(records));
     }
 
@@ -53,17 +51,11 @@ impl ParallelDecoder {
         Ok(Some(decoded))
     }
 
-    fn spawn(&self, mut records: Vec<SharedRecord>) -> Option<Job> {
+    fn spawn(&self, mut records: RecordQueue) -> Option<Job> {
         if records.is_empty() {
             return None;
         }
         let decoder = Arc::clone(&self.decoder);
-        Some(tokio::task::spawn_blocking(move || {
-            let mut inputs = records.iter().map(|it| (it.partition(), input_record(it)));
-            let decoded = decoder.decode(&mut inputs);
-            let taken = records.len() - inputs.len();
-            records.drain(..taken);
-            (decoded, records)
-        }))
+        Some(tokio::task::spawn_blocking(move || (decoder.decode(&mut records), records)))
     }
 }

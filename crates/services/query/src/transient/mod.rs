@@ -15,10 +15,9 @@ mod topics;
 
 use std::sync::Arc;
 
-use headwater_client::consumer::SharedRecord;
 use headwater_host::AclOperation;
 use headwater_sql::{Field, Host as _, ResultRow, Select, Type, Value, describe_bytes};
-use headwater_streams::topology::{InputRecord, Part};
+use headwater_streams::topology::Part;
 use tokio::task::block_in_place;
 
 use crate::catalog::State;
@@ -176,17 +175,6 @@ impl Query {
     }
 }
 
-fn input_record(record: &SharedRecord) -> InputRecord<'_> {
-    let record = record.record();
-    InputRecord {
-        offset: record.offset(),
-        timestamp: record.timestamp(),
-        key: record.key(),
-        value: record.value(),
-        headers: record.owned_headers(),
-    }
-}
-
 fn row_bytes(rows: &[ResultRow]) -> usize {
     rows.iter().flat_map(|row| &row.values).map(Value::byte_size).sum()
 }
@@ -218,7 +206,7 @@ async fn print(
 
         let mut rows = Vec::new();
         block_in_place(|| {
-            for record in records {
+            for record in records.iter() {
                 if seen.is_multiple_of(interval) && limit > 0 {
                     let [key, value] = [(Part::Key, record.key()), (Part::Value, record.value())]
                         .map(|(part, bytes)| {
@@ -228,7 +216,7 @@ async fn print(
                         });
                     rows.push(ResultRow {
                         values: vec![
-                            Value::Timestamp(record.record().timestamp()),
+                            Value::Timestamp(record.timestamp()),
                             key,
                             value,
                             record.partition().into(),

@@ -1,15 +1,15 @@
 //! Runs a push query.
 
+use std::iter::Peekable;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_client::consumer::SharedRecord;
-use headwater_sql::{ResultRow, Run, Select, SourceKind};
+use headwater_sql::{QueuedRecord, ResultRow, Run, Select, SourceKind};
 use tokio::task::block_in_place;
 use tokio::time::Instant;
 
 use super::scan::Scan;
-use super::{MAX_ROW_BYTES, Output, input_record, row_bytes, skip_to_end};
+use super::{MAX_ROW_BYTES, Output, row_bytes, skip_to_end};
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::Result;
@@ -120,7 +120,7 @@ impl Push {
         output: &mut Output,
     ) -> Result<()> {
         let Push { select, run, .. } = self;
-        let input_of = |record: &SharedRecord| {
+        let input_of = |record: QueuedRecord<'_>| {
             select
                 .inputs
                 .iter()
@@ -137,11 +137,11 @@ impl Push {
             // have lower indexes, so at equal times a table update is processed before the stream
             // record that looks it up.
             let records = block_in_place(|| {
-                scan.merge(|it| (run.merge_time(input_of(it), &input_record(it)), input_of(it)))
+                scan.merge(|it| (run.merge_time(input_of(it), &it.to_input()), input_of(it)))
             });
-            let mut records = records.iter();
+            let mut records = records.iter().peekable();
             while let Some(rows) = feed_some(run, &mut records, |run, it| {
-                run.feed(input_of(it), it.partition(), input_record(it))
+                run.feed(input_of(it), it.partition(), it.to_input())
             })? {
                 output.rows(rows).await;
             }
@@ -164,12 +164,12 @@ impl Push {
 
 /// Feeds records to a push query and returns the result rows, stopping once they reach
 /// `MAX_ROW_BYTES`. `None` if no records remain or the query has finished.
-fn feed_some(
+fn feed_some<'a>(
     run: &mut Run,
-    records: &mut std::slice::Iter<'_, SharedRecord>,
-    feed: impl Fn(&mut Run, &SharedRecord) -> std::result::Result<(), headwater_sql::Error>,
+    records: &mut Peekable<impl Iterator<Item = QueuedRecord<'a>>>,
+    feed: impl Fn(&mut Run, QueuedRecord<'_>) -> std::result::Result<(), headwater_sql::Error>,
 ) -> Result<Option<Vec<ResultRow>>> {
-    if records.len() == 0 || run.is_done() {
+    if records.peek().is_none() || run.is_done() {
         return Ok(None);
     }
     block_in_place(|| {

@@ -1,15 +1,15 @@
 //! Reads ranges of partitions with a caller's credentials, merged in the order of their timestamps.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet, BinaryHeap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use std::time::Duration;
 
 use headwater_client::TopicPartition;
 use headwater_client::admin::IsolationLevel;
-use headwater_client::consumer::{Discontinuity, DiscontinuityKind, ResetPolicy, SharedRecord};
+use headwater_client::consumer::{Batch, Consumer, Discontinuity, DiscontinuityKind, ResetPolicy};
 use headwater_client::shared::{SharedAdmin, SharedConsumer};
 use headwater_host::AclOperation;
-use headwater_sql::KeyPlacement;
+use headwater_sql::{KeyPlacement, QueuedRecord, RecordBlock, RecordQueue};
 use headwater_streams::topology::{Cause, RawRecord};
 use tokio::time::Instant;
 
@@ -44,8 +44,8 @@ struct Part {
     range: Range,
     /// The next offset to fetch.
     position: i64,
-    /// The partition's fetched records that await processing, each with its [`size`].
-    queue: VecDeque<(SharedRecord, usize)>,
+    /// The partition's fetched records that await processing.
+    queue: RecordQueue,
     is_paused: bool,
     /// Records before this offset can be merged without waiting for idle partitions.
     released_end: i64,
@@ -62,7 +62,7 @@ impl Part {
             released_end: range.end,
             waiting_end: range.end,
             range,
-            queue: VecDeque::new(),
+            queue: RecordQueue::default(),
             is_paused: false,
         }
     }
@@ -80,7 +80,7 @@ impl Part {
     /// Whether the next record must still wait for idle partitions, which may receive an earlier
     /// record.
     fn is_unreleased(&self) -> bool {
-        self.queue.front().is_some_and(|(record, _)| record.offset() >= self.released_end)
+        self.queue.front().is_some_and(|record| record.offset() >= self.released_end)
     }
 }
 
@@ -106,15 +106,6 @@ pub(super) struct Scan {
     /// The time at which the scan stops waiting for idle partitions and releases the buffered
     /// records; `None` if it is not waiting.
     release_at: Option<Instant>,
-}
-
-fn size(record: &SharedRecord) -> usize {
-    let length = |bytes: Option<&[u8]>| bytes.map_or(0, <[u8]>::len);
-    let mut bytes = size_of::<SharedRecord>() + length(record.key()) + length(record.value());
-    for (name, value) in record.record().headers() {
-        bytes += name.len() + length(value);
-    }
-    bytes
 }
 
 impl Scan {
@@ -166,8 +157,8 @@ impl Scan {
 
     /// Returns the scan's next records, merged by timestamp. The list may be empty; `None` means
     /// that the scan has ended.
-    pub(super) async fn next(&mut self) -> Result<Option<Vec<SharedRecord>>> {
-        Ok(self.fill().await?.then(|| self.merge(|it| it.record().timestamp())))
+    pub(super) async fn next(&mut self) -> Result<Option<RecordQueue>> {
+        Ok(self.fill().await?.then(|| self.merge(|it| it.timestamp())))
     }
 
     /// Whether the scan has consumed all records that existed when it started, and has no fetched
@@ -289,16 +280,20 @@ impl Scan {
             }
         }
 
-        if !paused.is_empty() {
-            self.consumer.pause(&paused).await?;
-        }
-        if !resumed.is_empty() {
-            self.consumer.resume(&resumed).await?;
-        }
+        // These steps are one call, because each call wakes the client's thread.
+        let poll = async move |consumer: &Consumer| -> headwater_client::Result<_> {
+            if !paused.is_empty() {
+                consumer.pause(&paused)?;
+            }
+            if !resumed.is_empty() {
+                consumer.resume(&resumed)?;
+            }
+            Ok((consumer.poll(timeout).await?, consumer.positions()))
+        };
 
         let began = Instant::now();
         let read_before = self.offsets_read();
-        let polled = match self.consumer.poll_batch(timeout).await {
+        let (polled, positions) = match self.consumer.run(poll).await? {
             Ok(polled) => polled,
             Err(error) => {
                 let discontinuity = error.discontinuity().cloned().ok_or(error)?;
@@ -306,17 +301,8 @@ impl Scan {
             }
         };
 
-        for (partition, records) in polled.into_partitions() {
-            let Some(part) = self.parts.get_mut(&partition) else { continue };
-            for record in records {
-                if self.follows || record.offset() < part.range.end {
-                    let bytes = size(&record);
-                    self.buffered_bytes += bytes;
-                    part.queue.push_back((record, bytes));
-                }
-            }
-        }
-        for (partition, position) in self.consumer.positions().await? {
+        self.enqueue(&polled);
+        for (partition, position) in positions {
             self.parts
                 .entry(partition)
                 .and_modify(|part| part.position = part.position.max(position.offset));
@@ -335,16 +321,43 @@ impl Scan {
         }
     }
 
+    /// Copies the polled records that are within the scan's ranges to their partitions' queues.
+    fn enqueue(&mut self, polled: &Batch) {
+        let mut records = polled.records();
+        let mut next = records.next();
+        while let Some(first) = next {
+            let part = self.parts.get_mut(&first.place()).expect("only parts are assigned");
+            let mut block = RecordBlock::new(first.topic, first.partition);
+
+            // The records of one partition borrow the same topic name.
+            while let Some(record) = next
+                && record.partition == first.partition
+                && std::ptr::eq(record.topic, first.topic)
+                && !block.is_full()
+            {
+                let offset = record.offset();
+                if self.follows || offset < part.range.end {
+                    block.push(offset, record.timestamp(), record.key(), record.value());
+                    for (name, value) in record.headers() {
+                        block.push_header(name, value);
+                    }
+                }
+                next = records.next();
+            }
+
+            self.buffered_bytes -= part.queue.byte_size();
+            part.queue.push(block);
+            self.buffered_bytes += part.queue.byte_size();
+        }
+    }
+
     /// Merges the partitions' buffered records in the given `order` and returns the next ones.
     /// Unless the memory limit is reached, the merge stops as soon as a record that is not fetched
     /// yet could be next in that order.
-    pub(super) fn merge<T: Ord>(
-        &mut self,
-        order: impl Fn(&SharedRecord) -> T,
-    ) -> Vec<SharedRecord> {
+    pub(super) fn merge<T: Ord>(&mut self, order: impl Fn(QueuedRecord<'_>) -> T) -> RecordQueue {
         let mut parts: Vec<&mut Part> = self.parts.values_mut().collect();
         let head = |index: usize, part: &Part| {
-            part.queue.front().map(|(record, _)| Reverse((order(record), index)))
+            part.queue.front().map(|record| Reverse((order(record), index)))
         };
         let mut heads: BinaryHeap<_> =
             parts.iter().enumerate().filter_map(|(index, part)| head(index, part)).collect();
@@ -352,36 +365,47 @@ impl Scan {
         let mut is_blocked = parts.iter().any(|part| part.blocks());
         let mut has_empty_part = parts.iter().any(|part| part.queue.is_empty());
         self.is_waiting = false;
-        let mut records =
-            Vec::with_capacity(POLL_RECORDS.min(parts.iter().map(|part| part.queue.len()).sum()));
-        let until_bytes = self.buffered_bytes.saturating_sub(MAX_MERGED_BYTES);
-        let mut first = heads.pop();
+        let mut records = RecordQueue::default();
 
-        while (!is_blocked || self.buffered_bytes > MAX_BUFFERED_BYTES)
+        while let excess_bytes = self.buffered_bytes.saturating_sub(MAX_BUFFERED_BYTES)
+            && (!is_blocked || excess_bytes > 0)
             && records.len() < POLL_RECORDS
-            && self.buffered_bytes > until_bytes
-            && let Some(Reverse((_, index))) = first
+            && records.byte_size() < MAX_MERGED_BYTES
+            && let Some(Reverse((_, index))) = heads.pop()
         {
-            if has_empty_part
-                && self.idle_timeout.is_some()
-                && self.buffered_bytes <= MAX_BUFFERED_BYTES
-                && parts[index].is_unreleased()
-            {
+            let part = &mut *parts[index];
+            let may_wait = has_empty_part && self.idle_timeout.is_some() && excess_bytes == 0;
+            if may_wait && part.is_unreleased() {
                 self.is_waiting = true;
                 break;
             }
-            let Some((record, bytes)) = parts[index].queue.pop_front() else { break };
-            self.buffered_bytes -= bytes;
-            records.push(record);
 
-            is_blocked |= parts[index].blocks();
-            has_empty_part |= parts[index].queue.is_empty();
-            first = head(index, parts[index]);
-            // Update the merge heap only when another partition has the earliest record, which
-            // saves heap operations for consecutive records of one partition.
-            if first.as_ref() < heads.peek() {
-                heads.extend(first);
-                first = heads.pop();
+            // Take this partition's records until one of the conditions above can change, or
+            // another partition has an earlier record.
+            let end_offset = if may_wait { part.released_end } else { i64::MAX };
+            let max_count = POLL_RECORDS - records.len();
+            let room = MAX_MERGED_BYTES - records.byte_size();
+            let max_bytes = if excess_bytes > 0 { room.min(excess_bytes) } else { room };
+            let other_head = heads.peek();
+            let mut own_head = None;
+            self.buffered_bytes -= part.queue.byte_size();
+            part.queue.move_run(&mut records, |record, count, bytes| {
+                if count >= max_count || bytes >= max_bytes || record.offset() >= end_offset {
+                    return false;
+                }
+                let position = (order(record), index);
+                let is_next = other_head.is_none_or(|Reverse(other)| position < *other);
+                if !is_next {
+                    own_head = Some(Reverse(position));
+                }
+                is_next
+            });
+            self.buffered_bytes += part.queue.byte_size();
+
+            is_blocked |= part.blocks();
+            has_empty_part |= part.queue.is_empty();
+            if let Some(own_head) = own_head.or_else(|| head(index, part)) {
+                heads.push(own_head);
             }
         }
 
@@ -413,15 +437,14 @@ pub(crate) async fn sample(call: &Call, topic: &str, count: usize) -> Result<Vec
             && bytes < MAX_BUFFERED_BYTES
             && let Some(records) = scan.next().await?
         {
-            for record in records {
-                bytes += size(&record);
-                let record = record.to_owned();
-                if record.value.is_some() && sampled.len() < count {
+            bytes += records.byte_size();
+            for record in records.iter() {
+                if record.value().is_some() && sampled.len() < count {
                     sampled.push(RawRecord {
-                        key: record.key,
-                        value: record.value,
-                        timestamp: record.timestamp,
-                        headers: record.headers,
+                        key: record.key().map(<[u8]>::to_vec),
+                        value: record.value().map(<[u8]>::to_vec),
+                        timestamp: record.timestamp(),
+                        headers: record.headers(),
                     });
                 }
             }

@@ -35,6 +35,7 @@ pub(super) struct Groups {
 
 const NO_WINDOW: Window = Window { start: 0, end: 0 };
 
+#[inline(always)]
 fn hash(seed: usize, key: &[Value]) -> u64 {
     let mut hasher = FxHasher::with_seed(seed);
     Value::hash_slice(key, &mut hasher);
@@ -79,14 +80,21 @@ impl Groups {
         self.sequence += 1;
         let aggregation = &self.aggregation;
         let sequence = self.sequence;
-        let mut grown = 0;
-
         let seed = self.hash_seed;
-        let entry = self.groups.entry(
-            hash(seed, key),
-            |(known, _)| known == key,
-            |(known, _)| hash(seed, known),
-        );
+        let key_hash = hash(seed, key);
+
+        // Most rows belong to a known group that has no windows.
+        if self.shape.is_none()
+            && let Some((_, windows)) = self.groups.find_mut(key_hash, |(known, _)| known == key)
+        {
+            let grown = aggregation.add(&mut windows[0].1, row, sequence)?;
+            self.bytes += grown;
+            return Ok(grown);
+        }
+
+        let mut grown = 0;
+        let entry =
+            self.groups.entry(key_hash, |(known, _)| known == key, |(known, _)| hash(seed, known));
         let new_group = || {
             grown += size_of::<(Row, Windows)>() + row_bytes(key);
             (key.to_vec(), Vec::with_capacity(1))

@@ -10,9 +10,11 @@ use super::spill::Version;
 use super::table::Table;
 use crate::error::{Error, ErrorKind, Result};
 use crate::expr::eval::Program;
+use crate::format::dictionary::Dictionaries;
 use crate::host::Host;
 use crate::plan::Pipeline;
 use crate::planner::Select;
+use crate::record::RecordQueue;
 use crate::runtime::decoder::{Decoder, Key};
 use crate::runtime::report;
 use crate::runtime::source::is_null_key;
@@ -60,15 +62,45 @@ pub struct InputDecoder {
 
 /// Decoded records, in their order, for [`Run::feed_decoded`](crate::Run::feed_decoded).
 pub struct Decoded {
-    pub(super) items: IntoIter<Item>,
+    items: IntoIter<Item>,
     /// The values of the used columns of all [`Item::Row`]s in one flat list, which avoids an
     /// allocation per row.
-    pub(super) values: IntoIter<Value>,
+    values: IntoIter<Value>,
+    events: IntoIter<Event>,
 }
 
 impl Decoded {
+    #[inline]
     pub fn is_empty(&self) -> bool {
         self.items.len() == 0
+    }
+}
+
+/// The state of one call of [`InputDecoder::decode`].
+#[derive(Default)]
+struct DecodedBuilder {
+    items: Vec<Item>,
+    values: Vec<Value>,
+    events: Vec<Event>,
+    byte_size: usize,
+    /// The row that is being read. It has only NULLs between two records.
+    row: Row,
+    dictionaries: Dictionaries,
+}
+
+impl DecodedBuilder {
+    fn push_event(&mut self, event: Event) {
+        self.byte_size += event.byte_size();
+        self.items.push(Item::Event);
+        self.events.push(event);
+    }
+
+    fn finish(self) -> Decoded {
+        Decoded {
+            items: self.items.into_iter(),
+            values: self.values.into_iter(),
+            events: self.events.into_iter(),
+        }
     }
 }
 
@@ -80,96 +112,127 @@ pub(super) struct StreamRow<'a> {
     pub is_accepted: bool,
 }
 
-/// The result of reading one input record: a row, a table update or an error. Errors stay in record
-/// order, so that one beyond the query's LIMIT does not fail it.
-pub(super) enum Item {
+/// The result of reading one input record.
+#[derive(Clone, Copy)]
+enum Item {
+    /// A row of a stream, which has the next values of [`Decoded::values`].
     Row { timestamp: i64, is_accepted: bool },
+    /// The next of [`Decoded::events`]. They are kept apart because they are much larger than rows.
+    Event,
+}
+
+/// A table update or an error. Errors stay in record order, so that one beyond the query's LIMIT
+/// does not fail it.
+enum Event {
     Update(Key, Version),
     Unreadable(Box<BadRecord>),
     Failure(Error),
 }
 
-impl Item {
+impl Event {
     fn byte_size(&self) -> usize {
         match self {
-            Item::Row { .. } => size_of::<Item>(),
-            Item::Update(key, version) => row_bytes(&key.0) + version.row.len(),
-            Item::Unreadable(record) => size_of::<BadRecord>() + record.reason.len(),
+            Event::Update(key, version) => row_bytes(&key.0) + version.row.len(),
+            Event::Unreadable(record) => size_of::<BadRecord>() + record.reason.len(),
             // Count a failure as the whole memory limit, so that decoding stops: the query ends at
             // this record.
-            Item::Failure(_) => MAX_DECODED_BYTES,
+            Event::Failure(_) => MAX_DECODED_BYTES,
         }
     }
 }
 
 impl InputDecoder {
-    /// Decodes records, each given with its partition, until the input ends or the decoded rows use
-    /// about 2 MiB.
-    pub fn decode(&self, records: &mut dyn Iterator<Item = (i32, InputRecord<'_>)>) -> Decoded {
-        let mut items = Vec::with_capacity(records.size_hint().0);
-        let value_count =
-            if self.is_table { 0 } else { items.capacity() * self.used_columns.len() };
-        let mut values =
-            Vec::with_capacity(value_count.min(MAX_DECODED_BYTES / size_of::<Value>()));
-        let mut buffer = Row::new();
-        let mut bytes = 0;
+    /// Decodes and removes the first records of the queue, until it is empty or the decoded rows
+    /// use about 2 MiB.
+    pub fn decode(&self, records: &mut RecordQueue) -> Decoded {
+        let value_count = if self.is_table { 0 } else { records.len() * self.used_columns.len() };
+        let mut decoded = DecodedBuilder {
+            items: Vec::with_capacity(records.len()),
+            values: Vec::with_capacity(value_count.min(MAX_DECODED_BYTES / size_of::<Value>())),
+            events: Vec::with_capacity(if self.is_table { records.len() } else { 0 }),
+            dictionaries: Dictionaries::new(self.used_columns.last().map_or(0, |last| last + 1)),
+            ..DecodedBuilder::default()
+        };
 
-        while bytes < MAX_DECODED_BYTES
-            && let Some((partition, record)) = records.next()
-        {
-            let item = self.read(partition, &record, &mut buffer).unwrap_or_else(|error| {
-                buffer.clear();
-                Some(self.refusal(partition, &record, error))
-            });
-
-            // Move the used columns out of the row buffer, which resets it to NULLs for the next
-            // record.
-            for &index in &self.used_columns {
-                let value = buffer.get_mut(index).map(std::mem::take).unwrap_or_default();
-                if matches!(item, Some(Item::Row { .. })) {
-                    bytes += value.byte_size();
-                    values.push(value);
-                }
-            }
-
-            if let Some(item) = item {
-                bytes += item.byte_size();
-                items.push(item);
+        let mut count = 0;
+        for record in records.iter() {
+            self.add(record.partition(), &record.to_input(), &mut decoded);
+            count += 1;
+            if decoded.byte_size >= MAX_DECODED_BYTES {
+                break;
             }
         }
 
-        Decoded { items: items.into_iter(), values: values.into_iter() }
+        records.discard(count);
+        decoded.finish()
     }
 
-    fn read(
+    pub(crate) fn decode_one(&self, partition: i32, record: &InputRecord<'_>) -> Decoded {
+        let mut decoded = DecodedBuilder::default();
+        self.add(partition, record, &mut decoded);
+        decoded.finish()
+    }
+
+    #[inline(always)]
+    fn add(&self, partition: i32, record: &InputRecord<'_>, decoded: &mut DecodedBuilder) {
+        if let Err(error) = self.try_add(partition, record, decoded) {
+            decoded.row.clear();
+            decoded.push_event(self.refusal(partition, record, error));
+        }
+    }
+
+    #[inline(always)]
+    fn try_add(
         &self,
         partition: i32,
         record: &InputRecord<'_>,
-        buffer: &mut Row,
-    ) -> Result<Option<Item>, FormatError> {
+        decoded: &mut DecodedBuilder,
+    ) -> Result<(), FormatError> {
         let key = self.decoder.key(record)?;
         if self.wanted_keys.as_ref().is_some_and(|keys| keys.binary_search(&key.0).is_err()) {
-            return Ok(None);
+            return Ok(());
         }
-        let (row, timestamp) = self.decoder.row(&key, partition, record, buffer)?;
+        let (row, timestamp) = self.decoder.row(
+            &key,
+            partition,
+            record,
+            &mut decoded.row,
+            &mut decoded.dictionaries,
+        )?;
         let verdict = self.filter.as_ref().and_then(|filter| filter.is_true_without_effects(row?));
         let row = row.filter(|_| verdict != Some(false));
-        if !self.is_table {
-            return Ok(row.map(|_| Item::Row { timestamp, is_accepted: verdict.is_some() }));
+
+        if !self.is_table && row.is_some() {
+            decoded.items.push(Item::Row { timestamp, is_accepted: verdict.is_some() });
+            decoded.byte_size += size_of::<Item>();
+            for &index in &self.used_columns {
+                decoded.byte_size += decoded.row[index].byte_size();
+                decoded.values.push(std::mem::take(&mut decoded.row[index]));
+            }
+            return Ok(());
         }
+
         // Emit a table update even if the filter rejected the row, because the record still
         // replaces the earlier row of its key.
-        let version = row.map(|row| Version::new(row, timestamp)).unwrap_or_default();
-        Ok((!is_null_key(&key.0)).then_some(Item::Update(key, version)))
+        if self.is_table && !is_null_key(&key.0) {
+            let version = row.map(|row| Version::new(row, timestamp)).unwrap_or_default();
+            decoded.push_event(Event::Update(key, version));
+        }
+        for &index in &self.used_columns {
+            if let Some(value) = decoded.row.get_mut(index) {
+                value.set(Value::Null);
+            }
+        }
+        Ok(())
     }
 
-    fn refusal(&self, partition: i32, record: &InputRecord<'_>, error: FormatError) -> Item {
+    fn refusal(&self, partition: i32, record: &InputRecord<'_>, error: FormatError) -> Event {
         match error {
-            FormatError::Unavailable(reason) => Item::Failure(Error::unavailable(reason)),
+            FormatError::Unavailable(reason) => Event::Failure(Error::unavailable(reason)),
             FormatError::Invalid(reason) if self.is_strict => {
-                Item::Failure(Error { kind: ErrorKind::Misfit, ..Error::new(reason) })
+                Event::Failure(Error { kind: ErrorKind::Misfit, ..Error::new(reason) })
             }
-            FormatError::Invalid(reason) => Item::Unreadable(Box::new(BadRecord {
+            FormatError::Invalid(reason) => Event::Unreadable(Box::new(BadRecord {
                 topic: self.decoder.topic.clone(),
                 partition,
                 offset: record.offset,
@@ -213,29 +276,49 @@ impl TopicInput {
         })
     }
 
-    /// Processes one decoded record. For a stream, returns its row; a table's rows are buffered
-    /// until its last record has been read.
-    pub fn feed(
+    /// Takes the next decoded record if it is a row, and returns it with its timestamp. With
+    /// `only_accepted`, the row must also be known to pass the input's filter.
+    #[inline(always)]
+    pub fn next_row(
         &mut self,
-        item: Item,
-        values: &mut IntoIter<Value>,
-    ) -> Result<Option<StreamRow<'_>>> {
-        match item {
-            Item::Row { timestamp, is_accepted } => {
-                for &index in &self.decoder.used_columns {
-                    self.row[index] =
-                        values.next().expect("a row has a value for each used column");
-                }
-                return Ok(Some(StreamRow { row: &self.row, timestamp, is_accepted }));
+        records: &mut Decoded,
+        only_accepted: bool,
+    ) -> Option<(&[Value], i64)> {
+        match *records.items.as_slice().first()? {
+            Item::Row { timestamp, is_accepted } if is_accepted || !only_accepted => {
+                records.items.next();
+                Some((self.load_row(records), timestamp))
             }
-            Item::Update(key, version) => {
+            _ => None,
+        }
+    }
+
+    #[inline(always)]
+    fn load_row(&mut self, records: &mut Decoded) -> &[Value] {
+        for &index in &self.decoder.used_columns {
+            self.row[index]
+                .set(records.values.next().expect("a row has a value for each used column"));
+        }
+        &self.row
+    }
+
+    /// Processes the next decoded record. For a stream, returns its row; a table's rows are buffered
+    /// until its last record has been read.
+    pub fn feed(&mut self, records: &mut Decoded) -> Result<Option<StreamRow<'_>>> {
+        let Some(item) = records.items.next() else { return Ok(None) };
+        if let Item::Row { timestamp, is_accepted } = item {
+            return Ok(Some(StreamRow { row: self.load_row(records), timestamp, is_accepted }));
+        }
+
+        match records.events.next().expect("each event has an item") {
+            Event::Update(key, version) => {
                 self.table.as_mut().expect("only a table has updates").update(key, version)?
             }
-            Item::Unreadable(_) if self.table.as_ref().is_some_and(Table::is_in_second_pass) => {}
-            Item::Unreadable(record) => {
+            Event::Unreadable(_) if self.table.as_ref().is_some_and(Table::is_in_second_pass) => {}
+            Event::Unreadable(record) => {
                 report(&*self.host, &UnusableRecord { cause: Cause::Unreadable, record: *record })?
             }
-            Item::Failure(error) => return Err(error),
+            Event::Failure(error) => return Err(error),
         }
         Ok(None)
     }

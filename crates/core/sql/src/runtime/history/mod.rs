@@ -28,7 +28,7 @@ use crate::planner::{Select, own_conditions};
 use crate::value::{Row, Value};
 use groups::Groups;
 pub use input::{Decoded, InputDecoder};
-use input::{Item, Shared, StreamRow, TopicInput};
+use input::{Shared, StreamRow, TopicInput};
 use join::Lookup;
 use numbering::Numbering;
 use output::Output;
@@ -75,6 +75,7 @@ struct Memory {
 }
 
 impl Memory {
+    #[inline]
     fn add(&self, bytes: usize) -> Result<()> {
         if bytes > 0 && self.used.fetch_add(bytes, Ordering::Relaxed) + bytes > self.max {
             Err(out_of_memory(self.max))
@@ -206,10 +207,9 @@ impl History {
     /// Feeds decoded records into the query, stopping early if it needs no more input or its result
     /// buffer is full. At least one record is consumed if the query needs more input.
     pub fn feed(&mut self, records: &mut Decoded) -> Result<()> {
-        while !self.has_enough()
-            && let Some(item) = records.items.next()
-        {
-            self.feed_item(item, &mut records.values)?;
+        while !self.has_enough() && !records.is_empty() {
+            self.aggregate_rows(records)?;
+            self.feed_next(records)?;
             if self.output.ready_bytes >= MAX_READY_BYTES.min(self.output.memory.free() / 4) {
                 break;
             }
@@ -217,9 +217,24 @@ impl History {
         Ok(())
     }
 
-    fn feed_item(&mut self, item: Item, values: &mut std::vec::IntoIter<Value>) -> Result<()> {
+    /// Consumes the leading rows that go straight from the input into an aggregation. They produce
+    /// no output yet, so nothing needs to be checked between them.
+    fn aggregate_rows(&mut self, records: &mut Decoded) -> Result<()> {
+        let skips_filter = self.is_filter_pushed_down;
+        if let Some(Stage::Aggregate(groups)) = self.stages.get_mut(usize::from(skips_filter))
+            && let Some(Input::Topic(input)) = self.inputs.front_mut()
+        {
+            while let Some((row, timestamp)) = input.next_row(records, skips_filter) {
+                self.output.memory.add(groups.add(row, timestamp)?)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Consumes the next record, if there is one.
+    fn feed_next(&mut self, records: &mut Decoded) -> Result<()> {
         match self.inputs.front_mut() {
-            Some(Input::Topic(input)) => match input.feed(item, values)? {
+            Some(Input::Topic(input)) => match input.feed(records)? {
                 Some(StreamRow { row, timestamp, is_accepted: true })
                     if self.is_filter_pushed_down =>
                 {
@@ -237,13 +252,13 @@ impl History {
                 None => Ok(()),
             },
             Some(Input::Subquery(branches)) => {
-                branches[0].feed_item(item, values)?;
+                branches[0].feed_next(records)?;
                 branches[0]
                     .take_rows()
                     .into_iter()
                     .try_for_each(|row| self.accept_result(row.values))
             }
-            Some(Input::Unit) | None => Ok(()),
+            Some(Input::Unit) | None => unreachable!("only a topic has a decoder"),
         }
     }
 

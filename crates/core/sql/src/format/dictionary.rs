@@ -1,0 +1,46 @@
+//! Shares the repeated strings of a column among the rows that are decoded together.
+
+use std::hash::Hasher;
+use std::sync::Arc;
+
+use hashbrown::HashTable;
+use rustc_hash::FxHasher;
+
+/// A column with this many distinct strings gains too little from a dictionary, which is then no
+/// longer searched. The limit also bounds the cost of strings with equal hashes.
+const MAX_ENTRIES: usize = 400;
+/// Longer strings are rarely repeated.
+const MAX_STRING_BYTES: usize = 64;
+
+/// The distinct strings of each column. The default has no columns, and so shares nothing.
+#[derive(Default)]
+pub(crate) struct Dictionaries(Vec<HashTable<Arc<str>>>);
+
+#[inline(always)]
+fn hash(bytes: &[u8]) -> u64 {
+    let mut hasher = FxHasher::default();
+    hasher.write(bytes);
+    hasher.finish()
+}
+
+impl Dictionaries {
+    pub fn new(column_count: usize) -> Dictionaries {
+        Dictionaries(vec![HashTable::new(); column_count])
+    }
+
+    /// The string with these bytes; `None` if they are not UTF-8.
+    pub fn string(&mut self, column: usize, bytes: &[u8]) -> Option<Arc<str>> {
+        let allocate = || std::str::from_utf8(bytes).ok().map(Arc::from);
+        let strings = match self.0.get_mut(column) {
+            Some(it) if it.len() < MAX_ENTRIES && bytes.len() <= MAX_STRING_BYTES => it,
+            _ => return allocate(),
+        };
+
+        let own_hash = hash(bytes);
+        if let Some(known) = strings.find(own_hash, |known| known.as_bytes() == bytes) {
+            return Some(Arc::clone(known));
+        }
+        let entry = strings.insert_unique(own_hash, allocate()?, |known| hash(known.as_bytes()));
+        Some(Arc::clone(entry.get()))
+    }
+}
