@@ -10,6 +10,7 @@ import json
 import os
 import re
 import signal
+import statistics
 import subprocess
 import sys
 import tempfile
@@ -26,6 +27,11 @@ from harness.services import Services
 
 PARTITIONS = 6
 MEMORY_LIMIT = 256 << 20
+HISTORY_RUNS = 5
+HISTORY_QUERIES = {
+    "GROUP BY with COUNT and SUM, 100 groups": "SELECT page, COUNT(*) n, SUM(amount) total FROM orders GROUP BY page ORDER BY page",
+    "COUNT with a filter": "SELECT COUNT(*) n FROM orders WHERE amount = 5",
+}
 IDLE_QUERIES = [
     "CREATE STREAM {} AS SELECT * FROM quiet WHERE v > 0;",
     "CREATE TABLE {} AS SELECT page, COUNT(*) n FROM quiet GROUP BY page;",
@@ -84,16 +90,24 @@ def history(broker: Broker, work: Path, scale: float) -> None:
     load(broker, work / "orders.json", orders(count))
     oracle = duckdb.connect(config={"threads": 1})
     oracle.execute(f"CREATE VIEW orders AS SELECT * FROM read_json('{work}/orders.json')")
-    print(f"| {count:,} JSON records | CPU s | Elapsed s | DuckDB, CPU s | Ratio (aim 1.5) | Results |\n| --- | ---: | ---: | ---: | ---: | --- |")
+
+    print(f"Medians of {HISTORY_RUNS} alternating runs. DuckDB {duckdb.__version__} reads the same JSON from a file, on one thread.\n\n"
+          f"| Query over {count:,} JSON records | SQL server, CPU s | DuckDB, CPU s | Ratio | Results |\n| --- | ---: | ---: | ---: | --- |")
     with running_server(broker, work, "history") as server:
-        for query in ["SELECT page, COUNT(*) n, SUM(amount) total FROM orders GROUP BY page ORDER BY page", "SELECT COUNT(*) n FROM orders WHERE amount = 5"]:
-            rows, cpu_s, elapsed_s = min((server.measure(query) for _ in range(3)), key=lambda it: it[1])
-            oracle_s = float("inf")
-            for _ in range(3):
+        for name, query in HISTORY_QUERIES.items():
+            own_times, oracle_times = [], []
+            is_equal = True
+            for _ in range(HISTORY_RUNS):
+                rows, cpu_s, _ = server.measure(query)
+                own_times.append(cpu_s)
+
                 began = time.process_time()
                 expected = oracle.execute(query).fetchall()
-                oracle_s = min(oracle_s, time.process_time() - began)
-            print(f"| `{query}` | {cpu_s:.2f} | {elapsed_s:.2f} | {oracle_s:.2f} | {cpu_s / oracle_s:.1f} | {'equal' if rows == expected else 'DIFFERENT'} |")
+                oracle_times.append(time.process_time() - began)
+                is_equal &= rows == expected
+
+            own_s, oracle_s = statistics.median(own_times), statistics.median(oracle_times)
+            print(f"| {name} | {own_s:.2f} | {oracle_s:.2f} | {own_s / oracle_s:.2f} | {'equal' if is_equal else 'DIFFERENT'} |")
 
 
 def table(broker: Broker, work: Path, scale: float) -> None:
