@@ -33,7 +33,8 @@ pub(crate) struct Manifest {
     /// Group settings, by group id.
     #[serde(default)]
     pub group_settings: BTreeMap<String, Settings>,
-    /// The data that the last backup run could not copy or verify.
+    /// The data that the last backup run could not copy or verify, and what earlier runs could not
+    /// copy of the topics that it left out.
     #[serde(default)]
     pub failures: Losses,
     /// Data loss messages that a later backup run could not detect again. The manifest keeps them

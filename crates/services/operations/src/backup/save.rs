@@ -345,7 +345,11 @@ impl Run<'_> {
         report.losses =
             std::mem::take(&mut self.manifest.unreported).union(&self.failures).cloned().collect();
 
-        self.manifest.failures = self.failures;
+        // A run for selected topics does not repair what an earlier run missed of the others.
+        let is_left_out =
+            |topic: &str| !self.only.is_empty() && self.only.iter().all(|it| it != topic);
+        self.manifest.failures.retain(|failure| failed_topic(failure).is_some_and(is_left_out));
+        self.manifest.failures.extend(self.failures);
         self.directory.commit(&self.manifest)?;
 
         for path in earlier_files {
@@ -355,5 +359,15 @@ impl Run<'_> {
             }
         }
         Ok(report)
+    }
+}
+
+/// The topic whose records or settings were not copied. A manifest stores only the messages.
+fn failed_topic(failure: &str) -> Option<&str> {
+    let (subject, _) = failure.split_once(" not copied: ")?;
+    match Vec::from_iter(subject.split(' '))[..] {
+        ["Topic", topic, "was"] | ["The", "settings", "of", topic, "were"] => Some(topic),
+        [partition, "was"] => Some(partition.rsplit_once('-')?.0),
+        _ => None,
     }
 }

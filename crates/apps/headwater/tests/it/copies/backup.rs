@@ -10,7 +10,7 @@ use headwater_client::{Producer, Record};
 use headwater_testkit::wait_until;
 
 use super::{Node, exits, numbers, partition};
-use crate::membership::{User, says};
+use crate::membership::{User, ended, says};
 
 /// Returns the path of the backup file that starts at `offset`, for partition 0 of the only topic
 /// in the test backup named `saved`.
@@ -269,6 +269,13 @@ fn unauthorized_topics_are_reported_and_not_treated_as_deleted() {
         &["The last run of the backup reported: Topic hidden"],
     );
     assert_eq!(topics.map(|topic| target.values(topic).len()), [5, 11, 5]);
+
+    // A run for another topic, whatever its own result, keeps these failures.
+    ended(user.spawn("backup saved -t open --bootstrap-server HOST:9092"));
+    says(
+        &ended(user.spawn("backup saved --verify")).1,
+        &["Topic hidden was not copied", "unreadable-0 was not copied"],
+    );
 }
 
 #[test]
