@@ -76,6 +76,15 @@ fn an_empty_result_names_what_was_not_seen() {
 }
 
 #[test]
+fn bytes_that_cannot_be_omitted_without_a_registry_cause_a_warning() {
+    let user = start_with_records("plain\n\0\0\0\0\x01private\n");
+    let warns = |command| user.ok(command).contains("shown with all their bytes");
+
+    assert!(warns("consume t --format json --omit-bytes"));
+    assert!(!warns("consume t --format json --omit-bytes -n 1"));
+}
+
+#[test]
 fn doctor_finds_a_group_that_never_commits() {
     let user = start_with_records("a\nb\n");
     let mut consumer = user.spawn(

@@ -84,6 +84,21 @@ impl Decoder {
         Ok(None)
     }
 
+    /// Warns once if a value seems to have a schema, and there is no registry to decode it.
+    pub fn warn_of_missing_registry(&mut self, record: &ConsumedRecord<'_>) {
+        if self.registry.is_none()
+            && !self.has_warned
+            && let Some(value) = record.value()
+            && Frame::read(header_in(Part::Value, record.headers()), value).is_ok()
+        {
+            self.has_warned = true;
+            eprintln!(
+                "Warning: without a schema registry, values are shown with all their bytes. Name \
+                 one with --registry, or add --decode to fail instead."
+            );
+        }
+    }
+
     /// The label by which an export names the schema of a key or value that has been decoded.
     pub async fn label(
         &mut self,

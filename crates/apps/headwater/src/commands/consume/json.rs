@@ -17,6 +17,10 @@ pub async fn line(
     omit_bytes: bool,
     partition_count: Option<usize>,
 ) -> Result<String, Failure> {
+    if omit_bytes {
+        decoder.warn_of_missing_registry(record);
+    }
+
     let place = record.place();
     let mut members = vec![format!(
         r#""topic":{},"partition":{},"offset":{},"timestamp":{}"#,
