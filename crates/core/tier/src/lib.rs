@@ -4,6 +4,7 @@
 //! __remote_log_metadata → Catalog: every segment and its state
 //!   + a replica's leader epochs → RemoteLog: which segment serves which offsets
 //!   + settings and the time → policy: the log start offset, and what to copy and delete
+//! append rates, the backlog and free space → pacing: how fast to copy
 //! ```
 //!
 //! Invariants
@@ -20,6 +21,7 @@
 mod catalog;
 pub mod claim;
 pub mod layout;
+pub mod pacing;
 pub mod policy;
 pub mod records;
 mod remote_log;

@@ -14,6 +14,7 @@ use headwater_storage::throttle::Throttle;
 
 use crate::error::RemoteError;
 use crate::metadata::{Metadata, MetadataTopic};
+use crate::pacer::Pacer;
 use crate::standing::Ownership;
 use crate::store::{ObjectStore, StoreError, StoreFuture};
 
@@ -53,7 +54,10 @@ pub(crate) struct Context {
     pub(crate) transfers: Permits,
     /// Limits the number of remote segments that are verified at once, and so their memory.
     pub(crate) confirmations: Permits,
+    /// Enforces the copy quota, if one is set.
     pub(crate) copy_throttle: Throttle,
+    /// Limits the rate of copies if no quota is set.
+    pub(crate) pacer: Pacer,
     pub(crate) counters: Counters,
     pub(crate) warnings: LineLimit,
     store: Arc<dyn ObjectStore>,
@@ -76,6 +80,7 @@ impl Context {
             transfers: Permits::new(storage.config().remote_log().concurrent_copies),
             confirmations: Permits::new(CONCURRENT_CONFIRMATIONS),
             copy_throttle: Throttle::default(),
+            pacer: Pacer::new(Arc::clone(&storage)),
             counters: Counters::default(),
             warnings: LineLimit::new(),
             runtime,

@@ -26,6 +26,7 @@ mod error;
 mod follower;
 mod metadata;
 mod ownership;
+mod pacer;
 mod read;
 mod replica;
 mod segments;

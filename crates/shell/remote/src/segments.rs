@@ -148,7 +148,7 @@ impl Upload<'_> {
     }
 
     async fn put(&self, kind: ObjectKind, bytes: Vec<u8>) -> Result<(), RemoteError> {
-        self.pace(bytes.len()).await?;
+        self.admit_write(bytes.len()).await?;
         let key = object_key(self.segment, kind);
         self.context.request(&key, |store| store.put(&key, bytes)).await
     }
@@ -164,7 +164,7 @@ impl Upload<'_> {
         let mut tags = Vec::new();
         for start in (0..len).step_by(PART_BYTES as usize) {
             let part = self.read_part(start).await?;
-            self.pace(part.len()).await?;
+            self.admit_write(part.len()).await?;
             tags.push(
                 context
                     .request(&key, |store| store.put_part(&key, &upload, tags.len(), part))
@@ -188,8 +188,17 @@ impl Upload<'_> {
         Ok(self.context.copy_threads.run(read).await.map_err(failed)?)
     }
 
-    /// Waits until the copy quota allows `bytes`.
-    async fn pace(&self, bytes: usize) -> Result<(), RemoteError> {
+    /// Delays an upload or a read-back of `bytes`, unless the operator has set a copy quota.
+    async fn pace(&self, bytes: u64) {
+        if self.context.values().copy_rate.is_none() {
+            self.context.pacer.wait(bytes).await;
+        }
+    }
+
+    /// Waits until pacing or the copy quota allows a write of `bytes`.
+    async fn admit_write(&self, bytes: usize) -> Result<(), RemoteError> {
+        self.pace(bytes as u64).await;
+
         let Context { runtime, copy_throttle, .. } = self.context;
         copy_throttle
             .moved(
@@ -206,6 +215,7 @@ impl Upload<'_> {
         planted!(self.context.runtime.planted(), CopyUnverified, return Ok(()));
         let mut start = 0;
         for (len, checksum) in &self.source.checksums {
+            self.pace(*len).await;
             let stored =
                 get(self.context, self.segment, ObjectKind::Log, Some(start..start + len)).await?;
             self.check(

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use headwater_base::{TopicPartition, Uuid};
 use headwater_log::LogError;
-use headwater_log::disk::Disk;
+use headwater_log::disk::{Disk, Space};
 use headwater_runtime::metrics::Counter;
 use headwater_runtime::sync::{Notify, watch};
 use headwater_runtime::{IoPool, Runtime};
@@ -71,6 +71,11 @@ pub struct LogDirectory {
     pub checkpoints: Checkpoints,
     /// Data integrity metrics.
     pub counters: IntegrityCounters,
+    /// The bytes that leaders and followers have appended or tried to append. The remote log
+    /// metadata does not count, so that uploads do not make a broker look busy.
+    pub appended_bytes: Counter,
+    /// The bytes that the leaders of tiered partitions have appended.
+    pub tiered_bytes: Counter,
     /// Notified when the disk fills up or damage is found. Supports a single waiter.
     pub impaired: Notify,
     replicas: AtomicUsize,
@@ -110,6 +115,8 @@ impl LogDirectory {
             committer,
             checkpoints: Checkpoints::default(),
             counters: IntegrityCounters::default(),
+            appended_bytes: Counter::default(),
+            tiered_bytes: Counter::default(),
             impaired: Notify::new(),
             replicas: AtomicUsize::new(0),
             filled: watch::channel(()).0,
@@ -244,6 +251,16 @@ impl LogDirectory {
     #[must_use]
     pub fn take_spare_room(&self, bytes: u64) -> bool {
         self.room.take(bytes, &*self.disk, &self.path)
+    }
+
+    /// The disk's size and the free space that records may use; `None` if the directory is offline
+    /// or its disk does not report them.
+    #[must_use]
+    pub fn space_for_records(&self) -> Option<Space> {
+        if self.failure().is_some() {
+            return None;
+        }
+        self.room.space_for_records(&*self.disk)
     }
 
     /// Records that a batch of `bytes` was rejected for lack of disk space.

@@ -108,9 +108,14 @@ impl DiskReserve {
     }
 
     fn has_margin_after(&self, bytes: u64, disk: &dyn Disk) -> bool {
-        let Ok(Some(space)) = disk.space() else { return true };
-        space.free.saturating_sub(self.reserve(space))
-            >= bytes + MARGIN_BYTES.min(space.total / MARGIN_SHARE)
+        self.space_for_records(disk)
+            .is_none_or(|space| space.free >= bytes + MARGIN_BYTES.min(space.total / MARGIN_SHARE))
+    }
+
+    /// The disk's size and its free space without the reserve, if the disk reports them.
+    pub fn space_for_records(&self, disk: &dyn Disk) -> Option<Space> {
+        let space = disk.space().ok()??;
+        Some(Space { free: space.free.saturating_sub(self.reserve(space)), ..space })
     }
 
     /// Stops treating the disk as full if it has space again.

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod catalog;
+mod pacing;
 mod policy;
 mod records;
 mod remote_log;

@@ -8,6 +8,7 @@ use headwater_base::{Offset, Uuid};
 use headwater_log::ExportedSegment;
 use headwater_runtime::Tick;
 use headwater_storage::partition::LogView;
+use headwater_tier::pacing::Backlog;
 use headwater_tier::{RemoteSegment, SegmentState, records};
 
 use crate::context::Context;
@@ -22,12 +23,22 @@ const COOLDOWN_FACTOR: u32 = 10;
 /// Why a segment is copied.
 #[derive(Clone, Copy)]
 pub(super) enum Reason<'a> {
-    /// The leader has closed it, and its transactions have ended.
-    Due,
+    /// The leader has closed it, and its transactions have ended. The partition has this many bytes
+    /// of closed segments to copy.
+    Due { backlog_bytes: u64 },
     /// A disk is full, so the leader copies all of its committed records.
     NeedsSpace,
     /// This remote segment is damaged. Any replica may replace it.
     Replaces(&'a RemoteSegment),
+}
+
+impl Reason<'_> {
+    fn backlog(self) -> Backlog {
+        match self {
+            Self::Due { backlog_bytes } => Backlog { bytes: backlog_bytes, urgent_copies: 0 },
+            Self::NeedsSpace | Self::Replaces(_) => Backlog { bytes: 0, urgent_copies: 1 },
+        }
+    }
 }
 
 /// A failed upload of a segment to remote storage. Retries reuse its segment id, so that a remote
@@ -93,6 +104,7 @@ impl<'a> Copier<'a> {
         reason: Reason<'_>,
     ) -> Result<bool, RemoteError> {
         let context = self.context;
+        let _backlog = context.pacer.add_backlog(reason.backlog());
         let _permit = context.transfers.acquire(1).await;
         self.prepare_store().await.inspect_err(|_| {
             context.counters.copy_requests.add_shared(1);
@@ -100,7 +112,7 @@ impl<'a> Copier<'a> {
         })?;
 
         let (partition, local) = (Arc::clone(&self.replica.partition), tiers.local.clone());
-        let is_urgent = !matches!(reason, Reason::Due);
+        let is_urgent = !matches!(reason, Reason::Due { .. });
         let started = context.runtime.now();
         let export = move || partition.export(&local, from, is_urgent);
         let Some(source) = context.copy_threads.run(export).await? else { return Ok(false) };
@@ -163,7 +175,7 @@ impl<'a> Copier<'a> {
         // The latest upload serves an offset, even if the other broker's clock was ahead.
         let earliest_ms = match reason {
             Reason::Replaces(damaged) => damaged.started_ms.saturating_add(1),
-            Reason::Due | Reason::NeedsSpace => i64::MIN,
+            Reason::Due { .. } | Reason::NeedsSpace => i64::MIN,
         };
 
         let segment = RemoteSegment {

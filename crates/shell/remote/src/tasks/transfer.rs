@@ -251,11 +251,11 @@ impl Transfers<'_> {
         );
         let (threads, now_ms) =
             (partition.directory().background.clone(), self.context.runtime.wall_clock_ms());
-        let decide = move || -> Result<Option<Offset>, RemoteError> {
+        let decide = move || -> Result<Option<(Offset, u64)>, RemoteError> {
             let uncopied = partition.uncopied(tiered_end, now_ms)?;
             if lacks_restart_point && uncopied.segments == 0 {
                 partition.roll_for_copy(&local, now_ms)?;
-                return Ok(Some(local.local_start));
+                return Ok(Some((local.local_start, uncopied.bytes)));
             }
 
             let is_urgent = needs_space && tiered_end < local.high_watermark;
@@ -267,11 +267,11 @@ impl Transfers<'_> {
             let is_due = lacks_restart_point
                 || is_urgent
                 || policy::is_copy_due(&uncopied, local.last_stable, lag);
-            Ok(is_due.then_some(tiered_end))
+            Ok(is_due.then_some((tiered_end, uncopied.bytes)))
         };
 
-        let Some(from) = threads.run(decide).await? else { return Ok(false) };
-        let reason = if needs_space { Reason::NeedsSpace } else { Reason::Due };
+        let Some((from, backlog_bytes)) = threads.run(decide).await? else { return Ok(false) };
+        let reason = if needs_space { Reason::NeedsSpace } else { Reason::Due { backlog_bytes } };
         self.copier.copy(tiers, from, reason).await
     }
 }

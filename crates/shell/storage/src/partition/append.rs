@@ -518,6 +518,9 @@ impl Partition {
         if bytes > 0 {
             state.unflushed_since_ms.get_or_insert(context.now_ms);
         }
+        if state.log.is_tiered() {
+            self.directory().tiered_bytes.add_shared(bytes);
+        }
 
         let (commit, wakes) = self.start_commit(state, place.last_offset + 1, bytes, options);
         let base_offset = place.base_offset;

@@ -16,7 +16,12 @@ impl Partition {
 
     /// Claims disk space for `bytes` of records, and returns whether they may be appended.
     pub(super) fn take_room(&self, bytes: u64) -> bool {
-        self.directory.load().take_room(bytes) || self.may_use_reserve()
+        let directory = self.directory.load();
+        let may_use_reserve = self.may_use_reserve();
+        if !may_use_reserve {
+            directory.appended_bytes.add_shared(bytes);
+        }
+        directory.take_room(bytes) || may_use_reserve
     }
 
     /// Records that the file system had no space for an append of `bytes`.

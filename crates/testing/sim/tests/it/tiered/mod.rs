@@ -5,6 +5,7 @@ mod fixture;
 mod full_disks;
 mod log_starts;
 mod lost_objects;
+mod pacing;
 mod reads;
 mod replicas;
 mod rollbacks;
