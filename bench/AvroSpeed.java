@@ -1,5 +1,5 @@
 // For bench/registry: `AvroSpeed COUNT` writes and reads COUNT generic records with Apache Avro, and prints the records per CPU second of each.
-// Writer, reader, encoder and decoder are reused and the JVM is warmed up. There is no registry, so this is the least that a serializer costs.
+// Writer, reader, encoder and decoder are reused. There is no registry, so this is the least that a serializer costs.
 import java.io.ByteArrayOutputStream;
 import java.lang.management.ManagementFactory;
 import org.apache.avro.Schema;
@@ -31,15 +31,11 @@ public class AvroSpeed {
             for (int field = 0; field < values.length; field++) flights[number].put(field, values[field]);
         }
         byte[][] records = new byte[flights.length][];
-        String rates = "";
-        for (int round = 0; round < 3; round++) {
-            double began = cpuSeconds();
-            write(flights, records, count);
-            double written = cpuSeconds();
-            read(records, flights.clone(), count);
-            rates = count / (written - began) + " " + count / (cpuSeconds() - written);
-        }
-        System.out.println(rates);
+        double began = cpuSeconds();
+        write(flights, records, count);
+        double written = cpuSeconds();
+        read(records, flights.clone(), count);
+        System.out.println(count / (written - began) + " " + count / (cpuSeconds() - written));
     }
 
     static void write(GenericRecord[] flights, byte[][] records, int count) throws Exception {

@@ -1,10 +1,10 @@
-"""Figures of three nodes beside three of Apache Kafka 4.3.1, on one machine.
+"""Figures of three nodes beside three of Apache Kafka, on one machine.
 
     bench/run cluster [loads] [failures] [partitions] [--quick] [--docs] [--subjects kafka,headwater,under]
 
 Each part measures one cluster after the other, and prints a table. With --docs it replaces its own table in docs/reference/measured/cluster.md.
 
-    --quick         shorter loads and warm-up, and each failure once instead of three times
+    --quick         shorter loads, and each failure once instead of three times
     --subjects      `under` is three brokers of Headwater under a controller of Apache Kafka
     --scale FACTOR  of all sizes, to try the bench itself
 """
@@ -17,6 +17,7 @@ from pathlib import Path
 import parts
 import tables
 from brokers import ROOT, machine, say
+from jvm import take_warning
 from report import write_between
 
 
@@ -44,9 +45,10 @@ def main() -> None:
             measured[name] = subject.figures
         command = f"bench/run cluster {part}" + " --quick" * options.quick
         about = f"Measured {time.strftime('%Y-%m-%d %H:%M UTC', time.gmtime())} on {machine()}."
-        print(tables.section(part, command, about, measured, targets=True), flush=True)
+        warning = take_warning()
+        print(tables.section(part, command, about, measured, targets=True) + warning, flush=True)
         if options.docs:
-            write_between(f"{ROOT}/docs/reference/measured/cluster.md", f"cluster-{part}", tables.section(part, command, about, measured, targets=False))
+            write_between(f"{ROOT}/docs/reference/measured/cluster.md", f"cluster-{part}", tables.section(part, command, about, measured, targets=False) + warning)
             if part == "failures" and {"kafka", "headwater"} <= set(measured):
                 Path(ROOT, "docs", "reference", "plots", "failover.svg").write_text(tables.failover_plot(measured))
 

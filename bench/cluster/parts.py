@@ -15,6 +15,7 @@ from pathlib import Path
 from brokers import LEAN, LIMIT_S, SERVER_JVM, lean, pairs
 from harness.cluster import BOTH, Cluster, Node
 from harness.results import eventually, must
+from jvm import warm_up
 
 # All values of each figure.
 Figures = dict[str, list[float]]
@@ -25,6 +26,8 @@ LOADS = {
     "paced": ("--connections 6 --rate 300", 600),
 }
 ROUNDS = 3
+# Kafka ignores a deleted topic's own delay, so the topics of the warm-up would fill the disk.
+PROMPT_DELETION = "log.segment.delete.delay.ms=100"
 
 
 class Bench:
@@ -40,7 +43,7 @@ class Bench:
             cluster.tool(None, "org.apache.kafka.tools.FeatureCommand", "describe", at="--bootstrap-controller", address=cluster.controllers_at)
             self.brokers = [cluster.add(node, kind, "broker") for node in (10, 11, 12)]
         else:
-            options = ["headwater.failover.timeout.ms=2000"] if kind == "headwater" else []
+            options = ["headwater.failover.timeout.ms=2000"] if kind == "headwater" else [PROMPT_DELETION]
             self.brokers = [cluster.add(node, kind, BOTH, options) for node in cluster.voters]
         cluster.format(*self.brokers)
         with self.timed("fresh"):
@@ -81,32 +84,39 @@ class Bench:
                         "cpu_us": found["broker_cpu_s"] / found["requests"] * 1e6,
                         "others": (found["other_cpu_s"] + found["steal_s"]) / found["seconds"]}
 
-    def loads(self, modes: list[str]) -> None:
-        topic = self.create(6, "--config", "file.delete.delay.ms=100")
+    @contextmanager
+    def topic(self, leaders: int = 3) -> Iterator[str]:
+        """A topic of six partitions that exists during the block."""
+        topic = self.create(6, "--config", "file.delete.delay.ms=100", leaders=leaders)
         self.touch(topic, 6)
-        # Three JVMs compile for a long time where they share their cores.
-        warm = time.monotonic() + self.subject.scale * (40 if self.subject.quick else 120)
-        while self.subject.name == "kafka" and time.monotonic() < warm:
-            self.load(topic, "single")
-        for name in reversed(LOADS):
-            self.load(topic, name)
-            for _ in range(ROUNDS):
-                for (figure, value), mode in itertools.product(self.load(topic, name).items(), modes):
-                    self.figures[f"{name} {mode} {figure}"].append(value)
+        yield topic
         self.cluster.ours("kafka-topics", "--delete", "--topic", topic)
+
+    def loads(self, modes: list[str]) -> None:
+        def on_new_topic(name: str) -> None:
+            with self.topic() as topic:
+                self.load(topic, name)
+
+        # The busy load of single records comes first, because it gets most code compiled.
+        for name in ("single", "paced", "batches"):
+            warm_up(f"the load `{name}`", [broker.pid for broker in self.brokers], lambda: on_new_topic(name))
+            with self.topic() as topic:
+                for _ in range(ROUNDS):
+                    for (figure, value), mode in itertools.product(self.load(topic, name).items(), modes):
+                        self.figures[f"{name} {mode} {figure}"].append(value)
         self.transactions(modes)
 
     def transactions(self, modes: list[str]) -> None:
         """One broker leads all partitions, so two thirds of the producers have their coordinator on another one."""
-        topic = self.create(6, leaders=1)
-        self.touch(topic, 6)
+        def commits_per_s() -> float:
+            return lean("transactions", self.brokers[0].address, topic, "--partitions", 6, "--connections", 100, "--requests", requests)["requests_s"]
+
         requests = max(100, int(3000 * self.subject.scale * (1 if self.subject.quick else 4)))
-        rounds = [lean("transactions", self.brokers[0].address, topic, "--partitions", 6, "--connections", 100, "--requests", requests,
-                       "--pid", ",".join(str(broker.pid) for broker in self.brokers)) for _ in range(1 + ROUNDS)]
-        # The first round warms up.
-        for found, mode in itertools.product(rounds[1:], modes):
-            self.figures[f"transactions {mode} requests_s"].append(found["requests_s"])
-        self.cluster.ours("kafka-topics", "--delete", "--topic", topic)
+        with self.topic(leaders=1) as topic:
+            warm_up("transactions", [broker.pid for broker in self.brokers], commits_per_s)
+            rounds = [commits_per_s() for _ in range(ROUNDS)]
+        for mode in modes:
+            self.figures[f"transactions {mode} requests_s"] += rounds
 
     def failure(self, name: str, topic: str, node: Node, number: signal.Signals) -> None:
         witness = next(broker for broker in self.brokers if broker is not node)

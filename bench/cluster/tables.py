@@ -2,11 +2,12 @@
 from dataclasses import dataclass
 from statistics import median
 
+from brokers import NAMES
 from parts import Figures
 from plots import failover
 from report import number, spread
 
-SUBJECTS = {"kafka": "Apache Kafka 4.3.1", "headwater": "Headwater", "under": "Headwater under Kafka's controller"}
+SUBJECTS = {"kafka": NAMES["kafka"], "headwater": "Headwater", "under": "Headwater under Kafka's controller"}
 
 
 @dataclass

@@ -2,6 +2,7 @@
 import glob
 import os
 import platform
+import re
 import shutil
 import signal
 import statistics
@@ -18,13 +19,18 @@ from harness.processes import has_ended
 PERCENTILES = (("p50", 0.5), ("p95", 0.95), ("p99", 0.99), ("p999", 0.999), ("max", 0.999999))
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
-TARGET, HEADWATER, KAFKA_LIBS = str(paths.TARGET), paths.HEADWATER, f"{paths.KAFKA_LIBS}/*"
+TARGET, HEADWATER = str(paths.TARGET), paths.HEADWATER
+KAFKA_RELEASE = "4.4"
+KAFKA_VERSION = re.findall(r"(?m)^kafka_version=(.+)", (paths.CONFORMANCE / f"lib/kafka-{KAFKA_RELEASE}.sh").read_text())[0]
+KAFKA_LIBS = f"{paths.CACHE}/kafka-{KAFKA_VERSION}/libs/*"
 LEAN = os.environ.get("HEADWATER_LEAN", os.path.join(TARGET, "release", "lean"))
 # As upstream's start script has them, with a gigabyte of heap.
 SERVER_JVM = ("-Xmx1G -Xms1G -server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35 "
               "-XX:+ExplicitGCInvokesConcurrent")
+# The environment of `conformance/reference/start`.
+KAFKA_ENVIRONMENT = {"JAVA_OPTIONS": SERVER_JVM, "REFERENCE_RELEASE": KAFKA_RELEASE}
 # `earlier` is another build of Headwater, for `bench/run --against`.
-NAMES = {"kafka": "Apache Kafka 4.3.1", "headwater": "Headwater", "earlier": "Headwater, the earlier binary"}
+NAMES = {"kafka": f"Apache Kafka {KAFKA_VERSION}", "headwater": "Headwater", "earlier": "Headwater, the earlier binary"}
 BINARIES = {"headwater": HEADWATER}
 # Nothing of a run may hang for longer.
 LIMIT_S = 900
@@ -38,6 +44,11 @@ def machine():
     model = next((line.split(":", 1)[1].strip() for line in open("/proc/cpuinfo") if line.startswith("model name")), "?")
     memory = int(open("/proc/meminfo").readline().split()[1]) / 1024 / 1024
     return f"{os.cpu_count()} x {model}, {memory:.0f} GiB, Linux {'.'.join(platform.release().split('.')[:2])}"
+
+
+def cpu_s(pid: int) -> float:
+    """From the process's CPU clock, as `clock_getcpuclockid` names it: /proc counts only in steps of 10 ms."""
+    return time.clock_gettime(~pid << 3 | 2)
 
 
 def pairs(line):
@@ -63,7 +74,7 @@ class Broker:
     def command(self):
         """The words that start it; what has to be prepared (Kafka's storage format) is done here, outside of any measurement."""
         kind = "apache" if self.subject == "kafka" else "headwater"
-        environment = {"JAVA_OPTIONS": SERVER_JVM, "HEADWATER_BINARY": BINARIES.get(self.subject, HEADWATER)}
+        environment = {**KAFKA_ENVIRONMENT, "HEADWATER_BINARY": BINARIES.get(self.subject, HEADWATER)}
         return launched.Broker(kind, self.directory, self.port, self.more).command(environment)
 
     def start(self, *options):
@@ -94,8 +105,7 @@ class Broker:
         return lean(words[0], self.address, *words[1:], "--pid", self.pid)
 
     def cpu_s(self):
-        fields = open(f"/proc/{self.pid}/stat").read().rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        return cpu_s(self.pid)
 
     def memory_mib(self, field="VmRSS"):
         for line in open(f"/proc/{self.pid}/status"):

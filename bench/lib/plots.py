@@ -3,7 +3,7 @@ import math
 import os
 import statistics
 
-from report import ALL, median, values
+from report import ALL, kafka_name, median, values
 
 COLORS = {"kafka": "#9a9a9a", "headwater": "#1565c0"}
 NAMES = {"kafka": "Apache Kafka", "headwater": "Headwater"}
@@ -77,7 +77,7 @@ def ratios(results):
         parts += [text(left - 8, y + 13, words, "end"), f'<rect x="{begin:.1f}" y="{y + 3}" width="{max(end - begin, 1):.1f}" height="13" fill="{color}"/>',
                   text(end + 5, y + 13, f"{times:.2f}×" if times < 1 else f"{times:.1f}×" if times < 100 else f"{times:,.0f}×")]
     parts.append(text(left, bottom + 20, "factor, logarithmic; left of 1× Apache Kafka is better"))
-    return svg(900, bottom + 34, "How many times better Headwater is than Apache Kafka 4.3.1", parts)
+    return svg(900, bottom + 34, f"How many times better Headwater is than {kafka_name(results, (row for row, *_ in RATIOS))}", parts)
 
 
 def chart(title, x_label, y_label, marks_x, series, log_x):

@@ -1,5 +1,6 @@
 """Results as Markdown: medians, spread, ratio, and for the developers targets."""
 import statistics
+from collections.abc import Iterable
 
 import profiles
 from rows import LOADS, SCENES, SECTIONS, Figure, Row
@@ -95,13 +96,22 @@ def run_of(results: dict, row_id: str) -> str:
     return about.get("later", {}).get(row_id, f"{about['time']} on {about['machine']}")
 
 
+def kafka_name(results: dict, row_ids: Iterable[str]) -> str:
+    """Apache Kafka with the versions that these rows were measured with. Results that record no version are of 4.3.1."""
+    theirs = results.get("kafka", {})
+    versions = {theirs.get("versions", {}).get(row_id, "4.3.1") for row_id in row_ids if row_id in theirs.get("runs", {})}
+    return f"Apache Kafka {' and '.join(sorted(versions))}".strip()
+
+
 def runs_of(results: dict, section: str) -> str:
     """Names the run of a table, and each row that is from another one."""
     rows = {row.id: row for title, row, *_ in lines(results, True) if title == section}
     usual = statistics.mode(run_of(results, row_id) for row_id in rows)
     others = [f' The row "{row.name}" ({row.promise.text}) was measured {run_of(results, row.id)}.'.replace(" (–)", "")
               for row in rows.values() if run_of(results, row.id) != usual]
-    return f"Measured {usual}.{''.join(others)}"
+    unsettled = [f' The JVM\'s CPU time had not settled for "{row.name}" ({row.promise.text}).'.replace(" (–)", "")
+                 for row in rows.values() if results.get("kafka", {}).get("settled", {}).get(row.id) is False]
+    return f"Measured {usual}.{''.join(others + unsettled)}"
 
 
 def table(results, full=False, targets=True):
@@ -111,7 +121,8 @@ def table(results, full=False, targets=True):
     for section, row, figure, cells, reached in lines(results, full):
         if section != last_section:
             title = f"**{section}**" if targets else f"### {section}"
-            out += ["", title, "", runs_of(results, section), "", f"| {' | '.join(heads)} |", f"| {' | '.join(rule)} |"]
+            kafka = kafka_name(results, (row.id for row in ALL if row.section == section))
+            out += ["", title, "", runs_of(results, section), "", f"| {' | '.join(heads)} |".replace("Apache Kafka", kafka), f"| {' | '.join(rule)} |"]
         cells = cells if targets else cells[:-1]
         again = row is last_row
         bound = "; ".join(filter(None, ["" if again else row.bound, "" if again else spent(results, row), floor(results, row, figure)]))

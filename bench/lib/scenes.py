@@ -1,4 +1,5 @@
 """What is more than one load on one topic: starts, rest, many partitions, compaction, other people's clients."""
+import itertools
 import os
 import re
 import shutil
@@ -8,6 +9,7 @@ import time
 
 import profiles
 from brokers import (HEADWATER, KAFKA_LIBS, NAMES, ROOT, Broker, Floor, Repeated, drop_from_cache, keep_time, lean, run_beside, say, sync_times_us)
+from jvm import warm_up
 from rows import LOADS, MEMORY, QUICK_DIVISOR, SCENES, offsets_config
 
 
@@ -26,6 +28,8 @@ class Results:
         self.floor = {}
         # {row id: what the broker's processor time went into}
         self.profiles = {}
+        # {row id: whether the broker's CPU time had settled before the rounds that count}
+        self.settled = {}
 
     def add(self, row, run, of=None):
         values = {}
@@ -42,6 +46,8 @@ class Results:
 
 
 ROW = {row.id: row for row in SCENES}
+# These loads mostly wait for heartbeats, and `storm` leaves groups behind, so they run only once to warm up.
+TIMER_BOUND = ("rebalance", "first", "storm")
 
 
 class Bench:
@@ -147,10 +153,36 @@ class Bench:
                     continue
                 self.say(f"{row.id}, {name}")
                 load = row.load.replace("{offsets}", offsets_config(row.promise, self.subject))
-                words = scaled(load, topics[0], 1 if name == "profile" else QUICK_DIVISOR if number == 0 or self.options.quick else 1)
-                self.attempt(row.id, lambda: self.measure(broker, row, words, name))
+                if name == "warm-up":
+                    self.attempt(row.id, lambda: self.warm_up_load(broker, row, load, topics))
+                else:
+                    words = scaled(load, topics[0], QUICK_DIVISOR if self.options.quick and name != "profile" else 1)
+                    self.attempt(row.id, lambda: self.measure(broker, row, words, name))
                 yield
             self.forget(broker, topics)
+
+    def warm_up(self, broker, ids, load):
+        """Warms the broker up for these rows, and discards the figures that `load` has recorded for them."""
+        try:
+            self.results.settled |= dict.fromkeys(ids, warm_up(ids[0], [broker.pid], load))
+        finally:
+            for id in ids:
+                self.results.runs.pop(id, None)
+
+    def warm_up_load(self, broker, row, load, topics):
+        numbers = itertools.count()
+
+        def once():
+            # A new topic for each repetition keeps the disk from filling up.
+            if row.partitions and (number := next(numbers)):
+                self.forget(broker, topics)
+                self.make(broker, row, f"warm-{number}-{row.id}", topics)
+            broker.load(scaled(load, topics[0], QUICK_DIVISOR))
+
+        if row.figures and load.split()[0] not in TIMER_BOUND:
+            self.warm_up(broker, [row.id], once)
+        else:
+            once()
 
     def make(self, broker, row, topic, topics):
         config = row.promise.config(self.subject)
@@ -175,8 +207,6 @@ class Bench:
             self.results.profiles[row.id] = seen.shares
             return
         run = load()
-        if name == "warm-up":
-            return
         run["sync_s"] = seconds_to_sync()
         self.results.add(row, run)
         if self.options.against:
@@ -245,42 +275,46 @@ class Bench:
             shutil.rmtree(broker.directory, ignore_errors=True)
 
     def compaction(self):
-        """The CPU from the moment that the topic is to be compacted until nothing more happens, without what idling costs."""
-        gigabytes = 0.25 if self.options.quick else 1.0
+        topics = (f"keyed-{number}" for number in itertools.count())
         broker = Broker(self.subject, os.path.join(self.work, "compaction"), "log.cleaner.backoff.ms=500")
         try:
             broker.start()
+            self.warm_up(broker, ["compaction"], lambda: self.compact(broker, next(topics)))
             for number in range(self.options.rounds):
                 self.say(f"compaction, round {number + 1}")
-                topic = f"keyed-{number}"
-                broker.topic(topic, 1, {"segment.bytes": str(32 << 20), "file.delete.delay.ms": "100"})
-                requests = int(gigabytes * 1e9 / 200 / 1024)
-                keys = requests * 200 // 10
-                broker.load(["produce", topic, "--records", "200", "--size", "1000", "--keys", str(keys), "--variants",
-                             str(min(requests, 400)), "--lines", "--in-flight", "5", "--requests", str(requests), "--acks", "1", "--feed"])
-                os.sync()
-                size = lambda: sum(os.path.getsize(path) for path in broker.log_files(topic) if os.path.exists(path))
-                before = size()
-                idle = self.quiet_rate(broker)
-                cpu, begun, last_change = broker.cpu_s(), time.monotonic(), time.monotonic()
-                lean("alter", broker.address, topic, "--config", "cleanup.policy=compact,min.cleanable.dirty.ratio=0.01")
-                seen, compacted_at = before, begun
-                while time.monotonic() - last_change < 4 and time.monotonic() - begun < 240:
-                    time.sleep(0.1)
-                    now = size()
-                    if abs(now - seen) > 1 << 20:
-                        seen, last_change = now, time.monotonic()
-                        compacted_at = last_change
-                    if now > before * 0.8:
-                        last_change = max(last_change, time.monotonic() - 3)
-                elapsed = time.monotonic() - begun
-                if seen > before * 0.8:
-                    raise RuntimeError(f"nothing was compacted within {elapsed:.0f} s")
-                used = max(0.0, broker.cpu_s() - cpu - idle * elapsed)
-                self.tell("compaction", cpu_gb=used / (before / 1e9), s_gb=(compacted_at - begun) / (before / 1e9))
-                broker.delete(topic)
+                self.compact(broker, next(topics))
         finally:
             broker.remove()
+
+    def compact(self, broker, topic):
+        """The CPU from the moment that the topic is to be compacted until nothing more happens, without what idling costs."""
+        gigabytes = 0.25 if self.options.quick else 1.0
+        broker.topic(topic, 1, {"segment.bytes": str(32 << 20), "file.delete.delay.ms": "100"})
+        requests = int(gigabytes * 1e9 / 200 / 1024)
+        keys = requests * 200 // 10
+        broker.load(["produce", topic, "--records", "200", "--size", "1000", "--keys", str(keys), "--variants",
+                     str(min(requests, 400)), "--lines", "--in-flight", "5", "--requests", str(requests), "--acks", "1", "--feed"])
+        os.sync()
+        size = lambda: sum(os.path.getsize(path) for path in broker.log_files(topic) if os.path.exists(path))
+        before = size()
+        idle = self.quiet_rate(broker)
+        cpu, begun, last_change = broker.cpu_s(), time.monotonic(), time.monotonic()
+        lean("alter", broker.address, topic, "--config", "cleanup.policy=compact,min.cleanable.dirty.ratio=0.01")
+        seen, compacted_at = before, begun
+        while time.monotonic() - last_change < 4 and time.monotonic() - begun < 240:
+            time.sleep(0.1)
+            now = size()
+            if abs(now - seen) > 1 << 20:
+                seen, last_change = now, time.monotonic()
+                compacted_at = last_change
+            if now > before * 0.8:
+                last_change = max(last_change, time.monotonic() - 3)
+        elapsed = time.monotonic() - begun
+        if seen > before * 0.8:
+            raise RuntimeError(f"nothing was compacted within {elapsed:.0f} s")
+        used = max(0.0, broker.cpu_s() - cpu - idle * elapsed)
+        self.tell("compaction", cpu_gb=used / (before / 1e9), s_gb=(compacted_at - begun) / (before / 1e9))
+        broker.delete(topic)
 
     def quiet_rate(self, broker):
         before = broker.cpu_s()
@@ -292,10 +326,18 @@ class Bench:
     def clients(self, broker):
         java = lambda tool, *words: ["java", "-Xmx512m", "-XX:+UseG1GC", "-cp", KAFKA_LIBS, f"org.apache.kafka.tools.{tool}", *map(str, words)]
         divisor = QUICK_DIVISOR if self.options.quick else 1
-        for number in range(1 if self.options.quick else self.options.rounds):
-            self.perf_tools(broker, java, number, divisor)
+        numbers = itertools.count()
+
+        def once(divisor):
+            self.perf_tools(broker, java, next(numbers), divisor)
             if shutil.which("kcat"):
-                self.kcat(broker, number, divisor)
+                self.kcat(broker, next(numbers), divisor)
+
+        ids = [id for id in ROW if id.startswith(("tool-", "kcat-"))]
+        if self.subject == "kafka" and self.wants(*ids):
+            self.warm_up(broker, ids, lambda: once(QUICK_DIVISOR))
+        for _ in range(1 if self.options.quick else self.options.rounds):
+            once(divisor)
 
     def perf_tools(self, broker, java, number, divisor):
         def produce(id, topic, count, size, *properties):

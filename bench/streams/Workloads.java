@@ -1,5 +1,7 @@
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.*;
@@ -41,6 +43,15 @@ public class Workloads {
     Workloads(String data) { this.data = data; }
 
     public static void main(String[] args) throws Exception {
+        // Each line of input is the id of an application that replaces the running one, and so finds its code compiled.
+        var input = new BufferedReader(new InputStreamReader(System.in));
+        while (true) {
+            runUntilInput(args, input);
+            args[2] = input.readLine();
+        }
+    }
+
+    static void runUntilInput(String[] args, BufferedReader input) throws Exception {
         var settings = new Properties();
         settings.put("bootstrap.servers", args[0]);
         settings.put("application.id", args[2]);
@@ -55,15 +66,21 @@ public class Workloads {
         });
         // Leaving the group lets the next application start without waiting for a session timeout.
         var leave = CloseOptions.groupMembershipOperation(CloseOptions.GroupMembershipOperation.LEAVE_GROUP);
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> streams.close(leave)));
+        var close = new Thread(() -> streams.close(leave));
+        Runtime.getRuntime().addShutdownHook(close);
         streams.start();
         Metric processed = streams.metrics().values().stream()
             .filter(metric -> metric.metricName().group().equals("stream-thread-metrics") && metric.metricName().name().equals("process-total"))
             .findFirst().orElseThrow();
-        while (true) {
+        while (!input.ready()) {
             System.out.println("processed " + ((Number) processed.metricValue()).longValue());
             Thread.sleep(50);
         }
+
+        Runtime.getRuntime().removeShutdownHook(close);
+        streams.close(leave);
+        streams.cleanUp();
+        System.out.println("closed");
     }
 
     static <T> Serde<T> json(Class<T> type) {

@@ -1,5 +1,6 @@
 """The same applications in Rust and in Java, as processes beside one Headwater node."""
 import contextlib
+import itertools
 import os
 import re
 import signal
@@ -12,12 +13,17 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "conformance/lib"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "lib"))
+from brokers import KAFKA_VERSION
 from harness.broker import Broker
 from harness.paths import CACHE, CONFORMANCE, TARGET
+from jvm import warm_up
 
 PROGRAM = os.environ.get("STREAMS_BENCH", str(TARGET / "release/streams-bench"))
 JAVA_HEAP = "512m"
+# Releases of Kafka Streams: the step of `conformance/lib/install`, and the directory of its jars.
+TESTED_STREAMS = ("applications", "applications-4.3.1")
+MEASURED_STREAMS = ("streams_libs_4_4", f"streams-libs-{KAFKA_VERSION}")
 # The topics of each kind of input.
 TOPICS = {"lines": ["lines"], "rows": ["rows"], "auctions": ["persons", "auctions", "bids"], "sellers": ["persons", "auctions"]}
 
@@ -56,14 +62,14 @@ class Sample:
 class Cluster:
     """One node, and the compiled Java applications."""
 
-    def __init__(self, work: Path, partitions: int, java_options: Sequence[str]) -> None:
+    def __init__(self, work: Path, partitions: int, java_options: Sequence[str], release: tuple[str, str]) -> None:
         self.work, self.java_options = work, java_options
         self.start_ms = (int(time.time()) // 3600 - 1) * 3_600_000
         delays = ["group.initial.rebalance.delay.ms=0", "group.streams.initial.rebalance.delay.ms=0"]
         self.broker = Broker("headwater", str(work / "broker"), settings=[f"num.partitions={partitions}", *delays])
-        libs = CACHE / "applications-4.3.1"
-        self.classpath = f"{work}/classes:{libs}/*"
-        subprocess.run([CONFORMANCE / "lib/install", "applications"], check=True)
+        step, libs = release
+        self.classpath = f"{work}/classes:{CACHE}/{libs}/*"
+        subprocess.run([CONFORMANCE / "lib/install", step], check=True)
         subprocess.run(["javac", "-nowarn", "-proc:none", "-d", work / "classes", "-cp", self.classpath, Path(__file__).with_name("Workloads.java")],
                        check=True)
 
@@ -81,10 +87,10 @@ class Cluster:
 
 
 @contextlib.contextmanager
-def running_cluster(partitions: int, java_options: Sequence[str] = ()) -> Iterator[Cluster]:
+def running_cluster(partitions: int, java_options: Sequence[str] = (), release: tuple[str, str] = TESTED_STREAMS) -> Iterator[Cluster]:
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     with tempfile.TemporaryDirectory(prefix="headwater-streams-bench.") as work:
-        cluster = Cluster(Path(work), partitions, java_options)
+        cluster = Cluster(Path(work), partitions, java_options, release)
         cluster.broker.start()
         try:
             yield cluster
@@ -125,8 +131,9 @@ class Instance:
         self.application, self.log = application, log
         self.samples: list[Sample] = []
         self.started_s = time.monotonic()
+        self.closed = threading.Event()
         with open(log, "ab") as errors:
-            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=errors, text=True)
+            self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, text=True)
         threading.Thread(target=self.sample, daemon=True).start()
 
     def sample(self) -> None:
@@ -134,6 +141,24 @@ class Instance:
             for line in self.process.stdout or []:
                 if line.startswith("processed "):
                     self.samples.append(Sample(time.monotonic() - self.started_s, int(line.split()[1]), self.cpu_s()))
+                elif line == "closed\n":
+                    self.samples, self.started_s = [], time.monotonic()
+                    self.closed.set()
+
+    def restart_warm(self) -> None:
+        """Lets a Java instance process its input under new application ids until its CPU time has settled, and then starts it once more."""
+        first, numbers = self.application, itertools.count()
+
+        def finish_and_restart() -> None:
+            self.wait()
+            self.application = Application(first.cluster, f"{first.name}-again{next(numbers)}", first.data, first.workloads, first.exactly_once)
+            self.closed.clear()
+            print(self.application.name, file=self.process.stdin, flush=True)
+            if not self.closed.wait(120):
+                raise RuntimeError(f"{self.log.stem} did not close: {self.log.read_text()[-3000:]}")
+
+        finish_and_restart()
+        warm_up(first.name, [self.process.pid], finish_and_restart)
 
     def cpu_s(self) -> float:
         fields = Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()
