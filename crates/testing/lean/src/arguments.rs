@@ -10,13 +10,14 @@ pub struct Arguments {
 }
 
 impl Arguments {
-    /// Parses `HOST:PORT [TOPIC] [--name value]…`; `--feed` and `--lines` take no value.
+    /// Parses `HOST:PORT [TOPIC] [--name value]…`; `--feed`, `--lines` and `--sleep` take no
+    /// value.
     pub fn parse(mut words: impl Iterator<Item = String>) -> Result<Self, String> {
         let mut plain = Vec::new();
         let mut options = BTreeMap::new();
         while let Some(word) = words.next() {
             match word.strip_prefix("--") {
-                Some(flag @ ("feed" | "lines")) => {
+                Some(flag @ ("feed" | "lines" | "sleep")) => {
                     drop(options.insert(flag.to_owned(), "1".to_owned()))
                 }
                 Some(name) => {

@@ -2,7 +2,7 @@
 //!
 //! One thread serves all connections, because waking a thread per response would cost the broker,
 //! whose send triggers the wakeup, more than the response itself. At a fixed request rate the
-//! thread never sleeps, so that latencies exclude wakeup time.
+//! thread polls, so that latencies exclude wakeup time, unless `--sleep` is given.
 
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
@@ -76,6 +76,9 @@ impl<'a> Driver<'a> {
         let mut heard = start;
         while self.latencies.len() < self.plan.requests {
             let time = start + Duration::from_secs_f64(sent as f64 / rate as f64);
+            if self.plan.sleeps && self.latencies.len() == sent {
+                std::thread::sleep(time.saturating_duration_since(Instant::now()));
+            }
             if sent < self.plan.requests && Instant::now() >= time {
                 self.send(sent % self.lines.len(), time)?;
                 sent += 1;

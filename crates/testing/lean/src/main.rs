@@ -48,7 +48,7 @@ const USAGE: &str = "usage:
   lean idle     HOST:PORT [--connections N] [--seconds N] [--pid BROKER]     connections that rest after ApiVersions
   lean produce  HOST:PORT TOPIC [--partitions N] [--connections N] [--in-flight N] [--records N] [--size BYTES]
                 [--lines] [--keys N] [--variants N] [--codec none|lz4|zstd]
-                [--requests N] [--acks -1|0|1] [--rate REQUESTS/S] [--pid BROKER] [--feed]
+                [--requests N] [--acks -1|0|1] [--rate REQUESTS/S [--sleep]] [--pid BROKER] [--feed]
                 of a cluster: HOST:PORT,… and --pid BROKER,…; its brokers lead the partitions in turn, each as many
   lean touch    HOST:PORT,… TOPIC,… [--partitions N]      waits until each partition has taken a record
   lean pauses   HOST:PORT,… TOPIC [--partitions N]        each partition's longest time without one, until standard input ends

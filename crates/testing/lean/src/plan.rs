@@ -18,6 +18,8 @@ pub struct Plan {
     pub requests: usize,
     pub acks: i16,
     pub rate: Option<usize>,
+    /// Whether an open loop sleeps while no request is in flight, to leave its core to others.
+    pub sleeps: bool,
 }
 
 impl Plan {

@@ -107,6 +107,7 @@ fn plan(given: &Arguments, shape: &Shape) -> Result<(Plan, usize), String> {
         rate: Some(given.number("rate", 0)?)
             .and_then(|rate| usize::try_from(rate).ok())
             .filter(|rate| *rate > 0),
+        sleeps: given.has("sleep"),
     };
     Ok((plan, batches[0].len()))
 }
