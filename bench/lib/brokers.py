@@ -8,8 +8,10 @@ import signal
 import statistics
 import subprocess
 import sys
+import tempfile
 import threading
 import time
+from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "conformance", "lib"))
 from harness import broker as launched, paths
@@ -34,6 +36,8 @@ NAMES = {"kafka": f"Apache Kafka {KAFKA_VERSION}", "headwater": "Headwater", "ea
 BINARIES = {"headwater": HEADWATER}
 # Nothing of a run may hang for longer.
 LIMIT_S = 900
+# The machine is quiet when fewer cores than this work or wait for a disk during one sample.
+QUIET_CORES, QUIET_SAMPLE_S, QUIET_SAMPLES = 0.2, 0.3, 30
 
 
 def say(text):
@@ -168,15 +172,42 @@ def run_beside(broker, command, **options):
     return done.stdout, time.monotonic() - begun, broker.cpu_s() - cpu
 
 
-def keep_time(rate, seconds):
-    """How late somebody is who only has to look at the clock `rate` times a second: what the machine does to everybody."""
+def wait_until_quiet() -> None:
+    """Waits until the CPUs and disks are idle. Deleting a gigabyte delays syncs for seconds, and a JVM keeps compiling after its load."""
+    def busy_s() -> float:
+        user, nice, system, _idle, io_wait = map(int, Path("/proc/stat").read_text().split()[1:6])
+        return (user + nice + system + io_wait) / os.sysconf("SC_CLK_TCK")
+
+    for _ in range(QUIET_SAMPLES):
+        before = busy_s()
+        time.sleep(QUIET_SAMPLE_S)
+        if busy_s() - before < QUIET_CORES * QUIET_SAMPLE_S:
+            return
+    say("the machine is busy, so the next figures are not to be trusted")
+
+
+def keep_time(rate, seconds, catch_up=lambda: None):
+    """How late a program is that has a task `rate` times a second. One call of `catch_up` completes all tasks that are due."""
     late, begun = [], time.perf_counter()
-    for number in range(rate * seconds):
-        due = begun + number / rate
-        time.sleep(max(0.0, due - time.perf_counter()))
-        late.append((time.perf_counter() - due) * 1e6)
+    while len(late) < rate * seconds:
+        time.sleep(max(0.0, begun + len(late) / rate - time.perf_counter()))
+        due = int((time.perf_counter() - begun) * rate) + 1
+        catch_up()
+        elapsed = time.perf_counter() - begun
+        late += [(elapsed - number / rate) * 1e6 for number in range(len(late), due)]
     late.sort()
     return {f"{name}_us": late[int(len(late) * share)] for name, share in PERCENTILES}
+
+
+def sync_latencies(directory, rate, seconds):
+    """The latencies of a program that only overwrites a record and syncs it: the disk's own tail."""
+    def write():
+        os.pwrite(file.fileno(), b"x" * 100, 0)
+        os.fdatasync(file.fileno())
+
+    with tempfile.NamedTemporaryFile(dir=directory) as file:
+        write()
+        return keep_time(rate, seconds, write)
 
 
 def drop_from_cache(paths):

@@ -108,6 +108,8 @@ class Row:
     floor: str = "a bare server"
     # Bytes under way at once, where the floor is what the disk makes durable of that.
     under_way: int = 0
+    # Records a second, where the floor is the latency of syncing them.
+    sync_rate: int = 0
     # Too much for the warm-up round and for every other round.
     heavy: bool = False
 
@@ -211,7 +213,9 @@ def end_to_end():
     trip = "roundtrip {t} --rate 1000 --requests {10000}"
     halves = [p50(at_most(1)), p99(at_most(1 / 2)), p999(), cpu_per_request(at_most(1 / 5))]
     yield Row("e2e-memory", END, "1,000/s, one consumer (tailing fetches)", MEMORY, halves, trip, bound=KERNEL)
-    yield Row("e2e-synced", END, "1,000/s, one consumer", SYNCED, [p50(), p99(), p999(), cpu_per_request()], trip, bound=DISK)
+    # `--quick` does not shorten this load, because a single slow sync would then decide p99.9.
+    yield Row("e2e-synced", END, "1,000/s, one consumer", SYNCED, [p50(), p99(), p999(), cpu_per_request()], trip.replace("{10000}", "10000"),
+              bound=DISK, floor="a program that only writes and syncs", sync_rate=1000)
     yield Row("e2e-fan", END, "200/s to 50 consumers", MEMORY, [p50(at_most(1)), p99(at_most(1 / 2)), p999(), cpu_per_request()],
               "roundtrip {t} --rate 200 --requests {2000} --consumers 50", bound=KERNEL)
     yield Row("e2e-disk", END, "1,000/s while the disk is saturated", MEMORY, [p50(), p99(), p999(at_most(1 / 2))], trip, beside="disk",

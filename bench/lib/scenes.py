@@ -8,7 +8,8 @@ import subprocess
 import time
 
 import profiles
-from brokers import (HEADWATER, KAFKA_LIBS, NAMES, ROOT, Broker, Floor, Repeated, drop_from_cache, keep_time, lean, run_beside, say, sync_times_us)
+from brokers import (HEADWATER, KAFKA_LIBS, NAMES, ROOT, Broker, Floor, Repeated, drop_from_cache, keep_time, lean, run_beside, say, sync_latencies, sync_times_us,
+                     wait_until_quiet)
 from jvm import warm_up
 from rows import LOADS, MEMORY, QUICK_DIVISOR, SCENES, offsets_config
 
@@ -206,6 +207,7 @@ class Bench:
                 load()
             self.results.profiles[row.id] = seen.shares
             return
+        wait_until_quiet()
         run = load()
         run["sync_s"] = seconds_to_sync()
         self.results.add(row, run)
@@ -216,6 +218,8 @@ class Bench:
             self.results.add(row, run["keeps_time"], self.results.floor)
         if row.under_way and self.subject == "headwater":
             self.results.add(row, lean("disk", os.path.join(self.work, "bare-disk"), "--bytes", row.under_way), self.results.floor)
+        if row.sync_rate and self.subject == "headwater":
+            self.results.add(row, sync_latencies(self.work, row.sync_rate, round(run["seconds"])), self.results.floor)
         if row.has_floor and self.subject == "headwater":
             with Floor(broker, os.path.join(self.work, "floor")) as floor:
                 self.results.add(row, floor.load(words), self.results.floor)
