@@ -342,11 +342,7 @@ impl Log {
 
         let ahead = Preallocation {
             preallocate: self.config.preallocate_bytes.into(),
-            zeros: if self.sync.is_in_small_steps() {
-                self.config.headroom_bytes.into()
-            } else {
-                0
-            },
+            zeros: self.sync.zeros_ahead().min(self.config.headroom_bytes.into()),
             reserve: self.config.reserve_bytes.into(),
             limit: self.config.segment_bytes.into(),
         };

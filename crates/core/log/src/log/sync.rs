@@ -19,8 +19,8 @@ use crate::disk::{Disk, OpenMode, replace_whole};
 use crate::error::{LogError, lacks_descriptor};
 use crate::manifest::Listing;
 use crate::names::{FileKind, LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA, file_name};
-use crate::segment::Segment;
 use crate::segment::sync::{SyncKind, into_permanent};
+use crate::segment::{LEAST_HEADROOM, Segment};
 
 /// The segments, files and directories that one sync must make durable, collected so that the I/O
 /// can run without the log's lock.
@@ -145,6 +145,9 @@ const SMALL_STEP: u64 = 80 << 10;
 /// The maximum bytes that one fsync contributes to the moving average of bytes per fsync, so that a
 /// single large one has no lasting effect.
 const LARGE_STEP: u64 = 8 * SMALL_STEP;
+/// The number of syncs for which zeros are written at a time. The next sync has to write them all,
+/// so more would raise the tail latency, and fewer would need more journal commits.
+const SYNCS_PER_ZERO_FILL: u64 = 256;
 
 /// A segment that is no longer active, with a sequence number that orders it among the log's
 /// segment rolls.
@@ -159,11 +162,12 @@ impl SyncState {
         self.appended += bytes;
     }
 
-    /// Whether recent syncs wrote little data on average, in which case the log preallocates by
-    /// writing zeros. One small sync among large ones must not enable that, because it would double
-    /// the bytes written by the following large syncs.
-    pub(super) fn is_in_small_steps(&self) -> bool {
-        self.usual_step.is_some_and(|bytes| bytes <= SMALL_STEP)
+    /// How many zeros the log may write ahead of an append: none unless recent syncs wrote little
+    /// data on average. One small sync among large ones must not enable them, because they would
+    /// double the bytes written by the following large syncs.
+    pub(super) fn zeros_ahead(&self) -> u64 {
+        let small_step = self.usual_step.filter(|bytes| *bytes <= SMALL_STEP);
+        small_step.map_or(0, |bytes| (bytes * SYNCS_PER_ZERO_FILL).max(LEAST_HEADROOM))
     }
 
     /// Returns the number of bytes appended to the log since the last call, and updates the moving

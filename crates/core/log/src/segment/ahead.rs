@@ -39,7 +39,7 @@ impl Preallocation {
 
 /// The minimum number of bytes that are preallocated by writing zeros after the end of a segment's
 /// data.
-const LEAST_HEADROOM: u64 = 32 << 10;
+pub(crate) const LEAST_HEADROOM: u64 = 32 << 10;
 /// Minimum size of a block reservation, in bytes.
 const LEAST_RESERVED: u64 = 1 << 20;
 /// Limits preallocation: a log reserves at most the free disk space divided by this number.

@@ -34,7 +34,7 @@ use crate::index::time::TimeEntry;
 use crate::names::{FileKind, Stage, file_name, stage_suffix};
 use crate::producer::AbortedTransaction;
 
-pub(crate) use ahead::Preallocation;
+pub(crate) use ahead::{LEAST_HEADROOM, Preallocation};
 pub(crate) use scan::Located;
 
 /// A record's timestamp and offset.

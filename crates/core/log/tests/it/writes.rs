@@ -479,6 +479,24 @@ fn the_topic_id_is_synced_even_after_a_restart_before_the_first_sync() {
 }
 
 #[test]
+fn a_large_log_writes_zeros_in_proportion_to_its_syncs() {
+    for (record_bytes, expected_kib) in [(100, 32..64), (1_000, 256..300), (10_000, 1_024..1_029)] {
+        let config = LogConfig { headroom_bytes: 1 << 20, ..LogConfig::default() };
+        let disk = MemDisk::new();
+        let mut log = create(&disk, config);
+        append(&mut log, records(1).long(record_bytes));
+        synced(&disk, &mut log);
+
+        // The second of these appends finds a log that is large enough for any extension.
+        for _ in 0..2 {
+            append(&mut log, records(1).long(1 << 20));
+        }
+        let (len, size) = lengths(&disk, &log);
+        assert!(expected_kib.contains(&((len - size) >> 10)), "{} zeros", len - size);
+    }
+}
+
+#[test]
 fn large_syncs_write_nothing_twice() {
     let config = LogConfig { headroom_bytes: 1 << 20, ..LogConfig::default() };
     let disk = MemDisk::new();
