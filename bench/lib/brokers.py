@@ -2,13 +2,16 @@
 import glob
 import os
 import platform
+import re
 import shutil
 import signal
 import statistics
 import subprocess
 import sys
+import tempfile
 import threading
 import time
+from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "conformance", "lib"))
 from harness import broker as launched, paths
@@ -18,16 +21,23 @@ from harness.processes import has_ended
 PERCENTILES = (("p50", 0.5), ("p95", 0.95), ("p99", 0.99), ("p999", 0.999), ("max", 0.999999))
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
-TARGET, HEADWATER, KAFKA_LIBS = str(paths.TARGET), paths.HEADWATER, f"{paths.KAFKA_LIBS}/*"
+TARGET, HEADWATER = str(paths.TARGET), paths.HEADWATER
+KAFKA_RELEASE = "4.4"
+KAFKA_VERSION = re.findall(r"(?m)^kafka_version=(.+)", (paths.CONFORMANCE / f"lib/kafka-{KAFKA_RELEASE}.sh").read_text())[0]
+KAFKA_LIBS = f"{paths.CACHE}/kafka-{KAFKA_VERSION}/libs/*"
 LEAN = os.environ.get("HEADWATER_LEAN", os.path.join(TARGET, "release", "lean"))
 # As upstream's start script has them, with a gigabyte of heap.
 SERVER_JVM = ("-Xmx1G -Xms1G -server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35 "
               "-XX:+ExplicitGCInvokesConcurrent")
+# The environment of `conformance/reference/start`.
+KAFKA_ENVIRONMENT = {"JAVA_OPTIONS": SERVER_JVM, "REFERENCE_RELEASE": KAFKA_RELEASE}
 # `earlier` is another build of Headwater, for `bench/run --against`.
-NAMES = {"kafka": "Apache Kafka 4.3.1", "headwater": "Headwater", "earlier": "Headwater, the earlier binary"}
+NAMES = {"kafka": f"Apache Kafka {KAFKA_VERSION}", "headwater": "Headwater", "earlier": "Headwater, the earlier binary"}
 BINARIES = {"headwater": HEADWATER}
 # Nothing of a run may hang for longer.
 LIMIT_S = 900
+# The machine is quiet when fewer cores than this work or wait for a disk during one sample.
+QUIET_CORES, QUIET_SAMPLE_S, QUIET_SAMPLES = 0.2, 0.3, 30
 
 
 def say(text):
@@ -38,6 +48,11 @@ def machine():
     model = next((line.split(":", 1)[1].strip() for line in open("/proc/cpuinfo") if line.startswith("model name")), "?")
     memory = int(open("/proc/meminfo").readline().split()[1]) / 1024 / 1024
     return f"{os.cpu_count()} x {model}, {memory:.0f} GiB, Linux {'.'.join(platform.release().split('.')[:2])}"
+
+
+def cpu_s(pid: int) -> float:
+    """From the process's CPU clock, as `clock_getcpuclockid` names it: /proc counts only in steps of 10 ms."""
+    return time.clock_gettime(~pid << 3 | 2)
 
 
 def pairs(line):
@@ -63,7 +78,7 @@ class Broker:
     def command(self):
         """The words that start it; what has to be prepared (Kafka's storage format) is done here, outside of any measurement."""
         kind = "apache" if self.subject == "kafka" else "headwater"
-        environment = {"JAVA_OPTIONS": SERVER_JVM, "HEADWATER_BINARY": BINARIES.get(self.subject, HEADWATER)}
+        environment = {**KAFKA_ENVIRONMENT, "HEADWATER_BINARY": BINARIES.get(self.subject, HEADWATER)}
         return launched.Broker(kind, self.directory, self.port, self.more).command(environment)
 
     def start(self, *options):
@@ -94,8 +109,7 @@ class Broker:
         return lean(words[0], self.address, *words[1:], "--pid", self.pid)
 
     def cpu_s(self):
-        fields = open(f"/proc/{self.pid}/stat").read().rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        return cpu_s(self.pid)
 
     def memory_mib(self, field="VmRSS"):
         for line in open(f"/proc/{self.pid}/status"):
@@ -158,15 +172,42 @@ def run_beside(broker, command, **options):
     return done.stdout, time.monotonic() - begun, broker.cpu_s() - cpu
 
 
-def keep_time(rate, seconds):
-    """How late somebody is who only has to look at the clock `rate` times a second: what the machine does to everybody."""
+def wait_until_quiet() -> None:
+    """Waits until the CPUs and disks are idle. Deleting a gigabyte delays syncs for seconds, and a JVM keeps compiling after its load."""
+    def busy_s() -> float:
+        user, nice, system, _idle, io_wait = map(int, Path("/proc/stat").read_text().split()[1:6])
+        return (user + nice + system + io_wait) / os.sysconf("SC_CLK_TCK")
+
+    for _ in range(QUIET_SAMPLES):
+        before = busy_s()
+        time.sleep(QUIET_SAMPLE_S)
+        if busy_s() - before < QUIET_CORES * QUIET_SAMPLE_S:
+            return
+    say("the machine is busy, so the next figures are not to be trusted")
+
+
+def keep_time(rate, seconds, catch_up=lambda: None):
+    """How late a program is that has a task `rate` times a second. One call of `catch_up` completes all tasks that are due."""
     late, begun = [], time.perf_counter()
-    for number in range(rate * seconds):
-        due = begun + number / rate
-        time.sleep(max(0.0, due - time.perf_counter()))
-        late.append((time.perf_counter() - due) * 1e6)
+    while len(late) < rate * seconds:
+        time.sleep(max(0.0, begun + len(late) / rate - time.perf_counter()))
+        due = int((time.perf_counter() - begun) * rate) + 1
+        catch_up()
+        elapsed = time.perf_counter() - begun
+        late += [(elapsed - number / rate) * 1e6 for number in range(len(late), due)]
     late.sort()
     return {f"{name}_us": late[int(len(late) * share)] for name, share in PERCENTILES}
+
+
+def sync_latencies(directory, rate, seconds):
+    """The latencies of a program that only overwrites a record and syncs it: the disk's own tail."""
+    def write():
+        os.pwrite(file.fileno(), b"x" * 100, 0)
+        os.fdatasync(file.fileno())
+
+    with tempfile.NamedTemporaryFile(dir=directory) as file:
+        write()
+        return keep_time(rate, seconds, write)
 
 
 def drop_from_cache(paths):
