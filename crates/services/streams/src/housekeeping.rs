@@ -87,7 +87,8 @@ async fn find_expired_changelog_records(
     }
 }
 
-/// Deletes the stores of tasks that have been assigned elsewhere for `state.cleanup.delay.ms`.
+/// Deletes the stores of tasks that have been assigned elsewhere for `state.cleanup.delay.ms`, and
+/// flushes a memtable that fills slowly.
 pub(crate) async fn clean_up_state(instance: &Instance) -> Result<()> {
     let runtime = &instance.runtime;
     let delay_ms = instance.config.cleanup_delay_ms;
@@ -101,5 +102,6 @@ pub(crate) async fn clean_up_state(instance: &Instance) -> Result<()> {
         while instance.state.collect_garbage()? {
             tokio::task::yield_now().await;
         }
+        instance.state.flush_old_memtable(runtime.now().as_millis())?;
     }
 }

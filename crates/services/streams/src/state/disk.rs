@@ -20,7 +20,7 @@ use std::sync::{Arc, Mutex};
 
 use fjall::compaction::Leveled;
 use fjall::config::PartitioningPolicy;
-use fjall::{Keyspace, KeyspaceCreateOptions};
+use fjall::{AbstractTree as _, Keyspace, KeyspaceCreateOptions};
 use headwater_runtime::sync::lock;
 use headwater_topology::{Order, StoreError};
 
@@ -36,6 +36,10 @@ const GARBAGE: &[u8] = b"\0\0\0\0g";
 /// The memtable size limit. It is small to save memory. To make up for the more frequent flushes,
 /// each compaction merges more tables.
 const MEMTABLE_BYTES: u64 = 10 << 20;
+/// A memtable that has reached both this age and this size is flushed before it is full. It keeps
+/// every version of a key, so even slow updates of a few keys would otherwise fill it.
+const OLD_MEMTABLE_MS: u64 = 60_000;
+const OLD_MEMTABLE_BYTES: u64 = 1 << 20;
 /// The number of level 0 tables that triggers a compaction. fjall throttles writes at 20 or more.
 const LEVEL_0_TABLES: u8 = 16;
 const TABLE_BYTES: u64 = 32 << 20;
@@ -58,6 +62,8 @@ pub(super) struct Disk {
     pub(super) database: Arc<Database>,
     keyspace: Keyspace,
     numbers: Mutex<Numbers>,
+    /// The id of the active memtable, and when [`Disk::flush_old_memtable`] first saw it.
+    memtable_seen: Mutex<Option<(u64, u64)>>,
 }
 
 #[derive(Default)]
@@ -231,6 +237,7 @@ impl Disk {
                 database: Arc::clone(database),
                 keyspace,
                 numbers: Mutex::new(numbers),
+                memtable_seen: Mutex::default(),
             }),
             found,
         ))
@@ -350,6 +357,25 @@ impl Disk {
             numbers.garbage.remove(&number);
         }
         Ok(true)
+    }
+
+    /// Starts a background flush of the active memtable if it is old and not small. A busy
+    /// application fills its memtables sooner, so it writes no additional tables.
+    pub(super) fn flush_old_memtable(&self, now_ms: u64) -> Result<(), StoreError> {
+        let memtable = self.keyspace.tree.active_memtable();
+        let mut seen = lock(&self.memtable_seen);
+        seen.take_if(|(id, _)| *id != memtable.id());
+        let (_, since_ms) = *seen.get_or_insert((memtable.id(), now_ms));
+
+        if now_ms < since_ms + OLD_MEMTABLE_MS || memtable.size() < OLD_MEMTABLE_BYTES {
+            return Ok(());
+        }
+        self.database.check_write(self.keyspace.rotate_memtable().map(drop))
+    }
+
+    #[cfg(test)]
+    pub(super) fn memtable_bytes(&self) -> u64 {
+        self.keyspace.tree.active_memtable().size()
     }
 
     /// Formats every key and value in the state database as hexadecimal, one entry per line.

@@ -229,6 +229,12 @@ impl State {
         disk.map_or(Ok(false), |disk| disk.collect_garbage())
     }
 
+    /// Limits the memory of stores that are written slowly. Call it every few seconds.
+    pub(crate) fn flush_old_memtable(&self, now_ms: u64) -> Result<(), StoreError> {
+        let disk = lock(&self.registry).disk.clone();
+        disk.map_or(Ok(()), |disk| disk.flush_old_memtable(now_ms))
+    }
+
     /// Closes the database and unlocks the directory, although query handles may still exist.
     pub(crate) fn close(&self) {
         let Registry { slots, disk, directory } = std::mem::take(&mut *lock(&self.registry));

@@ -295,3 +295,27 @@ fn a_stored_shared_database_opens() {
         assert_eq!(store.checkpoint.offsets[&0], 2);
     }
 }
+
+#[test]
+fn only_a_memtable_that_fills_slowly_is_flushed_early() {
+    const VALUE_BYTES: usize = 100 << 10;
+
+    for (interval_ms, expected_peak_kib) in [(10_000, 900..1024), (1_000, 3500..3600)] {
+        let directory = StateDir::new("memtable");
+        let state = directory.open(1);
+        let disk = lock(&state.registry).disk.clone().unwrap();
+        let mut store = acquire(&state, "s");
+
+        let mut peak_kib = 0;
+        for round in 0..35 {
+            let value = vec![round; VALUE_BYTES];
+            store.put(b"key", &value).unwrap();
+            store.commit().unwrap();
+            state.flush_old_memtable(u64::from(round) * interval_ms).unwrap();
+
+            peak_kib = peak_kib.max(disk.memtable_bytes() >> 10);
+            assert!(store.get(b"key").unwrap().is_some_and(|stored| *stored == value));
+        }
+        assert!(expected_peak_kib.contains(&peak_kib), "{peak_kib} KiB at {interval_ms} ms");
+    }
+}
