@@ -250,9 +250,45 @@ type Key = (Uuid, i32, i64);
 /// A cache of the first committed record at or after an offset. That record never changes, so a
 /// stuck group needs no further fetch.
 #[derive(Default)]
-pub(crate) struct NextRecords(Mutex<HashMap<Key, Lookup>>);
+pub(crate) struct NextRecords(Mutex<LookupCache>);
+
+/// The lookups that were used since the last eviction, and those that the next one removes.
+#[derive(Default)]
+struct LookupCache {
+    used: HashMap<Key, Lookup>,
+    unused: HashMap<Key, Lookup>,
+}
+
+impl LookupCache {
+    fn get(&mut self, key: Key) -> Option<Lookup> {
+        self.used.extend(self.unused.remove_entry(&key));
+        self.used.get(&key).copied()
+    }
+
+    fn insert(&mut self, key: Key, lookup: Lookup) {
+        if self.len() >= MAX_CACHED {
+            *self = Self::default();
+        }
+        self.unused.remove(&key);
+        self.used.insert(key, lookup);
+    }
+
+    fn evict_unused(&mut self) {
+        self.unused = std::mem::take(&mut self.used);
+    }
+
+    fn len(&self) -> usize {
+        self.used.len() + self.unused.len()
+    }
+}
 
 impl NextRecords {
+    /// Forgets the offsets that were not measured since the previous call. After a measurement of
+    /// all groups, those are the offsets that the groups have passed.
+    pub(crate) fn evict_unused(&self) {
+        lock(&self.0).evict_unused();
+    }
+
     /// Fills in the lag of all partitions. Lag in time needs `READ` on the topic.
     pub(crate) async fn measure(&self, kafka: &Kafka, groups: &mut [GroupState]) -> Result<()> {
         let names: BTreeSet<_> = groups
@@ -286,7 +322,7 @@ impl NextRecords {
             }
 
             let key = (topic.topic_id, partition.partition.0, first);
-            if lock(&self.0).get(&key).is_some_and(|found| found.apply(position)) {
+            if lock(&self.0).get(key).is_some_and(|found| found.apply(position)) {
                 continue;
             }
             if bounds.remote_end(partition).is_some_and(|remote_end| first < remote_end) {
@@ -315,9 +351,6 @@ impl NextRecords {
         let found = concurrently(tasks, |task| task).await;
 
         let mut cache = lock(&self.0);
-        if cache.len() >= MAX_CACHED {
-            cache.clear();
-        }
         for ((key, (_, _, positions)), found) in lookups.into_iter().zip(found) {
             for position in positions {
                 if found.apply(position) {
@@ -369,4 +402,23 @@ async fn look_up(source: Source, mut offset: i64, end: i64) -> Lookup {
         }
     }
     Lookup::Unknown
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_cache_keeps_only_the_offsets_at_which_groups_are() {
+        let mut cache = LookupCache::default();
+        let stuck = (Uuid(1), 0, 0);
+        cache.insert(stuck, Lookup::NothingToRead(1));
+
+        for offset in 1..100 {
+            assert!(cache.get(stuck).is_some());
+            cache.insert((Uuid(1), 0, offset), Lookup::NothingToRead(offset + 1));
+            cache.evict_unused();
+            assert_eq!(cache.len(), 2);
+        }
+    }
 }

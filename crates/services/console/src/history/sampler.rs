@@ -215,6 +215,7 @@ pub(super) async fn sample_groups(
 ) -> Result<()> {
     let mut groups = lag::describe(kafka, lag::list(kafka).await?).await;
     history.next_records.measure(kafka, &mut groups).await?;
+    history.next_records.evict_unused();
 
     let now = now_ms();
     let mut room = MAX_TRACKS;
