@@ -16,6 +16,11 @@ use crate::kafka::concurrently;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 const PRODUCE_TIME: &str = "kafka_network_requestmetrics_totaltimems";
+const NODE_INFO: &str = "headwater_info";
+const REBALANCE_TIME: &str = "headwater_group_rebalance_time_ms";
+const BYTES_IN: &str = "kafka_server_brokertopicmetrics_bytesin_total";
+const BYTES_OUT: &str = "kafka_server_brokertopicmetrics_bytesout_total";
+const USED_METRICS: [&str; 5] = [PRODUCE_TIME, NODE_INFO, REBALANCE_TIME, BYTES_IN, BYTES_OUT];
 
 /// Where a node serves its metrics.
 #[derive(Clone)]
@@ -99,7 +104,7 @@ impl Metrics {
     ) -> Option<Vec<Rebalance>> {
         let node = self.nodes(cluster_id).await.remove(&coordinator)?;
         let samples = get(&self.context, &node.endpoint, "/rebalances").await?;
-        let events = samples.of("headwater_group_rebalance_time_ms").iter().rev();
+        let events = samples.of(REBALANCE_TIME).iter().rev();
         let events = events.filter(|(labels, _)| labels.get("group").is_some_and(|it| it == group));
         events
             .map(|(labels, time)| {
@@ -123,10 +128,13 @@ async fn get(context: &Context, endpoint: &MetricsEndpoint, path: &str) -> Optio
     let response = response
         .inspect_err(|error| tracing::debug!(%error, "cannot read a node's metrics"))
         .ok()?;
-    response
-        .status()
-        .is_success()
-        .then(|| Samples::parse(&String::from_utf8_lossy(response.body())))
+    response.status().is_success().then(|| parse_used(&String::from_utf8_lossy(response.body())))
+}
+
+/// Parses only the metrics that the console uses. The others have several lines for each partition.
+fn parse_used(text: &str) -> Samples {
+    let is_used = |line: &&str| USED_METRICS.iter().any(|name| line.starts_with(name));
+    Samples::parse(&text.split_inclusive('\n').filter(is_used).collect::<String>())
 }
 
 fn figures(
@@ -134,17 +142,14 @@ fn figures(
     endpoint: MetricsEndpoint,
     cluster_id: &str,
 ) -> Option<(i32, NodeFigures)> {
-    samples.label("headwater_info", "cluster_id").filter(|id| *id == cluster_id)?;
-    let total = |name| {
-        samples.plain(&format!("kafka_server_brokertopicmetrics_{name}_total")).unwrap_or(0.0)
-    };
+    samples.label(NODE_INFO, "cluster_id").filter(|id| *id == cluster_id)?;
     let quantile = |it| {
         samples
             .get(PRODUCE_TIME, &[("request", "Produce"), ("quantile", it)])
             .filter(|ms| ms.is_finite())
     };
-    let totals = ["bytesin", "bytesout"].map(total);
+    let totals = [BYTES_IN, BYTES_OUT].map(|name| samples.plain(name).unwrap_or(0.0));
     let produce_ms = ["0.50", "0.99"].map(quantile);
     let node = NodeFigures { endpoint, scraped: Instant::now(), totals, rates: None, produce_ms };
-    Some((samples.label("headwater_info", "node_id")?.parse().ok()?, node))
+    Some((samples.label(NODE_INFO, "node_id")?.parse().ok()?, node))
 }
