@@ -15,7 +15,7 @@ use headwater_protocol::messages::fetch_response::{FetchResponse, PartitionData}
 use headwater_protocol::{ApiKey, Reader};
 use headwater_runtime::sync::select2;
 
-use super::state::Fetched;
+use super::state::{Assigned, Fetched};
 use super::{Core, positions};
 use crate::admin::{IsolationLevel, partition};
 use crate::error::{Error, ErrorKind, Result};
@@ -29,6 +29,7 @@ use headwater_link::{Answer, Link};
 const BY_NAME: i16 = 12;
 /// The interval at which expired partition backoffs and stale metadata are checked.
 const TICK: Duration = Duration::from_millis(100);
+/// The interval at which stale metadata is checked while no partition can be in a backoff.
 const IDLE_TICK: Duration = Duration::from_secs(30);
 
 /// The fetch sessions and the background requests in flight.
@@ -47,19 +48,16 @@ pub(super) async fn run(core: Rc<Core>) {
     let busy = Shared::default();
     while !core.closing.get() {
         let woken = core.wake.notified();
-        schedule_fetches(&core, &busy);
-        // Use the longer idle timer while all partitions have a fetch in flight: no back-off can
-        // expire then, and the responses wake this task.
-        let is_idle = core.idle_fetch_wait.get().is_some()
-            && core.state.borrow().partitions.values().all(|it| it.in_flight);
-        select2(woken, core.cluster.runtime().sleep(if is_idle { IDLE_TICK } else { TICK })).await;
+        let next_check = schedule_fetches(&core, &busy);
+        select2(woken, core.cluster.runtime().sleep(next_check)).await;
     }
     close_sessions(&core, &busy).await;
     core.cluster.close();
 }
 
-/// Starts the position lookups, metadata refreshes and fetches that are due.
-fn schedule_fetches(core: &Rc<Core>, busy: &Shared) {
+/// Starts the position lookups, metadata refreshes and fetches that are due. Returns the time after
+/// which more can be due without an event that wakes the fetch task.
+fn schedule_fetches(core: &Rc<Core>, busy: &Shared) -> Duration {
     if !busy.borrow().resolving {
         busy.borrow_mut().resolving = true;
         let core = core.clone();
@@ -125,6 +123,12 @@ fn schedule_fetches(core: &Rc<Core>, busy: &Shared) {
         refresh(core, busy, homeless, old);
     }
 
+    // A partition needs no timer if it is ready for a fetch, is in one, or has a full buffer. It
+    // then waits for a response or a poll, and both wake the fetch task.
+    let ready: usize = by_node.values().map(BTreeMap::len).sum();
+    let is_unserved = |it: &&Assigned| !it.in_flight && !it.is_supplied();
+    let needs_timer = core.state.borrow().partitions.values().filter(is_unserved).count() > ready;
+
     // Do not fetch from a broker while one of its partitions has a full buffer. A fetch that omits
     // that partition could long-poll on an idle partition, and the full buffer would run empty long
     // before the response arrives.
@@ -134,6 +138,8 @@ fn schedule_fetches(core: &Rc<Core>, busy: &Shared) {
             spawn_fetch(core, busy, node, wanted);
         }
     }
+
+    if needs_timer { TICK } else { IDLE_TICK }
 }
 
 /// Refreshes metadata unless a refresh is in flight. `all` means that `topics` covers the whole

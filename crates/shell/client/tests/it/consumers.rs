@@ -271,3 +271,26 @@ fn a_connection_with_a_request_in_flight_runs_no_idle_checks() {
     let (short, long) = (events("1"), events("540000"));
     assert!(short < long * 3 / 2, "{short} events, and {long} with another limit");
 }
+
+#[test]
+fn a_consumer_with_a_full_buffer_sleeps_until_the_next_poll() {
+    const SECOND: Duration = Duration::from_secs(1);
+    let events = |pause| {
+        play(async move |world| {
+            world.broker.borrow_mut().create("t", 1);
+            let consumer = consumer(&world, &[]);
+            consumer.assign(vec![at("t", 0)]);
+            for _ in 0..3 {
+                write(&world, "t", 1).await;
+                world.runtime.sleep(SECOND).await;
+            }
+
+            world.runtime.sleep(pause).await;
+            assert_eq!(consumer.poll(SECOND).await.expect("the buffered records").len(), 2);
+            assert_eq!(consumer.poll(SECOND).await.expect("a new fetch").len(), 1);
+        })
+    };
+
+    let (short, long) = (events(SECOND), events(20 * SECOND));
+    assert!(long < short + 20, "{short} events, and {long} with a longer pause");
+}

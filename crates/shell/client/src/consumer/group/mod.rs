@@ -143,6 +143,8 @@ impl Core {
             self.with_listener(|listener| listener.revoked(partitions)).unwrap_or_default(),
         );
         self.state.borrow_mut().assign(kept);
+        // The full buffer of a revoked partition may have held back the fetches from its broker.
+        self.wake.notify_one();
         offsets
     }
 
