@@ -111,7 +111,10 @@ impl TopicLogBuilder {
             producer = producer.linger(Duration::ZERO);
         }
         let admin = AdminBuilder { options: self.options.for_role(Role::Admin) };
+        let has_own_fetch_wait =
+            consumer.options.settings.properties().contains_key("fetch.max.wait.ms");
         let clients = Clients {
+            has_own_fetch_wait,
             admin: admin.config()?,
             consumer: consumer.config()?,
             producer: producer.config()?,

@@ -26,6 +26,9 @@ use crate::producer::{Producer, ProducerConfig, Record, RecordMetadata};
 
 /// How often a missing topic is looked up, and how often a failed read is repeated.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+/// The default fetch wait of a topic with one partition, where a new record always ends the fetch.
+/// With more partitions, one that moves to a broker would wait for the fetch in flight there.
+const SINGLE_PARTITION_FETCH_WAIT: Duration = Duration::from_secs(3);
 
 /// The next offset to read, by partition.
 type Positions = BTreeMap<TopicPartition, i64>;
@@ -36,6 +39,8 @@ pub(super) struct Clients {
     pub(super) admin: ClientConfig,
     pub(super) consumer: ConsumerConfig,
     pub(super) producer: ProducerConfig,
+    /// Whether the application has set `fetch.max.wait.ms`.
+    pub(super) has_own_fetch_wait: bool,
 }
 
 /// The reader of a topic log. Dropping the reader stops the topic log.
@@ -47,6 +52,7 @@ pub(super) struct Log {
     /// the pending fetch.
     admin: Admin,
     consumer: Consumer,
+    has_own_fetch_wait: bool,
     producer_config: ProducerConfig,
     /// The producer, created by the first write.
     producer: OnceCell<Producer>,
@@ -81,6 +87,7 @@ impl Reader {
             spec,
             admin: Admin::new(runtime, clients.admin),
             consumer: Consumer::new(runtime, clients.consumer),
+            has_own_fetch_wait: clients.has_own_fetch_wait,
             producer_config: clients.producer,
             producer: OnceCell::new(),
             progress: RefCell::default(),
@@ -245,6 +252,8 @@ impl Log {
         let mut progress = self.progress.borrow_mut();
         if progress.topic.is_none_or(|known| known.partitions < found.partitions) {
             progress.topic = Some(found);
+            let waits_long = found.partitions == 1 && !self.has_own_fetch_wait;
+            self.consumer.set_idle_fetch_wait(waits_long.then_some(SINGLE_PARTITION_FETCH_WAIT));
             self.consumer.assign(self.partitions(found));
             self.changed.notify_waiters();
         }
