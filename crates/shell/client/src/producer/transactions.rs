@@ -143,6 +143,12 @@ impl Transaction<'_> {
         self.place(self.producer.enqueue_all(records)).await
     }
 
+    /// Sends the enqueued records without lingering and waits until they are complete, like
+    /// [`Producer::flush`]. If one has failed, [`Transaction::commit`] returns the error.
+    pub async fn flush(&self) {
+        self.producer.flush().await;
+    }
+
     /// Returns the partitions of a topic; see [`Producer::partitions_for`].
     ///
     /// # Errors

@@ -298,3 +298,22 @@ fn tasks_of_other_threads_have_transactions_too() {
         assert_eq!(without.build_transactional("t").await.unwrap_err().kind(), ErrorKind::Config);
     });
 }
+
+#[test]
+fn a_flush_writes_the_records_and_leaves_the_transaction_open() {
+    for level in [0, 2] {
+        play(async move |world| {
+            begin(&world, level);
+            let mut producer = producer(&world).await;
+            let transaction = producer.begin().await.unwrap();
+            drop(transaction.enqueue(Record::new("t", "v")).await.unwrap());
+
+            transaction.flush().await;
+            let count = |key| world.broker.borrow().count(key);
+            assert_eq!([ApiKey::Produce, ApiKey::EndTxn].map(count), [1, 0]);
+
+            transaction.commit().await.unwrap();
+            assert_eq!(world.broker.borrow().coordinator.ended, [(1, Committed)]);
+        });
+    }
+}
