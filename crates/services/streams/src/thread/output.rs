@@ -203,9 +203,13 @@ impl Output<'_> {
                 results.into_iter().try_for_each(|(_, result)| Ok(result?))
             }
             Sender::ExactlyOnce(transaction) => {
+                // Send the records together with the offsets. They then take one Produce request for
+                // each broker, and the coordinator can add all partitions with one sync.
+                let ((), sent) =
+                    tokio::join!(transaction.flush(), transaction.send_offsets(member, offsets));
+
                 // Call `commit` even if `send_offsets` fails: the transaction has then failed, and
                 // `commit` aborts it.
-                let sent = transaction.send_offsets(member, offsets).await;
                 let committed = transaction.commit().await;
                 Ok(sent.and(committed)?)
             }
