@@ -181,10 +181,7 @@ impl Partition {
     }
 
     pub fn is_drained(&self) -> bool {
-        self.is_draining
-            && self.queues.is_empty()
-            && self.committed == self.end
-            && self.shared.output().is_empty()
+        self.is_draining && self.is_idle()
     }
 
     pub fn has_jobs(&self) -> bool {
@@ -198,6 +195,11 @@ impl Partition {
             running.into_iter().chain(queue.waiting.first().map(|record| record.offset))
         });
         unfinished.fold(self.end, i64::min)
+    }
+
+    /// Whether all records that were read are handled and committed, and their output is produced.
+    pub fn is_idle(&self) -> bool {
+        self.queues.is_empty() && self.committed == self.end && self.shared.output().is_empty()
     }
 
     pub fn is_full(&self) -> bool {

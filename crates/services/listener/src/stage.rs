@@ -66,12 +66,16 @@ impl<H: Handler> Stage<H> {
     /// handlers are cancelled.
     pub async fn run(mut self, mut shutdown: watch::Receiver<bool>) -> Result<()> {
         let mut commits = tokio::time::interval(COMMIT_INTERVAL);
-        commits.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        commits.set_missed_tick_behavior(MissedTickBehavior::Skip);
         while !*shutdown.borrow_and_update() {
+            // An idle stage takes no ticks, because each one would cancel and repeat the poll.
+            let is_idle = self.partitions.values().all(Partition::is_idle);
             tokio::select! {
                 biased;
                 changed = shutdown.changed() => if changed.is_err() { break },
-                _ = commits.tick() => self.committer.commit(&self.consumer, &mut self.partitions).await?,
+                _ = commits.tick(), if !is_idle => {
+                    self.committer.commit(&self.consumer, &mut self.partitions).await?;
+                }
                 Some(job) = self.workers.join_next() => {
                     self.end_job(job)?;
                     while let Some(job) = self.workers.try_join_next() {
