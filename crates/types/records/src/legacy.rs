@@ -56,15 +56,42 @@ impl BatchView<'_> {
         let base_offset = records.first().map_or(self.base_offset, |first| first.offset);
         let mut builder =
             BatchBuilder::new(BatchOptions { base_offset, ..BatchOptions::of(self.header()) });
-        let mut next = 0;
+        let mut previous = -1;
         for (index, record) in records.iter().enumerate() {
-            let delta =
-                i32::try_from(record.offset - base_offset).ok().filter(|delta| *delta >= next);
-            let delta = delta.ok_or(malformed(index as i32, "offsets that do not grow"))?;
+            let delta = (record.offset.0.checked_sub(base_offset.0))
+                .and_then(|delta| i32::try_from(delta).ok())
+                .filter(|delta| *delta > previous)
+                .ok_or(malformed(index as i32, "offsets that do not grow"))?;
             let headers: Vec<_> = record.headers().collect();
             builder.append_at(delta, record.timestamp, record.key, record.value, &headers);
-            next = delta.saturating_add(1);
+            previous = delta;
         }
         Ok(builder.build())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Codec, Compression};
+
+    /// A message in format 0, without a key or a valid checksum.
+    fn encoded(offset: i64, codec: Codec, value: &[u8]) -> Vec<u8> {
+        let sized = |bytes: &[u8]| [&(bytes.len() as u32).to_be_bytes(), bytes].concat();
+        let body = [&[0, 0, 0, 0, 0, codec.id()][..], &[0xff; 4], &sized(value)].concat();
+        [&offset.to_be_bytes()[..], &sized(&body)].concat()
+    }
+
+    #[test]
+    fn inner_offsets_that_format_2_cannot_express_are_refused() {
+        let max = i64::from(i32::MAX);
+        for (offsets, index) in [([0, max, max], 2), ([i64::MAX, i64::MIN, 0], 1)] {
+            let inner = offsets.map(|offset| encoded(offset, Codec::None, b"v")).concat();
+            let wrapper = encoded(0, Codec::Gzip, &Compression::of(Codec::Gzip).compress(&inner));
+            assert_eq!(
+                BatchView::parse(&wrapper).unwrap().to_current_format(&mut Scratch::new(), 1024),
+                Err(malformed(index, "offsets that do not grow"))
+            );
+        }
     }
 }
