@@ -45,6 +45,9 @@ fn decode_line(line: &str) -> Option<(Offset, Entry)> {
     let [base, size, max_timestamp, len, crc] = line.split(' ').collect::<Vec<_>>()[..] else {
         return None;
     };
+
+    // Opening the log creates a file for each listed segment, so its offset must be a valid one.
+    let base = base.parse().ok().filter(|base| (0..=i64::MAX / 2).contains(base))?;
     let size = match size {
         "active" => Size::Active,
         "incomplete" => Size::Incomplete,
@@ -52,7 +55,7 @@ fn decode_line(line: &str) -> Option<(Offset, Entry)> {
     };
     let transaction_index = Checksum { len: len.parse().ok()?, crc: crc.parse().ok()? };
     Some((
-        Offset(base.parse().ok()?),
+        Offset(base),
         Entry { size, max_timestamp: max_timestamp.parse().ok()?, transaction_index },
     ))
 }
@@ -75,6 +78,14 @@ mod tests {
         ]);
         assert_eq!(encode(&entries), VERSION_1);
         assert_eq!(decode(VERSION_1.as_bytes()), Some(entries));
+    }
+
+    #[test]
+    fn a_base_offset_that_no_segment_can_have_is_rejected() {
+        for base in [i64::MIN, -1, i64::MAX] {
+            let entries = Entries::from([(Offset(base), Entry::new(Size::Active))]);
+            assert_eq!(decode(encode(&entries).as_bytes()), None, "{base}");
+        }
     }
 
     #[test]
