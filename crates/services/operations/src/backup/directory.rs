@@ -201,6 +201,9 @@ impl BackupDirectory {
         }
         let mut manifest: Manifest =
             serde_json::from_str(envelope.backup.get()).map_err(|error| damaged(&path, error))?;
+        if !manifest.has_numbers_in_range() {
+            return Err(damaged(&path, "an offset or a size is out of range"));
+        }
         if envelope.format == 1 {
             manifest.upgrade();
         }
@@ -329,6 +332,26 @@ mod tests {
     use headwater_testkit::TempDir;
 
     use super::*;
+    use crate::backup::manifest::Partition;
+
+    #[test]
+    fn a_manifest_whose_numbers_would_overflow_is_refused() {
+        let root = TempDir::new("backup-numbers");
+        let directory = BackupDirectory::for_writing(&root).expect("the directory is writable");
+        let with_file = |file| Partition { files: vec![file; 2], ..Partition::default() };
+
+        for partition in [
+            with_file(RecordFile { bytes: u64::MAX, ..RecordFile::default() }),
+            with_file(RecordFile { records: u64::MAX, ..RecordFile::default() }),
+            with_file(RecordFile { first_offset: i64::MAX, ..RecordFile::default() }),
+            Partition { gaps: vec![(0, i64::MIN)], ..Partition::default() },
+        ] {
+            let topics = vec![Topic { partitions: vec![partition], ..Topic::default() }];
+            directory.commit(&Manifest { topics, ..Manifest::default() }).expect("it is writable");
+            let error = directory.manifest().expect_err("a number is out of range");
+            assert!(error.to_string().ends_with("out of range."), "{error}");
+        }
+    }
 
     #[test]
     fn a_file_that_changes_after_its_verification_is_refused() {

@@ -65,6 +65,17 @@ impl SavedRun {
 }
 
 impl Manifest {
+    /// Whether sums and differences of the offsets, sizes and record counts cannot overflow.
+    pub(crate) fn has_numbers_in_range(&self) -> bool {
+        const MAX: u64 = i64::MAX as u64 / 2;
+
+        let files = self.topics.iter().flat_map(Topic::files);
+        let total = files.flat_map(|file| [file.bytes, file.records]).fold(0, u64::saturating_add);
+        let partitions = self.topics.iter().flat_map(|topic| &topic.partitions);
+        let mut offsets = partitions.flat_map(Partition::log_offsets);
+        total <= MAX && offsets.all(|offset| offset.unsigned_abs() <= MAX)
+    }
+
     /// Upgrades a manifest of backup format 1 by filling in the missing fields.
     pub(crate) fn upgrade(&mut self) {
         for stored in self.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
@@ -179,6 +190,19 @@ impl Partition {
 
     pub(crate) fn all_files(&self) -> impl Iterator<Item = &RecordFile> {
         self.files.iter().chain(&self.tail)
+    }
+
+    /// The offsets that come from the log. Those of groups are omitted, because a client can commit
+    /// any number.
+    fn log_offsets(&self) -> impl Iterator<Item = i64> {
+        [self.start_offset, self.end_offset, self.purged_before]
+            .into_iter()
+            .chain(self.next_offset)
+            .chain(self.last_record.map(|(end, _)| end))
+            .chain(self.verified.map(|verified| verified.offset))
+            .chain(self.gaps.iter().flat_map(|(from, end)| [*from, *end]))
+            .chain(self.all_files().map(|file| file.first_offset))
+            .chain(self.all_files().filter_map(|file| file.end_offset))
     }
 
     /// The log start offset of the restored partition. It may precede the saved one, because a
