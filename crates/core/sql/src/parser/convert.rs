@@ -3,7 +3,7 @@
 use sqlparser::ast::{self as sql, BinaryOperator, Ident, UnaryOperator};
 
 use super::cursor::position;
-use super::dialect::form;
+use super::dialect::{IS_NOT_DISTINCT_FROM, form};
 use crate::ast::{Arithmetic, Comparison, Expr, ExprKind, Literal};
 use crate::error::{Error, Position, Result};
 use crate::limits::{MAX_EXPRESSION_DEPTH, MAX_PRECISION};
@@ -54,39 +54,10 @@ fn convert(mut expr: &sql::Expr, depth: usize) -> Result<Expr> {
     }
 
     let mut converted = Expr { kind, args, position };
-    if converted.kind == ExprKind::Compare(Comparison::Distinct) {
-        return Ok(distinct(converted, expr, negated));
-    }
     if negated {
         converted = Expr { kind: ExprKind::Not, args: vec![converted], position };
     }
     Ok(converted)
-}
-
-/// Corrects the precedence of IS DISTINCT FROM. `sqlparser` reads `a IS DISTINCT FROM b AND c` as
-/// `a IS DISTINCT FROM (b AND c)`; this rewrites it to `(a IS DISTINCT FROM b) AND c`.
-fn distinct(mut compared: Expr, original: &sql::Expr, negated: bool) -> Expr {
-    let (sql::Expr::IsDistinctFrom(_, original) | sql::Expr::IsNotDistinctFrom(_, original)) =
-        original
-    else {
-        return compared;
-    };
-    let mut right = compared.args.pop().expect("two operands");
-    let mut first = &mut right;
-    let mut original = &**original;
-    while let sql::Expr::BinaryOp { op: op @ (BinaryOperator::And | BinaryOperator::Or), .. } =
-        original
-    {
-        (first, original) = (&mut first.args[0], chain(original, op)[0]);
-    }
-    compared.args.push(first.clone());
-    let position = compared.position;
-    *first = if negated {
-        Expr { kind: ExprKind::Not, args: vec![compared], position }
-    } else {
-        compared
-    };
-    right
 }
 
 /// Flattens a chain of one operator, such as `a AND b AND c`, into a list of its operands.
@@ -137,13 +108,12 @@ fn decompose(expr: &sql::Expr) -> Result<Parts<'_>> {
         sql::Expr::BinaryOp { op: op @ BinaryOperator::Or, .. } => {
             parts(ExprKind::Or, chain(expr, op))
         }
+        sql::Expr::BinaryOp { left, op: BinaryOperator::Custom(name), right } => {
+            negated_if(name == IS_NOT_DISTINCT_FROM, parts(distinct, [&**left, right]))
+        }
         sql::Expr::BinaryOp { left, op, right } => parts(operator(op)?, [&**left, right]),
         sql::Expr::IsNull(value) => parts(ExprKind::IsNull, [&**value]),
         sql::Expr::IsNotNull(value) => negated_if(true, parts(ExprKind::IsNull, [&**value])),
-        sql::Expr::IsDistinctFrom(left, right) => parts(distinct, [&**left, right]),
-        sql::Expr::IsNotDistinctFrom(left, right) => {
-            negated_if(true, parts(distinct, [&**left, right]))
-        }
         sql::Expr::Between { expr, negated, low, high } => {
             negated_if(*negated, parts(ExprKind::Between, [&**expr, low, high]))
         }

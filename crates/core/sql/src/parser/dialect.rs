@@ -11,7 +11,7 @@ use sqlparser::ast::{Expr, Ident, UnaryOperator, Value};
 use sqlparser::dialect::{Dialect, Precedence};
 use sqlparser::keywords::Keyword;
 use sqlparser::parser::{Parser, ParserError};
-use sqlparser::tokenizer::{Span, Token};
+use sqlparser::tokenizer::{Span, Token, TokenWithSpan};
 
 use super::cursor::{Cursor, to_parser_error};
 use super::standard::cast_to;
@@ -20,6 +20,7 @@ use crate::limits::MAX_NESTING;
 use crate::types::Type;
 
 const SUBQUERY: &str = "A correlated subquery, or any subquery outside FROM,";
+pub(super) const IS_NOT_DISTINCT_FROM: &str = "IS NOT DISTINCT FROM";
 
 #[derive(Debug)]
 pub(super) struct StreamDialect {
@@ -64,6 +65,44 @@ pub(super) fn node(form: char, prefix: impl Into<String>, span: Span, args: Vec<
     Expr::Prefixed { prefix, value: Box::new(Expr::Tuple(args)) }
 }
 
+/// Appends a token, in the form in which `sqlparser` must see it.
+pub(super) fn push_token(tokens: &mut Vec<TokenWithSpan>, mut next: TokenWithSpan) {
+    match &mut next.token {
+        // `>>` closes two nested types, and the language has no shift operator.
+        Token::ShiftRight => {
+            next.token = Token::Gt;
+            tokens.push(next.clone());
+        }
+        // After an operator, these keywords would lead into `sqlparser`'s own grammar of queries.
+        Token::Word(word)
+            if matches!(word.keyword, Keyword::ALL | Keyword::ANY | Keyword::SOME) =>
+        {
+            word.keyword = Keyword::NoKeyword;
+        }
+        // IS [NOT] DISTINCT FROM becomes one binary operator, because `sqlparser` would include any
+        // later AND and OR in its right operand.
+        Token::Word(word) if word.keyword == Keyword::FROM => {
+            let is = |token: &TokenWithSpan, keyword| matches!(&token.token, Token::Word(word) if word.keyword == keyword);
+            let forms: [(&str, &[Keyword]); 2] = [
+                ("IS DISTINCT FROM", &[Keyword::IS, Keyword::DISTINCT]),
+                (IS_NOT_DISTINCT_FROM, &[Keyword::IS, Keyword::NOT, Keyword::DISTINCT]),
+            ];
+            for (name, keywords) in forms {
+                if let Some(start) = tokens.len().checked_sub(keywords.len())
+                    && tokens[start..].iter().zip(keywords).all(|(token, word)| is(token, *word))
+                {
+                    next.span.start = tokens[start].span.start;
+                    next.token = Token::CustomBinaryOperator(name.to_owned());
+                    tokens.truncate(start);
+                    break;
+                }
+            }
+        }
+        _ => {}
+    }
+    tokens.push(next);
+}
+
 /// The precedence of a binary or postfix operator.
 pub(super) fn precedence(token: &Token) -> Option<Precedence> {
     Some(match token {
@@ -72,6 +111,8 @@ pub(super) fn precedence(token: &Token) -> Option<Precedence> {
         Token::Eq | Token::Neq | Token::Lt | Token::LtEq | Token::Gt | Token::GtEq => {
             Precedence::Eq
         }
+        // IS [NOT] DISTINCT FROM has the level between IS NULL and NOT.
+        Token::CustomBinaryOperator(_) => Precedence::PgOther,
         Token::Word(word) => match word.keyword {
             Keyword::BETWEEN | Keyword::IN => Precedence::Between,
             Keyword::LIKE | Keyword::ILIKE => Precedence::Like,
@@ -120,8 +161,7 @@ impl Cursor<'_, '_> {
     /// Rejects IS and IN syntax that `sqlparser` accepts but this dialect does not. A subquery
     /// after IN is rejected here, before `sqlparser` tries to parse it.
     fn check_predicate(&mut self) -> Result<()> {
-        let forms = ["IS NULL", "IS NOT NULL", "IS DISTINCT FROM", "IS NOT DISTINCT FROM"];
-        if self.is("IS") && !forms.iter().any(|form| self.is(form)) {
+        if self.is("IS") && !self.is("IS NULL") && !self.is("IS NOT NULL") {
             self.advance();
             return Err(
                 self.expected_among("[NOT] NULL or [NOT] DISTINCT FROM", &["NULL", "DISTINCT"])

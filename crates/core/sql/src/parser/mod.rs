@@ -101,13 +101,7 @@ fn tokenize(dialect: &StreamDialect, text: &str) -> Result<Vec<TokenWithSpan>> {
             return Err(Error::at(cursor::position(token.span), message));
         }
 
-        // Split `>>` into two `>` tokens: it closes two nested types, and the language has no shift
-        // operator.
-        if token.token == Token::ShiftRight {
-            tokens.extend([0, 1].map(|_| TokenWithSpan::new(Token::Gt, token.span)));
-        } else {
-            tokens.push(token);
-        }
+        dialect::push_token(&mut tokens, token);
     }
 
     let mut end = tokens.last().map_or(sqlparser::tokenizer::Span::empty(), |token| token.span);
@@ -123,5 +117,37 @@ fn is_operator(token: &Token) -> bool {
         Token::Word(word) => word.keyword == Keyword::NOT || dialect::precedence(token).is_some(),
         Token::Arrow | Token::LBracket | Token::DoubleColon | Token::ShiftRight => true,
         _ => dialect::precedence(token).is_some(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn is_distinct_from_binds_tighter_than_not_and_and_or() {
+        for (text, grouped) in [
+            ("x AND a # b OR c", "(x AND (a # b)) OR c"),
+            ("NOT a # b AND c", "(NOT (a # b)) AND c"),
+            ("a # b AND c # d OR e", "((a # b) AND (c # d)) OR e"),
+            ("a + 1 # b = c", "(a + 1) # (b = c)"),
+            ("a IS NULL # some IS NULL", "(a IS NULL) # (some IS NULL)"),
+        ] {
+            for operator in ["IS DISTINCT FROM", "is not distinct from"] {
+                let parse = |text: &str| parse_expression(&text.replace('#', operator)).unwrap();
+                assert_eq!(parse(text), parse(grouped), "{text}");
+            }
+        }
+
+        assert_eq!(
+            parse_expression("a IS NOT DISTINCT FROM b").unwrap(),
+            parse_expression("NOT (a IS DISTINCT FROM b)").unwrap()
+        );
+    }
+
+    #[test]
+    fn a_subquery_after_any_is_refused_before_it_is_parsed() {
+        let error = parse_expression(&"a = ANY (SELECT ".repeat(MAX_NESTING)).unwrap_err();
+        assert!(error.message.contains("any subquery outside FROM"), "{error}");
     }
 }
