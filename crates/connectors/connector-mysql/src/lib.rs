@@ -51,3 +51,9 @@ mod types;
 mod verification;
 
 pub use class::BinlogConnector;
+// The DDL parser is exported only for its fuzz target.
+#[doc(hidden)]
+pub use {
+    ddl::{Migration, Session, SqlMode, Statement},
+    schema::Definition,
+};
