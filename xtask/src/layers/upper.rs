@@ -529,6 +529,24 @@ pub(super) const ROWS: &[Row] = &[
         ours: &["base", "protocol", "records", "testkit"],
         others: &["rustls"],
     },
+    // Depends on each crate whose parser it fuzzes.
+    Row {
+        folder: "crates/testing/fuzz",
+        ours: &[
+            "base",
+            "csv",
+            "protocol",
+            "records",
+            "log",
+            "tier",
+            "schema",
+            "sql",
+            "operations",
+            "connector-mysql",
+            "testkit",
+        ],
+        others: &["csv-core", "data-encoding", "libfuzzer-sys", "ring", "serde_json"],
+    },
     Row {
         folder: "crates/testing/streams-bench",
         ours: &["streams"],

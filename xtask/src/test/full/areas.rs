@@ -1,5 +1,6 @@
 //! The areas of `./test --full`. A new area is a row.
 
+mod fuzz;
 mod pipeline;
 mod simulation;
 mod streams;
@@ -55,6 +56,7 @@ pub(super) const AREAS: &[Area] = &[
             run: "conformance/scenarios/hostile/run $count $((from + 1))",
         },
     },
+    fuzz::PARSERS,
     Area {
         name: "install",
         what: "cargo install --git of this checkout: its time, size and folded statics, and its \

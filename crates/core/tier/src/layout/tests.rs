@@ -9,15 +9,7 @@ use serde_json::{Value, json};
 use super::*;
 
 /// A remote segment's manifest, as Aiven's tiered storage plugin serializes it.
-const MANIFEST: &str = concat!(
-    r#"{"version":"1","chunkIndex":{"type":"fixed","originalChunkSize":4194304,"originalFileSize":8388608,"#,
-    r#""transformedChunkSize":4194304,"finalTransformedChunkSize":4194304},"segmentIndexes":{"#,
-    r#""offset":{"position":0,"size":0},"timestamp":{"position":0,"size":1},"producerSnapshot":{"position":1,"size":2},"#,
-    r#""leaderEpoch":{"position":3,"size":1},"transaction":null},"compression":false,"remoteLogSegmentMetadata":{"#,
-    r#""remoteLogSegmentId":{"topicIdPartition":{"topicId":"lZ6vvmajTWKDBUTV6SQAtQ","#,
-    r#""topicPartition":{"topic":"orders","partition":42}},"id":"adh9f8BMS4anaUnD8KWfWg"},"startOffset":7,"#,
-    r#""endOffset":1000,"maxTimestampMs":5,"brokerId":2,"eventTimestampMs":6,"segmentLeaderEpochs":{"9":7,"10":200}}}"#,
-);
+const MANIFEST: &str = include_str!("../../testdata/plugin.rsm-manifest").trim_ascii_end();
 
 /// Compresses a test segment in zstd chunks, and returns its remote storage manifest and log
 /// object.
