@@ -29,8 +29,9 @@ LEAN = os.environ.get("HEADWATER_LEAN", os.path.join(TARGET, "release", "lean"))
 # As upstream's start script has them, with a gigabyte of heap.
 SERVER_JVM = ("-Xmx1G -Xms1G -server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35 "
               "-XX:+ExplicitGCInvokesConcurrent")
-# The environment of `conformance/reference/start`.
-KAFKA_ENVIRONMENT = {"JAVA_OPTIONS": SERVER_JVM, "REFERENCE_RELEASE": KAFKA_RELEASE}
+# The environment of Kafka's launcher.
+KAFKA_ENVIRONMENT = {"JAVA_OPTIONS": SERVER_JVM}
+KAFKA_LAUNCHER = str(paths.CONFORMANCE / f"lib/start-kafka-{KAFKA_RELEASE}")
 # `earlier` is another build of Headwater, for `bench/run --against`.
 NAMES = {"kafka": f"Apache Kafka {KAFKA_VERSION}", "headwater": "Headwater", "earlier": "Headwater, the earlier binary"}
 BINARIES = {"headwater": HEADWATER}
@@ -79,7 +80,11 @@ class Broker:
         """The words that start it; what has to be prepared (Kafka's storage format) is done here, outside of any measurement."""
         kind = "apache" if self.subject == "kafka" else "headwater"
         environment = {**KAFKA_ENVIRONMENT, "HEADWATER_BINARY": BINARIES.get(self.subject, HEADWATER)}
-        return launched.Broker(kind, self.directory, self.port, self.more).command(environment)
+        command = launched.Broker(kind, self.directory, self.port, self.more).command(environment)
+        if kind == "apache":
+            # As in KAFKA_LAUNCHER, the directory keeps the feature levels that are Headwater's defaults.
+            command[command.index("-cp") + 1] = KAFKA_LIBS
+        return command
 
     def start(self, *options):
         """Starts it and returns what `lean ready` tells: ready_ms, and written_ms if `--topics` is among the options."""
