@@ -6,11 +6,21 @@ import subprocess
 from pathlib import Path
 
 from harness.broker import Broker
+from harness.paths import CONFORMANCE
 from harness.ports import free_port
 from harness.processes import Process
 from harness.server import CLASS_PATH, JAVA, format_command, server_command, wait_ready
 
 HERE = os.path.dirname(os.path.abspath(__file__))
+
+
+class SelectedKafka(Broker):
+    """A broker of the release that KAFKA_RELEASE names."""
+
+    def launcher(self) -> list[str]:
+        script, *arguments = super().launcher()
+        release = os.environ.get("KAFKA_RELEASE", "4.3")
+        return [script if release == "4.3" else str(CONFORMANCE / f"lib/start-kafka-{release}"), *arguments]
 
 
 class Nodes:
@@ -46,7 +56,7 @@ class Nodes:
 
     def start_apache(self):
         """The reference's own launcher, which finds the configuration and the formatted directory there."""
-        self.running = Broker("apache", self.directory, self.port)
+        self.running = SelectedKafka("apache", self.directory, self.port)
         self.running.start()
         self.process = self.running.pid
 
