@@ -1,5 +1,5 @@
 //! The segment manifest of a local log. Whatever it lists, an intact log opens, and each of its
-//! offsets is either read or reported as an error.
+//! offsets is either read or reported as lost.
 //!
 //! An input is a manifest without its checksum line.
 
@@ -56,13 +56,18 @@ fn check(input: &[u8]) {
     let manifest = [input, format!("crc {}\n", crc32c(input)).as_bytes()].concat();
     replace_whole(&disk, &path(), &manifest).expect("the disk has no faults");
 
-    let (log, _) = Log::open(Arc::new(disk), DIRECTORY, config(), &OpenContext::clean(NOW_MS))
+    let (log, report) = Log::open(Arc::new(disk), DIRECTORY, config(), &OpenContext::clean(NOW_MS))
         .expect("the log opens");
     assert_eq!(log.segment_bases().next(), Some(Offset::ZERO));
 
     for offset in (0..RECORDS).map(Offset) {
         let Ok(slice) = log.read(offset, 1, true, log.log_end_offset()) else { continue };
-        let slice = slice.expect("the log has not lost its end");
+        let Some(slice) = slice else {
+            // A listed segment that does not exist counts as a lost one, and ends the log.
+            assert!(report.lost_active_segment, "the log has lost its end without a report");
+            continue;
+        };
+
         let mut bytes = vec![0; slice.len as usize];
         slice.file.read_at(&mut bytes, slice.position).expect("the disk has no faults");
         assert_eq!(BatchView::parse(&bytes).map(|batch| batch.base_offset), Ok(offset));
