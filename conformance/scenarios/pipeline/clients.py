@@ -14,6 +14,8 @@ from harness.results import must
 
 EVENTS, JOBS = "events", "jobs"
 REST_JSON = "application/vnd.kafka.json.v2+json"
+# A fault hits the REST consumer's node only at times, so its instance is also replaced after this many commits.
+COMMITS_PER_INSTANCE = 12
 # What a request to a node raises while a fault lasts.
 REQUEST_ERRORS = (AssertionError, OSError, http.client.HTTPException)
 
@@ -105,10 +107,12 @@ class Clients:
                 settings = {"format": "json", "auto.offset.reset": "earliest", "auto.commit.enable": "false"}
                 instance = self.rest("POST", "/rest/consumers/readers", settings)["base_uri"]
                 self.rest("POST", f"{instance}/subscription", {"topics": [EVENTS]})
-                while not stop.wait(0.7):
+                commits = 0
+                while commits < COMMITS_PER_INSTANCE and not stop.wait(0.7):
                     if records := self.rest("GET", f"{instance}/records?timeout=1000"):
                         self.seen_events.update(record["value"] for record in records)
                         self.rest("POST", f"{instance}/offsets")
+                        commits += 1
             except REQUEST_ERRORS as error:
                 self.last_rest_error = str(error)
             if instance:
