@@ -53,7 +53,7 @@ jobs:
           unshare --user --map-root-user --net true
       - run: .ci/run
 
-  # The tests build the whole workspace with all connectors, whereas `cargo install` builds one package with its default features.
+  # `.ci/run` builds the whole workspace with all connectors, whereas `cargo install` and a first `./test` use the default features.
   default-features:
     if: github.event_name != 'schedule'
     runs-on: ubuntu-24.04
@@ -63,6 +63,7 @@ jobs:
         with: { persist-credentials: false }
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: cargo check --locked -p headwater
+      - run: ./test
 
   advisories:
     runs-on: ubuntu-24.04

@@ -7,7 +7,9 @@ mod cpu;
 mod features;
 mod full;
 mod process;
+mod profile;
 mod report;
+mod rotation;
 mod run;
 mod schedule;
 mod selection;
@@ -22,9 +24,9 @@ use self::selection::Selection;
 use crate::{Outcome, workspace_root};
 
 const USAGE: &str = "\
-./test              the Rust tests; needs only Rust and a C compiler, and installs nothing
-./test --all        also linters, real clients and servers; asks before it installs a system package
-./test --rest       the suites that --all adds
+./test              the broker and the services; needs only Rust and a C compiler
+./test --all        also connectors, linters, real clients and servers; asks before it runs apt-get
+./test --rest       the suites that --all adds, as in CI: the costly ones take turns by commit
 ./test SUITE…       these suites, after the builds that they need
 ./test --changed    the suites of --all that your changes since the upstream branch can affect
 ./test --full AREA  many more cases of one area; the same command continues where it ended
@@ -80,6 +82,7 @@ impl Directories {
             ("CARGO_TERM_COLOR", "never".to_owned()),
             // The native client's checks reuse the build profile of the unit tests.
             ("PROFILE", "checked".to_owned()),
+            (profile::VARIABLE, "checked".to_owned()),
         ]
     }
 }

@@ -57,9 +57,14 @@ fn clippy_sees_every_target() {
 #[test]
 fn a_suite_runs_each_integration_test_program() {
     let targets = list(&metadata()["packages"]).into_iter().flat_map(|it| list(&it["targets"]));
+    // This script runs its test program beside a server.
+    let script = workspace_root().join("conformance/services/postgres/main.py");
+    let script = std::fs::read_to_string(script).expect("the script").replace("\", \"", " ");
+    let commands = Vec::from_iter(SUITES.iter().map(|suite| suite.run).chain([script.as_str()]));
+
     for target in targets.filter(|target| target["kind"][0] == "test") {
         let option = format!("--test {}", target["name"].as_str().expect("a name"));
-        assert!(SUITES.iter().any(|suite| suite.run.contains(&option)), "{option}");
+        assert!(commands.iter().any(|command| command.contains(&option)), "{option}");
     }
 }
 

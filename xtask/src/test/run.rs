@@ -9,6 +9,7 @@ use super::changed::output;
 use super::controls::Control;
 use super::cpu::{CpuMeter, CpuTimes};
 use super::process::{Ended, Running, TIMED_OUT};
+use super::profile::{self, Profile};
 use super::report::{Report, other_suites};
 use super::schedule::{Machine, next};
 use super::selection::Selection;
@@ -55,20 +56,23 @@ struct Active {
 }
 
 pub fn run(places: &Directories, quick: bool, selection: &Selection) -> Outcome {
-    // Sources without a repository get the first suite of the rotation.
+    // Sources without a repository get the first group of the rotation.
     let commit = output(&places.root, "git", &["rev-parse", "HEAD"]).unwrap_or_default();
     let suites = selection.suites(quick, &commit)?;
+    let requested = std::env::var(profile::VARIABLE).ok();
+    let profile = Profile::choose(selection, requested.as_deref(), &places.target)?;
     super::tools::provide(places, &suites)?;
 
     let logs = places.target.join("test-logs");
     std::fs::create_dir_all(&logs).map_err(|error| format!("{}: {error}", logs.display()))?;
 
     let mut environment = places.environment();
+    environment.push((profile::VARIABLE, profile.name().to_owned()));
     environment.push(("quick", if quick { "1".to_owned() } else { String::new() }));
     if std::env::var_os("HEADWATER_BINARY").is_none() {
         environment.push((
             "HEADWATER_BINARY",
-            places.target.join("checked/headwater").display().to_string(),
+            places.target.join(profile.name()).join("headwater").display().to_string(),
         ));
     }
 
@@ -92,12 +96,20 @@ pub fn run(places: &Directories, quick: bool, selection: &Selection) -> Outcome 
     }
 
     run.report.skipped_lines().for_each(|line| eprintln!("{line}"));
+    if profile == Profile::Basic {
+        eprintln!(
+            "Left out: the tests of the connectors' crates, of the test tools and of the released \
+             API. `./test --all` or {}=checked builds them.",
+            profile::VARIABLE
+        );
+    }
     match selection {
         Selection::Basic => eprintln!(
             "Left out: linters, real clients and servers, and most of the simulation. `./test \
              --all` adds these suites: {}",
             other_suites(&suites)
         ),
+        Selection::All if !quick => eprintln!("Left out: the areas of `./test --full`."),
         Selection::All | Selection::Rest => eprintln!(
             "Left out: the areas of `./test --full`, and these suites: {}",
             other_suites(&suites)

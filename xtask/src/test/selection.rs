@@ -1,15 +1,16 @@
 //! Decides which suites a command line runs.
 
-use super::suites::{SUITES, Suite, When, in_rotation, listed, with_prerequisites};
+use super::rotation;
+use super::suites::{SUITES, Suite, When, listed, with_prerequisites};
 
 /// The suites to run. Each selection includes their prerequisites.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Selection {
     /// `./test`: the suites that need only Rust and a C compiler.
     Basic,
-    /// `--all`: every suite, with one suite of the rotation.
+    /// `--all`: every suite.
     All,
-    /// `--rest`: those of `All` that `Basic` leaves out.
+    /// `--rest`: those of `All` that `Basic` leaves out, with one group of the [`rotation`].
     Rest,
     /// The listed suites, except those that `--quick` or a control's recorded pass excludes.
     Among(Vec<String>),
@@ -18,7 +19,19 @@ pub enum Selection {
 }
 
 impl Selection {
-    /// The selected suites in the order of the table. `commit` decides the suite of the rotation.
+    /// Whether the command is `./test`, or names only suites of it.
+    pub fn is_basic(&self) -> bool {
+        let is_basic =
+            |name: &String| SUITES.iter().any(|it| it.name == name && it.when == When::Basic);
+
+        match self {
+            Self::Basic => true,
+            Self::Named(names) => names.iter().all(is_basic),
+            Self::All | Self::Rest | Self::Among(_) => false,
+        }
+    }
+
+    /// The selected suites in the order of the table. `commit` decides the group of the rotation.
     pub fn suites(&self, quick: bool, commit: &str) -> Result<Vec<&'static Suite>, String> {
         if let Self::Named(names) = self
             && let Some(name) = names.iter().find(|name| SUITES.iter().all(|it| it.name != **name))
@@ -28,11 +41,11 @@ impl Selection {
 
         Ok(with_prerequisites(|suite| {
             let is_due = !quick || matches!(suite.when, When::Basic | When::Quick);
-            let has_turn = suite.when != When::InRotation || suite == in_rotation(commit);
+            let has_turn = rotation::includes(commit, suite.name);
 
             match self {
                 Self::Basic => suite.when == When::Basic,
-                Self::All => is_due && has_turn,
+                Self::All => is_due,
                 Self::Rest => is_due && has_turn && suite.when != When::Basic,
                 Self::Among(names) => is_due && names.iter().any(|name| name == suite.name),
                 Self::Named(names) => names.iter().any(|name| name == suite.name),
@@ -65,7 +78,8 @@ mod tests {
     fn the_two_commands_of_ci_run_each_suite_once() {
         let (basic, rest) = (names(&Selection::Basic), names(&Selection::Rest));
 
-        assert_eq!(&basic | &rest, names(&Selection::All));
+        let other_groups = BTreeSet::from_iter(rotation::GROUPS[1..].concat());
+        assert_eq!(&basic | &rest, &names(&Selection::All) - &other_groups);
         assert_eq!(&basic & &rest, BTreeSet::new());
     }
 

@@ -32,8 +32,6 @@ pub enum When {
     Quick,
     /// With `--all`, but not with `--quick`.
     Usually,
-    /// Like `Usually`, but a run has only one of these: see [`in_rotation`].
-    InRotation,
 }
 
 /// The crates that a suite tests, by directory.
@@ -77,14 +75,6 @@ pub struct Suite {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Client(pub &'static str, pub &'static [&'static str]);
 
-/// The suite of the rotation that a commit runs. The same commit always selects the same suite.
-pub fn in_rotation(commit: &str) -> &'static Suite {
-    let rotation: Vec<&Suite> =
-        SUITES.iter().filter(|suite| suite.when == When::InRotation).collect();
-    let number = commit.get(..4).and_then(|digits| usize::from_str_radix(digits, 16).ok());
-    rotation[number.unwrap_or(0) % rotation.len()]
-}
-
 /// The wanted suites and all that they need, in the order of the table.
 pub fn with_prerequisites(is_wanted: impl Fn(&Suite) -> bool) -> Vec<&'static Suite> {
     let mut selected: Vec<&Suite> = Vec::new();
@@ -106,22 +96,6 @@ pub fn listed() -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn commits_rotate_through_the_heavy_suites() {
-        let selected = ["ec09a1", "ec0aa1", "ec0ba1", "ec0ca1", "ec0da1"]
-            .map(|commit| in_rotation(commit).name);
-        assert_eq!(
-            selected,
-            [
-                "mysql-server",
-                "mongodb-server",
-                "opensearch-server",
-                "s3-server",
-                "command-line-files"
-            ]
-        );
-    }
 
     #[test]
     fn prerequisites_are_selected_transitively() {

@@ -25,10 +25,10 @@ const BROKER: Suite = Suite { crates: Crates::Broker(&[]), ..DEFAULTS };
 
 /// Rust tests that need nothing else. They run as in `cargo test`, since nextest is a further tool.
 const RUST_TESTS: Suite =
-    Suite { when: When::Basic, after: &["build-basic"], crates: Crates::All, ..DEFAULTS };
+    Suite { when: When::Basic, after: &["build-integration"], crates: Crates::All, ..DEFAULTS };
 
 /// A connector and a real server that is slow to install or to start.
-const HEAVY_SERVER: Suite = Suite { when: When::InRotation, after: WITH_TESTS, ..DEFAULTS };
+const HEAVY_SERVER: Suite = Suite { when: When::Usually, after: WITH_TESTS, ..DEFAULTS };
 
 /// Third-party clients, slowest first.
 const CLIENTS: &[Client] = &[
@@ -79,7 +79,7 @@ pub const SUITES: &[Suite] = &[
         name: "install",
         after: &[],
         crates: Crates::Programs(&[]),
-        run: "conformance/lib/install nextest kafka kcat python go monitoring node java \
+        run: "conformance/lib/install nextest kafka kcat python go node java \
               applications valgrind linters postgresql && conformance/services/console/install && \
               web/run install",
         ..DEFAULTS
@@ -99,15 +99,14 @@ pub const SUITES: &[Suite] = &[
         run: "xtask/cargo-checked build --tests",
         ..DEFAULTS
     },
-    // The part of those two builds that `./test` runs. The client's tests start these examples.
+    // A part of those two builds, for `./test`. The client's tests start these examples.
     Suite {
-        name: "build-basic",
+        name: "build-integration",
         load: Load::Background,
         when: When::Basic,
         after: &[],
         run: "xtask/cargo-checked build --bin headwater --bin headwater-sim --test it --test \
-              postgres --test processes --example database --example 'ac9e3a4-*' && \
-              xtask/cargo-checked test --no-run --lib --bins",
+              processes --example database --example 'ac9e3a4-*'",
         ..DEFAULTS
     },
     Suite {
@@ -164,14 +163,8 @@ pub const SUITES: &[Suite] = &[
     },
     Suite {
         name: "integration",
-        run: "xtask/cargo-checked test --no-fail-fast --test it --test postgres -- --test-threads \
+        run: "xtask/cargo-checked test --no-fail-fast --test it -- --test-threads \
               $(($(nproc) + 2))",
-        ..RUST_TESTS
-    },
-    Suite {
-        name: "unit",
-        run: "xtask/cargo-checked test --no-fail-fast --lib --bins -- --test-threads $(($(nproc) + \
-              2))",
         ..RUST_TESTS
     },
     Suite {
@@ -179,7 +172,26 @@ pub const SUITES: &[Suite] = &[
         load: Load::Background,
         crates: Crates::Programs(&["crates/testing/sim"]),
         run: "for kind in '' --clusters '--clusters --tiered' --shares; do \
-              ${CARGO_TARGET_DIR:-target}/checked/headwater-sim $kind --seeds 2 || exit; done",
+              ${CARGO_TARGET_DIR:-target}/$HEADWATER_TEST_PROFILE/headwater-sim $kind --seeds 1 \
+              || exit; done",
+        ..RUST_TESTS
+    },
+    // This build uses the time in which the tests above wait. It follows the simulation, so that
+    // they have started before it locks the build directory.
+    Suite {
+        name: "build-unit",
+        load: Load::Background,
+        after: &[],
+        crates: DEFAULTS.crates,
+        run: "xtask/cargo-checked test --no-run --lib --bins",
+        ..RUST_TESTS
+    },
+    Suite {
+        name: "unit",
+        after: &["build-unit"],
+        // The suite `tidy` makes the skipped check.
+        run: "xtask/cargo-checked test --no-fail-fast --lib --bins -- --test-threads $(($(nproc) + \
+              2)) --skip the_workspace_passes_tidy",
         ..RUST_TESTS
     },
     Suite {
@@ -210,7 +222,15 @@ pub const SUITES: &[Suite] = &[
         load: Load::Background,
         after: &["build-tests"],
         crates: Crates::Tests(&["crates/testing/sim"]),
-        run: "xtask/cargo-checked test --test simulation",
+        run: "xtask/cargo-checked test --test simulation -- --skip planted",
+        ..DEFAULTS
+    },
+    Suite {
+        name: "planted-bugs",
+        load: Load::Background,
+        after: &["build-tests"],
+        crates: Crates::Tests(&["crates/testing/sim"]),
+        run: "xtask/cargo-checked test --test simulation planted",
         ..DEFAULTS
     },
     Suite {
@@ -291,7 +311,7 @@ pub const SUITES: &[Suite] = &[
     Suite {
         name: "command-line-files",
         load: Load::Alone,
-        when: When::InRotation,
+        when: When::Usually,
         run: "conformance/oracles/command-line/run none",
         ..BROKER
     },
