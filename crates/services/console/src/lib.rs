@@ -49,7 +49,7 @@ use headwater_host::{Context, Service};
 pub use metrics::MetricsEndpoint;
 
 /// The definition of the console service.
-pub static CONSOLE: Service = Service {
+pub const CONSOLE: Service = Service {
     settings: settings::ROWS,
     media_types: &[
         "application/json",

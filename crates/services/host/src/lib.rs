@@ -9,7 +9,7 @@
 //! use axum::{Json, Router};
 //! use headwater_host::{Caller, Context, Host, HttpError, Options, Service};
 //!
-//! static TOPICS: Service = Service::new("topics", "/topics", start);
+//! const TOPICS: Service = Service::new("topics", "/topics", start);
 //! static TABLE: &[&Service] = &[&TOPICS];
 //!
 //! fn start(_: Context) -> Router {

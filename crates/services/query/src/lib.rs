@@ -60,7 +60,7 @@ use ksql::{DELIMITED, V1_JSON};
 use server::Server;
 
 /// The definition of the SQL service.
-pub static SQL: Service = Service {
+pub const SQL: Service = Service {
     usual_port: Some(8088),
     url_variable: Some("KSQL_URL"),
     settings: settings::ROWS,

@@ -29,7 +29,7 @@ use std::sync::Arc;
 use headwater_host::Service;
 
 /// The definition of the schema registry service.
-pub static REGISTRY: Service = Service {
+pub const REGISTRY: Service = Service {
     usual_port: Some(8081),
     url_variable: Some("SCHEMA_REGISTRY_URL"),
     settings: settings::ROWS,

@@ -39,7 +39,7 @@ use headwater_host::{Context, Service};
 use crate::error::{Error, ErrorKind};
 
 /// The definition of the REST proxy service.
-pub static REST_PROXY: Service = Service {
+pub const REST_PROXY: Service = Service {
     usual_port: Some(8082),
     is_usual_port_optional: true,
     url_variable: Some("KAFKA_REST_URL"),
