@@ -7,7 +7,7 @@ use headwater_base::TopicPartition;
 use headwater_runtime::Tick;
 
 use super::group::Member;
-use super::{Batch, Consumer};
+use super::{Batch, Consumer, Core};
 use crate::error::Result;
 
 /// An event returned by [`Consumer::next_event`]. After a rebalance event, the rebalance pauses
@@ -45,7 +45,7 @@ impl Consumer {
     /// # Errors
     /// As [`Consumer::poll`].
     pub async fn next_event(&self) -> Result<ConsumerEvent> {
-        self.wait(Tick::NEVER, true, || false).await
+        self.wait(Tick::NEVER, true, Core::collect, || false).await
     }
 
     /// Waits for records or a rebalance event like [`Consumer::next_event`], but returns an empty
@@ -54,7 +54,7 @@ impl Consumer {
     /// # Errors
     /// As [`Consumer::poll`].
     pub async fn poll_event(&self, timeout: Duration) -> Result<ConsumerEvent> {
-        self.wait(self.core.cluster.now() + timeout, true, || false).await
+        self.wait(self.core.cluster.now() + timeout, true, Core::collect, || false).await
     }
 
     /// Whether a rebalance of the classic protocol cannot continue until the next poll.

@@ -1,5 +1,7 @@
 //! Returns fetched records to the application. Positions advance only here.
 
+use std::sync::Arc;
+
 use headwater_records::Scratch;
 
 use super::Core;
@@ -7,7 +9,11 @@ use super::records::{Batch, Part};
 use super::state::{Assigned, Position};
 use super::stream::SharedRecord;
 use crate::error::Result;
-use crate::machine::decode::StoredRecord;
+use crate::machine::decode::{BatchReader, StoredRecord};
+use crate::machine::record_index::RecordViews;
+
+/// The number of records that were returned before the end or before an error.
+type Taken = (usize, Result<()>);
 
 impl Assigned {
     /// Appends fetched records until `records` has `max_records`, and advances the position. A
@@ -18,27 +24,85 @@ impl Assigned {
         scratch: &mut Scratch,
         records: &mut Vec<StoredRecord>,
     ) -> Result<()> {
-        while let Some(fetched) = self.fetched.front_mut().filter(|_| max_records > records.len()) {
-            let taken = fetched.take(max_records - records.len(), scratch, records);
+        let room = max_records.saturating_sub(records.len());
+        let (_, outcome) = self.advance(room, |fetched, room| {
+            let before = records.len();
+            let outcome = fetched.take(room, scratch, records);
+            (records.len() - before, outcome)
+        });
+        outcome
+    }
+
+    /// Lets `take` read up to `max_records` records from the fetches, and advances the position.
+    fn advance(
+        &mut self,
+        max_records: usize,
+        mut take: impl FnMut(&mut BatchReader<Arc<Vec<u8>>>, usize) -> Taken,
+    ) -> Taken {
+        let mut total = 0;
+        while let Some(fetched) = self.fetched.front_mut().filter(|_| max_records > total) {
+            let (count, outcome) = take(fetched, max_records - total);
+            total += count;
+
             let epoch = fetched.last_epoch();
             let old = self.position.map_or(-1, |position| position.epoch);
             self.position =
                 Some(Position { offset: fetched.position(), epoch: epoch.unwrap_or(old) });
-            if taken.is_err() {
+            if outcome.is_err() {
                 self.drop_fetched();
-                return taken;
+                return (total, outcome);
             }
             if fetched.is_done() {
                 self.fetched.pop_front();
             }
         }
-        Ok(())
+        (total, Ok(()))
     }
 }
 
 impl Core {
-    /// Collects buffered records for a poll, starting with a different partition each time.
+    /// Collects buffered records for a poll.
     pub(super) fn collect(&self) -> Result<Batch> {
+        let mut batch = Batch::default();
+        self.take_from_partitions(&mut |assigned, room, scratch| {
+            let mut records = Vec::new();
+            let outcome = assigned.take_records(room, scratch, &mut records);
+
+            let count = records.len();
+            if count > 0 {
+                batch.parts.push_back(Part {
+                    topic: assigned.topic.clone(),
+                    partition: assigned.partition,
+                    records: records.into(),
+                });
+            }
+            (count, outcome)
+        })?;
+        Ok(batch)
+    }
+
+    /// Lends the records of a poll to `visit`, and returns their number.
+    pub(super) fn lend(&self, visit: &mut dyn FnMut(&str, i32, RecordViews<'_>)) -> Result<usize> {
+        self.take_from_partitions(&mut |assigned, room, scratch| {
+            let (topic, partition) = (assigned.topic.clone(), assigned.partition);
+
+            assigned.advance(room, |fetched, room| {
+                let mut count = 0;
+                let outcome = fetched.lend(room, scratch, &mut |records| {
+                    count += records.len();
+                    visit(&topic, partition, records);
+                });
+                (count, outcome)
+            })
+        })
+    }
+
+    /// Offers the room of one poll to the readable partitions, starting with a different one each
+    /// time. Returns the number of records that were taken.
+    fn take_from_partitions(
+        &self,
+        take: &mut dyn FnMut(&mut Assigned, usize, &mut Scratch) -> Taken,
+    ) -> Result<usize> {
         let mut state = self.state.borrow_mut();
         if let Some(error) = state.next_error() {
             return Err(error);
@@ -50,8 +114,7 @@ impl Core {
         state.turn = state.turn.wrapping_add(1);
 
         let mut scratch = self.scratch.borrow_mut();
-        let mut batch = Batch::default();
-        let mut room = self.config.max_poll_records;
+        let mut total = 0;
         let mut trouble = None;
         let order = (0..count).map(|index| (index + first) % count);
         let mut partitions: Vec<_> = state.partitions.values_mut().collect();
@@ -60,32 +123,23 @@ impl Core {
             let Some(it) = partitions.get_mut(index).filter(|it| it.is_readable()) else {
                 continue;
             };
-            let mut records = Vec::new();
-            if let Err(error) = it.take_records(room, &mut scratch, &mut records) {
-                trouble = Some(error);
-            }
-            room -= records.len();
-            if !records.is_empty() {
-                batch.parts.push_back(Part {
-                    topic: it.topic.clone(),
-                    partition: it.partition,
-                    records: records.into(),
-                });
-            }
+            let (taken, outcome) = take(it, self.config.max_poll_records - total, &mut scratch);
+            total += taken;
+            trouble = outcome.err().or(trouble);
         }
 
-        self.counters.borrow_mut().records += batch.len() as u64;
-        self.gave.set(!batch.is_empty());
+        self.counters.borrow_mut().records += total as u64;
+        self.gave.set(total > 0);
         self.wake.notify_one();
         match trouble {
             // Return a partition's error now only if there are no records; otherwise keep it for
             // the next poll.
-            Some(error) if batch.is_empty() => Err(error),
+            Some(error) if total == 0 => Err(error),
             Some(error) => {
                 state.tell(error);
-                Ok(batch)
+                Ok(total)
             }
-            None => Ok(batch),
+            None => Ok(total),
         }
     }
 

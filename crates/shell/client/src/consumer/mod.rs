@@ -31,6 +31,7 @@ use headwater_records::Scratch;
 use headwater_runtime::sync::{Notify, yield_now};
 use headwater_runtime::{Runtime, Tick};
 
+pub use crate::machine::record_index::{RecordView, RecordViews};
 #[doc(inline)]
 pub use crate::machine::{assignor::Assignor, decode::BatchInfo};
 pub use crate::position::{Discontinuity, DiscontinuityKind, LogPosition, PositionCheck};
@@ -236,6 +237,29 @@ impl Consumer {
         self.poll_until(self.core.cluster.now() + timeout, || false).await
     }
 
+    /// As [`Consumer::poll`], but lends the records to `visit`, with their topic and partition, and
+    /// returns their number. This costs less for each record if the caller copies them anyway.
+    ///
+    /// # Errors
+    /// As [`Consumer::poll`]. A poll that fails has not called `visit`.
+    ///
+    /// # Panics
+    /// If `visit` calls this consumer.
+    pub async fn poll_in_place(
+        &self,
+        timeout: Duration,
+        mut visit: impl FnMut(&str, i32, RecordViews<'_>),
+    ) -> Result<usize> {
+        let count = Cell::new(0);
+        let lend = |core: &Core| {
+            count.set(core.lend(&mut visit)?);
+            Ok(Batch::default())
+        };
+
+        self.wait(self.core.cluster.now() + timeout, false, lend, || count.get() > 0).await?;
+        Ok(count.get())
+    }
+
     /// As [`Consumer::poll`], but it also returns without records once `is_done` holds. Positions
     /// move without records too: over transaction markers, aborted records and empty batches.
     pub(crate) async fn poll_until(
@@ -243,7 +267,7 @@ impl Consumer {
         deadline: Tick,
         is_done: impl Fn() -> bool,
     ) -> Result<Batch> {
-        Ok(self.wait(deadline, false, is_done).await?.into_records())
+        Ok(self.wait(deadline, false, Core::collect, is_done).await?.into_records())
     }
 
     /// Waits for the next poll result; all of the consumer's poll methods use this loop. With
@@ -252,6 +276,7 @@ impl Consumer {
         &self,
         deadline: Tick,
         reports_events: bool,
+        mut collect: impl FnMut(&Core) -> Result<Batch>,
         is_done: impl Fn() -> bool,
     ) -> Result<ConsumerEvent> {
         let _polling = Polling::begin(&self.core);
@@ -271,7 +296,7 @@ impl Consumer {
             if let Some(event) = self.core.run_rebalance_steps(reports_events) {
                 return Ok(event);
             }
-            let batch = self.core.collect()?;
+            let batch = collect(&self.core)?;
             if !batch.is_empty() || is_done() {
                 return Ok(ConsumerEvent::Records(batch));
             }
@@ -279,7 +304,7 @@ impl Consumer {
             let until = deadline.min(self.core.commit_due());
             let arrived = self.core.cluster.runtime().timeout_at(until, arrived).await;
             if arrived.is_err() && self.core.cluster.now() >= deadline {
-                return self.core.collect().map(ConsumerEvent::Records);
+                return collect(&self.core).map(ConsumerEvent::Records);
             }
         }
     }

@@ -9,8 +9,9 @@ use std::sync::Arc;
 
 use headwater_base::Uuid;
 use headwater_records::control::TransactionMarker;
-use headwater_records::{BatchError, BatchView, Codec, Record, Scratch, TimestampType};
+use headwater_records::{BatchError, BatchView, Codec, Scratch, TimestampType};
 
+use super::record_index::{RecordIndex, RecordView, RecordViews};
 use crate::error::{Error, ErrorKind, Result};
 
 /// The maximum decompressed size of a batch, in bytes.
@@ -122,6 +123,23 @@ pub struct RecordSpan<S> {
     pub source: S,
 }
 
+/// What the records of one batch have in common.
+#[derive(Debug)]
+struct OpenBatch<B: Buffer> {
+    /// The buffer with the uncompressed records.
+    buffer: B,
+    source: B::Source,
+    leader_epoch: i32,
+    log_append_time: bool,
+}
+
+impl<B: Buffer> OpenBatch<B> {
+    #[inline(always)]
+    fn span(&self, record: RecordView<'_>) -> RecordSpan<B::Source> {
+        record.to_span(self.source.clone(), self.leader_epoch, self.log_append_time)
+    }
+}
+
 /// A reader of one partition's data from a fetch response.
 #[derive(Debug)]
 pub struct BatchReader<B: Buffer> {
@@ -136,7 +154,9 @@ pub struct BatchReader<B: Buffer> {
     /// `read_uncommitted`.
     aborted: Option<VecDeque<(i64, i64)>>,
     aborting: BTreeSet<i64>,
-    records: VecDeque<RecordSpan<B::Source>>,
+    /// The batch that `index` describes, while it has records that have not been taken.
+    open: Option<OpenBatch<B>>,
+    index: RecordIndex,
     check_crcs: bool,
     /// The id of the fetched topic; zero if the Fetch response has no topic ids.
     pub(crate) topic_id: Uuid,
@@ -170,7 +190,8 @@ impl<B: Buffer> BatchReader<B> {
             end: end.max(position),
             aborted,
             aborting: BTreeSet::new(),
-            records: VecDeque::new(),
+            open: None,
+            index: RecordIndex::default(),
             check_crcs,
             topic_id: Uuid::ZERO,
         }
@@ -185,7 +206,7 @@ impl<B: Buffer> BatchReader<B> {
     /// The consumer's position after the records taken so far.
     #[must_use]
     pub fn position(&self) -> i64 {
-        self.records.front().map_or(self.position, |record| record.offset)
+        self.index.next_offset().unwrap_or(self.position)
     }
 
     /// The leader epoch for the consumer's position, taking transaction markers and aborted batches
@@ -206,15 +227,22 @@ impl<B: Buffer> BatchReader<B> {
         scratch: &mut Scratch,
         out: &mut Vec<RecordSpan<B::Source>>,
     ) -> Result<()> {
-        let goal = out.len() + most;
-        while out.len() < goal {
-            if let Some(record) = self.records.pop_front() {
-                out.push(record);
-            } else if !self.next_batch(scratch)? {
-                break;
+        self.take_with(most, scratch, |batch, records| {
+            out.reserve(records.len());
+            for record in records {
+                out.push(batch.span(record));
             }
-        }
-        Ok(())
+        })
+    }
+
+    /// Like [`BatchReader::take`], but lends the records of each batch to `visit`.
+    pub(crate) fn lend(
+        &mut self,
+        most: usize,
+        scratch: &mut Scratch,
+        visit: &mut dyn FnMut(RecordViews<'_>),
+    ) -> Result<()> {
+        self.take_with(most, scratch, |_, records| visit(records))
     }
 
     /// Takes one record; `None` only at the end.
@@ -222,18 +250,39 @@ impl<B: Buffer> BatchReader<B> {
     /// # Errors
     /// As [`BatchReader::take`].
     pub fn take_one(&mut self, scratch: &mut Scratch) -> Result<Option<RecordSpan<B::Source>>> {
-        while self.records.is_empty() {
-            if !self.next_batch(scratch)? {
-                return Ok(None);
+        let mut taken = None;
+        self.take_with(1, scratch, |batch, mut records| {
+            taken = records.next().map(|record| batch.span(record));
+        })?;
+        Ok(taken)
+    }
+
+    fn take_with(
+        &mut self,
+        mut room: usize,
+        scratch: &mut Scratch,
+        mut visit: impl FnMut(&OpenBatch<B>, RecordViews<'_>),
+    ) -> Result<()> {
+        while room > 0 {
+            if let Some(batch) = &self.open {
+                let records = self.index.take(room, &batch.buffer);
+                room -= records.len();
+                visit(batch, records);
+            } else if !self.next_batch(scratch)? {
+                break;
+            }
+
+            if self.index.next_offset().is_none() {
+                self.open = None;
             }
         }
-        Ok(self.records.pop_front())
+        Ok(())
     }
 
     /// Whether all fetched records have been taken.
     #[must_use]
     pub fn is_done(&self) -> bool {
-        self.records.is_empty() && self.rest.is_empty()
+        self.open.is_none() && self.rest.is_empty()
     }
 
     /// Reads the next batch; false at the end.
@@ -300,87 +349,23 @@ impl<B: Buffer> BatchReader<B> {
 
     fn read_batch(&mut self, batch: &BatchView<'_>, scratch: &mut Scratch) -> Result<()> {
         let mut space = Vec::new();
-        let position = self.position;
-        let log_append_time = batch.timestamp_type() == TimestampType::LogAppendTime;
-        let mut found = Vec::new();
-        let compressed = batch.codec() != Some(Codec::None);
-        {
-            let records = batch
-                .records(scratch, &mut space, MAX_BATCH)
-                .map_err(|error| self.corrupt(&error))?;
-            for record in records {
-                let record = record.map_err(|error| self.corrupt(&error))?;
-                if record.offset.0 >= position {
-                    found.push(Borrowed::of(&record));
-                }
-            }
-        }
-        let buffer = if compressed { B::from(space) } else { self.source.clone() };
-        let base = buffer.as_ptr() as usize;
-        let mut source = buffer.into_source(batch);
+        batch
+            .records(scratch, &mut space, MAX_BATCH)
+            .and_then(|records| self.index.fill(records, self.position))
+            .map_err(|error| self.corrupt(&error))?;
+
+        let is_compressed = batch.codec() != Some(Codec::None);
+        let buffer = if is_compressed { B::from(space) } else { self.source.clone() };
+        let mut source = buffer.clone().into_source(batch);
         B::set_topic_id(&mut source, self.topic_id);
-        let leader_epoch = batch.leader_epoch.0;
-        self.records.extend(
-            found.into_iter().map(|it| it.locate(base, &source, leader_epoch, log_append_time)),
-        );
+
+        self.open = Some(OpenBatch {
+            buffer,
+            source,
+            leader_epoch: batch.leader_epoch.0,
+            log_append_time: batch.timestamp_type() == TimestampType::LogAppendTime,
+        });
         Ok(())
-    }
-}
-
-/// A decoded record whose key, value and headers are held as memory address ranges, until the
-/// buffer that contains them can be shared.
-struct Borrowed {
-    offset: i64,
-    timestamp: i64,
-    key: Option<Range<usize>>,
-    value: Option<Range<usize>>,
-    headers: Vec<(Range<usize>, Option<Range<usize>>)>,
-}
-
-/// The address range of a slice.
-fn place(bytes: &[u8]) -> Range<usize> {
-    let start = bytes.as_ptr() as usize;
-    start..start + bytes.len()
-}
-
-impl Borrowed {
-    fn of(record: &Record<'_>) -> Borrowed {
-        Borrowed {
-            offset: record.offset.0,
-            timestamp: record.timestamp,
-            key: record.key.map(place),
-            value: record.value.map(place),
-            headers: record
-                .headers()
-                .map(|header| (place(header.key), header.value.map(place)))
-                .collect(),
-        }
-    }
-
-    /// Converts the memory addresses of a record's key, value and headers to byte ranges in the
-    /// buffer that starts at address `base`. The buffer must not have moved since decoding.
-    fn locate<S: Clone>(
-        self,
-        base: usize,
-        source: &S,
-        leader_epoch: i32,
-        log_append_time: bool,
-    ) -> RecordSpan<S> {
-        let within = |range: Range<usize>| range.start - base..range.end - base;
-        RecordSpan {
-            offset: self.offset,
-            leader_epoch,
-            timestamp: self.timestamp,
-            log_append_time,
-            key: self.key.map(within),
-            value: self.value.map(within),
-            headers: self
-                .headers
-                .into_iter()
-                .map(|(key, value)| (within(key), value.map(within)))
-                .collect(),
-            source: source.clone(),
-        }
     }
 }
 
@@ -458,6 +443,33 @@ mod tests {
             assert_eq!(&record.source[record.headers[1].1.clone().unwrap()], b"w");
             assert_eq!(offsets(&mut fetched), [8, 20, 21]);
             assert_eq!((fetched.position(), fetched.is_done()), (22, true));
+        }
+    }
+
+    #[test]
+    fn lending_and_taking_continue_each_other() {
+        for codec in Codec::ALL {
+            let bytes = [batch(0, 3, codec, -1), batch(3, 3, codec, -1)].concat();
+            let range = 0..bytes.len();
+            let mut fetched = Fetched::new(Rc::new(bytes), range, 0, None, true);
+            let scratch = &mut Scratch::new();
+            assert_eq!(fetched.take_one(scratch).unwrap().unwrap().offset, 0);
+
+            let mut lent = Vec::new();
+            let mut visit = |records: RecordViews<'_>| {
+                for record in records {
+                    let offset = record.offset();
+                    assert_eq!(record.timestamp(), offset * 10);
+                    assert_eq!(record.key(), Some(&b"key"[..]));
+                    assert_eq!(record.value(), Some(format!("v{offset}").as_bytes()));
+                    assert!(record.headers().eq([(&b"h"[..], None), (b"", Some(&b"w"[..]))]));
+                    lent.push(offset);
+                }
+            };
+            fetched.lend(3, scratch, &mut visit).unwrap();
+
+            assert_eq!((lent, fetched.position()), (vec![1, 2, 3], 4));
+            assert_eq!(offsets(&mut fetched), [4, 5]);
         }
     }
 

@@ -9,5 +9,6 @@ pub mod frames;
 pub mod member;
 pub mod metadata;
 pub mod producer;
+pub(crate) mod record_index;
 pub mod session;
 pub(crate) mod share;
