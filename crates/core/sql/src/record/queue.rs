@@ -94,6 +94,18 @@ impl RecordBlock {
         self.byte_size += byte_size;
     }
 
+    /// Removes the records from `end_offset` on.
+    pub fn truncate(&mut self, end_offset: i64) {
+        while let Some(entry) = self.entries.pop_if(|entry| entry.offset >= end_offset) {
+            self.byte_size -= entry.byte_size;
+        }
+    }
+
+    pub fn shrink_to_fit(&mut self) {
+        self.entries.shrink_to_fit();
+        self.bytes.shrink_to_fit();
+    }
+
     #[inline(always)]
     fn store(&mut self, bytes: &[u8]) -> Span {
         let start = self.bytes.len();
@@ -204,8 +216,7 @@ impl RecordQueue {
             return;
         }
 
-        block.entries.shrink_to_fit();
-        block.bytes.shrink_to_fit();
+        block.shrink_to_fit();
         self.len += count;
         self.byte_size += block.byte_size;
         self.ranges.push_back((Arc::new(block), 0..count));
@@ -318,6 +329,8 @@ mod tests {
                     source.push(std::mem::replace(&mut block, RecordBlock::new("t", 0)));
                 }
             }
+            block.push(30, 0, None, Some(b"after the end"));
+            block.truncate(30);
             source.push(block);
 
             let mut target = RecordQueue::default();

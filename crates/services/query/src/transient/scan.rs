@@ -4,10 +4,12 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use std::time::Duration;
 
-use headwater_client::TopicPartition;
 use headwater_client::admin::IsolationLevel;
-use headwater_client::consumer::{Batch, Consumer, Discontinuity, DiscontinuityKind, ResetPolicy};
+use headwater_client::consumer::{
+    Consumer, Discontinuity, DiscontinuityKind, RecordViews, ResetPolicy,
+};
 use headwater_client::shared::{SharedAdmin, SharedConsumer};
+use headwater_client::{PartitionIndex, TopicPartition};
 use headwater_host::AclOperation;
 use headwater_sql::{KeyPlacement, QueuedRecord, RecordBlock, RecordQueue};
 use headwater_streams::topology::{Cause, RawRecord};
@@ -81,6 +83,46 @@ impl Part {
     /// record.
     fn is_unreleased(&self) -> bool {
         self.queue.front().is_some_and(|record| record.offset() >= self.released_end)
+    }
+}
+
+/// Copies of the records of one poll.
+#[derive(Default)]
+struct Polled {
+    blocks: Vec<(TopicPartition, RecordBlock)>,
+}
+
+impl Polled {
+    fn add(&mut self, topic: &str, index: i32, records: RecordViews<'_>) {
+        let mut block = self.open_block(topic, index);
+        for record in records {
+            if block.is_full() {
+                block = self.open_block(topic, index);
+            }
+
+            block.push(record.offset(), record.timestamp(), record.key(), record.value());
+            for (name, value) in record.headers() {
+                block.push_header(name, value);
+            }
+        }
+    }
+
+    /// The last block if it can take a record of this partition, or else a new one.
+    fn open_block(&mut self, topic: &str, index: i32) -> &mut RecordBlock {
+        let is_open = self.blocks.last().is_some_and(|(last, block)| {
+            last.partition.0 == index && last.topic == topic && !block.is_full()
+        });
+        if !is_open {
+            // Otherwise a poll of many partitions would reserve a whole block for each.
+            if let Some((_, block)) = self.blocks.last_mut() {
+                block.shrink_to_fit();
+            }
+            let partition =
+                TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) };
+            self.blocks.push((partition, RecordBlock::new(topic, index)));
+        }
+
+        &mut self.blocks.last_mut().expect("a block is open").1
     }
 }
 
@@ -288,7 +330,12 @@ impl Scan {
             if !resumed.is_empty() {
                 consumer.resume(&resumed)?;
             }
-            Ok((consumer.poll(timeout).await?, consumer.positions()))
+
+            let mut polled = Polled::default();
+            consumer
+                .poll_in_place(timeout, |topic, index, records| polled.add(topic, index, records))
+                .await?;
+            Ok((polled, consumer.positions()))
         };
 
         let began = Instant::now();
@@ -301,7 +348,7 @@ impl Scan {
             }
         };
 
-        self.enqueue(&polled);
+        self.enqueue(polled);
         for (partition, position) in positions {
             self.parts
                 .entry(partition)
@@ -321,28 +368,12 @@ impl Scan {
         }
     }
 
-    /// Copies the polled records that are within the scan's ranges to their partitions' queues.
-    fn enqueue(&mut self, polled: &Batch) {
-        let mut records = polled.records();
-        let mut next = records.next();
-        while let Some(first) = next {
-            let part = self.parts.get_mut(&first.place()).expect("only parts are assigned");
-            let mut block = RecordBlock::new(first.topic, first.partition);
-
-            // The records of one partition borrow the same topic name.
-            while let Some(record) = next
-                && record.partition == first.partition
-                && std::ptr::eq(record.topic, first.topic)
-                && !block.is_full()
-            {
-                let offset = record.offset();
-                if self.follows || offset < part.range.end {
-                    block.push(offset, record.timestamp(), record.key(), record.value());
-                    for (name, value) in record.headers() {
-                        block.push_header(name, value);
-                    }
-                }
-                next = records.next();
+    /// Adds the polled records that are within the scan's ranges to their partitions' queues.
+    fn enqueue(&mut self, polled: Polled) {
+        for (partition, mut block) in polled.blocks {
+            let part = self.parts.get_mut(&partition).expect("only parts are assigned");
+            if !self.follows {
+                block.truncate(part.range.end);
             }
 
             self.buffered_bytes -= part.queue.byte_size();
