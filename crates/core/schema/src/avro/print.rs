@@ -3,7 +3,7 @@
 //! None of the output formats is Avro's Parsing Canonical Form: they all keep docs, defaults,
 //! aliases and unknown attributes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{AvroSchema, Field, Name, Naming, Node, NodeId, Primitive, Shape};
 use crate::SchemaError;
@@ -26,7 +26,10 @@ pub(crate) enum Form {
 /// types can cause even in a shallow source.
 pub(crate) fn print(schema: &AvroSchema, form: Form) -> Result<String, SchemaError> {
     let written = if form == Form::Resolved { BTreeSet::new() } else { schema.referenced.clone() };
-    let mut printer = Printer { schema, normalize: form == Form::Normalized, written };
+    let normalize = form == Form::Normalized;
+    let names = schema.nodes.iter().filter_map(|node| Some(&node.naming.as_ref()?.name)).collect();
+    let mut printer = Printer { schema, normalize, written, names, renamed: BTreeMap::new() };
+
     let json = printer.node(schema.root, "", 0)?;
     if json.depth() > MAX_DEPTH { Err(too_deep()) } else { Ok(json.to_string()) }
 }
@@ -38,6 +41,10 @@ struct Printer<'a> {
     normalize: bool,
     /// The named types whose further uses are printed as a name instead of a full definition.
     written: BTreeSet<NodeId>,
+    /// The names of all of the schema's types.
+    names: BTreeSet<&'a Name>,
+    /// The new names of the types that have inherited a namespace.
+    renamed: BTreeMap<&'a Name, Name>,
 }
 
 impl<'a> Printer<'a> {
@@ -51,7 +58,8 @@ impl<'a> Printer<'a> {
         let mut namespace = enclosing;
         if let Some(naming) = &node.naming {
             if !self.written.insert(id) {
-                return Ok(relative_name(&naming.name, enclosing).into());
+                let name = self.renamed.get(&naming.name).unwrap_or(&naming.name);
+                return Ok(relative_name(name, enclosing).into());
             }
             namespace = self.naming(naming, enclosing, &mut members);
         }
@@ -98,10 +106,22 @@ impl<'a> Printer<'a> {
     }
 
     /// Prints the name of a named type, and returns the namespace for its nested types.
-    fn naming(&self, naming: &'a Naming, enclosing: &'a str, members: &mut Members<'a>) -> &'a str {
+    fn naming(
+        &mut self,
+        naming: &'a Naming,
+        enclosing: &'a str,
+        members: &mut Members<'a>,
+    ) -> &'a str {
         // When normalizing, a type in the null namespace inherits the enclosing one, because
-        // Confluent's normalized form cannot express a nested null namespace.
-        let inherits = self.normalize && naming.name.namespace().is_empty();
+        // Confluent's normalized form cannot express a nested null namespace. It keeps its name if
+        // another type has the new one.
+        let new_name = Name::new(naming.name.simple(), enclosing);
+        let inherits =
+            self.normalize && naming.name.namespace().is_empty() && !self.names.contains(&new_name);
+        if inherits {
+            self.renamed.insert(&naming.name, new_name);
+        }
+
         let namespace = if inherits { enclosing } else { naming.name.namespace() };
         members.push(("name", naming.name.simple().into()));
         if namespace != enclosing {
