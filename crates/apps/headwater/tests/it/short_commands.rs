@@ -82,6 +82,7 @@ fn bytes_that_cannot_be_omitted_without_a_registry_cause_a_warning() {
 
     assert!(warns("consume t --format json --omit-bytes"));
     assert!(!warns("consume t --format json --omit-bytes -n 1"));
+    user.refused("consume t --omit-bytes", "needs --format json");
 }
 
 #[test]

@@ -92,6 +92,10 @@ const ISOLATION_KEY: &str = "isolation.level";
 type Offsets = BTreeMap<TopicPartition, i64>;
 
 pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
+    if arguments.omit_bytes && arguments.format != OutputFormat::Json {
+        return Err(Failure::of("--omit-bytes needs --format json"));
+    }
+
     let decodes_by_default = io::stdout().is_terminal() || arguments.format == OutputFormat::Json;
     let registry = match (arguments.decode, decodes_by_default && !arguments.raw) {
         (true, _) => Some(arguments.registry.require(&arguments.server)?),
