@@ -117,12 +117,17 @@ impl Schema {
         normalized.unwrap_or_else(|_| self.0.canonical.clone())
     }
 
-    /// The normal form that earlier releases stored for a Protobuf schema. It does not merge
-    /// options that share a path.
+    /// The normal form that earlier releases stored. For Protobuf, it does not merge options that
+    /// share a path. An Avro schema has one only if its null namespaces cannot be inherited.
     #[must_use]
     pub fn formerly_normalized(&self) -> Option<String> {
-        let Model::Protobuf(schema) = &self.0.model else { return None };
-        schema.formerly_normalized().ok()
+        match &self.0.model {
+            Model::Avro(schema) => avro::print(schema, avro::Form::FormerlyNormalized)
+                .ok()
+                .filter(|former| *former != self.normalized()),
+            Model::Json(_) => None,
+            Model::Protobuf(schema) => schema.formerly_normalized().ok(),
+        }
     }
 
     /// Prints the schema as the registry's `format` query parameter requests: `resolved` for Avro,

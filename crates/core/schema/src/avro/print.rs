@@ -18,6 +18,8 @@ pub(crate) enum Form {
     /// The schema text as the registry stores it, but with attributes and aliases sorted, and each
     /// default converted to its field's type.
     Normalized,
+    /// The normalized form of releases up to 0.2.0, in which names can conflict.
+    FormerlyNormalized,
     /// The schema as the registry stores it, but with the definitions of referenced types inlined.
     Resolved,
 }
@@ -25,12 +27,15 @@ pub(crate) enum Form {
 /// Prints an Avro schema. Fails if the text would be nested too deeply, which a chain of named
 /// types can cause even in a shallow source.
 pub(crate) fn print(schema: &AvroSchema, form: Form) -> Result<String, SchemaError> {
-    let written = if form == Form::Resolved { BTreeSet::new() } else { schema.referenced.clone() };
-    let normalize = form == Form::Normalized;
-    let names = schema.nodes.iter().filter_map(|node| Some(&node.naming.as_ref()?.name)).collect();
-    let mut printer = Printer { schema, normalize, written, names, renamed: BTreeMap::new() };
+    let mut printer = Printer::new(schema, form);
+    let mut json = printer.node(schema.root, "", 0)?;
 
-    let json = printer.node(schema.root, "", 0)?;
+    // With inherited namespaces, this text would be unreadable or mean another schema.
+    if form == Form::Normalized && printer.has_name_conflict() {
+        printer = Printer { inherits_namespaces: false, ..Printer::new(schema, form) };
+        json = printer.node(schema.root, "", 0)?;
+    }
+
     if json.depth() > MAX_DEPTH { Err(too_deep()) } else { Ok(json.to_string()) }
 }
 
@@ -41,13 +46,39 @@ struct Printer<'a> {
     normalize: bool,
     /// The named types whose further uses are printed as a name instead of a full definition.
     written: BTreeSet<NodeId>,
-    /// The names of all of the schema's types.
-    names: BTreeSet<&'a Name>,
-    /// The new names of the types that have inherited a namespace.
-    renamed: BTreeMap<&'a Name, Name>,
+    /// Whether a type in the null namespace gets the enclosing one, as in Confluent's normalized
+    /// form, which cannot express a nested null namespace.
+    inherits_namespaces: bool,
+    /// The inherited namespaces, by the original names of their types.
+    inherited: BTreeMap<&'a str, &'a str>,
+    /// Whether a type is used outside the namespace that it has inherited.
+    has_unresolved_use: bool,
 }
 
 impl<'a> Printer<'a> {
+    fn new(schema: &'a AvroSchema, form: Form) -> Self {
+        let normalize = matches!(form, Form::Normalized | Form::FormerlyNormalized);
+        let written =
+            if form == Form::Resolved { BTreeSet::new() } else { schema.referenced.clone() };
+
+        Self {
+            schema,
+            normalize,
+            written,
+            inherits_namespaces: normalize,
+            inherited: BTreeMap::new(),
+            has_unresolved_use: false,
+        }
+    }
+
+    /// Whether an inherited namespace has broken a reference, or given a type the name of another.
+    fn has_name_conflict(&self) -> bool {
+        let is_taken = |name: &Name| self.inherited.get(name.simple()) == Some(&name.namespace());
+        let mut namings = self.schema.nodes.iter().filter_map(|node| node.naming.as_ref());
+
+        self.has_unresolved_use || namings.any(|naming| is_taken(&naming.name))
+    }
+
     fn node(&mut self, id: NodeId, enclosing: &'a str, depth: usize) -> Result<Value, SchemaError> {
         if depth > MAX_DEPTH {
             return Err(too_deep());
@@ -58,8 +89,9 @@ impl<'a> Printer<'a> {
         let mut namespace = enclosing;
         if let Some(naming) = &node.naming {
             if !self.written.insert(id) {
-                let name = self.renamed.get(&naming.name).unwrap_or(&naming.name);
-                return Ok(relative_name(name, enclosing).into());
+                let inherited = self.inherited.get(naming.name.0.as_str());
+                self.has_unresolved_use |= inherited.is_some_and(|it| *it != enclosing);
+                return Ok(relative_name(&naming.name, enclosing).into());
             }
             namespace = self.naming(naming, enclosing, &mut members);
         }
@@ -112,14 +144,9 @@ impl<'a> Printer<'a> {
         enclosing: &'a str,
         members: &mut Members<'a>,
     ) -> &'a str {
-        // When normalizing, a type in the null namespace inherits the enclosing one, because
-        // Confluent's normalized form cannot express a nested null namespace. It keeps its name if
-        // another type has the new one.
-        let new_name = Name::new(naming.name.simple(), enclosing);
-        let inherits =
-            self.normalize && naming.name.namespace().is_empty() && !self.names.contains(&new_name);
-        if inherits {
-            self.renamed.insert(&naming.name, new_name);
+        let inherits = self.inherits_namespaces && naming.name.namespace().is_empty();
+        if inherits && !enclosing.is_empty() {
+            self.inherited.insert(naming.name.simple(), enclosing);
         }
 
         let namespace = if inherits { enclosing } else { naming.name.namespace() };

@@ -81,7 +81,10 @@ fn a_message_names_the_field_the_cause_and_the_remedy() {
 fn a_type_in_the_null_namespace_leaves_the_normalized_form_readable() {
     let normalized = |fields: &str| {
         let text = format!(r#"{{"type":"record","name":"a.R","fields":[{fields}]}}"#);
-        let normalized = Schema::parse(SchemaType::Avro, &text, &[]).unwrap().normalized();
+        let schema = Schema::parse(SchemaType::Avro, &text, &[]).unwrap();
+        assert!(!schema.formerly_normalized().unwrap().contains(r#""namespace":"""#));
+
+        let normalized = schema.normalized();
         let stored = Schema::parse(SchemaType::Avro, &normalized, &[]).unwrap();
         assert_eq!(stored.normalized(), normalized);
         normalized
@@ -93,5 +96,5 @@ fn a_type_in_the_null_namespace_leaves_the_normalized_form_readable() {
 
     let used_elsewhere = r#"{"name":"x","type":{"type":"fixed","name":"F","namespace":"","size":1}},
         {"name":"y","type":{"type":"record","name":"b.S","fields":[{"name":"z","type":"F"}]}}"#;
-    assert!(normalized(used_elsewhere).contains(r#"{"name":"z","type":"a.F"}"#));
+    assert!(normalized(used_elsewhere).contains(r#""name":"F","namespace":"""#));
 }
