@@ -1,12 +1,14 @@
 //! The SQL service's part of `/platform`: its persistent queries.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use headwater_client::ErrorCode;
 use headwater_host::platform::{
     Job, JobState, Owned, Problem, ProblemKind, ServiceReport, Subject, SubjectKind,
 };
 use headwater_sql::PersistentQuery;
+use tokio::time::Instant;
 
 use crate::catalog::State;
 use crate::failure::Result;
@@ -15,6 +17,8 @@ use crate::server::Server;
 use crate::unusable::dead_letter_topic;
 
 const SERVICE: &str = "sql";
+/// How long a report waits for the Schema Registry, for all queries together.
+const REGISTRY_WAIT: Duration = Duration::from_secs(1);
 
 pub(crate) async fn collect(server: Arc<Server>) -> ServiceReport {
     let owner = SubjectKind::Service.named(SERVICE);
@@ -47,9 +51,11 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
     for (application, query) in &queries {
         add_query(server, application, query, report);
     }
+
+    let deadline = Instant::now() + REGISTRY_WAIT;
     for (application, query) in &queries {
         report.problems.extend(skipped_records(server, application, query).await?);
-        report.problems.extend(result_problems(server, &state, query).await?);
+        report.problems.extend(result_problems(server, &state, query, deadline).await?);
     }
     report.problems.extend(crate::query_rights::problems(server, &state, subject).await?);
 
@@ -121,13 +127,16 @@ fn add_query(
 /// Reports a query that waits for a stopped one, and one whose results can differ from those of
 /// its definition. The report is filtered by each problem's subject, so no other query is named.
 async fn result_problems(
-    server: &Server,
+    server: &Arc<Server>,
     state: &State,
     query: &PersistentQuery,
+    deadline: Instant,
 ) -> Result<Vec<Problem>> {
+    let application = state.application(&query.id);
     let waits = warnings::of_stopped_writers(server, state, query, &[]);
     let mut faults = warnings::of_recreated_sources(server, query).await?;
-    faults.extend(warnings::of_lost_input(server, &state.application(&query.id), query).await?);
+    faults.extend(warnings::of_lost_input(server, &application, query).await?);
+    faults.extend(warnings::of_removed_columns(server, &application, query, deadline).await);
     faults.extend(state.catalog.cautions(query));
 
     let problem = |kind, predicate, reasons: &[String]| {

@@ -2,13 +2,23 @@
 //! that wraps around or a column that a schema lacks.
 
 use std::collections::BTreeMap;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
+
+use tokio::time::Instant;
 
 use crate::mutex::lock;
 
 /// The maximum number of distinct warnings of one query. Further ones are counted together.
 const MAX_MESSAGES: usize = 20;
 const OTHERS: &str = "There are further warnings.";
+
+/// The last comparison of a persistent query with its sources' latest schemas.
+#[derive(Clone, Default)]
+pub(crate) struct SchemaCheck {
+    /// The time of the next comparison. A running comparison holds the lock.
+    pub due_at: Arc<tokio::sync::Mutex<Option<Instant>>>,
+    pub warnings: Arc<Mutex<Vec<String>>>,
+}
 
 #[derive(Default)]
 pub(crate) struct WarningCounts(Mutex<BTreeMap<String, u64>>);

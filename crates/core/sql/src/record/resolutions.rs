@@ -2,7 +2,7 @@
 //! results.
 
 use std::borrow::Borrow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -174,6 +174,46 @@ impl Resolutions {
         let resolution =
             self.of_shape(Subschema::root(root), &format!("The schema {id} of {subject}"));
         Ok(Some(self.json.insert(id, Arc::new(resolution))))
+    }
+
+    /// The used columns that the subject's latest version lacks, although an earlier one has them.
+    pub fn removed_columns(&self, subject: &str) -> Result<BTreeSet<String>, Error> {
+        // Reading all versions takes two requests for each, and is rarely needed.
+        let Some((_, latest)) = self.host.latest_schema(subject)? else {
+            return Ok(BTreeSet::new());
+        };
+        let latest = WriterSchema::new(&latest)?;
+        if self.missing_columns(&latest, &[]).is_none_or(|it| it.is_empty()) {
+            return Ok(BTreeSet::new());
+        }
+
+        let versions = self.host.versions(subject)?;
+        let earlier =
+            Vec::from_iter(versions.iter().filter_map(|it| self.missing_columns(it, &[])));
+        let mut removed = self.missing_columns(&latest, &versions).unwrap_or_default();
+        removed.retain(|column| earlier.iter().any(|missing| !missing.contains(column)));
+        Ok(removed)
+    }
+
+    /// The used columns for which a schema has no field, even with the aliases and numbers of the
+    /// `others`. `None` if the schema does not have the source's Protobuf message.
+    fn missing_columns(
+        &self,
+        schema: &WriterSchema,
+        others: &[Arc<WriterSchema>],
+    ) -> Option<BTreeSet<String>> {
+        let corrections = if let Model::Json(root) = &schema.0 {
+            self.of_shape(Subschema::root(root), "").corrections
+        } else {
+            let writer = schema.root(self.spec.schema_name.as_deref())?;
+            let readers = Vec::from_iter(others.iter().filter_map(|it| it.version_of(writer)));
+            Resolution::new(writer, &readers, (&self.root, &self.record_type), "").corrections
+        };
+
+        let missing = corrections.iter().filter(|it| {
+            matches!(it.action, Action::Fill { .. }) && it.path.is_wanted(&self.wanted)
+        });
+        Some(missing.map(|it| it.path.to_string()).collect())
     }
 
     fn of_shape<'a>(&self, shape: impl JsonShape<'a>, name: &str) -> JsonResolution {

@@ -1,5 +1,6 @@
 //! Reads and writes the columns of one key or value, in any format.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use headwater_schema::{Frame, KEY_ID_HEADER, SchemaId, VALUE_ID_HEADER};
@@ -104,6 +105,10 @@ impl RowReader {
             ..self
         }
         .with_object_reader()
+    }
+
+    pub fn removed_columns(&self, subject: &str) -> Result<BTreeSet<String>> {
+        self.resolutions.removed_columns(subject)
     }
 
     pub fn strict(self) -> RowReader {

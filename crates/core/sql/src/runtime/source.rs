@@ -9,9 +9,9 @@ use headwater_topology::{
 };
 
 use crate::error::Result;
-use crate::format::FormatSpec;
+use crate::format::{FormatSpec, subject};
 use crate::host::Host;
-use crate::plan::Pipeline;
+use crate::plan::{Pipeline, Plan};
 use crate::record::{RowReader, RowWriter};
 use crate::source::{ColumnRole, KeyWindow};
 use crate::types;
@@ -57,6 +57,31 @@ impl TopicFormat {
             reader: RowReader::new(&source.value_format, columns, host)?.for_source(&wanted),
             writer: None,
         })
+    }
+}
+
+impl Plan {
+    /// The warnings about used value columns that a source's registered schema no longer has. They
+    /// follow from the registry alone, so they outlast a restart, unlike the counted ones.
+    pub fn removed_column_warnings(&self, host: &Arc<dyn Host>) -> Result<Vec<String>> {
+        let mut warnings = Vec::new();
+        for pipeline in self.pipeline.all() {
+            let source = &pipeline.source;
+            if !source.value_format.format.uses_registry() {
+                continue;
+            }
+
+            let subject = subject(&source.topic, Part::Value);
+            for column in TopicFormat::value(pipeline, host)?.reader.removed_columns(&subject)? {
+                warnings.push(format!(
+                    "The latest schema of {subject} no longer has the column {column}, which is \
+                     read as NULL or as its default. Declare {} with the new columns, and create \
+                     the query again.",
+                    source.name
+                ));
+            }
+        }
+        Ok(warnings)
     }
 }
 

@@ -1,6 +1,8 @@
 //! Warns of what a persistent query waits for, and of why its results can be wrong.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
 
 use headwater_client::ErrorCode;
 use headwater_sql::{Catalog, PersistentQuery, SourceKind};
@@ -11,10 +13,14 @@ use super::creation::is_exactly_once;
 use super::launch::closes_idle_partitions;
 use super::offsets::{committed, restored_ends};
 use crate::catalog::State;
+use crate::engine::QueryHost;
 use crate::failure::Result;
 use crate::mutex::lock;
 use crate::properties;
 use crate::server::Server;
+
+/// How long the result of comparing a query with its sources' latest schemas is used.
+const SCHEMA_CHECK_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The warnings that follow from a query's plan and from those of the queries that it reads.
 fn of_definition(server: &Server, catalog: &Catalog, query: &PersistentQuery) -> Vec<String> {
@@ -166,10 +172,44 @@ pub(crate) async fn of_lost_input(
     Ok(truncated.chain(deleted).map(|problem| format!("{problem} {remedy}")).collect())
 }
 
+/// The warnings about columns that a source's schema has lost, as after a rename in a captured
+/// table. If the registry fails or has not answered by `deadline`, the previous ones stay.
+pub(crate) async fn of_removed_columns(
+    server: &Arc<Server>,
+    application: &str,
+    query: &PersistentQuery,
+    deadline: Instant,
+) -> Vec<String> {
+    let Some(instance) = server.persistent.get(application) else { return Vec::new() };
+    let check = instance.schema_check;
+
+    let due_at = timeout_at(deadline, Arc::clone(&check.due_at).lock_owned()).await;
+    if let Ok(mut due_at) = due_at
+        && due_at.is_none_or(|due_at| due_at <= Instant::now())
+    {
+        let host = QueryHost::new(server, &query.id, server.context.own_authorization());
+        let plan = query.plan.clone();
+        let warnings = Arc::clone(&check.warnings);
+
+        let comparison = tokio::task::spawn_blocking(move || {
+            match plan.removed_column_warnings(&host.as_host()) {
+                Ok(found) => *lock(&warnings) = found,
+                Err(error) => {
+                    tracing::warn!(query = host.query_id, %error, "cannot check the latest schemas")
+                }
+            }
+            *due_at = Some(Instant::now() + SCHEMA_CHECK_INTERVAL);
+        });
+        let _ = timeout_at(deadline, comparison).await;
+    }
+
+    lock(&check.warnings).clone()
+}
+
 /// The current warnings about a query, each beginning with its id. They name another query only if
 /// it is among the `visible` ones. Those that need committed offsets are left out after `deadline`.
 pub(crate) async fn current(
-    server: &Server,
+    server: &Arc<Server>,
     state: &State,
     query: &PersistentQuery,
     visible: &[&PersistentQuery],
@@ -181,6 +221,7 @@ pub(crate) async fn current(
     warnings.extend(recreated.into_iter().flatten().flatten());
     let lost = timeout_at(deadline, of_lost_input(server, &application, query)).await;
     warnings.extend(lost.into_iter().flatten().flatten());
+    warnings.extend(of_removed_columns(server, &application, query, deadline).await);
 
     let instance = server.persistent.get(&application);
     warnings.extend(instance.iter().flat_map(|it| it.warning_counts.messages()));

@@ -70,6 +70,32 @@ fn a_default_comes_from_the_versions_in_the_registry() {
 }
 
 #[test]
+fn a_used_column_that_the_latest_schema_has_lost_is_a_lasting_problem() {
+    let it = Fixture::start(&[("s", 1)]);
+    let register = |fields: serde_json::Value| {
+        let schema = json!({"type": "record", "name": "Order", "fields": fields}).to_string();
+        let body = json!({"schema": schema}).to_string();
+        let reply = it.server.client().send("POST", "/registry/subjects/s-value/versions", body);
+        assert!(reply.json()["id"].is_u64());
+    };
+    let field = |name| json!({"name": name, "type": "int", "default": 0});
+
+    register(json!([field("cents"), field("qty"), field("unused")]));
+    it.run(
+        "CREATE STREAM s (cents INT, qty INT, unused INT, planned INT)
+           WITH (kafka_topic='s', value_format='AVRO');
+         CREATE STREAM o AS SELECT cents, qty, planned FROM s;",
+    );
+    register(json!([field("amount"), {"name": "quantity", "type": "int", "aliases": ["qty"]}]));
+
+    // No record is read, as after a restart.
+    it.await_problem("query-inexact", "O");
+    let warnings = it.warnings();
+    assert!(warnings.contains("s-value no longer has the column CENTS"), "{warnings}");
+    assert_eq!(warnings.matches("no longer has").count(), 1, "{warnings}");
+}
+
+#[test]
 fn a_failed_cast_in_a_persistent_query_is_counted() {
     let it = Fixture::start(&[("s", 1)]);
     it.produce(["1", "one", "two"].map(|n| record("s", 0, json!({"n": n}))));
