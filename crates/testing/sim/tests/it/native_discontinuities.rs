@@ -166,6 +166,28 @@ fn deleted_records_and_a_position_after_the_end_are_reported() {
 }
 
 #[test]
+fn a_poll_in_place_counts_its_records_and_lends_none_if_it_fails() {
+    let world = World::with_records(2);
+    let consumer = world.consumer(&[]);
+
+    world.0.sim.run_until(async move {
+        let mut offsets = Vec::new();
+        for expected_count in [1, 1, 0] {
+            let poll = consumer.poll_in_place(WAIT, |topic, partition, records| {
+                assert_eq!((topic, partition), (TOPIC, 0));
+                offsets.extend(records.map(|record| record.offset()));
+            });
+            assert_eq!(poll.await.unwrap(), expected_count);
+        }
+        assert_eq!(offsets, [0, 1]);
+
+        consumer.seek(&partition(), 3).unwrap();
+        let error = consumer.poll_in_place(WAIT, |_, _, _| panic!("no records")).await.unwrap_err();
+        assert_eq!(error.discontinuity().unwrap().kind, DiscontinuityKind::BeyondEnd);
+    });
+}
+
+#[test]
 fn a_new_epoch_is_reported_only_after_the_point_of_divergence() {
     let world = World::with_records(10);
     let [_, leader, follower] = &world.0.nodes[..] else { panic!("three nodes") };
