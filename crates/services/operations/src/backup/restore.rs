@@ -390,7 +390,11 @@ impl<'a> Restore<'a> {
         }
         match selection.topics.iter().find(|topic| occupied.contains(&topic.name)) {
             Some(topic) => Err(not_empty(&topic.name)),
-            None if selection.topics.is_empty() => Err(not_empty(first)),
+            None if selection.topics.is_empty() => Err(Error::Refused(format!(
+                "The cluster still has all topics of the backup's last run. The topic {first} is \
+                 not empty. Nothing was changed. To restore a topic that was deleted before that \
+                 run, name it with --topic."
+            ))),
             None => Ok(existing),
         }
     }
