@@ -5,7 +5,7 @@
 //! format itself, because no mutation would get past them.
 //!
 //! This library does not know libFuzzer; only `main.rs` does. Without the feature `libfuzzer` it is
-//! compiled only as a test, so that `./test` lints the targets without generating their code.
+//! compiled only as a test, so that the targets are linted without generating their code.
 
 #![cfg(any(test, feature = "libfuzzer"))]
 

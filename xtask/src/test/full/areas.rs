@@ -12,7 +12,7 @@ const RELEASE: &str = "cargo build --quiet --release -p headwater -p headwater-l
 
 const CHECKED: &str = "xtask/cargo-checked build --quiet --examples --tests";
 
-/// Building this test target selects the same features as `./test`, and also builds the binary.
+/// Building this test target selects the features of `./test --all`, and also builds the binary.
 const SIMULATION: &str = "xtask/cargo-checked build --quiet --test simulation";
 
 pub(super) const AREAS: &[Area] = &[
