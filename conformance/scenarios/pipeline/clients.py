@@ -15,7 +15,7 @@ from harness.results import must
 EVENTS, JOBS = "events", "jobs"
 REST_JSON = "application/vnd.kafka.json.v2+json"
 # A fault hits the REST consumer's node only at times, so its instance is also replaced after this many commits.
-COMMITS_PER_INSTANCE = 12
+COMMITS_PER_INSTANCE = 5
 # What a request to a node raises while a fault lasts.
 REQUEST_ERRORS = (AssertionError, OSError, http.client.HTTPException)
 
@@ -57,6 +57,10 @@ class Clients:
         self.done_jobs: set[int] = set()
         self.seen_events: set[int] = set()
         self.last_rest_error = "none"
+        # By partition: the offset after the latest event that the REST consumer has seen, and after the latest that it has committed.
+        self.seen_ends: Counter[int] = Counter()
+        self.committed_ends: Counter[int] = Counter()
+        self.wrong_positions: list[str] = []
 
     def create(self) -> None:
         command = self.cluster.command
@@ -110,14 +114,26 @@ class Clients:
                 commits = 0
                 while commits < COMMITS_PER_INSTANCE and not stop.wait(0.7):
                     if records := self.rest("GET", f"{instance}/records?timeout=1000"):
-                        self.seen_events.update(record["value"] for record in records)
+                        self.note_seen(records)
                         self.rest("POST", f"{instance}/offsets")
+                        self.committed_ends |= Counter({record["partition"]: record["offset"] + 1 for record in records})
                         commits += 1
             except REQUEST_ERRORS as error:
                 self.last_rest_error = str(error)
             if instance:
                 with suppress(*REQUEST_ERRORS):
                     self.rest("DELETE", instance)
+
+    def note_seen(self, records: list[dict[str, Any]]) -> None:
+        """Checks each position at once, because a later reset to the earliest offset would hide a skipped event."""
+        for record in records:
+            partition, offset = record["partition"], record["offset"]
+            least, most = self.committed_ends[partition], self.seen_ends[partition]
+            if not least <= offset <= most:
+                self.wrong_positions.append(f"offset {offset} of partition {partition} instead of {least} to {most}")
+
+            self.seen_ends[partition] = max(most, offset + 1)
+            self.seen_events.add(record["value"])
 
     def rest(self, method: str, url: str, body: object = None) -> Any:
         return self.cluster.request(method, url, body, f"reader:{self.password}", REST_JSON)
@@ -129,6 +145,10 @@ class Clients:
     def must_have_seen_all_events(self) -> None:
         must(self.acknowledged[EVENTS], "no event was acknowledged")
         must_have_none(self.acknowledged[EVENTS] - self.seen_events, f"events are missing (the last error was: {self.last_rest_error})")
+
+    def must_have_resumed_at_commits(self) -> None:
+        must(self.committed_ends, f"no commit has succeeded (the last error was: {self.last_rest_error})")
+        must(not self.wrong_positions, f"{len(self.wrong_positions)} events follow a gap or were already committed: {self.wrong_positions[:3]}")
 
     def must_store_each_event_once(self) -> None:
         counts = Counter(int(value or b"") for _, value in read(self.cluster.client, EVENTS).values())

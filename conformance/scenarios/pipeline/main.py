@@ -92,6 +92,7 @@ class Seed:
         self.check_destinations()
         self.settles("no job is missing", clients.must_have_done_all_jobs)
         self.settles("the REST consumer has seen each event", clients.must_have_seen_all_events)
+        self.check("the REST consumer has resumed at its commits", clients.must_have_resumed_at_commits)
         self.settles("each acknowledged event is stored once", clients.must_store_each_event_once)
         self.check("the mirror still runs", world.mirror.must_run)
         self.settles("the mirror equals its source", world.mirror.must_equal_source)

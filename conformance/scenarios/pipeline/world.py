@@ -66,3 +66,6 @@ class World:
         self.readers = {"the queue's worker": Activity(self.clients.work_on_jobs), "the REST consumer": Activity(self.clients.consume_over_rest)}
         for activity in (self.writers | self.readers).values():
             self.cleanup.callback(activity.stop.set)
+
+        # Without a commit, the consumer would read all events again after the first fault.
+        eventually(lambda: must(self.clients.committed_ends, f"the REST consumer does not commit: {self.clients.last_rest_error}"), WAIT_S, 0.5)
