@@ -65,7 +65,13 @@ fn an_abandoned_poll_takes_no_records() {
     };
     abandon_poll();
     proxy.produce([1, 2]);
-    assert_eq!(proxy.next_values(&first), json!([1, 2]));
+
+    // The proxy's producer does not linger, so a waiting fetch can get the first record alone.
+    let mut values = Vec::new();
+    while values.len() < 2 {
+        values.extend_from_slice(proxy.next_values(&first).as_array().unwrap());
+    }
+    assert_eq!(values, [1, 2]);
 
     abandon_poll();
     proxy.produce([3]);
