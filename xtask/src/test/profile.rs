@@ -18,20 +18,17 @@ pub enum Profile {
 impl Profile {
     /// `requested` is the value of [`VARIABLE`], which matters only for the basic suites. Without
     /// it, a checkout that has the complete build does not get a second one.
-    pub fn choose(
-        selection: &Selection,
-        requested: Option<&str>,
-        target: &Path,
-    ) -> Result<Self, String> {
-        let preferred = match requested {
-            Some("basic") => Self::Basic,
-            Some("checked") => Self::Checked,
-            Some(other) => return Err(format!("{VARIABLE} is basic or checked, not {other}")),
+    pub fn choose(selection: &Selection, requested: Option<Self>, target: &Path) -> Self {
+        match requested {
+            _ if !selection.is_basic() => Self::Checked,
+            Some(profile) => profile,
             None if target.join("checked/headwater").exists() => Self::Checked,
             None => Self::Basic,
-        };
+        }
+    }
 
-        Ok(if selection.is_basic() { preferred } else { Self::Checked })
+    pub fn from_name(name: &str) -> Option<Self> {
+        [Self::Basic, Self::Checked].into_iter().find(|profile| profile.name() == name)
     }
 
     /// The name of the cargo profile, and of its directory.
@@ -53,12 +50,12 @@ mod tests {
             |selection, requested| Profile::choose(&selection, requested, "missing".as_ref());
         let names = |line: &str| line.split(' ').map(str::to_owned).collect();
 
-        assert_eq!(choose(Selection::Basic, None), Ok(Profile::Basic));
-        assert_eq!(choose(Selection::Named(names("unit")), None), Ok(Profile::Basic));
-        assert_eq!(choose(Selection::Basic, Some("checked")), Ok(Profile::Checked));
-        assert_eq!(choose(Selection::Named(names("unit lint")), None), Ok(Profile::Checked));
-        assert_eq!(choose(Selection::Among(names("unit")), None), Ok(Profile::Checked));
-        assert_eq!(choose(Selection::All, Some("basic")), Ok(Profile::Checked));
-        assert!(choose(Selection::Basic, Some("release")).is_err());
+        assert_eq!(choose(Selection::Basic, None), Profile::Basic);
+        assert_eq!(choose(Selection::Named(names("unit")), None), Profile::Basic);
+        assert_eq!(choose(Selection::Basic, Profile::from_name("checked")), Profile::Checked);
+        assert_eq!(choose(Selection::Named(names("unit lint")), None), Profile::Checked);
+        assert_eq!(choose(Selection::Among(names("unit")), None), Profile::Checked);
+        assert_eq!(choose(Selection::All, Profile::from_name("basic")), Profile::Checked);
+        assert_eq!(Profile::from_name("release"), None);
     }
 }

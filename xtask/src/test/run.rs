@@ -59,8 +59,12 @@ pub fn run(places: &Directories, quick: bool, selection: &Selection) -> Outcome 
     // Sources without a repository get the first group of the rotation.
     let commit = output(&places.root, "git", &["rev-parse", "HEAD"]).unwrap_or_default();
     let suites = selection.suites(quick, &commit)?;
-    let requested = std::env::var(profile::VARIABLE).ok();
-    let profile = Profile::choose(selection, requested.as_deref(), &places.target)?;
+
+    let requested = std::env::var(profile::VARIABLE).ok().map(|name| {
+        Profile::from_name(&name)
+            .ok_or_else(|| format!("{} is basic or checked, not {name}", profile::VARIABLE))
+    });
+    let profile = Profile::choose(selection, requested.transpose()?, &places.target);
     super::tools::provide(places, &suites)?;
 
     let logs = places.target.join("test-logs");
