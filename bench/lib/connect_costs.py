@@ -9,8 +9,10 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
+from brokers import KAFKA_LIBS
+
 from harness.connect import JSON_CONVERTER, Worker
-from harness.paths import HEADWATER
+from harness.paths import CONFORMANCE, HEADWATER
 from harness.results import eventually, must
 from harness.services import Services
 
@@ -38,6 +40,9 @@ class Bench:
     def worker(self, kind: str, plugins: Sequence[str]) -> Iterator[Worker]:
         """A running worker. `kind` is "headwater" or "java", and `plugins` are the Debezium connectors of the latter."""
         with contextlib.closing(Worker(kind, self.bootstrap, self.work, kind, jvm=JVM, plugins=plugins)) as worker:
+            if kind == "java":
+                subprocess.run([CONFORMANCE / "lib/install", "kafka"], check=True)
+                worker.command[worker.command.index("-cp") + 1] = KAFKA_LIBS
             worker.start()
             yield worker
 
