@@ -51,15 +51,20 @@ pub struct SwitchPlan {
     end_offsets: BTreeMap<TopicPartition, i64>,
     #[serde(skip)]
     omits_share_state: bool,
+    /// Whether an earlier run has promoted all selected topics.
+    #[serde(skip)]
+    is_repeated: bool,
 }
 
 const NOT_SWITCHED: &str = "The switch-over is not possible yet. No topic was promoted.";
+const ALREADY_SWITCHED: &str = "The topics are already promoted, but the check found problems.";
 
 impl SwitchPlan {
     /// Fails if anything blocks the switch-over to the target cluster, and lists the reasons in the
     /// error.
     pub fn check(&self) -> Result<()> {
-        refuse_if_any(NOT_SWITCHED, self.blockers.clone())
+        let heading = if self.is_repeated { ALREADY_SWITCHED } else { NOT_SWITCHED };
+        refuse_if_any(heading, self.blockers.clone())
     }
 }
 
@@ -83,6 +88,7 @@ impl Mirror<'_> {
             .filter(|(_, it)| !it.is_promoted)
             .map(|(name, _)| name.clone())
             .collect();
+        plan.is_repeated = plan.topics.is_empty() && !self.topics.is_empty();
         plan.groups = groups.iter().map(|it| it.group.id.clone()).collect();
         let status = self.status();
         plan.lag = status.lag;

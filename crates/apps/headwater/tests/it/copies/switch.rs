@@ -55,6 +55,7 @@ fn a_switch_over_keeps_offsets_groups_settings_and_acls() {
         &mirror(&user, 1, "--until-ready"),
         &["promoted at offset 16, but the source now ends at 17"],
     );
+    says(&mirror(&user, 1, "--switch --acls skip"), &["already promoted", "now ends at 17"]);
 }
 
 #[test]
