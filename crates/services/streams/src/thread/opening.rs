@@ -147,15 +147,19 @@ impl Offsets {
     ) -> Result<TaskInput> {
         let topic = self.topics[&partition.topic];
         let mut committed = self.committed.get(&partition).cloned();
-        let stored =
-            committed.as_ref().and_then(CommitInfo::of).filter(|it| it.cluster == self.cluster);
+        let stored = committed.as_ref().and_then(CommitInfo::of);
+        // Unlike the topic ids, this count is also valid in a copy of the cluster.
+        let unusable_records = stored.as_ref().map_or(0, |it| it.unusable_records);
+        let stored = stored.filter(|it| it.cluster == self.cluster);
+
         // The epoch of an offset that was copied from another log says nothing about this one.
         let is_own = stored.as_ref().is_some_and(|it| it.topic_id == topic.id);
         let leader_epoch = committed.as_ref().filter(|_| is_own).map_or(-1, |it| it.leader_epoch);
         let stored = stored.unwrap_or(CommitInfo {
             cluster: self.cluster,
             topic_id: topic.id,
-            ..CommitInfo::default()
+            unusable_records,
+            changelogs: Vec::new(),
         });
 
         let mut changelogs = Vec::new();
