@@ -5,6 +5,7 @@ mod chain;
 mod creation;
 mod launch;
 pub(crate) mod offsets;
+mod stored_warnings;
 pub(crate) mod warnings;
 
 use std::collections::BTreeMap;
@@ -25,6 +26,7 @@ use chain::Chain;
 pub(crate) use creation::{complete, guarantee, longer_topic_retention_ms};
 use launch::{QueryError, start};
 pub(crate) use offsets::commit_start_offsets;
+pub(crate) use stored_warnings::StoredWarnings;
 
 /// The minimum and maximum delay before a failed query is restarted. The delay doubles with each
 /// retry.

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
+use jiff::Timestamp;
 use tokio::time::Instant;
 
 use crate::mutex::lock;
@@ -21,7 +22,21 @@ pub(crate) struct SchemaCheck {
 }
 
 #[derive(Default)]
-pub(crate) struct WarningCounts(Mutex<BTreeMap<String, u64>>);
+struct Occurrences {
+    count: u64,
+    latest_ms: i64,
+}
+
+impl Occurrences {
+    fn add(&mut self) -> u64 {
+        self.count += 1;
+        self.latest_ms = Timestamp::now().as_millisecond();
+        self.count
+    }
+}
+
+#[derive(Default)]
+pub(crate) struct WarningCounts(Mutex<BTreeMap<String, Occurrences>>);
 
 pub(crate) fn with_count(message: &str, count: u64) -> String {
     format!("{message} Occurrences: {count}.")
@@ -31,26 +46,30 @@ impl WarningCounts {
     /// Counts one occurrence, and returns the warning's new count.
     pub(crate) fn add(&self, message: &str) -> u64 {
         let mut counts = lock(&self.0);
-        if let Some(count) = counts.get_mut(message) {
-            *count += 1;
-            return *count;
+        if let Some(occurrences) = counts.get_mut(message) {
+            return occurrences.add();
         }
         let message = if counts.len() < MAX_MESSAGES { message } else { OTHERS };
-        *counts.entry(message.to_owned()).and_modify(|count| *count += 1).or_insert(1)
+        counts.entry(message.to_owned()).or_default().add()
     }
 
     pub(crate) fn total(&self) -> u64 {
-        lock(&self.0).values().sum()
+        lock(&self.0).values().map(|it| it.count).sum()
     }
 
     /// The warnings with their counts.
     pub(crate) fn messages(&self) -> Vec<String> {
-        lock(&self.0).iter().map(|(message, count)| with_count(message, *count)).collect()
+        lock(&self.0).iter().map(|(message, it)| with_count(message, it.count)).collect()
+    }
+
+    /// The warnings with the times of their last occurrences.
+    pub(crate) fn times(&self) -> Vec<(String, i64)> {
+        lock(&self.0).iter().map(|(message, it)| (message.clone(), it.latest_ms)).collect()
     }
 
     /// Returns the warnings with their counts, and starts counting again.
     pub(crate) fn take(&self) -> Vec<String> {
         let counts = std::mem::take(&mut *lock(&self.0));
-        counts.iter().map(|(message, count)| with_count(message, *count)).collect()
+        counts.iter().map(|(message, it)| with_count(message, it.count)).collect()
     }
 }

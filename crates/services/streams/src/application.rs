@@ -194,6 +194,17 @@ impl Application {
         self
     }
 
+    /// Stores the texts and times that `warnings` returns with each task's committed offsets, so
+    /// that no result is committed without its warning.
+    #[doc(hidden)]
+    pub fn commit_warnings(
+        mut self,
+        warnings: impl Fn() -> Vec<(String, i64)> + Send + Sync + 'static,
+    ) -> Application {
+        self.listeners.warnings = Some(Arc::new(warnings));
+        self
+    }
+
     /// Names the applications from whose progress the watermarks of followed topics are derived,
     /// each after those that it follows itself.
     #[doc(hidden)]

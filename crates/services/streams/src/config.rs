@@ -63,12 +63,16 @@ pub(crate) type UnusableHandler = Arc<dyn Fn(&UnusableRecord) -> ControlFlow<()>
 /// differs.
 pub(crate) type KeyRewriter = Arc<dyn Fn(&str, &[u8]) -> Option<Vec<u8>> + Send + Sync>;
 
+/// Returns the application's warnings about its results, each with a time.
+pub(crate) type WarningSource = Arc<dyn Fn() -> Vec<(String, i64)> + Send + Sync>;
+
 /// The application's callbacks for skipped records and for records that cannot be processed.
 #[derive(Clone, Default)]
 pub(crate) struct Listeners {
     pub(crate) skipped: Option<SkipListener>,
     pub(crate) unusable: Option<UnusableHandler>,
     pub(crate) key_rewriter: Option<KeyRewriter>,
+    pub(crate) warnings: Option<WarningSource>,
 }
 
 /// The source of the Kafka clients' connection settings: the application's properties, or an

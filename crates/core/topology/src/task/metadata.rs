@@ -26,6 +26,16 @@ pub(super) const DELAYED_WATERMARK: &str = "headwater:delayed-watermark";
 /// The time that closes windows while the task's stream time is ahead of the clock.
 pub(super) const CAPPED_TIME: &str = "headwater:capped";
 
+/// What precedes a warning's text in the name of its entry, whose value is a time.
+const WARNING_PREFIX: &str = "headwater:warning:";
+/// The limit for a task's warnings, which keeps its metadata within the default
+/// `offset.metadata.max.bytes`. Further ones are noted as [`OTHER_WARNINGS`].
+const MAX_WARNINGS_BYTES: usize = 900;
+const MAX_WARNING_BYTES: usize = 300;
+const OTHER_WARNINGS: &str = "There are further warnings.";
+/// The size of an entry without its name: the name's length, and the number.
+const ENTRY_BYTES: usize = size_of::<i32>() + size_of::<i64>();
+
 /// How an input topic has lost records, so that a task's results no longer follow from it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
@@ -76,6 +86,20 @@ pub(super) fn encode(
     STANDARD.encode(bytes)
 }
 
+pub(super) fn note_warning(entries: &mut BTreeMap<String, i64>, text: &str, time_ms: i64) {
+    let (kept, rest) = text.split_at(text.floor_char_boundary(MAX_WARNING_BYTES));
+    let mut name = [WARNING_PREFIX, kept, if rest.is_empty() { "" } else { "…" }].concat();
+
+    let noted = entries.keys().filter(|it| it.starts_with(WARNING_PREFIX));
+    let bytes: usize = noted.chain([&name]).map(|it| it.len() + ENTRY_BYTES).sum();
+    if bytes > MAX_WARNINGS_BYTES && !entries.contains_key(&name) {
+        name = [WARNING_PREFIX, OTHER_WARNINGS].concat();
+    }
+
+    let latest = entries.entry(name).or_insert(time_ms);
+    *latest = time_ms.max(*latest);
+}
+
 impl OffsetMetadata {
     /// Decodes a committed offset's metadata; `None` for another format, such as the empty string
     /// after an offset reset.
@@ -94,6 +118,14 @@ impl OffsetMetadata {
     /// The input topics that have lost records in this way since the task first ran.
     pub fn topics_with_loss(&self, loss: InputLoss) -> impl Iterator<Item = &str> {
         self.operators.keys().filter_map(move |name| name.strip_prefix(loss.prefix()))
+    }
+
+    /// The texts given to [`Task::note_warning`](super::Task::note_warning) since the task first
+    /// ran, each with its latest time. A shortened text ends with an ellipsis.
+    #[doc(hidden)]
+    pub fn warnings(&self) -> impl Iterator<Item = (&str, i64)> {
+        (self.operators.iter())
+            .filter_map(|(name, time_ms)| Some((name.strip_prefix(WARNING_PREFIX)?, *time_ms)))
     }
 
     /// Returns the upper limit for the event-time watermark of downstream tasks, which must not
@@ -118,6 +150,35 @@ impl OffsetMetadata {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_stored_warning_has_its_latest_time() {
+        let stored = "AgAAAAAAAAAJAAAAAQAAABZoZWFkd2F0ZXI6d2FybmluZzpPZGQuAAAAAAAAAAc=";
+        let mut entries = BTreeMap::new();
+        for time_ms in [5, 7, 6] {
+            note_warning(&mut entries, "Odd.", time_ms);
+        }
+
+        assert_eq!(encode(9, &entries, &[]), stored);
+        let metadata = OffsetMetadata::decode(stored).expect("valid");
+        assert_eq!(Vec::from_iter(metadata.warnings()), [("Odd.", 7)]);
+    }
+
+    #[test]
+    fn warnings_take_a_third_of_the_default_metadata_limit_at_most() {
+        for length in [0, 40, 149, 5_000] {
+            let mut entries = BTreeMap::new();
+            for number in 0..100 {
+                note_warning(&mut entries, &format!("{number}{}", "é".repeat(length)), number);
+            }
+
+            let stored = encode(0, &entries, &[]);
+            assert!(stored.len() < 4_096 / 3, "{length}");
+            let metadata = OffsetMetadata::decode(&stored).expect("valid");
+            assert!(metadata.warnings().any(|it| it.0.starts_with('0')), "{length}");
+            assert!(metadata.warnings().any(|it| it == (OTHER_WARNINGS, 99)), "{length}");
+        }
+    }
 
     #[test]
     fn stored_losses_name_their_topics() {

@@ -202,6 +202,12 @@ impl Task {
         self.state.metadata_changed = true;
     }
 
+    /// Adds a warning about the results to all later commits, for [`OffsetMetadata::warnings`].
+    #[doc(hidden)]
+    pub fn note_warning(&mut self, text: &str, time_ms: i64) {
+        metadata::note_warning(&mut self.state.metadata, text, time_ms);
+    }
+
     /// Makes the task collect the records that its operators reject, for [`Task::take_unusable`].
     /// With `with_bytes`, the original keys and values are included. That costs a copy of each
     /// source record, which a topology with watermarks also writes to its repartition topics.

@@ -9,7 +9,7 @@ use headwater_streams::topology::{Cause, UnusableRecord};
 use headwater_streams::{BadRecords, Connect as _, ErrorKind, Running};
 
 use super::chain::Chain;
-use super::{guarantee, offsets};
+use super::{guarantee, offsets, stored_warnings};
 use crate::engine::QueryHost;
 use crate::failure::Failure;
 use crate::mutex::lock;
@@ -225,6 +225,10 @@ pub(super) async fn start(
         .connect_with(&context.clients().config().map_err(Failure::from)?)
         .set_all(&settings(query, &properties, limits))
         .follow(upstream)
+        .commit_warnings({
+            let host = Arc::clone(&host);
+            move || stored_warnings::to_commit(&host)
+        })
         .check_rewritten_keys(move |topic, key| {
             rewriters.iter().find(|it| it.topic == topic)?.rewritten(key)
         })

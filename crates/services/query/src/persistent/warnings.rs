@@ -9,6 +9,7 @@ use headwater_sql::{Catalog, PersistentQuery, SourceKind};
 use headwater_streams::topology::{InputLoss, OffsetMetadata};
 use tokio::time::{Instant, timeout_at};
 
+use super::StoredWarnings;
 use super::creation::is_exactly_once;
 use super::launch::closes_idle_partitions;
 use super::offsets::{committed, restored_ends};
@@ -230,6 +231,10 @@ pub(crate) async fn current(
     warnings.extend(timeout_at(deadline, awaited).await.ok().flatten());
     if let Some(instance) = server.persistent.get(&application) {
         warnings.extend(lock(&instance.diagnostics).warnings.iter().cloned());
+    }
+
+    if let Ok(Ok(stored)) = timeout_at(deadline, StoredWarnings::read(server, &application)).await {
+        warnings.extend(stored.other_than(&warnings));
     }
 
     warnings.extend(of_definition(server, &state.catalog, query));

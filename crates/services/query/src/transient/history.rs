@@ -11,7 +11,7 @@ use std::time::Duration;
 use headwater_sql::{ErrorKind, Host as _, Input, Next, ResultRow, Run, Select, SourceKind};
 use headwater_streams::topology::{InputRecord, RawRecord};
 use tokio::task::block_in_place;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 use super::decode::ParallelDecoder;
 use super::pull::{StoreScan, Table};
@@ -22,8 +22,8 @@ use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
 use crate::mutex::lock;
 use crate::offsets::{self, Range};
-use crate::persistent::longer_topic_retention_ms;
-use crate::server::Call;
+use crate::persistent::{StoredWarnings, longer_topic_retention_ms};
+use crate::server::{Call, Server};
 
 /// The maximum time for which a query may delay its response header once its column types are
 /// known. The client needs the header to learn the query id.
@@ -38,6 +38,22 @@ pub(super) enum Read {
     Store(Box<StoreScan>),
 }
 
+/// Whether the query that writes `input` has counted a warning. A lookup by key only considers this
+/// server's counts, because a request for the stored warnings would take longer than the lookup.
+async fn has_counted_warnings(server: &Server, application: &str, input: &Input) -> bool {
+    const COORDINATOR_WAIT: Duration = Duration::from_secs(1);
+
+    if server.persistent.get(application).is_some_and(|it| it.warning_counts.total() > 0) {
+        return true;
+    }
+    if input.bounds.keys.is_some() {
+        return false;
+    }
+
+    let stored = timeout(COORDINATOR_WAIT, StoredWarnings::read(server, application)).await;
+    matches!(stored, Ok(Ok(stored)) if stored.has_counted())
+}
+
 impl Read {
     pub(super) async fn choose(
         call: &Call,
@@ -47,8 +63,7 @@ impl Read {
     ) -> Result<Read> {
         let source = &input.source;
         for writer in state.catalog.writers(&source.name) {
-            let instance = call.server.persistent.get(&state.application(&writer.id));
-            if instance.is_some_and(|it| it.warning_counts.total() > 0) {
+            if has_counted_warnings(&call.server, &state.application(&writer.id), input).await {
                 host.warn(format!(
                     "A query that writes {} has warnings about its results. See SHOW QUERIES.",
                     source.name

@@ -4,6 +4,7 @@
 use headwater_client::admin::{NewTopic, TopicOrigins};
 use headwater_client::{PartitionIndex, Record, TopicPartition};
 use headwater_serdes::block_on;
+use headwater_streams_formats::without_topic_ids;
 use serde_json::json;
 
 use crate::support::*;
@@ -30,6 +31,44 @@ fn an_overflow_in_a_persistent_query_is_counted_and_shown() {
          FROM KSQL_PROCESSING_LOG;",
         "[true]",
     );
+}
+
+#[test]
+fn warnings_and_the_skipped_count_outlast_a_restart_with_restored_offsets() {
+    let it = Fixture::start(&[("s", 1)]);
+    it.produce([Record::new("s", "{"), record("s", 0, json!({"n": i32::MAX}))]);
+    let create = "CREATE STREAM o AS SELECT n + 1 AS n FROM s WHERE NOT (m > 2);";
+    it.run("CREATE STREAM s (n INT, m INT) WITH (kafka_topic='s', value_format='JSON');");
+    it.run(create);
+    it.await_rows("SELECT COUNT(*) FROM o;", "[1]");
+
+    // A restore or a mirror changes the offsets in this way.
+    let group = it.query("O")["consumerGroupId"].as_str().unwrap().to_owned();
+    it.stop("PAUSE CSAS_O_0;", "CSAS_O_0");
+    let admin = admin(&it.broker);
+    let mut offsets = block_on(admin.last_committed_offsets(&group)).unwrap();
+    offsets[0].1.metadata = without_topic_ids(&offsets[0].1.metadata).unwrap();
+    eventually(|| block_on(admin.alter_group_offsets(&group, offsets.clone())).is_ok(), true);
+
+    // Another server has nothing in memory, and its commits keep the warnings.
+    let Fixture { server, broker } = it;
+    drop(server);
+    let options = options(&broker).set("headwater.sql.streams.auto.offset.reset", "earliest");
+    let it = Fixture { server: Server::open(&options), broker };
+    it.run("RESUME ALL;");
+    it.produce([record("s", 0, json!({"n": 1, "m": 1}))]);
+    eventually(|| block_on(admin.last_committed_offsets(&group)).unwrap()[0].1.offset, 3);
+
+    it.await_warning("CSAS_O_0: An integer overflows in (N + 1)");
+    it.await_warning("DECIMAL. Last occurrence: 2");
+    it.await_warning("CSAS_O_0: For a NULL,");
+    assert_eq!(it.query("O")["skippedRecords"], 1);
+
+    let selected = it.server.client().post("/sql/query", "SELECT * FROM o;").text();
+    assert!(selected.contains("A query that writes O has warnings"), "{selected}");
+
+    it.run(&format!("DROP STREAM o DELETE TOPIC; SET 'auto.offset.reset' = 'latest'; {create}"));
+    assert_eq!(it.warnings(), "[]");
 }
 
 #[test]

@@ -568,6 +568,11 @@ impl ActiveTask {
             guarded(self.id, || self.task.flush(environment))?;
             self.send_output(instance, output).await?;
         }
+
+        for (text, time_ms) in instance.config.listeners.warnings.iter().flat_map(|it| it()) {
+            self.task.note_warning(&text, time_ms);
+        }
+
         for it in self.task.offsets() {
             let input = &mut self.inputs[it.input];
             let bad =
@@ -581,6 +586,7 @@ impl ActiveTask {
                 committed.metadata = self.task.offset_metadata(index, &input.info.encode());
             }
         }
+
         let existing = self.inputs.iter().filter(|input| input.exists);
         Ok(existing
             .filter_map(|input| Some((input.partition.clone(), input.committed.clone()?)))
