@@ -91,14 +91,20 @@ impl Log {
                 }
             };
 
-            if is_deleted {
-                self.create_empty_file(&segment)?;
-            }
-
             // Report no loss for a segment that the manifest lists as empty, which compaction can
             // produce.
             let was_empty =
                 inventory.listed.get(base).is_some_and(|entry| entry.size == Size::Closed(0));
+            if is_deleted && was_empty && !is_last && self.last_segment_reaches(*base) {
+                // The manifest is another replica's. An empty file would hide the later records.
+                self.manifest.segments_changed();
+                continue;
+            }
+
+            if is_deleted {
+                self.create_empty_file(&segment)?;
+            }
+
             if is_last {
                 report.lost_active_segment = is_deleted;
             } else if has_changed && !was_empty {
@@ -114,6 +120,10 @@ impl Log {
             self.manifest.segments_changed();
         }
         Ok(inventory)
+    }
+
+    fn last_segment_reaches(&self, offset: Offset) -> bool {
+        self.segments.last().is_some_and(|it| it.next_offset().is_ok_and(|end| end > offset))
     }
 
     /// Starts a new manifest for a log without one, with the segments that the checkpoints prove to

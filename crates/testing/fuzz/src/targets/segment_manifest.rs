@@ -73,3 +73,11 @@ fn check(input: &[u8]) {
         assert_eq!(BatchView::parse(&bytes).map(|batch| batch.base_offset), Ok(offset));
     }
 }
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_listed_empty_segment_hides_no_record_of_the_previous_one() {
+        super::check(b"headwater segment manifest 1\n5 146 1 0 0\n1 0 -1 0 0\n3 3 -1 0 0\n");
+    }
+}
