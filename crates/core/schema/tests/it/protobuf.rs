@@ -121,6 +121,13 @@ fn a_schema_whose_stored_text_would_be_empty_is_refused() {
 }
 
 #[test]
+fn the_descriptor_of_only_an_unknown_import_is_refused_as_empty() {
+    let descriptor = protobuf("import \"goto\";").formatted("serialized").expect("served");
+    let error = Schema::parse(SchemaType::Protobuf, &descriptor, &[]).expect_err("empty");
+    assert_eq!(error.to_string(), "The schema declares nothing");
+}
+
+#[test]
 fn options_with_a_path_through_the_same_field_are_merged() {
     let normalized = |options: &str| {
         let text = format!(

@@ -102,7 +102,13 @@ fn check_forms(schema: &Schema) {
     }
 
     for text in ["resolved", "serialized"].iter().filter_map(|format| schema.formatted(format)) {
-        parse(&text).expect("the served form is readable");
+        // A descriptor omits unknown imports, so it can be empty, which the registry refuses.
+        if let Err(error) = parse(&text) {
+            assert_eq!(error.to_string(), "The schema declares nothing");
+            assert!(
+                schema.canonical().lines().all(|it| it.is_empty() || it.starts_with("import "))
+            );
+        }
     }
 }
 
