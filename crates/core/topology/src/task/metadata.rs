@@ -29,7 +29,7 @@ pub(super) const CAPPED_TIME: &str = "headwater:capped";
 /// What precedes a warning's text in the name of its entry, whose value is a time.
 const WARNING_PREFIX: &str = "headwater:warning:";
 /// The limit for a task's warnings, which keeps its metadata within the default
-/// `offset.metadata.max.bytes`. Further ones are noted as [`OTHER_WARNINGS`].
+/// `offset.metadata.max.bytes`. Above it, the oldest ones become [`OTHER_WARNINGS`].
 const MAX_WARNINGS_BYTES: usize = 900;
 const MAX_WARNING_BYTES: usize = 300;
 const OTHER_WARNINGS: &str = "There are further warnings.";
@@ -88,16 +88,28 @@ pub(super) fn encode(
 
 pub(super) fn note_warning(entries: &mut BTreeMap<String, i64>, text: &str, time_ms: i64) {
     let (kept, rest) = text.split_at(text.floor_char_boundary(MAX_WARNING_BYTES));
-    let mut name = [WARNING_PREFIX, kept, if rest.is_empty() { "" } else { "…" }].concat();
+    let name = [WARNING_PREFIX, kept, if rest.is_empty() { "" } else { "…" }].concat();
+    raise(entries, name, time_ms);
 
-    let noted = entries.keys().filter(|it| it.starts_with(WARNING_PREFIX));
-    let bytes: usize = noted.chain([&name]).map(|it| it.len() + ENTRY_BYTES).sum();
-    if bytes > MAX_WARNINGS_BYTES && !entries.contains_key(&name) {
-        name = [WARNING_PREFIX, OTHER_WARNINGS].concat();
+    while let Some((oldest, time_ms)) = excess_warning(entries) {
+        entries.remove(&oldest);
+        raise(entries, [WARNING_PREFIX, OTHER_WARNINGS].concat(), time_ms);
     }
+}
 
-    let latest = entries.entry(name).or_insert(time_ms);
-    *latest = time_ms.max(*latest);
+fn raise(entries: &mut BTreeMap<String, i64>, name: String, number: i64) {
+    let kept = entries.entry(name).or_insert(number);
+    *kept = number.max(*kept);
+}
+
+/// The entry of the oldest warning, if the warnings exceed their limit.
+fn excess_warning(entries: &BTreeMap<String, i64>) -> Option<(String, i64)> {
+    let warnings = entries.iter().filter(|(name, _)| {
+        name.strip_prefix(WARNING_PREFIX).is_some_and(|text| text != OTHER_WARNINGS)
+    });
+    let bytes: usize = warnings.clone().map(|(name, _)| name.len() + ENTRY_BYTES).sum();
+    let (name, time_ms) = warnings.min_by_key(|(_, time_ms)| **time_ms)?;
+    (bytes > MAX_WARNINGS_BYTES).then(|| (name.clone(), *time_ms))
 }
 
 impl OffsetMetadata {
@@ -175,8 +187,8 @@ mod tests {
             let stored = encode(0, &entries, &[]);
             assert!(stored.len() < 4_096 / 3, "{length}");
             let metadata = OffsetMetadata::decode(&stored).expect("valid");
-            assert!(metadata.warnings().any(|it| it.0.starts_with('0')), "{length}");
-            assert!(metadata.warnings().any(|it| it == (OTHER_WARNINGS, 99)), "{length}");
+            assert!(metadata.warnings().any(|it| it.0.starts_with("99")), "{length}");
+            assert!(metadata.warnings().any(|it| it.0 == OTHER_WARNINGS), "{length}");
         }
     }
 
