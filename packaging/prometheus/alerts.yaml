@@ -123,6 +123,20 @@ groups:
         expr: max without (instance) (headwater_services_problems{kind="query-skips-records"}) > 0
         labels: {severity: warning}
         annotations: {summary: '{{ or $labels.subject "a query" }} has skipped records; the processing log has the reasons'}
+      - alert: HeadwaterQueryInexact
+        expr: max without (instance) (headwater_services_problems{kind="query-inexact"}) > 0
+        labels: {severity: warning}
+        annotations: {summary: '{{ or $labels.subject "a query" }} may have wrong results; SHOW QUERIES has the remedy'}
+      - alert: HeadwaterQueryWaiting
+        expr: max without (instance) (headwater_services_problems{kind="query-waiting"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: '{{ or $labels.subject "a query" }} waits for a paused or failed query'}
+      - alert: HeadwaterQueryOwnerRemoved
+        expr: max without (instance) (headwater_services_problems{kind="query-owner-removed"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: 'the owner of {{ or $labels.subject "a query" }} was removed or has lost an ACL'}
       - alert: HeadwaterGroupStalled
         expr: max without (instance) (headwater_services_problems{kind=~"group-stuck|group-behind"}) > 0
         for: 5m
