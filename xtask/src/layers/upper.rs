@@ -408,6 +408,7 @@ pub(super) const ROWS: &[Row] = &[
             "axum",
             "base64",
             "futures-core",
+            "futures-util",
             "http-body-util",
             "jiff",
             "rustyline",

@@ -60,7 +60,8 @@ pub use planner::{
     processing_log_source,
 };
 pub use record::{
-    KeyRewriter, QueuedRecord, RecordBlock, RecordQueue, RecordReader, RecordWriter, describe_bytes,
+    ColumnRemoval, KeyRewriter, QueuedRecord, RecordBlock, RecordQueue, RecordReader, RecordWriter,
+    describe_bytes,
 };
 pub use runtime::{Built, Decoded, InputDecoder, Next, ResultRow, Run, TableStore, WriteLimits};
 pub use source::{Column, ColumnRole, KeyWindow, Source, SourceKind, TimestampColumn};

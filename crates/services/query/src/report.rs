@@ -7,7 +7,7 @@ use headwater_client::ErrorCode;
 use headwater_host::platform::{
     Job, JobState, Owned, Problem, ProblemKind, ServiceReport, Subject, SubjectKind,
 };
-use headwater_sql::PersistentQuery;
+use headwater_sql::{ColumnRemoval, PersistentQuery};
 use tokio::time::Instant;
 
 use crate::catalog::State;
@@ -136,7 +136,9 @@ async fn result_problems(
     let waits = warnings::of_stopped_writers(server, state, query, &[]);
     let mut faults = warnings::of_recreated_sources(server, query).await?;
     faults.extend(warnings::of_lost_input(server, &application, query).await?);
-    faults.extend(warnings::of_removed_columns(server, &application, query, deadline).await);
+    let removal = ColumnRemoval::Registered;
+    faults
+        .extend(warnings::of_removed_columns(server, &application, query, removal, deadline).await);
     faults.extend(state.catalog.cautions(query));
 
     let problem = |kind, predicate, reasons: &[String]| {

@@ -21,6 +21,7 @@ use crate::value::{Row, Value};
 
 pub use key_rewriter::KeyRewriter;
 pub use queue::{QueuedRecord, RecordBlock, RecordQueue};
+pub use resolutions::ColumnRemoval;
 pub(crate) use rows::{RowReader, RowWriter, holds};
 
 /// Serializes rows for the topic of a source.

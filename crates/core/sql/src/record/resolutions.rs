@@ -21,6 +21,15 @@ use crate::format::{FormatSpec, WriterSchema, find_field, subject};
 use crate::host::Host;
 use crate::types::{Field, Type};
 
+/// The evidence from which a column counts as removed from a topic.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ColumnRemoval {
+    /// The newest record lacks it. That also occurs while producers are upgraded to add it.
+    Written,
+    /// The subject's latest version lacks it too.
+    Registered,
+}
+
 /// A map that is emptied when it is full.
 struct Cache<K, V, const MAX_ENTRIES: usize>(Mutex<BTreeMap<K, V>>);
 
@@ -176,22 +185,40 @@ impl Resolutions {
         Ok(Some(self.json.insert(id, Arc::new(resolution))))
     }
 
-    /// The used columns that the subject's latest version lacks, although an earlier one has them.
-    pub fn removed_columns(&self, subject: &str) -> Result<BTreeSet<String>, Error> {
+    /// The used columns that the schema in use lacks, although another version has them. That is
+    /// the schema of the `newest` record, or else the latest version. The two differ after a
+    /// migration is reverted, because a producer then uses an earlier version again.
+    pub fn removed_columns(
+        &self,
+        subject: &str,
+        removal: ColumnRemoval,
+        newest: &dyn Fn() -> Result<Option<SchemaId>, Error>,
+    ) -> Result<BTreeSet<String>, Error> {
         // Reading all versions takes two requests for each, and is rarely needed.
         let Some((_, latest)) = self.host.latest_schema(subject)? else {
             return Ok(BTreeSet::new());
         };
         let latest = WriterSchema::new(&latest)?;
-        if self.missing_columns(&latest, &[]).is_none_or(|it| it.is_empty()) {
+        let not_in_latest = self.missing_columns(&latest, &[]).unwrap_or_default();
+        if removal == ColumnRemoval::Registered && not_in_latest.is_empty() {
             return Ok(BTreeSet::new());
         }
 
         let versions = self.host.versions(subject)?;
-        let earlier =
+        let missing =
             Vec::from_iter(versions.iter().filter_map(|it| self.missing_columns(it, &[])));
-        let mut removed = self.missing_columns(&latest, &versions).unwrap_or_default();
-        removed.retain(|column| earlier.iter().any(|missing| !missing.contains(column)));
+        let is_suspect = |column: &String| {
+            missing.iter().any(|columns| !columns.contains(column))
+                && (removal == ColumnRemoval::Written || not_in_latest.contains(column))
+        };
+        if !missing.iter().flatten().any(is_suspect) {
+            return Ok(BTreeSet::new());
+        }
+
+        let written = newest()?.map(|id| self.host.schema(subject, id)).transpose()?.flatten();
+        let in_use = written.as_deref().unwrap_or(&latest);
+        let mut removed = self.missing_columns(in_use, &versions).unwrap_or_default();
+        removed.retain(is_suspect);
         Ok(removed)
     }
 

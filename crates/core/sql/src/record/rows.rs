@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use headwater_schema::{Frame, KEY_ID_HEADER, SchemaId, VALUE_ID_HEADER};
-use headwater_topology::{self as topology, FormatError, Part};
+use headwater_topology::{self as topology, FormatError, Part, RawRecord};
 
-use super::resolutions::{EnvelopeResolution, Resolutions, unavailable};
+use super::resolutions::{ColumnRemoval, EnvelopeResolution, Resolutions, unavailable};
 use crate::error::{Error, Result, ValueError};
 use crate::expr::scope::PSEUDO_COLUMNS;
 use crate::format::correction::Correction;
@@ -107,8 +107,18 @@ impl RowReader {
         .with_object_reader()
     }
 
-    pub fn removed_columns(&self, subject: &str) -> Result<BTreeSet<String>> {
-        self.resolutions.removed_columns(subject)
+    pub fn removed_columns(
+        &self,
+        topic: &str,
+        removal: ColumnRemoval,
+        newest_record: &dyn Fn(&str) -> Result<Option<RawRecord>>,
+    ) -> Result<BTreeSet<String>> {
+        let schema_id = |record: RawRecord| {
+            let field = topology::Field { topic, part: Part::Value, headers: &record.headers };
+            Frame::read(id_header(field), record.value.as_deref()?).ok().map(|frame| frame.id)
+        };
+        let newest = || Ok(newest_record(topic)?.and_then(schema_id));
+        self.resolutions.removed_columns(&subject(topic, Part::Value), removal, &newest)
     }
 
     pub fn strict(self) -> RowReader {

@@ -4,15 +4,15 @@ use std::sync::Arc;
 
 use headwater_topology::graph::{self, AnyFormat};
 use headwater_topology::{
-    Field, Format, FormatError, Header, Part, SessionWindowed, TimeWindowed, Window, Windowed,
-    millis,
+    Field, Format, FormatError, Header, Part, RawRecord, SessionWindowed, TimeWindowed, Window,
+    Windowed, millis,
 };
 
 use crate::error::Result;
 use crate::format::{FormatSpec, subject};
 use crate::host::Host;
 use crate::plan::{Pipeline, Plan};
-use crate::record::{RowReader, RowWriter};
+use crate::record::{ColumnRemoval, RowReader, RowWriter};
 use crate::source::{ColumnRole, KeyWindow};
 use crate::types;
 use crate::value::{Row, Value};
@@ -61,9 +61,14 @@ impl TopicFormat {
 }
 
 impl Plan {
-    /// The warnings about used value columns that a source's registered schema no longer has. They
-    /// follow from the registry alone, so they outlast a restart, unlike the counted ones.
-    pub fn removed_column_warnings(&self, host: &Arc<dyn Host>) -> Result<Vec<String>> {
+    /// The warnings about used value columns that a source's schema no longer has.
+    /// `newest_record` is called only for a topic whose schema versions differ in such a column.
+    pub fn removed_column_warnings(
+        &self,
+        host: &Arc<dyn Host>,
+        removal: ColumnRemoval,
+        newest_record: &dyn Fn(&str) -> Result<Option<RawRecord>>,
+    ) -> Result<Vec<String>> {
         let mut warnings = Vec::new();
         for pipeline in self.pipeline.all() {
             let source = &pipeline.source;
@@ -72,11 +77,12 @@ impl Plan {
             }
 
             let subject = subject(&source.topic, Part::Value);
-            for column in TopicFormat::value(pipeline, host)?.reader.removed_columns(&subject)? {
+            let reader = TopicFormat::value(pipeline, host)?.reader;
+            for column in reader.removed_columns(&source.topic, removal, newest_record)? {
                 warnings.push(format!(
-                    "The latest schema of {subject} no longer has the column {column}, which is \
-                     read as NULL or as its default. Declare {} with the new columns, and create \
-                     the query again.",
+                    "The schema in use for {subject} lacks the column {column}, which is read as \
+                     NULL or as its default. If it was dropped or renamed, declare {} with the new \
+                     columns, and create the query again.",
                     source.name
                 ));
             }

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_client::ErrorCode;
-use headwater_sql::{Catalog, PersistentQuery, SourceKind};
+use headwater_sql::{Catalog, ColumnRemoval, Error, PersistentQuery, SourceKind};
 use headwater_streams::topology::{InputLoss, OffsetMetadata};
+use tokio::runtime::Handle;
 use tokio::time::{Instant, timeout_at};
 
 use super::StoredWarnings;
@@ -19,6 +20,7 @@ use crate::failure::Result;
 use crate::mutex::lock;
 use crate::properties;
 use crate::server::Server;
+use crate::transient::newest_record;
 
 /// How long the result of comparing a query with its sources' latest schemas is used.
 const SCHEMA_CHECK_INTERVAL: Duration = Duration::from_secs(10);
@@ -179,10 +181,14 @@ pub(crate) async fn of_removed_columns(
     server: &Arc<Server>,
     application: &str,
     query: &PersistentQuery,
+    removal: ColumnRemoval,
     deadline: Instant,
 ) -> Vec<String> {
     let Some(instance) = server.persistent.get(application) else { return Vec::new() };
-    let check = instance.schema_check;
+    let check = match removal {
+        ColumnRemoval::Written => instance.written_schema_check,
+        ColumnRemoval::Registered => instance.registered_schema_check,
+    };
 
     let due_at = timeout_at(deadline, Arc::clone(&check.due_at).lock_owned()).await;
     if let Ok(mut due_at) = due_at
@@ -191,9 +197,14 @@ pub(crate) async fn of_removed_columns(
         let host = QueryHost::new(server, &query.id, server.context.own_authorization());
         let plan = query.plan.clone();
         let warnings = Arc::clone(&check.warnings);
+        let server = Arc::clone(server);
+        let newest = move |topic: &str| {
+            (Handle::current().block_on(newest_record(server.context.clients(), topic)))
+                .map_err(|failure| Error::unavailable(failure.message))
+        };
 
         let comparison = tokio::task::spawn_blocking(move || {
-            match plan.removed_column_warnings(&host.as_host()) {
+            match plan.removed_column_warnings(&host.as_host(), removal, &newest) {
                 Ok(found) => *lock(&warnings) = found,
                 Err(error) => {
                     tracing::warn!(query = host.query_id, %error, "cannot check the latest schemas")
@@ -222,7 +233,6 @@ pub(crate) async fn current(
     warnings.extend(recreated.into_iter().flatten().flatten());
     let lost = timeout_at(deadline, of_lost_input(server, &application, query)).await;
     warnings.extend(lost.into_iter().flatten().flatten());
-    warnings.extend(of_removed_columns(server, &application, query, deadline).await);
 
     let instance = server.persistent.get(&application);
     warnings.extend(instance.iter().flat_map(|it| it.warning_counts.messages()));
@@ -237,6 +247,8 @@ pub(crate) async fn current(
         warnings.extend(stored.other_than(&warnings));
     }
 
+    let removal = ColumnRemoval::Written;
+    warnings.extend(of_removed_columns(server, &application, query, removal, deadline).await);
     warnings.extend(of_definition(server, &state.catalog, query));
     warnings.into_iter().map(|warning| format!("{}: {warning}", query.id)).collect()
 }

@@ -42,7 +42,8 @@ pub(crate) struct Instance {
     unusable_records: BTreeMap<Cause, u64>,
     pub bad_records: BadRecordHistory,
     pub warning_counts: Arc<crate::warnings::WarningCounts>,
-    pub schema_check: crate::warnings::SchemaCheck,
+    pub written_schema_check: crate::warnings::SchemaCheck,
+    pub registered_schema_check: crate::warnings::SchemaCheck,
 }
 
 /// The Streams instances of this server's persistent queries, by application id. An entry exists

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use headwater_host::AclOperation;
 use headwater_sql::ast::{Listing, Name};
 use headwater_sql::{
@@ -151,12 +152,11 @@ pub(super) async fn query_warnings(
     let visible = visible_queries(state, &call.visible_topics(state).await?);
     let deadline = tokio::time::Instant::now() + WARNINGS_TIMEOUT;
 
-    let mut warnings = Vec::new();
-    for query in visible.iter().filter(|it| id.is_none_or(|id| it.id.eq_ignore_ascii_case(id))) {
-        let current = persistent::warnings::current(&call.server, state, query, &visible, deadline);
-        warnings.extend(current.await);
-    }
-    Ok(warnings)
+    // The queries are checked concurrently, so that a slow check does not use up the others' time.
+    let selected = visible.iter().filter(|it| id.is_none_or(|id| it.id.eq_ignore_ascii_case(id)));
+    let checks = selected
+        .map(|query| persistent::warnings::current(&call.server, state, query, &visible, deadline));
+    Ok(join_all(checks).await.concat())
 }
 
 fn query_summary(query: &PersistentQuery, running: &RunningQuery) -> QuerySummary {

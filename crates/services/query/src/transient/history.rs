@@ -258,7 +258,7 @@ impl History {
             Read::Topic(ranges) => {
                 let [before, total] = [&self.reads[..input], &self.reads]
                     .map(|reads| reads.iter().map(|it| length(it.ranges())).sum::<u64>());
-                let mut scan = Scan::open(call, ranges.clone(), false).await?;
+                let mut scan = Scan::open(call.caller.clients(), ranges.clone(), false).await?;
                 let mut decoder =
                     ParallelDecoder::new(run.decoder().expect("the run has asked for this input"));
                 let mut has_more = true;

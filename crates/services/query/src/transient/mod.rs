@@ -6,6 +6,7 @@
 
 mod decode;
 mod history;
+mod newest;
 mod output;
 pub(crate) mod pull;
 mod push;
@@ -30,6 +31,7 @@ use crate::server::Call;
 use crate::server::transient_queries::{QueryKind, Registration};
 use crate::unusable::Policy;
 use history::{History, Read};
+pub(crate) use newest::newest_record;
 pub(crate) use output::{Layout, Output};
 use push::Push;
 use scan::Scan;
@@ -195,7 +197,7 @@ async fn print(
     ];
     output.header(id, &columns.map(|(name, ty)| Field::new(name, ty)), &[], true).await;
 
-    let mut scan = Scan::open(call, ranges, true).await?;
+    let mut scan = Scan::open(call.caller.clients(), ranges, true).await?;
     let schemas = host.as_host();
     let mut seen = 0_u64;
     while limit > 0

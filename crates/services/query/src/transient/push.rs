@@ -104,10 +104,13 @@ impl Push {
         output.warn(host.take_warnings());
         output.header(&host.query_id, &self.select.columns, &self.select.key_columns, true).await;
         if !self.preloaded.is_empty() {
-            let scan = Scan::open(call, std::mem::take(&mut self.preloaded), false).await?;
+            let scan =
+                Scan::open(call.caller.clients(), std::mem::take(&mut self.preloaded), false)
+                    .await?;
             self.process_scan(scan, host, output).await?;
         }
-        let mut scan = Scan::open(call, std::mem::take(&mut self.followed), true).await?;
+        let mut scan =
+            Scan::open(call.caller.clients(), std::mem::take(&mut self.followed), true).await?;
         scan.topics.extend(self.select.inputs.iter().map(|input| input.source.topic.clone()));
         scan.idle_timeout = self.idle_timeout;
         self.process_scan(scan, host, output).await

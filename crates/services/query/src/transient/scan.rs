@@ -10,7 +10,7 @@ use headwater_client::consumer::{
 };
 use headwater_client::shared::{SharedAdmin, SharedConsumer};
 use headwater_client::{PartitionIndex, TopicPartition};
-use headwater_host::AclOperation;
+use headwater_host::{AclOperation, Clients};
 use headwater_sql::{KeyPlacement, QueuedRecord, RecordBlock, RecordQueue};
 use headwater_streams::topology::{Cause, RawRecord};
 use tokio::time::Instant;
@@ -151,12 +151,12 @@ pub(super) struct Scan {
 }
 
 impl Scan {
-    pub(super) async fn open(call: &Call, ranges: Vec<Range>, follows: bool) -> Result<Scan> {
+    pub(super) async fn open(clients: &Clients, ranges: Vec<Range>, follows: bool) -> Result<Scan> {
         let ranges = ranges.into_iter().filter(|range| follows || range.start < range.end);
         let parts: BTreeMap<_, _> =
             ranges.map(|range| (range.partition.clone(), Part::new(range))).collect();
 
-        let builder = call.caller.clients().config()?.consumer().client_id("headwater-sql");
+        let builder = clients.config()?.consumer().client_id("headwater-sql");
         let builder =
             builder.isolation(IsolationLevel::ReadCommitted).start_at(ResetPolicy::Earliest);
         let builder = builder.max_poll_records(POLL_RECORDS).set("allow.auto.create.topics", false);
@@ -175,7 +175,7 @@ impl Scan {
 
         Ok(Scan {
             consumer,
-            admin: call.caller.clients().admin()?,
+            admin: clients.admin()?,
             topics: parts.keys().map(|it| it.topic.clone()).collect(),
             discover_at: Instant::now() + DISCOVERY_INTERVAL,
             parts,
@@ -462,7 +462,7 @@ pub(crate) async fn sample(call: &Call, topic: &str, count: usize) -> Result<Vec
     let mut sampled = Vec::new();
     let local_ends = offsets::local_parts(&call.caller.clients().admin()?, &ends).await;
     for ranges in local_ends.into_iter().chain([ends, whole]) {
-        let mut scan = Scan::open(call, ranges, false).await?;
+        let mut scan = Scan::open(call.caller.clients(), ranges, false).await?;
         let mut bytes = 0;
         while sampled.len() < count
             && bytes < MAX_BUFFERED_BYTES
@@ -516,7 +516,7 @@ pub(crate) async fn key_placement(call: &Call, topic: &str) -> Result<KeyPlaceme
 
     let mut keys = BTreeSet::new();
     for ranges in [oldest, newest] {
-        let mut scan = Scan::open(call, ranges, false).await?;
+        let mut scan = Scan::open(call.caller.clients(), ranges, false).await?;
         while let Some(records) = scan.next().await? {
             for (key, partition) in
                 records.iter().filter_map(|it| Some((it.key()?, it.partition())))

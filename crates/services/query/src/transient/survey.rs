@@ -56,7 +56,7 @@ impl Survey {
         let total = length(&ranges);
         let mut types = TypeSurvey::default();
 
-        let mut scan = Scan::open(call, ranges, false).await?;
+        let mut scan = Scan::open(call.caller.clients(), ranges, false).await?;
         while let Some(records) = scan.next().await? {
             let values: Vec<_> = block_in_place(|| {
                 records

@@ -129,9 +129,37 @@ fn a_used_column_that_the_latest_schema_has_lost_is_a_lasting_problem() {
 
     // No record is read, as after a restart.
     it.await_problem("query-inexact", "O");
+    it.await_warning("s-value lacks the column CENTS");
     let warnings = it.warnings();
-    assert!(warnings.contains("s-value no longer has the column CENTS"), "{warnings}");
-    assert_eq!(warnings.matches("no longer has").count(), 1, "{warnings}");
+    assert_eq!(warnings.matches("lacks the column").count(), 1, "{warnings}");
+}
+
+#[test]
+fn after_a_reverted_migration_the_newest_record_decides_which_columns_are_lost() {
+    let it = Fixture::start(&[("s", 1)]);
+    let register = |fields: &[&str]| {
+        let fields = fields.iter().map(|name| json!({"name": name, "type": "int", "default": 0}));
+        let schema = json!({"type": "record", "name": "Order", "fields": Vec::from_iter(fields)});
+        let body = json!({"schema": schema.to_string()}).to_string();
+        let reply = it.server.client().send("POST", "/registry/subjects/s-value/versions", body);
+        reply.json()["id"].as_u64().expect("an id") as u8
+    };
+    let first = register(&["cents"]);
+    let second = register(&["cents", "fee"]);
+    register(&["amount", "fee"]);
+
+    let values = [vec![0, 0, 0, 0, second, 2, 14], vec![0, 0, 0, 0, first, 4]];
+    it.produce(values.map(|value| Record::new("s", value)));
+    it.run(
+        "CREATE STREAM s (cents INT, fee INT) WITH (kafka_topic='s', value_format='AVRO');
+         CREATE STREAM o AS SELECT cents, fee FROM s;",
+    );
+    it.await_rows("SELECT cents, fee FROM o;", "[1,7] [2,0]");
+
+    it.await_warning("s-value lacks the column FEE");
+    assert!(!it.warnings().contains("CENTS"));
+    let report = it.server.client().send("GET", "/platform", String::new()).text();
+    assert!(report.contains("\"O\"") && !report.contains("query-inexact"), "{report}");
 }
 
 #[test]
