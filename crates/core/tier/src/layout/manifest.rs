@@ -220,7 +220,9 @@ pub fn described_segment(manifest: &[u8]) -> Option<RemoteSegment> {
             epoch: LeaderEpoch(epoch.parse().ok()?),
             start_offset: Offset(offset.as_i64()?),
         };
-        epochs.insert(epochs.partition_point(|it| it.epoch < entry.epoch), entry);
+        // Keys such as "9" and "09" name the same epoch.
+        let position = epochs.binary_search_by_key(&entry.epoch, |it| it.epoch).err()?;
+        epochs.insert(position, entry);
     }
 
     Some(RemoteSegment {

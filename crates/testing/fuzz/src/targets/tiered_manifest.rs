@@ -49,3 +49,18 @@ fn check(input: &[u8]) {
     let objects = encode_objects(&segment, &SegmentIndexes { transactions, ..Default::default() });
     assert_eq!(described_segment(&objects.manifest), Some(segment));
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_manifest_that_has_an_epoch_twice_describes_no_segment() {
+        let mut manifest: Value = serde_json::from_slice(&seeds()[0]).expect("the fixture is JSON");
+        for (second, is_valid) in [("10", true), ("09", false)] {
+            let epochs = json!({"9": 7, second: 200});
+            manifest["remoteLogSegmentMetadata"]["segmentLeaderEpochs"] = epochs;
+            assert_eq!(described_segment(manifest.to_string().as_bytes()).is_some(), is_valid);
+        }
+    }
+}
