@@ -30,6 +30,32 @@ impl Correction {
         Correction { path, action: Action::Fill { default: Value::Null, warning: Some(warning) } }
     }
 
+    /// The warning for a column of type `ty` that cannot hold every value of its field, as after a
+    /// migration that widens the field.
+    pub(super) fn narrowing(
+        written: Logical,
+        ty: &Type,
+        path: &ColumnPath,
+        schema: &str,
+    ) -> Option<Correction> {
+        let warning = match (written, ty) {
+            (Logical::Decimal { scale }, Type::Decimal { scale: own, .. })
+                if scale > i64::from(*own) =>
+            {
+                format!(
+                    "{schema} has the scale {scale} for the column {path}, which rounds to {own}."
+                )
+            }
+            (Logical::Timestamp { .. }, Type::Date) => {
+                format!(
+                    "{schema} has a timestamp for the column {path}, which keeps only its date."
+                )
+            }
+            _ => return None,
+        };
+        Some(Correction { path: path.clone(), action: Action::Warn(warning) })
+    }
+
     pub fn apply(&self, row: &mut [Value], warn: impl Fn(&str)) -> Result<(), ValueError> {
         match &self.action {
             // A JSON record can have a member that its schema does not list.

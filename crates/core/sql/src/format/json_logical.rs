@@ -80,6 +80,7 @@ impl JsonResolution {
             }
             _ => {
                 let logical = shape.logical().filter(|logical| logical.changes(ty))?;
+                self.corrections.extend(Correction::narrowing(logical, ty, path, name));
                 return Some(Rewrite::Scalar(logical, ty.clone()));
             }
         };

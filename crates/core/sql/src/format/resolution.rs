@@ -36,6 +36,8 @@ pub(super) struct SchemaField<'a> {
 pub(super) enum Element<'a> {
     Record(SchemaNode<'a>),
     Logical(Logical),
+    /// A decimal or timestamp of the format itself, which its decoder converts.
+    Native(Logical),
     Other,
 }
 
@@ -130,6 +132,15 @@ impl Resolver<'_> {
         ty: &Type,
         path: &ColumnPath,
     ) -> Type {
+        if let Element::Logical(logical) | Element::Native(logical) = written {
+            self.corrections.extend(Correction::narrowing(
+                logical,
+                element_type(ty),
+                path,
+                self.name,
+            ));
+        }
+
         let decoded = match (written, element_type(ty)) {
             (Element::Logical(logical), element) if logical.changes(element) => {
                 let action = Action::Convert(logical, element.clone());

@@ -30,6 +30,8 @@ const MIDNIGHT: &str = r#""2026-11-01T00:00:00.000""#;
 const DATE: &str = r#""2026-11-01""#;
 const TIME: &str = r#""13:14:15.123""#;
 const INFINITY: &str = r#""292278994-08-16T23:00:00.000""#;
+/// The type of the only column that has a smaller scale than its field.
+const ROUNDED: &str = "DECIMAL(10, 2)";
 
 /// A schema's name after `io.debezium.` or `org.apache.kafka.`, a value, and the results of columns
 /// of several types.
@@ -64,6 +66,7 @@ const CASES: &[Case] = &[
         &[("DECIMAL(10, 4)", "-12.3450"), ("DOUBLE", "-12.345"), ("STRUCT<scale INT, value BYTES>", r#"{"SCALE":3,"VALUE":"z8c="}"#)]),
     ("data.VariableScaleDecimal", VariableDecimal(0, &[7]), &[("DECIMAL(3, 1)", "7.0"), ("BIGINT", "7")]),
     ("connect.data.Decimal", Decimal(2, &[0xd7, 0x6d, 0xf8]), &[("DECIMAL(9, 2)", "-26588.24"), ("DOUBLE", "-26588.24")]),
+    ("connect.data.Decimal", Decimal(4, &[0x30, 0x39]), &[(ROUNDED, "1.23"), ("DECIMAL(9, 5)", "1.23450")]),
     ("connect.data.Decimal", Decimal(0, &[1, 0]), &[("BIGINT", "256")]),
     ("connect.data.Decimal", Decimal(-2, &[12]), &[("DECIMAL(9, 0)", "1200"), ("INT", "1200")]),
     ("connect.data.Date", Int32(DAYS), &[("DATE", DATE), ("TIMESTAMP", MIDNIGHT)]),
@@ -193,8 +196,12 @@ fn protobuf(name: &str, stored: Stored) -> Written {
     ]
     .map(|path| format!("import '{path}.proto';"))
     .concat();
+    let scale = match stored {
+        Decimal(scale, _) => format!(", {{ key: 'scale', value: '{scale}' }}"),
+        _ => String::new(),
+    };
     let meta = format!(
-        "[(confluent.field_meta) = {{ params: [{{ key: 'connect.name', value: '{name}' }}] }}]"
+        "[(confluent.field_meta) = {{ params: [{{ key: 'connect.name', value: '{name}' }}{scale}] }}]"
     );
     let schema = format!(
         "PROTOBUF syntax = 'proto3'; {imports} message R {{ {ty} v = 1 {meta}; S s = 2; \
@@ -265,6 +272,12 @@ fn every_logical_type_is_read_in_every_format() {
                 ));
                 if lines.get(1) != Some(&format!("{expected} | {expected}")) {
                     wrong.push(format!("{name} as {ty} in {format}: {lines:?}"));
+                }
+
+                let is_narrower = *ty == ROUNDED || *ty == "DATE" && matches!(stored, Int64(_));
+                let warnings = session.run("warnings");
+                if warnings.len() != if is_narrower { 2 } else { 0 } {
+                    wrong.push(format!("{name} as {ty} in {format}: {warnings:?}"));
                 }
             }
         }

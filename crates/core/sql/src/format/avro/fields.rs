@@ -4,6 +4,7 @@ use headwater_schema::binary::avro::{write_block, write_bytes, write_long};
 use serde_json::Value as Json;
 
 use super::{Layout, Member, Node};
+use crate::format::logical::Logical;
 use crate::format::resolution::{Element, SchemaField, SchemaNode};
 use crate::limits::MAX_TYPE_DEPTH;
 use crate::types::Type;
@@ -52,7 +53,14 @@ impl Layout {
             }
             (_, Type::Array(_) | Type::Map(..)) => Element::Other,
             (Node::Record { .. }, _) => Element::Record(SchemaNode::Avro(self, id)),
-            _ => self.logical_types[id].map_or(Element::Other, Element::Logical),
+            _ if let Some(logical) = self.logical_types[id] => Element::Logical(logical),
+            (Node::Bytes(Type::Decimal { scale, .. }, _), _) => {
+                Element::Native(Logical::Decimal { scale: (*scale).into() })
+            }
+            (&Node::Integer(Type::Timestamp, units_per_ms), _) => {
+                Element::Native(Logical::Timestamp { units_per_ms })
+            }
+            _ => Element::Other,
         }
     }
 

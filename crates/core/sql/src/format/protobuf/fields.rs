@@ -45,13 +45,24 @@ impl Layout {
     pub(in crate::format) fn element(&self, id: usize, position: usize, ty: &Type) -> Element<'_> {
         let field = &self.messages[id].0.fields[position];
         let innermost = self.innermost(field, ty);
-        let mut parameters = field.parameters.iter().chain(&innermost.parameters);
-        let name = parameters.find(|(key, _)| key == "connect.name");
+        let parameter = |name: &str| {
+            let mut parameters = field.parameters.iter().chain(&innermost.parameters);
+            parameters.find(|(key, _)| key == name).map(|(_, value)| value)
+        };
 
         match innermost.field_type {
-            ProtobufType::Message(id) => Element::Record(SchemaNode::Protobuf(self, id)),
-            _ => name
-                .and_then(|(_, name)| Logical::named(name, None))
+            ProtobufType::Message(id) => match (&self.messages[id].1, element_type(ty)) {
+                (Role::Decimal, Type::Decimal { .. }) => {
+                    let scale = parameter("scale").and_then(|it| it.parse().ok()).unwrap_or(0);
+                    Element::Native(Logical::Decimal { scale })
+                }
+                (Role::Timestamp, Type::Date) => {
+                    Element::Native(Logical::Timestamp { units_per_ms: 1_000_000 })
+                }
+                _ => Element::Record(SchemaNode::Protobuf(self, id)),
+            },
+            _ => parameter("connect.name")
+                .and_then(|name| Logical::named(name, None))
                 .map_or(Element::Other, Element::Logical),
         }
     }
