@@ -156,7 +156,12 @@ pub(super) async fn query_warnings(
     let selected = visible.iter().filter(|it| id.is_none_or(|id| it.id.eq_ignore_ascii_case(id)));
     let checks = selected
         .map(|query| persistent::warnings::current(&call.server, state, query, &visible, deadline));
-    Ok(join_all(checks).await.concat())
+    let mut warnings = join_all(checks).await.concat();
+
+    if tokio::time::Instant::now() >= deadline {
+        warnings.push("A check has timed out, so warnings can be missing or outdated.".to_owned());
+    }
+    Ok(warnings)
 }
 
 fn query_summary(query: &PersistentQuery, running: &RunningQuery) -> QuerySummary {

@@ -5,38 +5,51 @@ use headwater_streams::topology::RawRecord;
 
 use super::scan::Scan;
 use crate::failure::Result;
-use crate::offsets;
+use crate::offsets::{self, Range};
 
-/// The offsets that are read at the end of each partition. The last ones may be tombstones or
-/// transaction markers.
-const LAST_OFFSETS: i64 = 100;
+/// The offsets that are first read at the end of each partition.
+const FIRST_WINDOW: i64 = 100;
+/// How much the window grows if it has only tombstones and transaction markers.
+const WINDOW_GROWTH: i64 = 8;
 
 /// The last record with a value, with the partitions merged by time. Remote storage is read only if
 /// the local logs have none.
 pub(crate) async fn newest_record(clients: &Clients, topic: &str) -> Result<Option<RawRecord>> {
     let admin = clients.admin()?;
-    let mut ends = offsets::ranges(&admin, topic).await?;
-    for range in &mut ends {
-        range.start = range.start.max(range.end - LAST_OFFSETS);
-    }
+    let whole = offsets::ranges(&admin, topic).await?;
 
-    let mut newest = None;
-    for ranges in offsets::local_parts(&admin, &ends).await.into_iter().chain([ends]) {
-        let mut scan = Scan::open(clients, ranges, false).await?;
-        while let Some(records) = scan.next().await? {
-            if let Some(record) = records.iter().filter(|it| it.value().is_some()).last() {
-                newest = Some(RawRecord {
-                    key: record.key().map(<[u8]>::to_vec),
-                    value: record.value().map(<[u8]>::to_vec),
-                    timestamp: record.timestamp(),
-                    headers: record.headers(),
-                });
+    for mut unread in offsets::local_parts(&admin, &whole).await.into_iter().chain([whole]) {
+        let mut window = FIRST_WINDOW;
+        while unread.iter().any(|range| range.start < range.end) {
+            let ends = unread.iter_mut().map(|range| split_off_end(range, window)).collect();
+            if let Some(record) = last_in(clients, ends).await? {
+                return Ok(Some(record));
             }
-        }
-
-        if newest.is_some() {
-            break;
+            window = window.saturating_mul(WINDOW_GROWTH);
         }
     }
-    Ok(newest)
+    Ok(None)
+}
+
+fn split_off_end(range: &mut Range, offsets: i64) -> Range {
+    let end = Range { start: range.start.max(range.end - offsets), ..range.clone() };
+    range.end = end.start;
+    end
+}
+
+async fn last_in(clients: &Clients, ranges: Vec<Range>) -> Result<Option<RawRecord>> {
+    let mut scan = Scan::open(clients, ranges, false).await?;
+
+    let mut last = None;
+    while let Some(records) = scan.next().await? {
+        if let Some(record) = records.iter().filter(|it| it.value().is_some()).last() {
+            last = Some(RawRecord {
+                key: record.key().map(<[u8]>::to_vec),
+                value: record.value().map(<[u8]>::to_vec),
+                timestamp: record.timestamp(),
+                headers: record.headers(),
+            });
+        }
+    }
+    Ok(last)
 }

@@ -293,7 +293,8 @@ impl Fixture {
 
     /// The warnings of SHOW QUERIES, as JSON.
     pub fn warnings(&self) -> String {
-        self.run("SHOW QUERIES;")[0]["warnings"].to_string()
+        let mut attempts = (0..15).map(|_| self.run("SHOW QUERIES;")[0]["warnings"].to_string());
+        attempts.find(|it| !it.contains("A check has timed out")).expect("all checks complete")
     }
 
     #[track_caller]

@@ -150,9 +150,10 @@ fn after_a_reverted_migration_the_newest_record_decides_which_columns_are_lost()
 
     let values = [vec![0, 0, 0, 0, second, 2, 14], vec![0, 0, 0, 0, first, 4]];
     it.produce(values.map(|value| Record::new("s", value)));
+    it.produce((0..300).map(|_| Record { value: None, ..Record::new("s", "").with_key("gone") }));
     it.run(
         "CREATE STREAM s (cents INT, fee INT) WITH (kafka_topic='s', value_format='AVRO');
-         CREATE STREAM o AS SELECT cents, fee FROM s;",
+         CREATE STREAM o AS SELECT cents, fee FROM s WHERE cents > 0;",
     );
     it.await_rows("SELECT cents, fee FROM o;", "[1,7] [2,0]");
 
