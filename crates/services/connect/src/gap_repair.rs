@@ -7,7 +7,7 @@ use std::collections::btree_map::Entry;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use headwater_connect_data::{ConnectError, Properties, Result};
+use headwater_connect_data::{ConnectError, Properties, Record, Result};
 use headwater_connector_api::Plugin;
 use headwater_connector_api::gaps::{GapState, GapSubject, Repair, RepairOutcome, StoredGap};
 use headwater_connector_api::tables::{CapturedTable, KEYS_MOVED, NEW_TOPIC, RENAMED};
@@ -20,10 +20,11 @@ use tracing::Instrument as _;
 use crate::config::ConnectorConfig;
 use crate::former_topic::require_consumers_moved;
 use crate::java::JavaWorker;
+use crate::pipeline::Pipeline;
 use crate::status::LiveStatus;
 use crate::store::configs::Configs;
 use crate::store::statuses::{RunState, Subject};
-use crate::task::verification::{self, OldRecords, shares_prefix};
+use crate::task::verification::{self, OldRecords, shares_prefix, unless_invalid};
 use crate::worker::Worker;
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
@@ -166,6 +167,9 @@ impl Job {
                 let new_topic = new_topic(&gap).map(|name| GapSubject::Topic(name.to_owned()));
                 let subject = new_topic.as_ref().unwrap_or(&gap.gap.subject);
                 let outcome = match &verified {
+                    Ok(verified) if gap.gap.kind == KEYS_MOVED && !is_forced => {
+                        verified.outcome_of_moved_keys(subject, round < MAX_ROUNDS)
+                    }
                     Ok(verified) => verified.outcome(subject, round < MAX_ROUNDS),
                     Err(error) => Some(RepairOutcome::Failed(secrets.scrub(error.message()))),
                 };
@@ -264,6 +268,9 @@ impl Job {
             let context = connector.context(&self.worker.config);
             tables = Some(source_tables.list(connector.properties(), &context).await?);
         }
+        let partial_keys = self
+            .tables_with_partial_keys(&connector, tables.as_deref().unwrap_or_default())
+            .await?;
 
         let cancelled = || ConnectError::retriable("The verification was cancelled.");
         let task = self.task.upgrade().ok_or_else(cancelled)?;
@@ -273,8 +280,29 @@ impl Job {
         let report = self.last_report().await.ok_or_else(cancelled)?;
         match &report.error {
             Some(error) => Err(ConnectError::data(error.clone())),
-            None => Ok(Verified { report, tables }),
+            None => Ok(Verified { report, tables, partial_keys }),
         }
+    }
+
+    /// The tables whose records have fewer fields in their key after the transforms.
+    async fn tables_with_partial_keys(
+        &self,
+        connector: &ConnectorConfig,
+        tables: &[CapturedTable],
+    ) -> Result<Vec<String>> {
+        let key_fields = |record: &Record| {
+            record.key.value.as_struct().map_or(1, |it| it.schema().fields().len())
+        };
+
+        let mut pipeline = Pipeline::new(&self.worker.config, connector)?;
+        let mut names = Vec::new();
+        for table in tables.iter().filter(|table| key_fields(&table.blank) > 1) {
+            let read = unless_invalid(pipeline.read_back(table.blank.clone()).await)?.flatten();
+            if read.is_some_and(|it| key_fields(&it.sent) < key_fields(&table.blank)) {
+                names.push(table.name.clone());
+            }
+        }
+        Ok(names)
     }
 
     /// Waits until the task has no running verification, and returns the report of its last one.
@@ -294,9 +322,31 @@ struct Verified {
     report: Report,
     /// The tables of a source.
     tables: Option<Vec<CapturedTable>>,
+    /// The tables whose key a transform shortens.
+    partial_keys: Vec<String>,
 }
 
 impl Verified {
+    /// Like [`Verified::outcome`], but an equal topic does not suffice if a transform shortens the
+    /// key. Right after a column has joined a primary key, the former one is still unique.
+    fn outcome_of_moved_keys(
+        &self,
+        subject: &GapSubject,
+        may_repeat: bool,
+    ) -> Option<RepairOutcome> {
+        let outcome = self.outcome(subject, may_repeat)?;
+        match subject {
+            GapSubject::Table(name) if self.partial_keys.contains(name) => {
+                Some(RepairOutcome::Failed(format!(
+                    "A transform omits a column of the primary key of {name} from the records' \
+                     key, so rows can replace each other. Change the transform, or force the repair \
+                     if the shorter key stays unique."
+                )))
+            }
+            _ => Some(outcome),
+        }
+    }
+
     /// What the verification means for a gap. `None` if it has written repairs, which another
     /// verification must confirm.
     fn outcome(&self, subject: &GapSubject, may_repeat: bool) -> Option<RepairOutcome> {
@@ -341,7 +391,7 @@ impl Verified {
 
 #[cfg(test)]
 mod tests {
-    use headwater_connect_data::{Record, SchemaAndValue};
+    use headwater_connect_data::SchemaAndValue;
 
     use super::*;
 
@@ -366,7 +416,8 @@ mod tests {
         }
         let mut tables = Vec::from_iter(report.destinations.keys().map(|name| table(name, None)));
         tables.push(table("keyless", Some("it has no key")));
-        let verified = Verified { report, tables: Some(tables) };
+        let verified =
+            Verified { report, tables: Some(tables), partial_keys: vec!["equal".to_owned()] };
 
         let failed = |reason: &str| Some(RepairOutcome::Failed(reason.to_owned()));
         let uncompared = failed("The verification could not compare the data.");
@@ -384,5 +435,12 @@ mod tests {
             assert_eq!(verified.outcome(&subject, may_repeat), expected, "{name}");
         }
         assert_eq!(verified.outcome(&GapSubject::Connector, true), uncompared);
+
+        let moved =
+            |name: &str| verified.outcome_of_moved_keys(&GapSubject::Table(name.into()), true);
+        assert!(
+            matches!(moved("equal"), Some(RepairOutcome::Failed(why)) if why.contains("omits"))
+        );
+        assert_eq!(moved("guarded"), failed("Differences remain: 3."));
     }
 }

@@ -364,7 +364,7 @@ fn key_name(record: &Record) -> Option<&str> {
 }
 
 /// Converts an error caused by a record's data to `Ok(None)`, and passes other errors on.
-pub(super) fn unless_invalid<T>(outcome: Result<T>) -> Result<Option<T>> {
+pub(crate) fn unless_invalid<T>(outcome: Result<T>) -> Result<Option<T>> {
     match outcome {
         Err(error) if error.kind() == ErrorKind::Data => Ok(None),
         other => other.map(Some),

@@ -46,6 +46,7 @@ use crate::config::ConnectorConfig;
 use crate::status::LiveStatus;
 use crate::status::barrier::Barrier;
 use crate::worker::Worker;
+pub(crate) use events::unless_invalid;
 pub(crate) use old_records::OldRecords;
 pub(crate) use writers::shares_prefix;
 
