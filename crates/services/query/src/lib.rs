@@ -12,6 +12,7 @@
 //! | `query_rights.rs`, `owner_acls.rs` | pause or report a persistent query whose owner has lost a right |
 //! | `persistent.rs`, `cleanup.rs` | one instance of the Streams library for each persistent query, and what a terminated one leaves |
 //! | `transient/` | push, pull and history queries, and PRINT; they end with their response |
+//! | `scan.rs` | reads and samples ranges of topics |
 //! | `engine.rs`, `schemas.rs`, `spill.rs`, `processing_log.rs` | what `headwater-sql` calls back: the registry, temporary files, the log of bad records |
 //! | `unusable.rs` | the policy for records that a query cannot use |
 //!
@@ -39,6 +40,7 @@ mod properties;
 mod query_rights;
 mod report;
 mod rest;
+mod scan;
 mod schemas;
 mod server;
 mod session_timeout;

@@ -19,8 +19,8 @@ use crate::engine::QueryHost;
 use crate::failure::Result;
 use crate::mutex::lock;
 use crate::properties;
+use crate::scan::newest_record;
 use crate::server::Server;
-use crate::transient::newest_record;
 
 /// How long the result of comparing a query with its sources' latest schemas is used.
 const SCHEMA_CHECK_INTERVAL: Duration = Duration::from_secs(10);

@@ -15,7 +15,6 @@ use tokio::time::{Instant, timeout};
 
 use super::decode::ParallelDecoder;
 use super::pull::{StoreScan, Table};
-use super::scan::Scan;
 use super::{MAX_ROW_BYTES, Output, Survey, length, row_bytes};
 use crate::catalog::State;
 use crate::engine::QueryHost;
@@ -23,6 +22,7 @@ use crate::failure::{Failure, Result};
 use crate::mutex::lock;
 use crate::offsets::{self, Range};
 use crate::persistent::{StoredWarnings, longer_topic_retention_ms};
+use crate::scan::Scan;
 use crate::server::{Call, Server};
 
 /// The maximum time for which a query may delay its response header once its column types are

@@ -6,11 +6,9 @@
 
 mod decode;
 mod history;
-mod newest;
 mod output;
 pub(crate) mod pull;
 mod push;
-mod scan;
 mod survey;
 mod topics;
 
@@ -27,14 +25,13 @@ use crate::failure::{Failure, Result};
 use crate::mutex::lock;
 use crate::offsets::{self, Range};
 use crate::properties::Properties;
+use crate::scan::Scan;
 use crate::server::Call;
 use crate::server::transient_queries::{QueryKind, Registration};
 use crate::unusable::Policy;
 use history::{History, Read};
-pub(crate) use newest::newest_record;
 pub(crate) use output::{Layout, Output};
 use push::Push;
-use scan::Scan;
 pub(crate) use survey::Survey;
 
 /// The memory limit for a query's buffered result rows. When it is reached, the query pauses and

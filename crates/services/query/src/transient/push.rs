@@ -8,13 +8,13 @@ use headwater_sql::{QueuedRecord, ResultRow, Run, Select, SourceKind};
 use tokio::task::block_in_place;
 use tokio::time::Instant;
 
-use super::scan::Scan;
 use super::{MAX_ROW_BYTES, Output, row_bytes, skip_to_end};
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::Result;
 use crate::offsets::{self, Range};
 use crate::properties::{OFFSET_RESET, Properties};
+use crate::scan::Scan;
 use crate::server::Call;
 
 /// How often a push query flushes its cached table updates to the client while it is still catching

@@ -13,13 +13,13 @@ use headwater_sql::{
 use headwater_streams::topology::RawRecord;
 use tokio::task::block_in_place;
 
-use super::scan::Scan;
 use super::{Output, length};
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
 use crate::mutex::lock;
 use crate::offsets::{self, Range};
+use crate::scan::Scan;
 use crate::server::Call;
 use crate::server::transient_queries::QueryKind;
 

@@ -7,7 +7,7 @@ use headwater_sql::{Error, ErrorKind, KeyPlacement, TopicInfo, Topics};
 use headwater_streams::topology::RawRecord;
 use tokio::runtime::Handle;
 
-use super::scan;
+use crate::scan;
 use crate::server::Call;
 
 impl Topics for Call {

@@ -3,7 +3,7 @@
 use headwater_host::Clients;
 use headwater_streams::topology::RawRecord;
 
-use super::scan::Scan;
+use super::Scan;
 use crate::failure::Result;
 use crate::offsets::{self, Range};
 

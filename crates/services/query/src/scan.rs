@@ -1,4 +1,6 @@
-//! Reads ranges of partitions with a caller's credentials, merged in the order of their timestamps.
+//! Reads ranges of partitions with the given clients, merged in the order of their timestamps.
+
+mod newest;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
@@ -20,6 +22,7 @@ use crate::failure::{Failure, Result};
 use crate::mutex::lock;
 use crate::offsets::{self, Range};
 use crate::server::Call;
+pub(crate) use newest::newest_record;
 
 const POLL_RECORDS: usize = 4_000;
 /// The timeout of each consumer poll. A range that ends in a transaction marker is detected as
@@ -126,7 +129,7 @@ impl Polled {
     }
 }
 
-pub(super) struct Scan {
+pub(crate) struct Scan {
     consumer: SharedConsumer,
     admin: SharedAdmin,
     /// The topics whose new partitions are added to the scan.
@@ -151,7 +154,7 @@ pub(super) struct Scan {
 }
 
 impl Scan {
-    pub(super) async fn open(clients: &Clients, ranges: Vec<Range>, follows: bool) -> Result<Scan> {
+    pub(crate) async fn open(clients: &Clients, ranges: Vec<Range>, follows: bool) -> Result<Scan> {
         let ranges = ranges.into_iter().filter(|range| follows || range.start < range.end);
         let parts: BTreeMap<_, _> =
             ranges.map(|range| (range.partition.clone(), Part::new(range))).collect();
@@ -190,7 +193,7 @@ impl Scan {
     }
 
     /// The number of offsets fetched within the scan's offset ranges, summed over its partitions.
-    pub(super) fn offsets_read(&self) -> u64 {
+    pub(crate) fn offsets_read(&self) -> u64 {
         self.parts
             .values()
             .map(|part| (part.position.min(part.range.end) - part.range.start) as u64)
@@ -199,13 +202,13 @@ impl Scan {
 
     /// Returns the scan's next records, merged by timestamp. The list may be empty; `None` means
     /// that the scan has ended.
-    pub(super) async fn next(&mut self) -> Result<Option<RecordQueue>> {
+    pub(crate) async fn next(&mut self) -> Result<Option<RecordQueue>> {
         Ok(self.fill().await?.then(|| self.merge(|it| it.timestamp())))
     }
 
     /// Whether the scan has consumed all records that existed when it started, and has no fetched
     /// records buffered.
-    pub(super) fn has_caught_up(&self) -> bool {
+    pub(crate) fn has_caught_up(&self) -> bool {
         self.buffered_bytes == 0 && !self.parts.values().any(Part::lags)
     }
 
@@ -274,7 +277,7 @@ impl Scan {
 
     /// Applies the query's error policy to records that were deleted before the last fetch could
     /// read them.
-    pub(super) fn report_gap(&mut self, host: &QueryHost) -> Result<()> {
+    pub(crate) fn report_gap(&mut self, host: &QueryHost) -> Result<()> {
         let Some(gap) = self.gap.take() else { return Ok(()) };
         if lock(&host.diagnostics).policy.decide(Cause::Deleted).is_break() {
             return Err(Failure::statement(format!("{gap}.")));
@@ -285,7 +288,7 @@ impl Scan {
 
     /// Fetches more records into the partition buffers that [`Scan::merge`] reads. Returns false
     /// when the scan has no records left.
-    pub(super) async fn fill(&mut self) -> Result<bool> {
+    pub(crate) async fn fill(&mut self) -> Result<bool> {
         if self.follows && Instant::now() >= self.discover_at {
             self.discover().await?;
         }
@@ -385,7 +388,7 @@ impl Scan {
     /// Merges the partitions' buffered records in the given `order` and returns the next ones.
     /// Unless the memory limit is reached, the merge stops as soon as a record that is not fetched
     /// yet could be next in that order.
-    pub(super) fn merge<T: Ord>(&mut self, order: impl Fn(QueuedRecord<'_>) -> T) -> RecordQueue {
+    pub(crate) fn merge<T: Ord>(&mut self, order: impl Fn(QueuedRecord<'_>) -> T) -> RecordQueue {
         let mut parts: Vec<&mut Part> = self.parts.values_mut().collect();
         let head = |index: usize, part: &Part| {
             part.queue.front().map(|record| Reverse((order(record), index)))
