@@ -21,13 +21,16 @@ from harness.processes import Process, end_process
 from harness.results import eventually, must
 
 WAIT_S = 120
-DISK_SIZE = "512m"
+# The doctor warns unless a disk has room for a week of the load, about 100 MiB a day.
+DISK_SIZE = "1g"
 SEGMENT_BYTES = 1 << 20
 # The settings of the production checklist, few partitions, and segments that roll and are compacted within a run.
 SETTINGS = ["auto.create.topics.enable=false", "headwater.failover.timeout.ms=2000", "leader.imbalance.check.interval.seconds=5",
             "offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=3", "share.coordinator.state.topic.num.partitions=3",
             "rlmm.config.remote.log.metadata.topic.num.partitions=3", "remote.log.manager.task.interval.ms=2000",
             "log.retention.check.interval.ms=2000", "log.initial.task.delay.ms=0", "log.roll.ms=60000",
+            # By default, tombstones and transaction markers stay for a day, so the internal topics would grow throughout a long run.
+            "log.cleaner.delete.retention.ms=900000",
             *(f"{log}.segment.bytes={SEGMENT_BYTES}" for log in ("log", "offsets.topic", "transaction.state.log", "share.coordinator.state.topic"))]
 
 
