@@ -52,7 +52,8 @@ fn findings(health: &Health) -> Vec<(Severity, String)> {
     }
     if broken > 0.0 {
         found.push(format!(
-            "{broken:.0} connections were closed just now for bytes that are no requests"
+            "{broken:.0} connections were closed just now for bytes that are no requests, or for a \
+             failed authentication"
         ));
     }
     found.into_iter().map(|text| (Severity::Warning, text)).collect()
