@@ -13,7 +13,7 @@ use crate::mutex::lock;
 const MAX_MESSAGES: usize = 20;
 const OTHERS: &str = "There are further warnings.";
 
-/// The last comparison of a persistent query with its sources' latest schemas.
+/// The last comparison of a persistent query with its sources' schemas.
 #[derive(Clone, Default)]
 pub(crate) struct SchemaCheck {
     /// The time of the next comparison. A running comparison holds the lock.

@@ -22,7 +22,7 @@ use crate::properties;
 use crate::scan::newest_record;
 use crate::server::Server;
 
-/// How long the result of comparing a query with its sources' latest schemas is used.
+/// How long the result of comparing a query with its sources' schemas is used.
 const SCHEMA_CHECK_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The warnings that follow from a query's plan and from those of the queries that it reads.
