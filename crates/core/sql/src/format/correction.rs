@@ -2,10 +2,11 @@
 //! warning.
 
 use super::logical::Logical;
+use super::narrowing::{Loss, narrow};
 use super::path::{ColumnPath, update_elements};
 use crate::error::ValueError;
 use crate::types::Type;
-use crate::value::Value;
+use crate::value::{Outcome, Value};
 
 pub(crate) struct Correction {
     pub path: ColumnPath,
@@ -20,6 +21,12 @@ pub(crate) enum Action {
     },
     /// The column was decoded as it is stored, and is converted to this type.
     Convert(Logical, Type),
+    /// As `Convert`, for a field of which only some values fit the type. `warning` precedes the
+    /// description of a loss.
+    Narrow {
+        ty: Type,
+        warning: String,
+    },
     Warn(String),
 }
 
@@ -69,7 +76,14 @@ impl Correction {
                     Ok(())
                 })
             }
-            Action::Convert(..) => self.convert(row),
+            Action::Convert(logical, ty) => self.convert(row, |stored| logical.convert(stored, ty)),
+            Action::Narrow { ty, warning } => self.convert(row, |stored| {
+                let value = narrow(stored, ty)?;
+                if let Some(loss) = Loss::of_value(stored, ty) {
+                    warn(&format!("{warning} {loss}"));
+                }
+                Ok(value)
+            }),
             Action::Warn(warning) => {
                 if self.path.any(row, &|_| true) {
                     warn(warning);
@@ -79,11 +93,13 @@ impl Correction {
         }
     }
 
-    /// Applies the correction only if it is the conversion of a logical type.
-    pub(super) fn convert(&self, row: &mut [Value]) -> Result<(), ValueError> {
-        let Action::Convert(logical, ty) = &self.action else { return Ok(()) };
+    fn convert(
+        &self,
+        row: &mut [Value],
+        convert: impl Fn(&Value) -> Outcome,
+    ) -> Result<(), ValueError> {
         self.path.update(row, &|value| {
-            update_elements(value, &|stored| logical.convert(stored, ty).map(|it| *stored = it))
+            update_elements(value, &|stored| convert(stored).map(|it| *stored = it))
         })
     }
 }

@@ -10,17 +10,20 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use headwater_csv::{CellParts, Dialect, split_row};
 
+use super::narrowing::Loss;
 use super::{from_number, in_field};
 use crate::cast;
 use crate::error::ValueError;
 use crate::types::{Field, Type};
 use crate::value::{Outcome, Row, Value};
 
+/// Reads a line into `row`. `on_loss` gets the position of each column that cannot hold its value.
 pub(crate) fn read(
     bytes: &[u8],
     columns: &[Field],
     delimiter: char,
     row: &mut Row,
+    on_loss: impl Fn(usize, Loss),
 ) -> Result<(), ValueError> {
     let line = String::from_utf8_lossy(bytes);
     let line = line.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n']);
@@ -29,6 +32,9 @@ pub(crate) fn read(
         let field = field_text(cell)?;
         if let Some(column) = columns.get(count) {
             row.push(parse(&field, &column.ty).map_err(in_field(&column.name))?);
+            if let Some(loss) = Loss::of_text(&field, &column.ty) {
+                on_loss(count, loss);
+            }
         }
         count += 1;
     }

@@ -18,6 +18,7 @@ use serde::de::{
 use serde_json::value::RawValue;
 
 use super::logical::{self, VARIABLE_DECIMAL};
+use super::narrowing::{Loss, variable_decimal_type};
 use super::{find_field, from_number, in_field, mismatch};
 use crate::cast;
 use crate::error::ValueError;
@@ -37,7 +38,7 @@ pub enum JsonStyle {
 /// or time as a number or a string. For STRING, any JSON value is accepted and converted to its
 /// text.
 pub fn read_json(text: &str, ty: &Type) -> Outcome {
-    Seed { ty, fit: Fit::Declared }.read(text)
+    Seed { ty, fit: Fit::Narrowing }.read(text)
 }
 
 fn without_bom(text: &str) -> &str {
@@ -74,7 +75,11 @@ fn read_streaming<'de, S: DeserializeSeed<'de>>(
 /// inferred from sample records.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fit {
+    /// A value that would lose a part in its column is an error, after which the record is read as
+    /// [`Fit::Narrowing`].
     Declared,
+    /// Like [`Fit::Declared`], but a column rounds or cuts such a value.
+    Narrowing,
     /// Column types were inferred from sample records: a fractional number in an integer column is
     /// an error, and unused fields are not checked. A value that its column would distort is an
     /// error too, after which the record is read as [`Fit::Distorting`].
@@ -88,7 +93,15 @@ pub(crate) enum Fit {
 
 impl Fit {
     pub fn allowing_distortion(self) -> Fit {
-        if self == Fit::Sampled { Fit::Distorting } else { self }
+        match self {
+            Fit::Declared => Fit::Narrowing,
+            Fit::Sampled => Fit::Distorting,
+            _ => self,
+        }
+    }
+
+    fn is_inferred(self) -> bool {
+        !matches!(self, Fit::Declared | Fit::Narrowing)
     }
 }
 
@@ -116,6 +129,17 @@ fn distortion(raw: &str, ty: &Type) -> Option<&'static str> {
             (integer as f64 as i128 != integer).then_some("A large integer is rounded to a DOUBLE.")
         }
         _ => None,
+    }
+}
+
+/// What a column of the declared type `ty` would lose of the JSON value `raw`.
+fn loss(raw: &str, ty: &Type) -> Option<Loss> {
+    match (raw.as_bytes()[0], ty) {
+        (b'{', Type::Decimal { .. }) => {
+            Loss::of_value(&read_json(raw, &variable_decimal_type()).ok()?, ty)
+        }
+        (b'"', _) => Loss::of_text(&raw[1..raw.len() - 1], ty),
+        _ => Loss::of_text(raw, ty),
     }
 }
 
@@ -184,9 +208,13 @@ pub(crate) fn scalar(raw: &str, Seed { ty, fit }: Seed<'_>) -> Outcome {
         {
             Err(ValueError::mismatch(distortion))
         }
+        _ if fit == Fit::Declared
+            && let Some(loss) = loss(raw, ty) =>
+        {
+            Err(ValueError::mismatch(loss.to_string()))
+        }
         (_, Type::Decimal { scale: 0, .. })
-            if fit != Fit::Declared
-                && cast::parse_decimal(raw).is_some_and(|it| !it.is_integer()) =>
+            if fit.is_inferred() && cast::parse_decimal(raw).is_some_and(|it| !it.is_integer()) =>
         {
             Err(cast::invalid(raw, ty))
         }
@@ -227,9 +255,9 @@ pub(crate) fn scalar(raw: &str, Seed { ty, fit }: Seed<'_>) -> Outcome {
         (_, Type::Double | Type::Decimal { .. }) => cast::parse(raw, ty),
         _ => {
             let whole = || {
-                raw.parse().ok().filter(|it: &f64| {
-                    it.abs() < 9e18 && !(fit != Fit::Declared && it.fract() != 0.0)
-                })
+                raw.parse()
+                    .ok()
+                    .filter(|it: &f64| it.abs() < 9e18 && !(fit.is_inferred() && it.fract() != 0.0))
             };
             from_number(
                 raw.parse()
@@ -331,17 +359,24 @@ impl Fields<'_> {
                 chosen[index] = Some((precedence, value.get())).max(chosen[index]);
             }
         }
-        let values = self.fields.iter().zip(chosen).map(|(Field { ty, .. }, member)| {
-            Seed { ty, fit: self.fit }.read_deduplicated(member.map_or("null", |(_, value)| value))
+        let values = chosen.into_iter().enumerate().map(|(index, member)| {
+            self.seed(index).read_deduplicated(member.map_or("null", |(_, value)| value))
         });
         values.collect()
+    }
+
+    /// The reader of a field. What an unused one loses has no effect on the query.
+    pub fn seed(&self, index: usize) -> Seed<'_> {
+        let is_unused = self.wanted.get(index) == Some(&false);
+        let fit = if is_unused { self.fit.allowing_distortion() } else { self.fit };
+        Seed { ty: &self.fields[index].ty, fit }
     }
 
     /// Whether a field can be skipped because the query does not use it. A field with a declared
     /// type is still read if its value could make the record invalid.
     pub fn skips(&self, index: usize) -> bool {
         self.wanted.get(index) == Some(&false)
-            && (self.fit != Fit::Declared || self.fields[index].ty == Type::String)
+            && (self.fit.is_inferred() || self.fields[index].ty == Type::String)
     }
 
     /// Whether an unknown JSON member is an error. This is the case if inferred types are checked
@@ -393,7 +428,7 @@ impl<'de> Visitor<'de> for Fields<'_> {
             }
 
             let Field { name, ty } = &self.fields[index];
-            let seed = Seed { ty, fit: self.fit };
+            let seed = self.seed(index);
             row[index] = if ty.is_nested() {
                 members.next_value_seed(seed)?
             } else {

@@ -6,7 +6,7 @@
 
 use super::dictionary::Dictionaries;
 use super::find_field;
-use super::json::{FieldSet, Fields, Fit, Seed, scalar};
+use super::json::{FieldSet, Fields, Seed, scalar};
 use super::json_scanner::{Name, Scanner, TokenKind};
 use crate::types::Type;
 use crate::value::{Row, Value};
@@ -100,7 +100,7 @@ impl ObjectReader {
                     (TokenKind::Integer, Type::Integer) if raw.len() <= MAX_DIGITS => {
                         Value::Integer(integer(raw).try_into().ok()?)
                     }
-                    (_, ty) => convert(kind, raw, ty, object.fit)?,
+                    _ => convert(kind, raw, object.seed(index))?,
                 });
             }
 
@@ -120,11 +120,11 @@ fn integer(raw: &[u8]) -> i64 {
 }
 
 #[inline(never)]
-fn convert(kind: TokenKind, raw: &[u8], ty: &Type, fit: Fit) -> Option<Value> {
+fn convert(kind: TokenKind, raw: &[u8], seed: Seed<'_>) -> Option<Value> {
     let text = std::str::from_utf8(raw).ok()?;
-    match (kind, ty) {
+    match (kind, seed.ty) {
         (TokenKind::Fraction, Type::Double) => text.parse().ok().map(Value::Double),
-        _ => scalar(text, Seed { ty, fit }).ok(),
+        _ => scalar(text, seed).ok(),
     }
 }
 
@@ -133,6 +133,7 @@ mod tests {
     use headwater_testkit::{Random, seeds};
 
     use super::*;
+    use crate::format::json::Fit;
     use crate::types::Field;
 
     const NAMES: [&str; 9] =

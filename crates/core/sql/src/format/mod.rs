@@ -1,9 +1,9 @@
 //! The formats of keys and values in topics.
 //!
 //! A reader matches the fields of a record with the columns by name, whatever their case, and
-//! converts where nothing is lost. `resolution` handles a column that the record's schema lacks,
-//! and `logical` the types of Kafka Connect and Debezium. A writer writes the schema that the
-//! source names, or else one that it derives from the columns.
+//! converts their values. `resolution` handles a column that the record's schema lacks, `logical`
+//! the types of Kafka Connect and Debezium, and `narrowing` a value that its column cannot hold. A
+//! writer writes the schema that the source names, or else one that it derives from the columns.
 
 mod avro;
 pub(crate) mod correction;
@@ -18,6 +18,7 @@ mod json_scanner;
 pub(crate) mod json_schema;
 pub(crate) mod kafka;
 pub(crate) mod logical;
+mod narrowing;
 pub(crate) mod path;
 pub(crate) mod protobuf;
 pub(crate) mod registry;

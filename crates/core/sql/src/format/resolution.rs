@@ -38,6 +38,9 @@ pub(super) enum Element<'a> {
     Logical(Logical),
     /// A decimal or timestamp of the format itself, which its decoder converts.
     Native(Logical),
+    /// A text, a floating-point number or a decimal without a fixed scale. This type holds all its
+    /// values.
+    Unbounded(Type),
     Other,
 }
 
@@ -103,15 +106,16 @@ pub(crate) struct Resolution {
 impl Resolution {
     /// Resolves a key's or value's type. `readers` are other versions of the schema, the preferred
     /// one first. `root` is the path of an unwrapped column, and `name` names the writer's schema
-    /// in warnings.
+    /// in warnings. `wanted` marks the columns whose values are checked for a loss.
     pub fn new(
         writer: SchemaNode<'_>,
         readers: &[SchemaNode<'_>],
         (root, ty): (&ColumnPath, &Type),
         name: &str,
+        wanted: &[bool],
     ) -> Resolution {
         let readers = readers.iter().filter_map(|node| node.element(None, ty).record());
-        let mut resolver = Resolver { name, corrections: Vec::new() };
+        let mut resolver = Resolver { name, wanted, corrections: Vec::new() };
         let record_type =
             resolver.value(writer.element(None, ty), &readers.collect::<Vec<_>>(), ty, root);
         Resolution { record_type, corrections: resolver.corrections }
@@ -120,6 +124,7 @@ impl Resolution {
 
 struct Resolver<'a> {
     name: &'a str,
+    wanted: &'a [bool],
     corrections: Vec<Correction>,
 }
 
@@ -146,6 +151,15 @@ impl Resolver<'_> {
                 let action = Action::Convert(logical, element.clone());
                 self.corrections.push(Correction { path: path.clone(), action });
                 if element.is_numeric() { Type::decimal(MAX_PRECISION, 0) } else { Type::BigInt }
+            }
+            (Element::Unbounded(stored), element @ (Type::Decimal { .. } | Type::Date))
+                if path.is_wanted(self.wanted) =>
+            {
+                let warning =
+                    format!("{} has values that the column {path} cannot hold.", self.name);
+                let action = Action::Narrow { ty: element.clone(), warning };
+                self.corrections.push(Correction { path: path.clone(), action });
+                stored
             }
             (Element::Record(node), Type::Struct(columns)) => {
                 let writer = Version { node, fields: node.fields() };
@@ -301,13 +315,15 @@ fn names_by_alias<'a>(
 /// The default of an Avro field as a value of type `ty`.
 fn default_value(record: SchemaNode<'_>, position: usize, ty: &Type) -> Option<Value> {
     let SchemaNode::Avro(layout, id) = record else { return None };
-    let mut resolver = Resolver { name: "", corrections: Vec::new() };
+    let mut resolver = Resolver { name: "", wanted: &[], corrections: Vec::new() };
     let path = ColumnPath::default().child(0, "");
     let decoded = resolver.value(record.element(Some(position), ty), &[], ty, &path);
 
     let mut row = [layout.read_default(id, position, &decoded)?];
-    for correction in &resolver.corrections {
-        correction.convert(&mut row).ok()?;
+    for correction in
+        resolver.corrections.iter().filter(|it| !matches!(it.action, Action::Fill { .. }))
+    {
+        correction.apply(&mut row, |_| {}).ok()?;
     }
     row.into_iter().next()
 }

@@ -136,8 +136,13 @@ impl Resolutions {
         let resolve = |others: &[Arc<WriterSchema>]| {
             let others = others.iter().filter_map(|other| other.version_of(writer));
             let readers: Vec<_> = own.into_iter().chain(others).collect();
-            let mut resolution =
-                Resolution::new(writer, &readers, (&self.root, &self.record_type), &name);
+            let mut resolution = Resolution::new(
+                writer,
+                &readers,
+                (&self.root, &self.record_type),
+                &name,
+                &self.wanted,
+            );
             self.keep_wanted(&mut resolution.corrections);
             resolution
         };
@@ -234,7 +239,8 @@ impl Resolutions {
         } else {
             let writer = schema.root(self.spec.schema_name.as_deref())?;
             let readers = Vec::from_iter(others.iter().filter_map(|it| it.version_of(writer)));
-            Resolution::new(writer, &readers, (&self.root, &self.record_type), "").corrections
+            Resolution::new(writer, &readers, (&self.root, &self.record_type), "", &self.wanted)
+                .corrections
         };
 
         let missing = corrections.iter().filter(|it| {

@@ -189,10 +189,7 @@ impl RowReader {
         let row = match self.spec.format {
             _ if self.columns.is_empty() => Ok(Row::new()),
             Format::Kafka => kafka::read(bytes, &self.record_type).map(|value| self.row_of(value)),
-            Format::Delimited => {
-                let mut row = Row::with_capacity(self.capacity);
-                delimited::read(bytes, &self.columns, self.spec.delimiter, &mut row).map(|()| row)
-            }
+            Format::Delimited => self.read_delimited(field.topic, bytes),
             Format::JsonSr => return self.read_json_with_schema(field, bytes),
             Format::Json => json_text(bytes).and_then(|text| self.read_json(field.topic, text)),
             _ => match self.own_schema.as_ref().map(|(schema, id)| (&schema.0, *id)) {
@@ -253,6 +250,23 @@ impl RowReader {
         corrections.iter().try_for_each(|it| it.apply(&mut row, warn)).map(|()| row)
     }
 
+    fn read_delimited(&self, topic: &str, bytes: &[u8]) -> Result<Row, ValueError> {
+        let on_loss = |index: usize, loss| {
+            if self.wanted.get(index) != Some(&false) {
+                self.warn_of_loss(topic, &format_args!("{}: {loss}", self.columns[index].name));
+            }
+        };
+
+        let mut row = Row::with_capacity(self.capacity);
+        delimited::read(bytes, &self.columns, self.spec.delimiter, &mut row, on_loss).map(|()| row)
+    }
+
+    fn warn_of_loss(&self, topic: &str, loss: &dyn std::fmt::Display) {
+        self.host.count_warning(&format!(
+            "The topic {topic} has values that a column cannot hold. {loss}"
+        ));
+    }
+
     /// Reads plain JSON, or the payload of Kafka Connect's envelope.
     fn read_json(&self, topic: &str, text: &str) -> Result<Row, ValueError> {
         let resolved = Envelope::parse(text)
@@ -275,9 +289,14 @@ impl RowReader {
         self.corrected(row, &payload.corrections)
     }
 
-    /// Parses JSON, and warns if an inferred type distorts a value.
+    /// Parses JSON, and warns if a column's type distorts a value.
     fn parse_json(&self, topic: &str, text: &str, fit: Fit) -> Result<Row, ValueError> {
         match self.parse_json_as(text, fit) {
+            Err(loss) if fit == Fit::Declared => {
+                let row = self.parse_json_as(text, Fit::Narrowing)?;
+                self.warn_of_loss(topic, &loss);
+                Ok(row)
+            }
             Err(distortion) if fit == Fit::Sampled => {
                 let row = self.parse_json_as(text, Fit::Distorting)?;
                 self.host.count_warning(&format!(

@@ -30,7 +30,7 @@ const MIDNIGHT: &str = r#""2026-11-01T00:00:00.000""#;
 const DATE: &str = r#""2026-11-01""#;
 const TIME: &str = r#""13:14:15.123""#;
 const INFINITY: &str = r#""292278994-08-16T23:00:00.000""#;
-/// The type of the only column that has a smaller scale than its field.
+/// The type of the columns that have a smaller scale than their values.
 const ROUNDED: &str = "DECIMAL(10, 2)";
 
 /// A schema's name after `io.debezium.` or `org.apache.kafka.`, a value, and the results of columns
@@ -63,7 +63,7 @@ const CASES: &[Case] = &[
     ("time.ZonedTimestamp", Text("-0043-03-15T12:00:00Z"), &[("TIMESTAMP", r#""-043-03-15T12:00:00.000""#)]),
     ("time.ZonedTimestamp", Text("infinity"), &[("TIMESTAMP", INFINITY)]),
     ("data.VariableScaleDecimal", VariableDecimal(3, &[0xcf, 0xc7]),
-        &[("DECIMAL(10, 4)", "-12.3450"), ("DOUBLE", "-12.345"), ("STRUCT<scale INT, value BYTES>", r#"{"SCALE":3,"VALUE":"z8c="}"#)]),
+        &[("DECIMAL(10, 4)", "-12.3450"), (ROUNDED, "-12.35"), ("DOUBLE", "-12.345"), ("STRUCT<scale INT, value BYTES>", r#"{"SCALE":3,"VALUE":"z8c="}"#)]),
     ("data.VariableScaleDecimal", VariableDecimal(0, &[7]), &[("DECIMAL(3, 1)", "7.0"), ("BIGINT", "7")]),
     ("connect.data.Decimal", Decimal(2, &[0xd7, 0x6d, 0xf8]), &[("DECIMAL(9, 2)", "-26588.24"), ("DOUBLE", "-26588.24")]),
     ("connect.data.Decimal", Decimal(4, &[0x30, 0x39]), &[(ROUNDED, "1.23"), ("DECIMAL(9, 5)", "1.23450")]),
@@ -81,6 +81,8 @@ const CASES: &[Case] = &[
     ("data.Uuid", Text("0-1"), &[("STRING", r#""0-1""#)]),
     ("data.Xml", Text("<a/>"), &[("STRING", r#""<a/>""#)]),
     // `decimal.handling.mode=string` has no logical type.
+    ("", Text("12.505"), &[(ROUNDED, "12.51")]),
+    ("", Text("12.5000"), &[("DECIMAL(4, 2)", "12.50")]),
     ("", Text("12.50"), &[("DECIMAL(4, 2)", "12.50"), ("DOUBLE", "12.5")]),
     ("", Text("NEGATIVE_INFINITY"), &[("DOUBLE", r#""-Infinity""#)]),
 ];
@@ -274,13 +276,50 @@ fn every_logical_type_is_read_in_every_format() {
                     wrong.push(format!("{name} as {ty} in {format}: {lines:?}"));
                 }
 
-                let is_narrower = *ty == ROUNDED || *ty == "DATE" && matches!(stored, Int64(_));
+                let is_narrower = *ty == ROUNDED || *ty == "DATE" && name.ends_with("Timestamp");
+                let expected = match stored {
+                    _ if !is_narrower => 0,
+                    // The JSON reader reports only the first loss in a record.
+                    Text(_) | VariableDecimal(..) if format.starts_with("JSON") => 1,
+                    _ => 2,
+                };
                 let warnings = session.run("warnings");
-                if warnings.len() != if is_narrower { 2 } else { 0 } {
+                if warnings.len() != expected {
                     wrong.push(format!("{name} as {ty} in {format}: {warnings:?}"));
                 }
             }
         }
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+#[test]
+fn a_used_column_warns_of_what_it_loses_without_a_schema() {
+    let cases = [
+        ("JSON", r#"{"id":1,"v":1.235}"#, ROUNDED, "1.24"),
+        ("JSON", r#"{"id":1,"v":2.5}"#, "INT", "2"),
+        ("JSON", r#"{"id":1,"v":"2026-11-01T13:14:15Z"}"#, "DATE", DATE),
+        ("DELIMITED", "1,1.235", ROUNDED, "1.24"),
+        ("DELIMITED", "1,2026-11-01 13:14:15", "DATE", DATE),
+    ];
+
+    for (format, value, ty, expected) in cases {
+        let mut session = Session::new();
+        let record =
+            RawRecord { key: None, value: Some(value.into()), timestamp: 0, headers: vec![] };
+        session.world.produce("t", record).expect("no query");
+        session.run(&format!(
+            "CREATE STREAM s (id INT, v {ty}) WITH (KAFKA_TOPIC='t', VALUE_FORMAT='{format}');"
+        ));
+
+        assert_eq!(session.run("SELECT id FROM s;")[1], "1");
+        assert_eq!(session.run("warnings"), [""; 0], "{value}");
+
+        assert_eq!(session.run("SELECT v FROM s;")[1], expected);
+        let warnings = session.run("warnings");
+        assert!(
+            matches!(&warnings[..], [only] if only.contains("cannot hold. V: ")),
+            "{warnings:?}"
+        );
+    }
 }

@@ -4,7 +4,8 @@ use headwater_schema::binary::avro::{write_block, write_bytes, write_long};
 use serde_json::Value as Json;
 
 use super::{Layout, Member, Node};
-use crate::format::logical::Logical;
+use crate::format::logical::{Logical, VARIABLE_DECIMAL};
+use crate::format::narrowing::variable_decimal_type;
 use crate::format::resolution::{Element, SchemaField, SchemaNode};
 use crate::limits::MAX_TYPE_DEPTH;
 use crate::types::Type;
@@ -52,6 +53,11 @@ impl Layout {
                 self.entry(*item).map_or(Element::Other, |[_, value]| self.element(value, None, ty))
             }
             (_, Type::Array(_) | Type::Map(..)) => Element::Other,
+            (Node::Record { members, .. }, Type::Decimal { .. })
+                if members.iter().map(|it| &it.name).eq(VARIABLE_DECIMAL) =>
+            {
+                Element::Unbounded(variable_decimal_type())
+            }
             (Node::Record { .. }, _) => Element::Record(SchemaNode::Avro(self, id)),
             _ if let Some(logical) = self.logical_types[id] => Element::Logical(logical),
             (Node::Bytes(Type::Decimal { scale, .. }, _), _) => {
@@ -60,6 +66,8 @@ impl Layout {
             (&Node::Integer(Type::Timestamp, units_per_ms), _) => {
                 Element::Native(Logical::Timestamp { units_per_ms })
             }
+            (Node::String, _) => Element::Unbounded(Type::String),
+            (Node::Float | Node::Double, _) => Element::Unbounded(Type::Double),
             _ => Element::Other,
         }
     }

@@ -4,7 +4,8 @@ use headwater_schema::{ProtobufField, ProtobufLabel, ProtobufType};
 
 use super::{Layout, Role};
 use crate::format::find_field;
-use crate::format::logical::Logical;
+use crate::format::logical::{Logical, VARIABLE_DECIMAL};
+use crate::format::narrowing::variable_decimal_type;
 use crate::format::path::{ColumnPath, element_type};
 use crate::format::resolution::{Element, SchemaField, SchemaNode};
 use crate::limits::MAX_TYPE_DEPTH;
@@ -53,14 +54,23 @@ impl Layout {
         match innermost.field_type {
             ProtobufType::Message(id) => match (&self.messages[id].1, element_type(ty)) {
                 (Role::Decimal, Type::Decimal { .. }) => {
-                    let scale = parameter("scale").and_then(|it| it.parse().ok()).unwrap_or(0);
-                    Element::Native(Logical::Decimal { scale })
+                    match parameter("scale").and_then(|it| it.parse().ok()) {
+                        Some(scale) => Element::Native(Logical::Decimal { scale }),
+                        None => Element::Unbounded(Type::String),
+                    }
+                }
+                (Role::Struct, Type::Decimal { .. })
+                    if self.fields(id).iter().map(|it| it.name).eq(VARIABLE_DECIMAL) =>
+                {
+                    Element::Unbounded(variable_decimal_type())
                 }
                 (Role::Timestamp, Type::Date) => {
                     Element::Native(Logical::Timestamp { units_per_ms: 1_000_000 })
                 }
                 _ => Element::Record(SchemaNode::Protobuf(self, id)),
             },
+            ProtobufType::String => Element::Unbounded(Type::String),
+            ProtobufType::Float | ProtobufType::Double => Element::Unbounded(Type::Double),
             _ => parameter("connect.name")
                 .and_then(|name| Logical::named(name, None))
                 .map_or(Element::Other, Element::Logical),
