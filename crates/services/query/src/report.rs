@@ -12,6 +12,7 @@ use tokio::time::Instant;
 
 use crate::catalog::State;
 use crate::failure::Result;
+use crate::persistent::offsets::committed;
 use crate::persistent::warnings;
 use crate::server::Server;
 use crate::unusable::dead_letter_topic;
@@ -135,7 +136,7 @@ async fn result_problems(
     let application = state.application(&query.id);
     let waits = warnings::of_stopped_writers(server, state, query, &[]);
     let mut faults = warnings::of_recreated_sources(server, query).await?;
-    faults.extend(warnings::of_lost_input(server, &application, query).await?);
+    faults.extend(warnings::of_lost_input(&committed(server, &application).await?, query));
     let removal = ColumnRemoval::Registered;
     faults
         .extend(warnings::of_removed_columns(server, &application, query, removal, deadline).await);

@@ -474,12 +474,7 @@ pub(crate) async fn sample(call: &Call, topic: &str, count: usize) -> Result<Vec
             bytes += records.byte_size();
             for record in records.iter() {
                 if record.value().is_some() && sampled.len() < count {
-                    sampled.push(RawRecord {
-                        key: record.key().map(<[u8]>::to_vec),
-                        value: record.value().map(<[u8]>::to_vec),
-                        timestamp: record.timestamp(),
-                        headers: record.headers(),
-                    });
+                    sampled.push(to_raw(record));
                 }
             }
         }
@@ -535,4 +530,13 @@ pub(crate) async fn key_placement(call: &Call, topic: &str) -> Result<KeyPlaceme
     }
 
     Ok(if keys.len() < MIN_PLACEMENT_KEYS { KeyPlacement::Unknown } else { KeyPlacement::Murmur2 })
+}
+
+fn to_raw(record: QueuedRecord<'_>) -> RawRecord {
+    RawRecord {
+        key: record.key().map(<[u8]>::to_vec),
+        value: record.value().map(<[u8]>::to_vec),
+        timestamp: record.timestamp(),
+        headers: record.headers(),
+    }
 }

@@ -22,10 +22,9 @@ use crate::server::Server;
 /// `offsets.retention.minutes`.
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(15);
 
-pub(super) async fn committed(
-    server: &Server,
-    application: &str,
-) -> Result<BTreeMap<TopicPartition, CommittedOffset>> {
+pub(crate) type CommittedOffsets = BTreeMap<TopicPartition, CommittedOffset>;
+
+pub(crate) async fn committed(server: &Server, application: &str) -> Result<CommittedOffsets> {
     Ok(server
         .context
         .clients()

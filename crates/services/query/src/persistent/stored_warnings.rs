@@ -9,11 +9,9 @@ use std::collections::BTreeMap;
 use headwater_streams::topology::OffsetMetadata;
 use jiff::Timestamp;
 
-use super::offsets::committed;
+use super::offsets::CommittedOffsets;
 use crate::engine::QueryHost;
-use crate::failure::Result;
 use crate::mutex::lock;
-use crate::server::Server;
 
 /// The time of a warning whose occurrences are not counted, such as one about ksqlDB's rules for
 /// NULL.
@@ -30,9 +28,7 @@ pub(super) fn to_commit(host: &QueryHost) -> Vec<(String, i64)> {
 pub(crate) struct StoredWarnings(BTreeMap<String, i64>);
 
 impl StoredWarnings {
-    pub(crate) async fn read(server: &Server, application: &str) -> Result<StoredWarnings> {
-        let offsets = committed(server, application).await?;
-
+    pub(crate) fn of(offsets: &CommittedOffsets) -> StoredWarnings {
         let mut warnings = BTreeMap::new();
         for metadata in offsets.values().filter_map(|it| OffsetMetadata::decode(&it.metadata)) {
             for (text, time_ms) in metadata.warnings() {
@@ -40,7 +36,7 @@ impl StoredWarnings {
                 *latest = time_ms.max(*latest);
             }
         }
-        Ok(StoredWarnings(warnings))
+        StoredWarnings(warnings)
     }
 
     pub(crate) fn has_counted(&self) -> bool {

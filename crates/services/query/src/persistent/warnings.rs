@@ -13,7 +13,7 @@ use tokio::time::{Instant, timeout_at};
 use super::StoredWarnings;
 use super::creation::is_exactly_once;
 use super::launch::closes_idle_partitions;
-use super::offsets::{committed, restored_ends};
+use super::offsets::{CommittedOffsets, committed, restored_ends};
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::Result;
@@ -144,12 +144,7 @@ pub(crate) async fn of_recreated_sources(
 
 /// The warnings about input topics that have lost records. The query's tasks commit each loss with
 /// all their later offsets, so the warnings last as long as the query.
-pub(crate) async fn of_lost_input(
-    server: &Server,
-    application: &str,
-    query: &PersistentQuery,
-) -> Result<Vec<String>> {
-    let offsets = committed(server, application).await?;
+pub(crate) fn of_lost_input(offsets: &CommittedOffsets, query: &PersistentQuery) -> Vec<String> {
     let metadata: Vec<_> =
         offsets.values().filter_map(|it| OffsetMetadata::decode(&it.metadata)).collect();
     let topics = |loss| -> BTreeSet<&str> {
@@ -172,7 +167,7 @@ pub(crate) async fn of_lost_input(
 
     let remedy = "To compute the results again, DROP them with DELETE TOPIC, and create the query \
                   and its readers again with 'auto.offset.reset' = 'earliest'.";
-    Ok(truncated.chain(deleted).map(|problem| format!("{problem} {remedy}")).collect())
+    truncated.chain(deleted).map(|problem| format!("{problem} {remedy}")).collect()
 }
 
 /// The warnings about columns that a source's schema has lost, as after a rename in a captured
@@ -229,23 +224,19 @@ pub(crate) async fn current(
 ) -> Vec<String> {
     let application = state.application(&query.id);
     let mut warnings = of_stopped_writers(server, state, query, visible);
-    let recreated = timeout_at(deadline, of_recreated_sources(server, query)).await;
-    warnings.extend(recreated.into_iter().flatten().flatten());
-    let lost = timeout_at(deadline, of_lost_input(server, &application, query)).await;
-    warnings.extend(lost.into_iter().flatten().flatten());
+    let recreated = look_up(of_recreated_sources(server, query), deadline, &mut warnings).await;
+    warnings.extend(recreated);
+
+    let offsets = look_up(committed(server, &application), deadline, &mut warnings).await;
+    warnings.extend(of_lost_input(&offsets, query));
 
     let instance = server.persistent.get(&application);
     warnings.extend(instance.iter().flat_map(|it| it.warning_counts.messages()));
-
-    let awaited = awaited_partition(server, &application, query);
-    warnings.extend(timeout_at(deadline, awaited).await.ok().flatten());
-    if let Some(instance) = server.persistent.get(&application) {
+    warnings.extend(awaited_partition(server, &offsets, query));
+    if let Some(instance) = instance {
         warnings.extend(lock(&instance.diagnostics).warnings.iter().cloned());
     }
-
-    if let Ok(Ok(stored)) = timeout_at(deadline, StoredWarnings::read(server, &application)).await {
-        warnings.extend(stored.other_than(&warnings));
-    }
+    warnings.extend(StoredWarnings::of(&offsets).other_than(&warnings));
 
     let removal = ColumnRemoval::Written;
     warnings.extend(of_removed_columns(server, &application, query, removal, deadline).await);
@@ -253,11 +244,26 @@ pub(crate) async fn current(
     warnings.into_iter().map(|warning| format!("{}: {warning}", query.id)).collect()
 }
 
+/// The result of `lookup`, or else an empty one. A failure is added to `warnings`, whereas the
+/// statement reports a passed deadline once for all queries.
+async fn look_up<T: Default>(
+    lookup: impl Future<Output = Result<T>>,
+    deadline: Instant,
+    warnings: &mut Vec<String>,
+) -> T {
+    let Ok(outcome) = timeout_at(deadline, lookup).await else { return T::default() };
+    outcome.unwrap_or_else(|failure| {
+        warnings
+            .push(format!("A check has failed, so warnings can be missing: {}", failure.message));
+        T::default()
+    })
+}
+
 /// Names the partition that is furthest behind, if it keeps windows open that the others have
 /// closed.
-async fn awaited_partition(
+fn awaited_partition(
     server: &Server,
-    application: &str,
+    offsets: &CommittedOffsets,
     query: &PersistentQuery,
 ) -> Option<String> {
     let wait_ms = query.plan.wait_within_partitions_ms()?;
@@ -268,13 +274,14 @@ async fn awaited_partition(
 
     // The time of a task is the latest among its partitions of the joined topics.
     let sources = query.plan.sources();
-    let mut offsets = committed(server, application).await.ok()?;
-    offsets.retain(|partition, _| sources.iter().any(|it| it.topic == partition.topic));
+    let offsets = offsets
+        .iter()
+        .filter(|(partition, _)| sources.iter().any(|it| it.topic == partition.topic));
 
     let mut times = BTreeMap::new();
     for (partition, offset) in offsets {
         let time = OffsetMetadata::decode(&offset.metadata).map_or(-1, |it| it.partition_time);
-        let latest = times.entry(partition.partition).or_insert((time, partition.clone()));
+        let latest = times.entry(partition.partition).or_insert((time, partition));
         if time > latest.0 {
             *latest = (time, partition);
         }

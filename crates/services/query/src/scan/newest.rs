@@ -1,9 +1,11 @@
 //! Finds the record that was last written to a topic.
 
+use std::collections::BTreeMap;
+
 use headwater_host::Clients;
 use headwater_streams::topology::RawRecord;
 
-use super::Scan;
+use super::{Scan, to_raw};
 use crate::failure::Result;
 use crate::offsets::{self, Range};
 
@@ -19,13 +21,18 @@ pub(crate) async fn newest_record(clients: &Clients, topic: &str) -> Result<Opti
     let whole = offsets::ranges(&admin, topic).await?;
 
     for mut unread in offsets::local_parts(&admin, &whole).await.into_iter().chain([whole]) {
+        let mut newest = Vec::new();
         let mut window = FIRST_WINDOW;
         while unread.iter().any(|range| range.start < range.end) {
             let ends = unread.iter_mut().map(|range| split_off_end(range, window)).collect();
-            if let Some(record) = last_in(clients, ends).await? {
-                return Ok(Some(record));
-            }
+            let found = last_by_partition(clients, ends).await?;
+            unread.retain(|range| !found.contains_key(&range.partition.partition.0));
+            newest.extend(found.into_values());
             window = window.saturating_mul(WINDOW_GROWTH);
+        }
+
+        if let Some(record) = newest.into_iter().max_by_key(|record| record.timestamp) {
+            return Ok(Some(record));
         }
     }
     Ok(None)
@@ -37,18 +44,16 @@ fn split_off_end(range: &mut Range, offsets: i64) -> Range {
     end
 }
 
-async fn last_in(clients: &Clients, ranges: Vec<Range>) -> Result<Option<RawRecord>> {
+async fn last_by_partition(
+    clients: &Clients,
+    ranges: Vec<Range>,
+) -> Result<BTreeMap<i32, RawRecord>> {
     let mut scan = Scan::open(clients, ranges, false).await?;
 
-    let mut last = None;
+    let mut last = BTreeMap::new();
     while let Some(records) = scan.next().await? {
-        if let Some(record) = records.iter().filter(|it| it.value().is_some()).last() {
-            last = Some(RawRecord {
-                key: record.key().map(<[u8]>::to_vec),
-                value: record.value().map(<[u8]>::to_vec),
-                timestamp: record.timestamp(),
-                headers: record.headers(),
-            });
+        for record in records.iter().filter(|it| it.value().is_some()) {
+            last.insert(record.partition(), to_raw(record));
         }
     }
     Ok(last)

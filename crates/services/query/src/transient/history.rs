@@ -21,6 +21,7 @@ use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
 use crate::mutex::lock;
 use crate::offsets::{self, Range};
+use crate::persistent::offsets::committed;
 use crate::persistent::{StoredWarnings, longer_topic_retention_ms};
 use crate::scan::Scan;
 use crate::server::{Call, Server};
@@ -50,8 +51,8 @@ async fn has_counted_warnings(server: &Server, application: &str, input: &Input)
         return false;
     }
 
-    let stored = timeout(COORDINATOR_WAIT, StoredWarnings::read(server, application)).await;
-    matches!(stored, Ok(Ok(stored)) if stored.has_counted())
+    let offsets = timeout(COORDINATOR_WAIT, committed(server, application)).await;
+    matches!(offsets, Ok(Ok(offsets)) if StoredWarnings::of(&offsets).has_counted())
 }
 
 impl Read {

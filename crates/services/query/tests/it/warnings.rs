@@ -136,7 +136,7 @@ fn a_used_column_that_the_latest_schema_has_lost_is_a_lasting_problem() {
 
 #[test]
 fn after_a_reverted_migration_the_newest_record_decides_which_columns_are_lost() {
-    let it = Fixture::start(&[("s", 1)]);
+    let it = Fixture::start(&[("s", 2)]);
     let register = |fields: &[&str]| {
         let fields = fields.iter().map(|name| json!({"name": name, "type": "int", "default": 0}));
         let schema = json!({"type": "record", "name": "Order", "fields": Vec::from_iter(fields)});
@@ -148,9 +148,11 @@ fn after_a_reverted_migration_the_newest_record_decides_which_columns_are_lost()
     let second = register(&["cents", "fee"]);
     register(&["amount", "fee"]);
 
-    let values = [vec![0, 0, 0, 0, second, 2, 14], vec![0, 0, 0, 0, first, 4]];
-    it.produce(values.map(|value| Record::new("s", value)));
-    it.produce((0..300).map(|_| Record { value: None, ..Record::new("s", "").with_key("gone") }));
+    // The older record ends its partition, whereas many tombstones follow the newer one.
+    it.produce([Record::new("s", vec![0, 0, 0, 0, second, 2, 14]).with_partition(0)]);
+    it.produce([Record::new("s", vec![0, 0, 0, 0, first, 4]).with_partition(1)]);
+    let tombstone = Record { value: None, ..Record::new("s", "").with_key("gone") };
+    it.produce(vec![tombstone.with_partition(1); 300]);
     it.run(
         "CREATE STREAM s (cents INT, fee INT) WITH (kafka_topic='s', value_format='AVRO');
          CREATE STREAM o AS SELECT cents, fee FROM s WHERE cents > 0;",
