@@ -225,6 +225,15 @@ impl Instance {
             && self.idle_time() >= timeout.max(2 * self.longest_pause)
     }
 
+    /// Whether a broker has refused the instance's password. Unlike a token, no request replaces it.
+    pub(crate) async fn has_outdated_password(&mut self) -> bool {
+        self.token.is_none()
+            && matches!(
+                self.consumer.run(async |consumer| consumer.has_authentication_error()).await,
+                Ok(true)
+            )
+    }
+
     /// Leaves the group if a rebalance waits for this instance. It would not help to take part
     /// instead, because the instance would get partitions without reading them.
     pub(crate) async fn leave_if_awaited(&mut self) -> Result<bool> {

@@ -106,11 +106,33 @@ impl Instances {
         self.context.clone().spawn("expire-consumers", move |stop| async move {
             while stop.run_until_cancelled(tokio::time::sleep(EXPIRY_INTERVAL)).await.is_some() {
                 self.close_idle(timeout).await;
+                self.drop_unauthenticated().await;
                 self.unblock_rebalances().await;
             }
             self.close_idle(Duration::ZERO).await;
             Ok(())
         });
+    }
+
+    /// Drops the idle instances whose passwords have changed. They would repeat their logins until
+    /// they expire, which the brokers report as a warning.
+    async fn drop_unauthenticated(&self) {
+        let slots = self.slots().clone();
+        for (id, slot) in slots {
+            let Ok(mut locked) = slot.try_lock() else { continue };
+            if let Some(instance) = locked.as_mut()
+                && instance.idle_time() >= EXPIRY_INTERVAL
+                && instance.has_outdated_password().await
+            {
+                tracing::warn!(
+                    group = id.group,
+                    instance = id.name,
+                    "closing a consumer instance whose password is no longer valid"
+                );
+                *locked = None;
+                self.slots().retain(|_, other| !Arc::ptr_eq(other, &slot));
+            }
+        }
     }
 
     /// Lets rebalances continue without the instances whose clients seem to have crashed.

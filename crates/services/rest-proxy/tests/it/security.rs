@@ -4,9 +4,9 @@ use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE_NO_PAD, Engine as _};
 use headwater_client::Admin;
 use headwater_client::admin::{
     AccessControlEntry, AclBinding, AclOperation, AclPermissionType, AclResourceType, PatternType,
-    ResourcePattern,
+    ResourcePattern, ScramAlteration,
 };
-use headwater_client::config::{Properties, properties};
+use headwater_client::config::{Properties, SaslMechanism, properties};
 use headwater_host::Options;
 use headwater_test_broker::TestBroker;
 use serde_json::Value::Null;
@@ -26,7 +26,7 @@ fn start_secured() -> Proxy {
         .set("listener.security.protocol.map", "SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT")
         .set("inter.broker.listener.name", "SASL_PLAINTEXT")
         .set("sasl.mechanism.inter.broker.protocol", "PLAIN")
-        .set("sasl.enabled.mechanisms", "PLAIN,OAUTHBEARER")
+        .set("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,OAUTHBEARER")
         .set("connections.max.reauth.ms", "60000")
         .set(
             "listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config",
@@ -170,6 +170,36 @@ fn an_instance_outlives_the_token_that_created_it() {
         assert_eq!(proxy.next_values(instance), json!([value]));
     }
     proxy.send(&format!("POST {instance}/offsets"), "", Null, 200);
+}
+
+#[test]
+fn an_idle_instance_does_not_keep_trying_an_outdated_password() {
+    fn log_in_with_new(proxy: &mut Proxy, password: &str) {
+        let properties = admin_properties(&proxy._broker);
+        let change = vec![ScramAlteration::upsert("sam", SaslMechanism::ScramSha256, password)];
+        let changed = headwater_client::run(async |runtime| {
+            Admin::from_properties(&runtime, &properties)?
+                .alter_user_scram_credentials(change)
+                .await
+        });
+        changed.unwrap().remove(0).1.unwrap();
+
+        proxy.headers = credentials(&format!("sam:{password}"));
+        headwater_testkit::wait_until("a login", || proxy.raw("GET /topics", "", "").status == 200);
+    }
+
+    let mut proxy = start_secured();
+    allow(&proxy, "User:sam", AclOperation::Read, AclResourceType::Group, "g");
+    log_in_with_new(&mut proxy, "first");
+    proxy.send("POST /consumers/g", "", json!({"name": "i"}), 200);
+
+    log_in_with_new(&mut proxy, "second");
+    let partitions = json!({"partitions": [{"topic": "t", "partition": 0}]});
+    proxy.send("POST /consumers/g/instances/i/assignments", "", partitions, 204);
+
+    headwater_testkit::wait_until("the instance's name to be free", || {
+        proxy.raw("POST /consumers/g", "", r#"{"name": "i"}"#).status == 200
+    });
 }
 
 #[test]

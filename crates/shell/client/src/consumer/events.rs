@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use headwater_base::TopicPartition;
+use headwater_base::{ErrorCode, TopicPartition};
 use headwater_runtime::Tick;
 
 use super::group::Member;
@@ -63,5 +63,12 @@ impl Consumer {
     pub fn delays_classic_rebalance(&self) -> bool {
         let member = self.core.member.as_ref().map(|group| group.borrow());
         matches!(member.as_deref(), Some(Member::Classic(it)) if it.awaits_poll())
+    }
+
+    /// Whether a later poll will report that a broker has refused the credentials.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_authentication_error(&self) -> bool {
+        self.core.state.borrow().errors.iter().any(|it| it.is(ErrorCode::SaslAuthenticationFailed))
     }
 }

@@ -162,6 +162,11 @@ fn refresh(core: &Rc<Core>, busy: &Shared, topics: BTreeSet<String>, all: bool) 
                 }
                 core.report_topic_errors(&response);
             }
+            // Without a leader, no fetch would report it.
+            Err(error) if error.is(ErrorCode::SaslAuthenticationFailed) => {
+                core.state.borrow_mut().tell(error);
+                core.arrived.notify_waiters();
+            }
             Err(error) => tracing::debug!(%error, "cannot refresh the metadata"),
         }
         core.cluster.runtime().sleep(positions::PAUSE).await;
