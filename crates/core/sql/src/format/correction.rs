@@ -63,6 +63,24 @@ impl Correction {
         Some(Correction { path: path.clone(), action: Action::Warn(warning) })
     }
 
+    /// The warning for a STRING column whose field stores a date or time as a number, as after a
+    /// migration from text.
+    pub(super) fn number_as_text(
+        written: Logical,
+        ty: &Type,
+        path: &ColumnPath,
+        schema: &str,
+    ) -> Option<Correction> {
+        let is_temporal =
+            matches!(written, Logical::Date | Logical::Time { .. } | Logical::Timestamp { .. });
+        (is_temporal && *ty == Type::String).then(|| {
+            let warning = format!(
+                "{schema} has a date or time for the STRING column {path}, which gets its number."
+            );
+            Correction { path: path.clone(), action: Action::Warn(warning) }
+        })
+    }
+
     pub fn apply(&self, row: &mut [Value], warn: impl Fn(&str)) -> Result<(), ValueError> {
         match &self.action {
             // A JSON record can have a member that its schema does not list.

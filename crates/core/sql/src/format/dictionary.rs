@@ -6,6 +6,8 @@ use std::sync::Arc;
 use hashbrown::HashTable;
 use rustc_hash::FxHasher;
 
+use super::logical::UNAVAILABLE_VALUE;
+
 /// A column with this many distinct strings gains too little from a dictionary, which is then no
 /// longer searched. The limit also bounds the cost of strings with equal hashes.
 const MAX_ENTRIES: usize = 400;
@@ -28,9 +30,12 @@ impl Dictionaries {
         Dictionaries(vec![HashTable::new(); column_count])
     }
 
-    /// The string with these bytes; `None` if they are not UTF-8.
+    /// The string with these bytes; `None` if they are not UTF-8, or if they are the marker of an
+    /// unavailable value. The general reader reports both.
     pub fn string(&mut self, column: usize, bytes: &[u8]) -> Option<Arc<str>> {
-        let allocate = || std::str::from_utf8(bytes).ok().map(Arc::from);
+        let allocate = || {
+            std::str::from_utf8(bytes).ok().filter(|_| bytes != UNAVAILABLE_VALUE).map(Arc::from)
+        };
         let strings = match self.0.get_mut(column) {
             Some(it) if it.len() < MAX_ENTRIES && bytes.len() <= MAX_STRING_BYTES => it,
             _ => return allocate(),

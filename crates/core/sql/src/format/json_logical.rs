@@ -79,9 +79,10 @@ impl JsonResolution {
                 return Some(Rewrite::Values(values.into()));
             }
             _ => {
-                let logical = shape.logical().filter(|logical| logical.changes(ty))?;
+                let logical = shape.logical()?;
+                self.corrections.extend(Correction::number_as_text(logical, ty, path, name));
                 self.corrections.extend(Correction::narrowing(logical, ty, path, name));
-                return Some(Rewrite::Scalar(logical, ty.clone()));
+                return logical.changes(ty).then(|| Rewrite::Scalar(logical, ty.clone()));
             }
         };
 

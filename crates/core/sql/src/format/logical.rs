@@ -112,6 +112,16 @@ pub(crate) fn is_implausible(value: &Value) -> bool {
     matches!(value, Value::Timestamp(YEAR_10000_MS..INFINITY_MS))
 }
 
+/// What a change event has by default in place of a large value that its update did not change.
+pub(super) const UNAVAILABLE_VALUE: &[u8] = b"__debezium_unavailable_value";
+
+pub(crate) fn is_unavailable(value: &Value) -> bool {
+    match value {
+        Value::String(text) => text.as_bytes() == UNAVAILABLE_VALUE,
+        _ => value.as_bytes() == Some(UNAVAILABLE_VALUE),
+    }
+}
+
 /// Parses the text of a record's field as a number, date or time. Besides what CAST accepts, these
 /// are Debezium's spellings: `Z` after a date or time, years with a sign, and infinities.
 pub(super) fn parse_text(text: &str, ty: &Type) -> Outcome {

@@ -145,6 +145,10 @@ impl Resolver<'_> {
                 self.name,
             ));
         }
+        if let Element::Logical(logical) = written {
+            let warning = Correction::number_as_text(logical, element_type(ty), path, self.name);
+            self.corrections.extend(warning);
+        }
 
         let decoded = match (written, element_type(ty)) {
             (Element::Logical(logical), element) if logical.changes(element) => {

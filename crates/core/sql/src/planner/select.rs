@@ -179,6 +179,7 @@ impl Planner<'_> {
         // After the subquery of a push query, WHERE does not read the columns of a source.
         let source_filter = filter.filter(|_| mode == Mode::History || !query.has_subquery());
         let inputs = self.inputs(&pipeline, &flow.subqueries, source_filter.as_ref());
+        self.warn_of_divided_sums(&pipeline);
         self.warn_of_mixed_offsets(&pipeline, &inputs);
 
         Ok(Select {

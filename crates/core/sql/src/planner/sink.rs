@@ -187,6 +187,7 @@ impl Planner<'_> {
             query = replacement(old, query, &**self.host)
                 .map_err(|refusal| with_rebuild_steps(refusal, self.catalog, name))?;
         }
+        self.warn_of_divided_sums(&query.plan.pipeline);
         if create.kind == SourceKind::Table && sink.window.is_none() {
             self.warn_of_stale_rows(&query.plan.pipeline)?;
         }

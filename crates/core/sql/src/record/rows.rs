@@ -42,6 +42,8 @@ pub(crate) struct RowReader {
     resolutions: Resolutions,
     /// The TIMESTAMP columns and fields that the query uses.
     timestamps: Vec<ColumnPath>,
+    /// The STRING and BYTES columns and fields that the query uses, in the value of a source.
+    texts: Vec<ColumnPath>,
 }
 
 /// For the format PROTOBUF_NOSR, derives a Protobuf schema from the columns and returns it with the
@@ -68,6 +70,7 @@ impl RowReader {
             object_reader: None,
             resolutions: Resolutions::new(spec, &columns, &[], host),
             timestamps: ColumnPath::default().descendants_of_type(&columns, &Type::Timestamp),
+            texts: Vec::new(),
             capacity: columns.len(),
             fit: if spec.sampled { Fit::Sampled } else { Fit::Declared },
             columns,
@@ -98,6 +101,11 @@ impl RowReader {
     /// as ROWTIME.
     pub fn for_source(mut self, used: &[bool]) -> RowReader {
         self.timestamps.retain(|path| path.is_wanted(used));
+        for ty in [Type::String, Type::Bytes] {
+            let paths = ColumnPath::default().descendants_of_type(&self.columns, &ty);
+            self.texts.extend(paths.into_iter().filter(|path| path.is_wanted(used)));
+        }
+
         RowReader {
             resolutions: Resolutions::new(&self.spec, &self.columns, used, &self.host),
             wanted: used.to_vec(),
@@ -130,6 +138,7 @@ impl RowReader {
     pub fn read(&self, field: topology::Field<'_>, bytes: &[u8]) -> Result<Row, FormatError> {
         let row = self.decode(field, bytes)?;
         self.check_timestamps(field.topic, &row);
+        self.check_texts(field.topic, &row);
         if field.part == Part::Key && bytes.starts_with(b"{\"") {
             self.check_whole_key(field.topic, bytes, &row);
         }
@@ -180,6 +189,18 @@ impl RowReader {
                     "The column {path} of the topic {topic} is after the year 9999. If its numbers \
                      are not milliseconds, declare it BIGINT and divide it, or set the connector's \
                      time.precision.mode=connect."
+                ));
+            }
+        }
+    }
+
+    /// Warns of a change event's marker for a value that PostgreSQL has not sent.
+    fn check_texts(&self, topic: &str, row: &[Value]) {
+        for path in &self.texts {
+            if path.any(row, &|value| any_element(value, &logical::is_unavailable)) {
+                self.host.count_warning(&format!(
+                    "The column {path} of the topic {topic} has a marker instead of an unchanged \
+                     value. Set REPLICA IDENTITY FULL on its table, and snapshot it again."
                 ));
             }
         }

@@ -278,6 +278,7 @@ fn every_logical_type_is_read_in_every_format() {
 
                 let is_narrower = *ty == ROUNDED || *ty == "DATE" && name.ends_with("Timestamp");
                 let expected = match stored {
+                    Int32(_) | Int64(_) if *ty == "STRING" => 2,
                     _ if !is_narrower => 0,
                     // The JSON reader reports only the first loss in a record.
                     Text(_) | VariableDecimal(..) if format.starts_with("JSON") => 1,
@@ -321,5 +322,26 @@ fn a_used_column_warns_of_what_it_loses_without_a_schema() {
             matches!(&warnings[..], [only] if only.contains("cannot hold. V: ")),
             "{warnings:?}"
         );
+    }
+}
+
+#[test]
+fn the_marker_of_an_unchanged_value_is_a_warning() {
+    let marker = Text("__debezium_unavailable_value");
+    let plain = (None, payload(marker).into_bytes());
+    for (format, (schema, value)) in [("AVRO", avro("text", marker)), ("JSON", plain)] {
+        let mut session = Session::new();
+        schema.iter().for_each(|schema| drop(session.run(&format!("schema t-value {schema}"))));
+        let record = RawRecord { key: None, value: Some(value), timestamp: 0, headers: vec![] };
+        session.world.produce("t", record).expect("no query");
+
+        session.run(&format!(
+            "CREATE STREAM s (v STRING) WITH (KAFKA_TOPIC='t', VALUE_FORMAT='{format}'); \
+             SELECT COUNT(*) FROM s;"
+        ));
+        assert_eq!(session.run("warnings"), [""; 0]);
+
+        session.run("SELECT MAX(LEN(v)) FROM s;");
+        assert!(session.run("warnings").concat().contains("REPLICA IDENTITY FULL"), "{format}");
     }
 }

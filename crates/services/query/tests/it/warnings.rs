@@ -266,3 +266,25 @@ fn a_persistent_query_warns_of_results_that_standard_sql_would_not_give() {
         assert_eq!(created.to_string().contains("loses its last row"), warns, "{created}");
     }
 }
+
+#[test]
+fn a_divided_sum_warns_where_postgresql_would_keep_the_fraction() {
+    let it = Fixture::start(&[("s", 1)]);
+    it.run("CREATE STREAM s (k STRING, big BIGINT, small INT) WITH (kafka_topic='s', value_format='JSON');");
+
+    let cases = [
+        ("SUM(big) / COUNT(*)", true),
+        ("100 * SUM(small) / SUM(big)", true),
+        ("SUM(small) / COUNT(*)", false),
+        ("MAX(big) / 2", false),
+        ("CAST(SUM(big) AS DOUBLE) / COUNT(*)", false),
+    ];
+    for (index, (expression, warns)) in cases.into_iter().enumerate() {
+        let select = format!("SELECT k, {expression} AS v FROM s GROUP BY k;");
+        let created = it.run(&format!("CREATE TABLE t{index} AS {select}")).to_string();
+        let selected = it.server.client().post("/sql/query", &select).text();
+        for response in [created, selected] {
+            assert_eq!(response.contains("drops its fraction"), warns, "{response}");
+        }
+    }
+}
