@@ -7,7 +7,7 @@ use std::collections::btree_map::Entry;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use headwater_connect_data::{ConnectError, Properties, Record, Result};
+use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::Plugin;
 use headwater_connector_api::gaps::{GapState, GapSubject, Repair, RepairOutcome, StoredGap};
 use headwater_connector_api::tables::{CapturedTable, KEYS_MOVED, NEW_TOPIC, RENAMED};
@@ -20,6 +20,7 @@ use tracing::Instrument as _;
 use crate::config::ConnectorConfig;
 use crate::former_topic::require_consumers_moved;
 use crate::java::JavaWorker;
+use crate::partial_keys::key_fields;
 use crate::pipeline::Pipeline;
 use crate::status::LiveStatus;
 use crate::store::configs::Configs;
@@ -290,10 +291,6 @@ impl Job {
         connector: &ConnectorConfig,
         tables: &[CapturedTable],
     ) -> Result<Vec<String>> {
-        let key_fields = |record: &Record| {
-            record.key.value.as_struct().map_or(1, |it| it.schema().fields().len())
-        };
-
         let mut pipeline = Pipeline::new(&self.worker.config, connector)?;
         let mut names = Vec::new();
         for table in tables.iter().filter(|table| key_fields(&table.blank) > 1) {
@@ -391,7 +388,7 @@ impl Verified {
 
 #[cfg(test)]
 mod tests {
-    use headwater_connect_data::SchemaAndValue;
+    use headwater_connect_data::{Record, SchemaAndValue};
 
     use super::*;
 

@@ -49,6 +49,7 @@ mod leader;
 mod lifecycle;
 mod local_registry;
 mod loggers;
+mod partial_keys;
 mod pipeline;
 mod rest;
 mod retry;

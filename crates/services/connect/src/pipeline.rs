@@ -16,6 +16,7 @@ use tokio::task::coop::consume_budget;
 use crate::config::ConnectorConfig;
 use crate::converters::{self, Class, Part, TaskConverter};
 use crate::encoded::{EncodedRecord, EncodedRecords, Span};
+use crate::partial_keys::{PartialKeys, primary_key_columns};
 use crate::settings::WorkerConfig;
 use crate::substitutions::{KEEPING_NULLS, Substitutions, may_have_replaced_null};
 
@@ -47,6 +48,7 @@ pub(crate) struct Pipeline {
     header: TaskConverter,
     /// `None` outside a task.
     substitutions: Option<Substitutions>,
+    partial_keys: Option<PartialKeys>,
     /// A value converter that keeps nulls, if a sink task's own replaces them by default.
     exact_value: Option<TaskConverter>,
 }
@@ -80,6 +82,7 @@ impl Pipeline {
             value: converter(Part::Value)?,
             header: converter(Part::Header)?,
             substitutions: None,
+            partial_keys: None,
             exact_value: None,
         })
     }
@@ -105,6 +108,7 @@ impl Pipeline {
 
         Ok(Self {
             substitutions: Some(substitutions),
+            partial_keys: PartialKeys::new(connector.properties(), context),
             exact_value: exact_value.transpose()?,
             ..pipeline
         })
@@ -237,6 +241,7 @@ impl Pipeline {
     fn transform(&mut self, record: Record) -> StageResult<Option<Record>> {
         let exact = self.substitutions.as_mut().and_then(|it| it.exactly_transformed(&record));
         let truncate = self.substitutions.as_ref().and_then(|it| it.gap_if_dropped(&record));
+        let key_columns = self.partial_keys.as_ref().and_then(|_| primary_key_columns(&record));
         let transformed = self.transforms.apply(record).map_err(|(class, error)| StageError {
             stage: "TRANSFORMATION",
             class,
@@ -252,6 +257,11 @@ impl Pipeline {
             (&self.substitutions, &transformed, truncate)
         {
             substitutions.report(gap);
+        }
+        if let (Some(partial_keys), Some(record), Some(columns)) =
+            (&mut self.partial_keys, &transformed, key_columns)
+        {
+            partial_keys.check(columns, record);
         }
         Ok(transformed)
     }

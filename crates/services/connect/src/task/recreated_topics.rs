@@ -1,5 +1,6 @@
 //! Reports a gap if a topic that a connector writes or reads is deleted and created again, or
-//! if a topic to which a source writes keys gets more partitions or another format of keys.
+//! if a topic to which a source writes keys gets more partitions or another format of keys. For a
+//! sink, a topic that a restore or a mirror has replaced is a gap too.
 //!
 //! A source's offsets do not depend on its topics, and the brokers delete a sink's offsets with the
 //! topic. So the worker stores the id of each topic, and compares it with the present one.
@@ -150,6 +151,25 @@ pub(super) fn report(context: &Context, plugin: Plugin, topic: &str, new_id: Uui
     }
 }
 
+/// Reports that a sink now reads a copy of `topic`. Its offsets were copied too, so nothing tells
+/// how far it had read the original.
+fn report_restored(context: &Context, topic: &str, new_id: Uuid) {
+    let cause = format!(
+        "The topic {topic} was restored or mirrored, and the connector may have read records that \
+         the copy lacks."
+    );
+    let gap = Gap::new(GapSubject::Topic(topic.to_owned()), "topic-restored", cause)
+        .at(format_args!("topic id {new_id}"))
+        .with_remedy(
+            "If the copy is complete, as after a switch-over, acknowledge this gap. Otherwise \
+             compare the destination with the topic, or empty it and reset the connector's offsets.",
+        );
+
+    if is_new(&gap, context) {
+        context.report_gap(gap);
+    }
+}
+
 /// The topics of which `topic` is an exact copy. Without DESCRIBE_CONFIGS a copy counts as a
 /// recreated topic, as it does for a consumer.
 pub(super) async fn origins_of(
@@ -249,11 +269,9 @@ impl Checker {
         let connector = self.context.connector_name();
         let known = self.worker.offsets.known_topics(connector).await?;
 
-        // The first task also checks the topics to which nothing is written at present.
-        let has_idle_topics =
-            matches!(self.plugin, Plugin::Source(_)) && self.context.task_id() == 0;
+        // The first task also checks the topics that have no new records at present.
         let mut names = BTreeSet::from_iter(self.used.keys().cloned());
-        names.extend(known.keys().filter(|_| has_idle_topics).cloned());
+        names.extend(known.keys().filter(|_| self.context.task_id() == 0).cloned());
         if names.is_empty() {
             return Ok(true);
         }
@@ -277,6 +295,23 @@ impl Checker {
                 continue;
             }
 
+            if let Some(earlier) = earlier
+                && matches!(self.plugin, Plugin::Sink(_))
+                && earlier.topic_id != topic.topic_id
+            {
+                if earlier.offsets_topic_id != offsets_topic_id
+                    || self.is_copy(name, earlier).await?
+                {
+                    report_restored(&self.context, name, *id);
+                    changed.insert(name.clone(), topic);
+                    continue;
+                }
+                // The sink may no longer subscribe to the topic.
+                if !self.used.contains_key(name) {
+                    continue;
+                }
+            }
+
             let earlier = earlier.filter(|it| it.offsets_topic_id == offsets_topic_id);
             if let Some(earlier) = earlier.filter(|it| it.topic_id == topic.topic_id) {
                 // A broker with older metadata can still report the earlier number.
@@ -290,9 +325,7 @@ impl Checker {
                     self.has_new_partitions.fetch_or(has_grown, Ordering::SeqCst);
                     self.context.report_gap(gap);
                 }
-            } else if let Some(earlier) = earlier
-                && !self.reads_copy_of(name, earlier).await?
-            {
+            } else if earlier.is_some() {
                 report(&self.context, self.plugin, name, *id);
             }
             changed.insert(name.clone(), topic);
@@ -325,14 +358,9 @@ impl Checker {
         })
     }
 
-    /// Whether a sink reads an exact copy of the earlier topic, in which its offsets stay valid.
-    async fn reads_copy_of(&self, topic: &str, earlier: &KnownTopic) -> Result<bool> {
-        let Some(id) =
-            earlier.topic_id.parse().ok().filter(|_| matches!(self.plugin, Plugin::Sink(_)))
-        else {
-            return Ok(false);
-        };
-
+    /// Whether `topic` is an exact copy of the earlier topic, in which a sink's offsets stay valid.
+    async fn is_copy(&self, topic: &str, earlier: &KnownTopic) -> Result<bool> {
+        let Ok(id) = earlier.topic_id.parse() else { return Ok(false) };
         Ok(is_copy_of(&origins_of(&self.admin, topic).await.map_err(connect_error)?, id))
     }
 }

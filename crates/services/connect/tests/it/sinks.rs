@@ -1,7 +1,7 @@
 //! Tests of sink tasks that write only part of a batch, or whose consumer positions have become
 //! invalid, and of consumers whose topic a rename has ended.
 
-use headwater_client::admin::NewTopic;
+use headwater_client::admin::{NewTopic, TopicOrigins};
 use headwater_client::shared::{SharedConsumer, SharedProducer};
 use headwater_client::{PartitionIndex, Record, TopicPartition};
 use headwater_connector_api::Fields;
@@ -209,4 +209,59 @@ fn the_gap_of_a_rename_stays_open_while_a_consumer_reads_only_the_former_topic()
     // The repair now reaches the verification, which this source does not support.
     commit("present");
     repair_fails_with("can be verified");
+}
+
+#[test]
+fn a_restored_topic_is_a_gap_even_without_a_new_record() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    let admin = admin(&broker);
+    produce(&broker, "t", &["after the backup"]);
+    let id = block_on(admin.describe_topic("t")).unwrap().id;
+    worker.put_sink("restored", "t", json!({}));
+    eventually(
+        || {
+            committed_values(&broker, "_headwater-connect-offsets")
+                .concat()
+                .contains(&id.to_string())
+        },
+        true,
+    );
+
+    worker.ask("PUT /connectors/restored/stop");
+    eventually(|| block_on(admin.describe_group("connect-restored")).unwrap().members.len(), 0);
+    block_on(admin.delete_topic("t")).unwrap();
+    let origins = TopicOrigins::default().of_copy(id, &[0]).to_string();
+    let configs = vec![(TopicOrigins::SETTING.to_owned(), Some(origins))];
+    block_on(admin.create_topic(NewTopic { configs, ..NewTopic::new("t") })).unwrap();
+
+    worker.ask("PUT /connectors/restored/resume");
+    eventually(|| open_gaps(&worker, "restored", &["kind"]), json!([["topic-restored"]]));
+}
+
+#[test]
+fn a_transform_that_shortens_a_primary_key_is_a_gap() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    let producer = SharedProducer::builder(broker.bootstrap_servers()).build().unwrap();
+    for (topic, columns) in [("simple", &["id"][..]), ("composite", &["id", "tenant"])] {
+        let fields = Vec::from_iter(columns.iter().map(|it| json!({"field": it, "type": "int32"})));
+        let schema = json!({"type": "struct", "name": format!("{topic}.Key"), "fields": fields});
+        let key = json!({"schema": schema, "payload": {"id": 1, "tenant": 2}}).to_string();
+        block_on(admin(&broker).create_topic(NewTopic::new(topic))).unwrap();
+        block_on(producer.send(Record::new(topic, "row").with_key(key))).unwrap();
+    }
+
+    let settings = json!({
+        "key.converter": "JsonConverter",
+        "transforms": "id",
+        "transforms.id.type": "org.apache.kafka.connect.transforms.ExtractField$Key",
+        "transforms.id.field": "id",
+    });
+    worker.put_sink("shortened", "simple,composite", settings);
+    eventually(|| stored("shortened").len(), 2);
+    eventually(
+        || open_gaps(&worker, "shortened", &["subject", "kind"]),
+        json!([["composite", "partial-key"]]),
+    );
 }
