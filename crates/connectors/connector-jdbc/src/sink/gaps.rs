@@ -73,6 +73,30 @@ pub(super) fn outdated_default(source: &SinkRecord, table: &TableName, column: &
     .with_remedy(SOURCE_REPAIR)
 }
 
+pub(super) fn dropped_table(source: &SinkRecord, table: &TableName) -> Gap {
+    let cause = format!("The table {table} was dropped or renamed, so it lacks the earlier rows.");
+    gap(
+        GapSubject::Table(table.to_string()),
+        "table-dropped",
+        cause,
+        &source.partition,
+        source.offset,
+    )
+    .with_remedy("To write the rows again, stop the connector and reset its offsets.")
+}
+
+/// This gap has no position, so an operator whose shorter key is unique acknowledges it once.
+pub(super) fn partial_key(table: &TableName, setting: &str) -> Gap {
+    let cause = format!(
+        "{setting} omits a field of the records' key, so different keys can replace each other's \
+         rows in {table}."
+    );
+    Gap::new(GapSubject::Table(table.to_string()), "partial-key", cause).with_remedy(
+        "If the shorter key is unique, acknowledge this gap. Otherwise write a new table with the \
+         whole key.",
+    )
+}
+
 /// This gap has no position, so an operator who accepts the rounding acknowledges it once.
 pub(super) fn rounded_values(table: &TableName, column: &str) -> Gap {
     let cause = format!(

@@ -6,9 +6,9 @@ use headwater_database::{Connection, TableName};
 use tracing::info;
 
 use super::catalog::{Definition, cascade_warning};
-use super::gaps::outdated_default;
+use super::gaps::{outdated_default, partial_key};
 use super::mapping::{Field, Mapping, fields};
-use super::settings::Settings;
+use super::settings::{InsertMode, KeyMode, Settings};
 use super::tables::Tables;
 
 /// The maximum number of record schemas whose field-to-column mappings are cached for one
@@ -64,6 +64,11 @@ impl Target {
         Ok(Self { table, definition, batch, mappings: Vec::new(), additions: Vec::new() })
     }
 
+    /// Whether the table existed when its definition was last read.
+    pub(super) fn exists(&self) -> bool {
+        !self.definition.columns.is_empty()
+    }
+
     /// The cached mapping for the schemas of a record.
     pub(super) fn mapping(
         &self,
@@ -88,6 +93,9 @@ impl Target {
         let fields = fields(record, row, settings)?;
         for addition in self.additions.iter().filter(|it| it.is_contradicted(source, &fields)) {
             context.report_gap(outdated_default(source, &self.table, &addition.column));
+        }
+        if merges_keys(record, &fields, settings) {
+            context.report_gap(partial_key(&self.table, settings.flavor.key_fields()));
         }
 
         if let Some(table) = tables.find(connection, &self.table, settings).await?
@@ -122,7 +130,7 @@ impl Target {
         settings: &Settings,
     ) -> Result<()> {
         let definition = Definition::read(connection, &self.table).await?;
-        if definition != self.definition && !self.definition.columns.is_empty() {
+        if definition != self.definition && self.exists() {
             info!(table = %self.table, "the target table's definition has changed");
             self.mappings.clear();
             *connection = Connection::open(&settings.database).await?;
@@ -130,4 +138,12 @@ impl Target {
         self.definition = definition;
         Ok(())
     }
+}
+
+/// Whether records with different keys can write the same row. An insert would fail instead.
+fn merges_keys(record: &Record, fields: &[Field], settings: &Settings) -> bool {
+    let key_columns = fields.iter().filter(|field| field.is_key).count();
+    settings.key_mode == KeyMode::RecordKey
+        && settings.insert_mode != InsertMode::Insert
+        && record.key.value.as_struct().is_some_and(|key| key.schema().fields().len() > key_columns)
 }

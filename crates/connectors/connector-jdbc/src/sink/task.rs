@@ -17,7 +17,9 @@ use tracing::info;
 use super::catalog::has_independent_rows;
 use super::deferral::Deferral;
 use super::event::{Event, SOURCE_FIELD, table_name};
-use super::gaps::{coerced_values, rounded_values, unordered_truncate, unresolved_tombstone};
+use super::gaps::{
+    coerced_values, dropped_table, rounded_values, unordered_truncate, unresolved_tombstone,
+};
 use super::losses::Losses;
 use super::mapping::Change;
 use super::plan::{may_move, plan};
@@ -164,7 +166,11 @@ impl Task {
             }
         };
         if std::mem::replace(&mut target.batch, self.batch) != self.batch {
+            let existed = target.exists();
             target.refresh(connection, settings).await?;
+            if existed && !target.exists() {
+                context.report_gap(dropped_table(source, &target.table));
+            }
         }
 
         let row = event.row();

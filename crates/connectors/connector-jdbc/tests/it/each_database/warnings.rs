@@ -8,8 +8,8 @@ use headwater_connector_jdbc::JdbcSource;
 use headwater_database::Dialect;
 use tokio::time::{sleep, timeout};
 
-use super::evolution::{event, required, start};
-use super::sink::{DEBEZIUM, put};
+use super::evolution::{event, gap_kinds, required, start};
+use super::sink::{DEBEZIUM, put, typed};
 use super::{context, databases, properties};
 
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -66,4 +66,34 @@ async fn a_batch_that_waits_for_a_lock_is_shown_until_it_is_written() {
     assert_eq!(blocked(), Some(0));
     assert!(context.report().warnings.concat().contains("may hold locks"));
     assert_eq!(database.rows("SELECT t FROM locked").await, ["new"]);
+}
+
+#[tokio::test]
+async fn a_table_that_is_dropped_under_the_sink_is_a_gap() {
+    for mut database in databases("dropped_target").await {
+        let (mut task, context) = start(&database, DEBEZIUM).await;
+        let write = |id| vec![event("dropped_target", "c", id, vec![required("t", "a")])];
+        put(&mut *task, write(1)).await;
+        put(&mut *task, write(2)).await;
+        assert_eq!(gap_kinds(&context), [""; 0]);
+
+        database.run("DROP TABLE dropped_target").await;
+        put(&mut *task, write(3)).await;
+        assert_eq!(gap_kinds(&context), ["table-dropped"]);
+    }
+}
+
+#[tokio::test]
+async fn key_columns_that_omit_a_field_of_the_key_are_a_gap() {
+    for (columns, expected) in [("a,b", &[][..]), ("a", &["partial-key"])] {
+        for database in databases("partial_key").await {
+            let settings = format!("{DEBEZIUM}; primary.key.fields={columns}");
+            let (mut task, context) = start(&database, &settings).await;
+
+            let mut record = event("partial_key", "c", 1, vec![required("t", "a")]);
+            record.key = typed("Key", vec![required("a", "1"), required("b", "2")]).into();
+            put(&mut *task, vec![record]).await;
+            assert_eq!(gap_kinds(&context), expected);
+        }
+    }
 }
