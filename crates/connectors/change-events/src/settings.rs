@@ -9,6 +9,7 @@ use headwater_connector_api::Context;
 use crate::definitions::{
     EventsConfig, FailureMode, IncrementalConfig, KafkaSignalConfig, SkippedOperations,
 };
+use crate::gaps::unrepresentable_values;
 use crate::mappers::Mappers;
 use crate::patterns::{Filter, Patterns, topic_name};
 
@@ -115,7 +116,8 @@ impl ConversionFailures {
             Self::Fail => return Err(ConnectError::fatal(format!("{cause}.{advice}"))),
             Self::Warn(context) => {
                 context.add_to_gauge(headwater_connector_api::tables::UNREPRESENTABLE_VALUES, 1);
-                context.warn(format!("{cause}, and was written as null.{advice}"))
+                let cause = format!("{cause}, and was written as null.{advice}");
+                context.report_gap(unrepresentable_values(table, column, cause));
             }
             Self::Skip => {}
         }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use headwater_change_events::fingerprints::{key_fingerprint, representation};
+use headwater_change_events::gaps::unrepresentable_values;
 use headwater_change_events::{
     Change, ColumnDescription, ColumnRules, ConversionFailures, KeyedRow, Mapper, envelope_schema,
 };
@@ -179,11 +180,14 @@ impl Table {
     #[cold]
     fn count_loss(&self, column: usize, loss: &str) {
         self.context.add_to_gauge(UNREPRESENTABLE_VALUES, 1);
-        self.context.warn(format!(
+
+        let name = &self.definition.columns[column].name;
+        let cause = format!(
             "Values of {}.{} {loss}, and run headwater connectors verify with --repair. The gauge \
              {UNREPRESENTABLE_VALUES} counts them.",
-            self.id, self.definition.columns[column].name
-        ));
+            self.id, name
+        );
+        self.context.report_gap(unrepresentable_values(&self.id, name, cause));
     }
 
     fn project(&self, projection: &Projection, row: &[Cell<'_>]) -> Result<Struct> {

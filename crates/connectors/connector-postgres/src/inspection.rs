@@ -19,7 +19,7 @@ pub const TOAST_WARNING: &str =
 /// Checks for tables that cannot be captured reliably. Each entry has the connector setting to
 /// report, a query for the affected table OIDs and optionally column names, and the message that
 /// precedes their list.
-const CHECKS: [(&str, &str, &str); 5] = [
+const CHECKS: [(&str, &str, &str); 6] = [
 ("database.user", "SELECT oid FROM pg_class WHERE relrowsecurity AND row_security_active(oid)",
 "Unless the user has BYPASSRLS, snapshots fail on tables with row-level security"),
 ("message.key.columns", "SELECT indrelid FROM pg_index WHERE indisprimary AND NOT indimmediate",
@@ -32,6 +32,10 @@ const CHECKS: [(&str, &str, &str); 5] = [
  have NULL in"),
 ("column.exclude.list", "SELECT attrelid, attname FROM pg_attribute WHERE atttypid = 'varbit'::regtype",
 "Events do not have the length of a varbit value, so its leading zeros are lost in"),
+// The modifier of `char(n)` is n + 4.
+("column.exclude.list", "SELECT attrelid, attname FROM pg_attribute WHERE atttypid = 'bpchar'::regtype AND atttypmod > 5",
+"Events have the trailing spaces that PostgreSQL ignores in a shorter char(n) value, so a consumer \
+ must trim them before it compares"),
 ("table.include.list", "SELECT DISTINCT inhparent FROM pg_inherits JOIN pg_class c ON c.oid = \
                         inhparent WHERE relkind = 'r'",
 "Rows of child tables are in the snapshot of their parent, but their changes go only to their own \

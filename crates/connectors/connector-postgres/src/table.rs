@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use headwater_change_events::fingerprints::representation;
+use headwater_change_events::gaps::unrepresentable_values;
 use headwater_change_events::{
     ColumnDescription, ColumnRules, ConversionFailures, Mapper, envelope_schema,
 };
@@ -210,11 +211,13 @@ impl Table {
     fn count_approximation(&self, column: &ColumnDefinition) {
         self.context.add_to_gauge("approximated_intervals", 1);
         self.context.add_to_gauge(UNREPRESENTABLE_VALUES, 1);
-        self.context.warn(format!(
+
+        let cause = format!(
             "Intervals of {}.{} have months or years, which events count as 30.4375 days a month. \
              The gauge approximated_intervals counts them. Set interval.handling.mode=string.",
             self.id, column.name
-        ));
+        );
+        self.context.report_gap(unrepresentable_values(&self.id, &column.name, cause));
     }
 
     #[cold]

@@ -75,7 +75,7 @@ async fn later_constraints_do_not_change_earlier_events() {
 #[ignore = "needs PostgreSQL"]
 async fn unreliable_keys_and_values_are_reported() {
     let schema = format!(
-        "{ITEMS} CREATE TABLE t (id int PRIMARY KEY DEFERRABLE, bits varbit(8), at date DEFAULT now());
+        "{ITEMS} CREATE TABLE t (id int PRIMARY KEY DEFERRABLE, bits varbit(8), code char(8), at date DEFAULT now());
         ALTER TABLE t REPLICA IDENTITY FULL"
     );
     let settings = [
@@ -88,8 +88,13 @@ async fn unreliable_keys_and_values_are_reported() {
         .sql("INSERT INTO items VALUES (1, 0, repeat('x', 3000)); UPDATE items SET n = 1")
         .await;
     task.catch_up(&mut database).await;
-    for words in ["deferrable", "public.t.bits", "ignore.default.for.nullables=true", "placeholder"]
-    {
+    for words in [
+        "deferrable",
+        "public.t.bits",
+        "public.t.code",
+        "ignore.default.for.nullables=true",
+        "placeholder",
+    ] {
         assert!(task.warnings().contains(words), "{words}: {}", task.warnings());
     }
 }

@@ -116,6 +116,7 @@ async fn what_events_cannot_show_is_reported() {
     {
         assert!(task.warnings().contains(words), "{}", task.warnings());
     }
+    assert!(task.context.open_gaps().iter().any(|it| it.gap.kind == "unrepresentable-values"));
     drop(task);
     database.set("event.converting.failure.handling.mode", "fail");
     database.sql("INSERT INTO t VALUES (1, 'NaN')").await;
