@@ -1,6 +1,7 @@
 //! Tests that a node keeps its controller port across restarts, because the other voters connect to
 //! that port.
 
+use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 
 use crate::node::{Node, TestDir, log_of};
@@ -25,11 +26,25 @@ fn controller(folder: &TestDir) -> SocketAddr {
     panic!("no controller in {}", log_of(folder));
 }
 
+/// Stops the node while it has a connection on `address`. That connection stays in TIME_WAIT, so the
+/// system does not give the port to another test before the next start.
+fn stop_and_reserve(node: Node, address: SocketAddr) {
+    const API_VERSIONS: [u8; 14] = [0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 0, 0];
+
+    // A connection that the node has not accepted would be reset instead.
+    let mut connection = TcpStream::connect(address).unwrap();
+    connection.write_all(&API_VERSIONS).unwrap();
+    connection.read_exact(&mut [0]).unwrap();
+
+    node.stop();
+    connection.read_to_end(&mut Vec::new()).unwrap();
+}
+
 /// Starts and stops the node, and returns its controller address.
 fn started(folder: &TestDir) -> SocketAddr {
     let node = Node::start(folder);
     let address = controller(folder);
-    node.stop();
+    stop_and_reserve(node, address);
     address
 }
 
@@ -61,7 +76,7 @@ fn a_port_that_another_program_took_is_given_up_for_a_new_one() {
     assert!(said.contains(&format!("before={}", first.port())), "{said}");
     let second =
         said.split(" port=").nth(1).and_then(|rest| rest.split_whitespace().next()).unwrap();
-    node.stop();
+    stop_and_reserve(node, SocketAddr::new(first.ip(), second.parse().unwrap()));
     drop(taken);
     assert_eq!(started(&folder).port().to_string(), second, "the new one stays");
 }
