@@ -137,12 +137,14 @@ pub async fn start_with(
     broker.give_producer_ids_to_transactions();
 
     if config.roles.controller {
-        registration::register_controller(&broker, &config, &bound).await?;
+        let registered = registration::register_controller(&broker, &config, &bound).await;
+        registration::or_quorum_failure(registered, runtime, &mut quorum).await?;
     }
     // Register as a broker and prepare partitions only with the broker role. A controller-only node
     // has no partitions, and must not touch directories left by a former broker role.
     if config.roles.broker {
-        tasks.0.push(registration::register_broker(&broker, &config, &bound).await?);
+        let registered = registration::register_broker(&broker, &config, &bound).await;
+        tasks.0.push(registration::or_quorum_failure(registered, runtime, &mut quorum).await?);
         tasks.0.extend(housekeeping::spawn_lazy_syncs(&storage));
         partitions::settle(&broker).await;
     }

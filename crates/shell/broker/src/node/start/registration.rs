@@ -36,6 +36,8 @@ const REGISTER_AGAIN: Duration = Duration::from_millis(500);
 const LOST_PER_REQUEST: usize = 2_000;
 /// How long a single node waits for its own metadata to show it as unfenced.
 const IMAGE_WAIT: Duration = Duration::from_secs(10);
+/// How long a failed registration waits for the end of a quorum task that may have caused it.
+const QUORUM_END_WAIT: Duration = Duration::from_secs(1);
 
 /// Waits until the node has the cluster's metadata. A broker-only node must find a controller
 /// within `initial.broker.registration.timeout.ms`, as in Kafka; catching up then has no time
@@ -52,6 +54,21 @@ pub(super) async fn catch_up(
         return Err(NodeError::NoController(patience));
     }
     quorum.activated().await.map_err(NodeError::Quorum)
+}
+
+/// Replaces the error of a registration by that of the quorum task, if the task has failed. Its
+/// pending requests only learn that the controller is not active.
+pub(super) async fn or_quorum_failure<T>(
+    registered: Result<T, NodeError>,
+    runtime: &Runtime,
+    quorum: &mut RunningQuorum,
+) -> Result<T, NodeError> {
+    if registered.is_err()
+        && let Ok(Ok(Err(cause))) = runtime.timeout(QUORUM_END_WAIT, &mut quorum.task).await
+    {
+        return Err(NodeError::Quorum(cause));
+    }
+    registered
 }
 
 /// Registers the broker with the controller and waits until it is unfenced, after which it leads
