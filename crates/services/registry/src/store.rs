@@ -182,17 +182,26 @@ impl Store {
         self.is_obsolete.load(Ordering::Acquire)
     }
 
-    /// Reads the schemas topic to its end and returns the registry state, which then includes all
-    /// acknowledged writes. Returns the cached state if the brokers do not respond in time.
-    pub(crate) async fn refreshed(&self) -> Arc<Registry> {
+    /// Reads the schemas topic to its end, and returns whether that has succeeded in time. The state
+    /// then includes all acknowledged writes.
+    pub(crate) async fn refresh(&self) -> bool {
         let paused_until =
             || self.refresh_paused_until.lock().unwrap_or_else(PoisonError::into_inner);
-        if Instant::now() >= *paused_until() {
-            match tokio::time::timeout(REFRESH_TIMEOUT, self.log.read_to_end()).await {
-                Ok(outcome) => outcome.unwrap_or_else(|error| self.note(&error)),
-                Err(_) => *paused_until() = Instant::now() + REFRESH_TIMEOUT,
-            }
+        if Instant::now() < *paused_until() {
+            return false;
         }
+
+        let Ok(outcome) = tokio::time::timeout(REFRESH_TIMEOUT, self.log.read_to_end()).await
+        else {
+            *paused_until() = Instant::now() + REFRESH_TIMEOUT;
+            return false;
+        };
+        outcome.inspect_err(|error| self.note(error)).is_ok()
+    }
+
+    /// The state after [`Store::refresh`], which is the cached one if the brokers do not respond.
+    pub(crate) async fn refreshed(&self) -> Arc<Registry> {
+        self.refresh().await;
         self.snapshot()
     }
 

@@ -186,9 +186,18 @@ impl Call {
         let state = self.instance.store().await?.snapshot();
         match query(&state).map_err(Failure::from) {
             Err(failure) if failure.is_not_found() => {
-                let state = self.latest().await?;
-                let found = query(&state)?;
-                Ok((state, found))
+                let store = self.instance.store().await?;
+                let is_current = store.refresh().await;
+                let state = store.snapshot();
+
+                match query(&state) {
+                    // A consumer would take 404 for a bad record, whereas it retries this error.
+                    Err(_) if !is_current => Err(Failure::timeout(
+                        "This instance does not know the schema, and cannot read the schemas topic \
+                         to its end.",
+                    )),
+                    found => Ok((state, found?)),
+                }
             }
             found => Ok((state, found?)),
         }

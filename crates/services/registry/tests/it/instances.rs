@@ -135,3 +135,17 @@ fn an_instance_yields_to_another_implementation() {
     registry.register("after", "after").ok();
     assert!(registry.is_leader());
 }
+
+#[test]
+fn an_instance_without_its_brokers_does_not_deny_that_an_id_exists() {
+    let broker = TestBroker::start().unwrap();
+    let registry = Instance::open(&options(broker.bootstrap_servers()));
+    assert_eq!(registry.register("s", "a").ok()["id"], 1);
+
+    drop(broker);
+    registry.get("/schemas/ids/1").ok();
+    // The second request falls into the pause after the failed read.
+    for _ in 0..2 {
+        assert_eq!(registry.get("/schemas/ids/2").body["error_code"], 50002);
+    }
+}
