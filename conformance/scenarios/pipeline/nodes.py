@@ -21,8 +21,8 @@ from harness.processes import Process, end_process
 from harness.results import eventually, must
 
 WAIT_S = 120
-# The doctor warns unless a disk has room for a week of the load, about 100 MiB a day.
-DISK_SIZE = "1g"
+# The doctor warns unless a disk has room for 14 days of the load, about 100 MiB a day.
+DISK_SIZE = "2g"
 SEGMENT_BYTES = 1 << 20
 # The settings of the production checklist, few partitions, and segments that roll and are compacted within a run.
 SETTINGS = ["auto.create.topics.enable=false", "headwater.failover.timeout.ms=2000", "leader.imbalance.check.interval.seconds=5",

@@ -259,11 +259,16 @@ class Migrations:
     def skipped_event(self) -> None:
         """The converter may not register the table's new schema, and the source tolerates that."""
         self.worker.stop_connector("users")
+        # Until the task's configuration is removed, a resumed task starts with its former settings, and registers the schema.
+        eventually(lambda: must(not self.worker.request("GET", "/connectors/users/tasks"), "the task is still configured"), PATIENCE_S)
+        schemas = self.schema_count()
+
         self.worker.put("users", self.source | {"errors.tolerance": "all", "value.converter.auto.register.schemas": "false"})
         self.worker.request("PUT", "/connectors/users/resume")
         self.database.sql("ALTER TABLE app.users ADD late int; UPDATE app.users SET late = 1")
 
         def is_reported() -> None:
+            must(self.schema_count() == schemas, "the task has registered the schema")
             gaps = self.worker.request("GET", "/connectors/users/gaps")["gaps"]
             must(any(gap["kind"] == "skipped-events" and gap["state"] == "OPEN" for gap in gaps), str(gaps))
         eventually(is_reported, PATIENCE_S)
