@@ -212,12 +212,14 @@ fn slow_clients_do_not_affect_others() {
     // Close the slow connections, and check that they no longer count against the connection limit.
     // The node may accept the next connection before it notices that they were closed.
     drop(slow);
+    let closed_at = std::time::Instant::now();
     let answer = headwater_testkit::wait_for("a connection within the limit", || {
         let mut stream = TcpStream::connect(address).unwrap();
         write!(stream, "GET /health HTTP/1.1\r\nHost: {address}\r\n\r\n").ok()?;
         std::io::read_to_string(stream).ok().filter(|answer| !answer.is_empty())
     });
     assert!(answer.starts_with("HTTP/1.1 200"), "{answer}");
+    assert!(closed_at.elapsed() < Duration::from_secs(5), "closed connections kept their places");
 }
 
 #[test]
