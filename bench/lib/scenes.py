@@ -137,7 +137,7 @@ class Bench:
 
     def loads(self, broker, rows):
         passes = ["warm-up", *(f"round {number} of {self.options.rounds}" for number in range(1, self.options.rounds + 1))]
-        if self.subject == "headwater" and not self.options.against and profiles.works():
+        if self.subject == "headwater" and self.options.profile and not self.options.against and profiles.works():
             passes.append("profile")
         for number, name in enumerate(passes):
             topics = []
