@@ -84,7 +84,8 @@ pub(crate) enum Fit {
     /// an error, and unused fields are not checked. A value that its column would distort is an
     /// error too, after which the record is read as [`Fit::Distorting`].
     Sampled,
-    /// Like [`Fit::Sampled`], but a DOUBLE rounds large integers, and a STRING takes numbers.
+    /// Like [`Fit::Sampled`], but a DOUBLE rounds large integers, a STRING takes numbers, and a
+    /// column takes one of several keys that differ only in case.
     Distorting,
     /// Column types were inferred from sample records, and any JSON value or field that would have
     /// changed those types is an error.
@@ -98,6 +99,10 @@ impl Fit {
             Fit::Sampled => Fit::Distorting,
             _ => self,
         }
+    }
+
+    fn refuses_distortion(self) -> bool {
+        matches!(self, Fit::Sampled | Fit::Strict)
     }
 
     fn is_inferred(self) -> bool {
@@ -203,7 +208,7 @@ pub(crate) fn scalar(raw: &str, Seed { ty, fit }: Seed<'_>) -> Outcome {
     match (raw.as_bytes()[0], ty) {
         (b'n', _) => Ok(Value::Null),
         _ if fit == Fit::Strict && !is_inferred_as(raw, ty) => Err(cast::invalid(raw, ty)),
-        _ if matches!(fit, Fit::Sampled | Fit::Strict)
+        _ if fit.refuses_distortion()
             && let Some(distortion) = distortion(raw, ty) =>
         {
             Err(ValueError::mismatch(distortion))
@@ -355,6 +360,10 @@ impl Fields<'_> {
             if let Some(index) =
                 find_field(self.fields, &name, 0).filter(|index| !self.skips(*index))
             {
+                if chosen[index].is_some() && self.fit.refuses_distortion() {
+                    return None;
+                }
+
                 let precedence = (self.fields[index].name == name, value.get().as_ptr().addr());
                 chosen[index] = Some((precedence, value.get())).max(chosen[index]);
             }
@@ -409,6 +418,7 @@ impl<'de> Visitor<'de> for Fields<'_> {
         let mut row = Row::with_capacity(self.capacity);
         let mut hint = 0;
         row.resize(self.fields.len(), Value::Null);
+        let mut matches = FieldSet::default();
         let mut exact_matches = FieldSet::default();
 
         while let Some(found) = members.next_key_seed(Member { fields: self.fields, hint })? {
@@ -416,9 +426,20 @@ impl<'de> Visitor<'de> for Fields<'_> {
                 return Err(A::Error::custom("It has an unknown field."));
             }
             hint = found.map_or(hint, |(index, _)| index + 1);
-            let is_read = |&(index, is_exact): &(usize, bool)| {
-                !self.skips(index) && (is_exact || !exact_matches.contains(index))
-            };
+            let found = found.filter(|(index, _)| !self.skips(*index));
+
+            // Inference would have given each spelling a column. `read_deduplicated` accepts the
+            // record if the keys are equal.
+            if let Some((index, _)) = found.filter(|_| self.fit.refuses_distortion()) {
+                if matches.contains(index) {
+                    let error = ValueError::mismatch("It matches several keys of one object.");
+                    return Err(A::Error::custom(in_field(&self.fields[index].name)(error)));
+                }
+                matches.insert(index);
+            }
+
+            let is_read =
+                |&(index, is_exact): &(usize, bool)| is_exact || !exact_matches.contains(index);
             let Some((index, is_exact)) = found.filter(is_read) else {
                 members.next_value::<IgnoredAny>()?;
                 continue;

@@ -117,6 +117,8 @@ pub(crate) fn from_sample(
         if payload.iter().all(|column| find_field(&fields, &column.name, 0).is_none()) {
             fields.extend(payload);
         }
+
+        warn_of_similar_names(topic, &fields, &**host);
         return Ok(Some((FormatSpec { sampled: true, ..FormatSpec::new(Format::Json) }, fields)));
     }
 
@@ -127,6 +129,28 @@ pub(crate) fn from_sample(
         _ => Type::Bytes,
     };
     Ok(Some((FormatSpec::new(Format::Kafka), sole(ty))))
+}
+
+/// Warns of fields that an unquoted name misses, because another field has the name in upper case.
+/// The records do not tell whether the two are spellings of one field.
+fn warn_of_similar_names(topic: &str, fields: &[Field], host: &dyn Host) {
+    for Field { name, ty } in fields {
+        let upper = name.to_uppercase();
+        if upper != *name && fields.iter().any(|field| field.name == upper) {
+            host.warn(format!(
+                "The topic {topic} has the fields `{name}` and `{upper}`, and a name without quotes \
+                 selects only `{upper}`. To read both as one, CREATE a STREAM that lists only one."
+            ));
+        }
+
+        let mut ty = ty;
+        while let Type::Array(item) = ty {
+            ty = item;
+        }
+        if let Type::Struct(fields) = ty {
+            warn_of_similar_names(topic, fields, host);
+        }
+    }
 }
 
 /// The columns of the payloads of those records that are in Kafka Connect's JSON envelope.

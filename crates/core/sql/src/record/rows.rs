@@ -321,7 +321,8 @@ impl RowReader {
             Err(distortion) if fit == Fit::Sampled => {
                 let row = self.parse_json_as(text, Fit::Distorting)?;
                 self.host.count_warning(&format!(
-                    "A column of the topic {topic} has mixed types. {distortion} Declare its type."
+                    "A record of the topic {topic} does not fit an inferred column. {distortion} \
+                     Declare the columns."
                 ));
                 Ok(row)
             }
