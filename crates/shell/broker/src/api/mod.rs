@@ -104,6 +104,7 @@ use std::sync::Arc;
 use headwater_protocol::api::{ApiKey, Listener};
 use headwater_protocol::header::{ParsedHeader, read_request_header};
 use headwater_protocol::{Message, Reader};
+use headwater_runtime::sync::Reservation;
 
 use crate::broker::Broker;
 use crate::client_quotas::ClientLimits;
@@ -312,6 +313,8 @@ pub struct RequestHeader {
     /// correlation id.
     pub answerer: ResponseEncoder,
     pub client_id: Option<String>,
+    /// The memory that the connection has reserved for a large request.
+    pub reservation: Option<Arc<Reservation>>,
 }
 
 impl RequestHeader {
@@ -332,7 +335,7 @@ impl RequestHeader {
         let (version, correlation_id) = (header.request_api_version, header.correlation_id);
         let answerer = ResponseEncoder { key, version, correlation_id };
         let at = reader.position();
-        Ok((Self { answerer, client_id: header.client_id }, &mut frame[at..]))
+        Ok((Self { answerer, client_id: header.client_id, reservation: None }, &mut frame[at..]))
     }
 }
 
@@ -351,6 +354,9 @@ pub struct Request<'a, B = &'a Arc<Broker>> {
     /// The encoder for this request's response, which holds the API key, version and correlation
     /// id.
     pub answerer: ResponseEncoder,
+    /// The memory of a large request. It is released when the handler and each append that has
+    /// copied a batch have dropped it.
+    pub reservation: Option<Arc<Reservation>>,
 }
 
 /// A marker type for a request whose handler has no access to broker state, so that it can also run
@@ -397,7 +403,7 @@ pub fn dispatch(
     header: RequestHeader,
     body: &mut [u8],
 ) -> Result<Reply, Close> {
-    let RequestHeader { answerer, client_id } = header;
+    let RequestHeader { answerer, client_id, reservation } = header;
     let ResponseEncoder { key, version, .. } = answerer;
     let name = key.row().name;
 
@@ -418,7 +424,10 @@ pub fn dispatch(
         (
             ApiHandler::Broker(handle) | ApiHandler::Each { broker: handle, .. },
             Server::Broker(broker),
-        ) => handle(&Request { server: shared, broker, peer, version, client_id, answerer }, body),
+        ) => handle(
+            &Request { server: shared, broker, peer, version, client_id, answerer, reservation },
+            body,
+        ),
         (ApiHandler::Broker(_), Server::Controller(_)) => {
             Err(Close(format!("{name} is not served by a controller")))
         }
@@ -432,7 +441,15 @@ pub fn dispatch(
                 matches!(row.decides, ApiHandler::Controller(_)) && peer.scope == Scope::Broker;
             let name = client_id.as_ref().filter(|_| is_forwarded).cloned();
             let reply = handle(
-                &Request { server: shared, broker: NoBroker, peer, version, client_id, answerer },
+                &Request {
+                    server: shared,
+                    broker: NoBroker,
+                    peer,
+                    version,
+                    client_id,
+                    answerer,
+                    reservation,
+                },
                 body,
             )?;
             Ok(if is_forwarded {

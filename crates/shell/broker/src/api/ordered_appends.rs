@@ -7,7 +7,7 @@
 
 use std::sync::Arc;
 
-use headwater_runtime::sync::oneshot;
+use headwater_runtime::sync::{Reservation, oneshot};
 use headwater_storage::partition::{
     Acks, DeferredAppends, Partition, PendingAppend, ProduceOptions, Refused, TransactionalBatch,
 };
@@ -17,11 +17,12 @@ use crate::broker::Broker;
 use crate::request::OrderedAppends;
 
 /// The target partition and options of one batch in a Produce request.
-pub(super) struct Append {
+pub(super) struct Append<'a> {
     pub(super) partition: Arc<Partition>,
     pub(super) acks: Acks,
     /// The Produce request version.
     pub(super) version: i16,
+    pub(super) reservation: Option<&'a Arc<Reservation>>,
 }
 
 impl OrderedAppends {
@@ -30,7 +31,7 @@ impl OrderedAppends {
     pub(super) fn append(
         &self,
         broker: &Arc<Broker>,
-        Append { partition, acks, version }: Append,
+        Append { partition, acks, version, reservation }: Append<'_>,
         transactional_id: Option<&str>,
         batch: &mut [u8],
         deferred: Option<&mut DeferredAppends>,
@@ -49,6 +50,7 @@ impl OrderedAppends {
         if validation.is_none() && verified.is_none() && !self.is_waiting(&partition.id) {
             let terms = ProduceOptions {
                 deferred: deferred.filter(|_| transaction.is_none()),
+                reservation,
                 ..ProduceOptions::default()
             };
             return partition.append(&broker.runtime, batch, acks, version, terms);
@@ -58,6 +60,7 @@ impl OrderedAppends {
         let (sender, result) = oneshot::channel();
         let broker = Arc::clone(broker);
         let mut batch = batch.to_vec();
+        let reservation = reservation.cloned();
 
         broker.clone().runtime.spawn_detached("ordered append", async move {
             if let Some(before) = before {
@@ -77,7 +80,11 @@ impl OrderedAppends {
                     Some(verified) => Some(verified.ask(&broker).await.map_err(Refused::code)?),
                     None => None,
                 };
-                let terms = ProduceOptions { verification, ..ProduceOptions::default() };
+                let terms = ProduceOptions {
+                    verification,
+                    reservation: reservation.as_ref(),
+                    ..ProduceOptions::default()
+                };
                 Ok(partition.append(&broker.runtime, &mut batch, acks, version, terms))
             };
             let pending = append.await.unwrap_or_else(|refused| PendingAppend::Made(Err(refused)));

@@ -237,8 +237,10 @@ fn start_partition(
         Ok(admitted) => admitted,
         Err(refused) => return PendingAppend::Made(Err(refused)),
     };
+
+    let (version, reservation) = (request.version, request.reservation.as_ref());
     if terms.is_copied {
-        return partition.append_copied(&request.broker.runtime, batch, request.version);
+        return partition.append_copied(&request.broker.runtime, batch, version, reservation);
     }
 
     let end_offset = || partition.offsets(LeaderEpoch::NONE).map(|offsets| offsets.log_end);
@@ -249,7 +251,7 @@ fn start_partition(
         return PendingAppend::Made(Err(Refused::code(ErrorCode::OutOfOrderSequenceNumber)));
     }
 
-    let append = Append { partition, acks, version: request.version };
+    let append = Append { partition, acks, version, reservation };
     request.peer.ordered_appends.append(
         request.broker,
         append,

@@ -211,8 +211,11 @@ async fn send_as_client(
     let version = CREATE_TOPICS_VERSION;
     let mut body = Writer::new();
     request.encode_message(&mut body, version).ok()?;
-    let header =
-        RequestHeader { answerer: ResponseEncoder { key, version, correlation_id: 0 }, client_id };
+    let header = RequestHeader {
+        answerer: ResponseEncoder { key, version, correlation_id: 0 },
+        client_id,
+        reservation: None,
+    };
     let response =
         match dispatch(&Server::Broker(Arc::clone(broker)), peer, header, &mut body.into_bytes())
             .ok()?

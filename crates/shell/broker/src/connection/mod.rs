@@ -40,6 +40,7 @@ use headwater_base::Principal;
 use headwater_link::Transport;
 use headwater_protocol::ApiKey;
 use headwater_protocol::header::peek_api_key;
+use headwater_runtime::sync::Reservation;
 use headwater_runtime::{Sleep, Tick};
 
 use crate::api::{Close, Reply, RequestHeader, ResponseEncoder, Server, faults};
@@ -361,9 +362,8 @@ impl Connection {
             }
             Read::Throughput(LargeFrame::Whole(mut frame, reservation, bytes)) => {
                 self.received(bytes);
-                let started = self.start(&mut frame);
+                let started = self.start(&mut frame, Some(reservation));
                 input::recycle(frame);
-                drop(reservation);
                 started?;
             }
             Read::Again => {}
@@ -410,7 +410,7 @@ impl Connection {
             })?;
             match next {
                 NextFrame::Whole(len) => {
-                    self.start(&mut bytes[at + 4..at + 4 + len])?;
+                    self.start(&mut bytes[at + 4..at + 4 + len], None)?;
                     at += 4 + len;
                 }
                 NextFrame::LargeFrameState(len) => {
@@ -452,7 +452,7 @@ impl Connection {
 
     /// Decodes one received request frame and starts handling it, as a SASL step if the connection
     /// is still authenticating.
-    fn start(&mut self, frame: &mut [u8]) -> Result<(), Ended> {
+    fn start(&mut self, frame: &mut [u8], reservation: Option<Reservation>) -> Result<(), Ended> {
         let refused = |Close(why)| Ended::Refused(why);
         if let Some((login, _)) = self.login.as_mut().filter(|(login, _)| login.is_bare()) {
             // Count a raw SASL message as SaslAuthenticate: it has no request header, but the
@@ -471,7 +471,8 @@ impl Connection {
 
         let started = self.clock;
         let bytes = frame.len();
-        let (header, body) = RequestHeader::read(frame).map_err(refused)?;
+        let (mut header, body) = RequestHeader::read(frame).map_err(refused)?;
+        header.reservation = reservation.map(Arc::new);
         let request = header.answerer;
 
         self.renew_login(request.key)?;

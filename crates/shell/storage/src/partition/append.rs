@@ -17,7 +17,7 @@ use headwater_base::{Offset, planted};
 use headwater_log::{Append, AppendContext, AppendError, LogError, Origin, ProducerError};
 use headwater_records::validate::{self, RecordError, Refusal};
 use headwater_records::{Scratch, TimestampType, batches};
-use headwater_runtime::sync::{lock, oneshot};
+use headwater_runtime::sync::{Reservation, lock, oneshot};
 use headwater_runtime::{Runtime, Tick};
 
 use super::leader::LeaderState;
@@ -66,6 +66,8 @@ pub struct ProduceOptions<'a> {
     pub deferred: Option<&'a mut DeferredAppends>,
     /// The kind of caller that waits for the commit.
     pub waiter: Waiter,
+    /// The request's reserved memory, which a queued append holds until it is written.
+    pub reservation: Option<&'a Arc<Reservation>>,
 }
 
 /// The partitions of a large Produce request that have queued appends and no I/O thread yet.
@@ -193,6 +195,8 @@ impl PendingAppend {
 
 struct QueuedAppend {
     batch: Vec<u8>,
+    /// Keeps `batch` within `queued.max.request.bytes`, so that a slow disk slows the producers.
+    reservation: Option<Arc<Reservation>>,
     log_append_time_ms: i64,
     options: AppendOptions,
     done: oneshot::Sender<AppendResult>,
@@ -243,7 +247,7 @@ impl Partition {
                 let stamped = validated.header.timestamp_type() == TimestampType::LogAppendTime;
                 let log_append_time_ms = if stamped { now_ms } else { -1 };
 
-                let ProduceOptions { verification, deferred, waiter } = terms;
+                let ProduceOptions { verification, deferred, waiter, reservation } = terms;
                 let options = AppendOptions {
                     acks,
                     bulk: deferred.is_some(),
@@ -259,6 +263,7 @@ impl Partition {
                     log_append_time_ms,
                     options,
                     deferred,
+                    reservation,
                 )
             }
             Err(refusal) => {
@@ -283,6 +288,7 @@ impl Partition {
         runtime: &Runtime,
         batches: &mut [u8],
         version: i16,
+        reservation: Option<&Arc<Reservation>>,
     ) -> PendingAppend {
         let rules = self.settings.load().rules(&self.name, version, runtime.wall_clock_ms());
         if let Err(refusal) =
@@ -300,7 +306,7 @@ impl Partition {
             transaction_version: -1,
             verification: None,
         };
-        self.write_or_queue(runtime, batches, -1, options, None)
+        self.write_or_queue(runtime, batches, -1, options, None, reservation)
     }
 
     /// Checks that batches copied with their original offsets go only to a topic with
@@ -360,7 +366,7 @@ impl Partition {
             transaction_version,
             verification,
         };
-        self.write_or_queue(runtime, batch, -1, options, None)
+        self.write_or_queue(runtime, batch, -1, options, None, None)
     }
 
     fn write_or_queue(
@@ -370,6 +376,7 @@ impl Partition {
         log_append_time_ms: i64,
         options: AppendOptions,
         deferred: Option<&mut DeferredAppends>,
+        reservation: Option<&Arc<Reservation>>,
     ) -> PendingAppend {
         let opens_files = || options.bulk && !self.state().log.is_at_hand();
         let mut queue = lock(&self.queue);
@@ -385,6 +392,7 @@ impl Partition {
         let (done, result) = oneshot::channel();
         queue.waiting.push_back(QueuedAppend {
             batch: batch.to_vec(),
+            reservation: reservation.cloned(),
             log_append_time_ms,
             options,
             done,
@@ -410,10 +418,14 @@ impl Partition {
                 };
                 next
             };
-            let QueuedAppend { mut batch, log_append_time_ms, options, done } = next;
+
+            let QueuedAppend { mut batch, reservation, log_append_time_ms, options, done } = next;
+            let result = self.write(runtime, &mut batch, log_append_time_ms, options);
+            drop((batch, reservation));
+
             // Ignore a send error: the producer's connection has closed, so the append's result is
             // not needed.
-            let _ = done.send(self.write(runtime, &mut batch, log_append_time_ms, options));
+            let _ = done.send(result);
         }
     }
 

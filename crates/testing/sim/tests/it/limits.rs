@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use headwater_base::ErrorCode;
+use headwater_base::{ErrorCode, LeaderEpoch};
 use headwater_protocol::Records;
 use headwater_protocol::messages::api_versions_request::ApiVersionsRequest;
 use headwater_protocol::messages::api_versions_response::ApiVersionsResponse;
@@ -12,6 +12,8 @@ use headwater_protocol::messages::produce_request::{
 };
 use headwater_protocol::messages::produce_response::ProduceResponse;
 use headwater_records::Codec;
+use headwater_runtime::sim::{Sim, SimConfig};
+use headwater_runtime::sync::oneshot;
 use headwater_sim::workload::Topic;
 use headwater_sim::workload::record::{Identity, UnsentRecord, encode};
 
@@ -70,6 +72,44 @@ fn e3_more_requests_than_memory() {
         for task in tasks {
             task.await.unwrap();
         }
+    });
+}
+
+/// In a slow directory, batches are copied into a queue. The copies count as request memory, so the
+/// node stops reading, also from a producer that waits for no response.
+#[test]
+fn e3_batches_that_wait_for_a_slow_disk_stay_within_the_request_memory() {
+    const REQUESTS: i64 = 100;
+    // Five fit into the pool, and the rest is for the buffers of the connection.
+    const MAX_UNWRITTEN: i64 = 10;
+
+    let limits = [("queued.max.request.bytes", "1100000"), ("socket.request.max.bytes", "300000")];
+    let slow_job_delay = Duration::from_millis(200);
+    let config = SimConfig { slow_job_one_in: 1, slow_job_delay, ..SimConfig::default() };
+    let bench = SingleNode::on(Sim::with_config(3, config), 1, &limits);
+
+    bench.sim.clone().run_until(async move {
+        let (started, broker) = oneshot::channel();
+        bench.start_and(|broker| drop(started.send(broker))).await;
+        let broker = broker.await.unwrap();
+        let topic = bench.topic("t").await;
+        bench.write(&topic, "first").await;
+        let partition = broker.partitions.all().remove(0);
+        let written = || partition.offsets(LeaderEpoch::NONE).unwrap().log_end.0 - 1;
+
+        let request = ProduceRequest { acks: 0, ..large(&topic) };
+        let mut connection = bench.client.connect().await.unwrap();
+        let mut most_unwritten = 0;
+        for sent in 1..=REQUESTS {
+            partition.directory().append_took(Duration::from_secs(1), 0);
+            connection.send(13, &request).await.unwrap();
+            most_unwritten = most_unwritten.max(sent - written());
+        }
+        assert!((5..=MAX_UNWRITTEN).contains(&most_unwritten), "{most_unwritten} were unwritten");
+
+        bench.client.runtime.sleep(Duration::from_secs(10)).await;
+        let (total, free) = broker.memory_left();
+        assert_eq!((written(), free), (REQUESTS, total));
     });
 }
 

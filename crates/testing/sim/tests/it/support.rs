@@ -51,7 +51,7 @@ impl SingleNode {
         )
     }
 
-    fn on(sim: Sim, directories: usize, overrides: &[(&str, &str)]) -> Self {
+    pub fn on(sim: Sim, directories: usize, overrides: &[(&str, &str)]) -> Self {
         let overrides =
             overrides.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
         let shape =

@@ -168,7 +168,8 @@ impl Client {
         request.encode_message(&mut writer, version).expect("a request that the version can carry");
         let (mut body, _) = writer.into_parts();
         let answerer = ResponseEncoder { key: R::API, version, correlation_id: 7 };
-        let header = RequestHeader { answerer, client_id: Some("test".to_owned()) };
+        let header =
+            RequestHeader { answerer, client_id: Some("test".to_owned()), reservation: None };
         match dispatch(&self.server, &self.peer, header, &mut body) {
             Ok(Reply::Now(response)) => response,
             Ok(Reply::Later(answer)) => answer.await,
