@@ -84,7 +84,7 @@ pub(crate) enum Fit {
     /// an error, and unused fields are not checked. A value that its column would distort is an
     /// error too, after which the record is read as [`Fit::Distorting`].
     Sampled,
-    /// Like [`Fit::Sampled`], but a DOUBLE rounds large integers, a STRING takes numbers, and a
+    /// Like [`Fit::Sampled`], but a DOUBLE rounds long numbers, a STRING takes numbers, and a
     /// column takes one of several keys that differ only in case.
     Distorting,
     /// Column types were inferred from sample records, and any JSON value or field that would have
@@ -121,18 +121,31 @@ fn is_inferred_as(raw: &str, ty: &Type) -> bool {
     }
 }
 
+/// A double holds every number with at most this many digits.
+pub(super) const EXACT_DIGITS: usize = 15;
+
+/// Whether a number has more significant digits than are ever needed to write a double.
+fn exceeds_double(number: &str) -> bool {
+    const ROUND_TRIP_DIGITS: usize = 17;
+
+    let mantissa = number.split_once(['e', 'E']).map_or(number, |(mantissa, _)| mantissa);
+    let digits = mantissa.trim_matches(['-', '0', '.']).bytes().filter(u8::is_ascii_digit);
+    digits.count() > ROUND_TRIP_DIGITS
+}
+
 /// How a column of the inferred type `ty` would distort the JSON scalar `raw`, if it would.
 fn distortion(raw: &str, ty: &Type) -> Option<&'static str> {
-    /// A double holds every integer with at most this many digits.
-    const EXACT_DIGITS: usize = 15;
     match ty {
         Type::String if matches!(raw.as_bytes()[0], b'-' | b'0'..=b'9') => {
             Some("A number is read as text, which MIN, MAX and ORDER BY sort by its characters.")
         }
-        Type::Double if raw.len() > EXACT_DIGITS => {
-            let integer: i128 = raw.parse().ok()?;
-            (integer as f64 as i128 != integer).then_some("A large integer is rounded to a DOUBLE.")
-        }
+        Type::Double if raw.len() > EXACT_DIGITS => match raw.parse::<i128>() {
+            Ok(integer) => (integer as f64 as i128 != integer)
+                .then_some("A large integer is rounded to a DOUBLE."),
+            Err(_) => {
+                exceeds_double(raw).then_some("A number has more digits than a DOUBLE holds.")
+            }
+        },
         _ => None,
     }
 }

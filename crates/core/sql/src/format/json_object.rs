@@ -6,7 +6,7 @@
 
 use super::dictionary::Dictionaries;
 use super::find_field;
-use super::json::{FieldSet, Fields, Seed, scalar};
+use super::json::{EXACT_DIGITS, FieldSet, Fields, Seed, scalar};
 use super::json_scanner::{Name, Scanner, TokenKind};
 use super::logical::is_unavailable;
 use crate::types::Type;
@@ -124,7 +124,9 @@ fn integer(raw: &[u8]) -> i64 {
 fn convert(kind: TokenKind, raw: &[u8], seed: Seed<'_>) -> Option<Value> {
     let text = std::str::from_utf8(raw).ok()?;
     match (kind, seed.ty) {
-        (TokenKind::Fraction, Type::Double) => text.parse().ok().map(Value::Double),
+        (TokenKind::Fraction, Type::Double) if raw.len() <= EXACT_DIGITS => {
+            text.parse().ok().map(Value::Double)
+        }
         _ => scalar(text, seed).ok().filter(|value| !is_unavailable(value)),
     }
 }
