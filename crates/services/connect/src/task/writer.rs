@@ -251,6 +251,16 @@ struct RejectedRecord {
     is_local: bool,
 }
 
+/// Adds the topic to the producer's refusal of an oversized record, which has Kafka's text.
+fn naming_topic(error: Error, topic: &str) -> Error {
+    match error.kind() {
+        ErrorKind::RecordTooLarge => {
+            Error::new(error.kind(), format!("{error} Its topic is {topic}."))
+        }
+        _ => error,
+    }
+}
+
 impl Session<'_> {
     /// Passes records to the producer in order, and stops at the first one that it rejects.
     async fn enqueue(
@@ -272,7 +282,7 @@ impl Session<'_> {
                     return Some(RejectedRecord {
                         index: record.index,
                         is_local: error.code().is_none(),
-                        error,
+                        error: naming_topic(error, &record.topic),
                     });
                 }
             }
@@ -482,7 +492,8 @@ impl ProducerLoop {
 
         for run in encoded.records.chunk_by(EncodedRecord::has_topic_of) {
             if may_group && bulk::can_group(run) {
-                session.enqueue_grouped(&contents, run).await?;
+                let enqueued = session.enqueue_grouped(&contents, run).await;
+                enqueued.map_err(|error| naming_topic(error, &run[0].topic))?;
                 continue;
             }
 

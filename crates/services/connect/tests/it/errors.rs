@@ -125,6 +125,7 @@ fn a_record_that_kafka_refuses_is_skipped_only_if_that_is_tolerated() {
     eventually(|| worker.first_offset("all"), json!({"next": 5}));
     assert_eq!(committed_values(&broker, "all"), numbers([0, 1, 2, 4]));
     worker.await_states("none", &["FAILED"]);
-    assert!(worker.tasks("none", "trace")[0].as_str().unwrap().contains("max.request.size"));
+    let trace = worker.tasks("none", "trace")[0].to_string();
+    assert!(trace.contains("max.request.size") && trace.contains("Its topic is none."), "{trace}");
     assert_eq!(worker.first_offset("none"), json!(null));
 }
