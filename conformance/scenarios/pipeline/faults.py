@@ -1,4 +1,5 @@
 """The faults. Each is a context manager that lasts for its block, and `FAULTS` says which of them may end in a gap."""
+import errno
 import os
 import shutil
 import signal
@@ -20,6 +21,7 @@ from harness.results import eventually, must, wait_for
 
 # Less than the broker's reserve, so records are refused, while the metadata log can still grow.
 FULL_DISK_FREE_BYTES = 8 << 20
+FILL_STEP_BYTES = 16 << 20
 # How long the source connector gets to deliver a change that a fault has made.
 CAPTURE_S = 4
 # Stands for all persistent queries in `Fault.gaps`.
@@ -119,7 +121,14 @@ def isolate(world: World, node: Node) -> AbstractContextManager[None]:
 def full_disk(_: World, node: Node) -> Iterator[None]:
     filler = node.disk / "filler"
     with open(filler, "wb") as file:
-        os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(node.disk).free - FULL_DISK_FREE_BYTES)
+        # The node writes meanwhile, so the free space is read again for each step.
+        while (excess := shutil.disk_usage(node.disk).free - FULL_DISK_FREE_BYTES) > 0:
+            try:
+                os.posix_fallocate(file.fileno(), filler.stat().st_size, min(excess, FILL_STEP_BYTES))
+            except OSError as error:
+                if error.errno != errno.ENOSPC:
+                    raise
+
     try:
         yield
     finally:
