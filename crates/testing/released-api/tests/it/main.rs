@@ -4,3 +4,5 @@
 mod macros;
 #[rustfmt::skip]
 mod v0_2_0;
+#[rustfmt::skip]
+mod v0_3_0;
