@@ -1,6 +1,6 @@
-//! Upgrade tests: the SQL joins of release 0.2.0 continue with their state after SIGKILL.
+//! Upgrade tests: the SQL joins of each release continue with their state after SIGKILL.
 //!
-//! The archive's `joins.sql` has the statements. Each join selects the labels of its two sides, and
+//! An archive's `joins.sql` has the statements. Each join selects the labels of its two sides, and
 //! the tests compare its topic with the same join over the whole input.
 
 use std::collections::BTreeMap;
@@ -16,7 +16,7 @@ use crate::released::KEEP_OFFSETS;
 use crate::released_input::{committed_input, read_topic, user_with};
 use crate::released_platform::CATCH_UP_TIMEOUT;
 
-const ARCHIVE: &str = "e435415/joins";
+const ARCHIVES: [&str; 2] = ["e435415/joins", "4c6a4b3/joins"];
 const PARTITIONS: i32 = 2;
 const WINDOW_MS: i64 = 3_600_000;
 const GRACE_MS: i64 = 600_000;
@@ -232,17 +232,27 @@ fn longest_restore(user: &User) -> u64 {
 
 #[test]
 fn joins_continue_from_the_local_state_of_a_release() {
-    let user = user_with(ARCHIVE);
-    Joins::start(&user).continue_with_new_input();
+    for archive in ARCHIVES {
+        let user = user_with(archive);
+        Joins::start(&user).continue_with_new_input();
 
-    assert!(longest_restore(&user) <= MAX_CATCH_UP_OFFSETS, "the local state was discarded");
+        assert!(
+            longest_restore(&user) <= MAX_CATCH_UP_OFFSETS,
+            "{archive}: the local state was discarded"
+        );
+    }
 }
 
 #[test]
 fn joins_continue_from_the_changelogs_of_a_release() {
-    let user = user_with(ARCHIVE);
-    std::fs::remove_dir_all(user.folder.path().join("node.services/headwater-state")).unwrap();
-    Joins::start(&user).continue_with_new_input();
+    for archive in ARCHIVES {
+        let user = user_with(archive);
+        std::fs::remove_dir_all(user.folder.path().join("node.services/headwater-state")).unwrap();
+        Joins::start(&user).continue_with_new_input();
 
-    assert!(longest_restore(&user) > MAX_CATCH_UP_OFFSETS, "the changelogs were not read");
+        assert!(
+            longest_restore(&user) > MAX_CATCH_UP_OFFSETS,
+            "{archive}: the changelogs were not read"
+        );
+    }
 }
