@@ -126,6 +126,6 @@ fn a_record_that_kafka_refuses_is_skipped_only_if_that_is_tolerated() {
     assert_eq!(committed_values(&broker, "all"), numbers([0, 1, 2, 4]));
     worker.await_states("none", &["FAILED"]);
     let trace = worker.tasks("none", "trace")[0].to_string();
-    assert!(trace.contains("max.request.size") && trace.contains("Its topic is none."), "{trace}");
+    assert!(trace.contains("max.request.size") && trace.contains("Its topic is none"), "{trace}");
     assert_eq!(worker.first_offset("none"), json!(null));
 }
