@@ -253,12 +253,21 @@ fn a_command_ends_with_its_runner() {
 #[test]
 fn a_second_node_has_metrics_of_its_own() {
     let home = Home::new();
-    // Occupy the default metrics port. If the bind fails, it is taken already.
-    let _taken = TcpListener::bind("127.0.0.1:9404");
     let port = headwater_testkit::unused_address().port();
-    let (code, banner) = home.run(&format!("start --background --port {port}"));
-    assert!(code == 0 && banner.contains("metrics at  http://127.0.0.1:"), "{banner}");
-    assert!(!banner.contains(":9404"), "{banner}");
+    for attempt in 1.. {
+        // Occupy the default metrics port. If the bind fails, another process has it.
+        let taken = TcpListener::bind("127.0.0.1:9404");
+        let (code, banner) = home.run(&format!("start --background --port {port}"));
+        assert!(code == 0 && banner.contains("metrics at  http://127.0.0.1:"), "{banner}");
+        if !banner.contains(":9404") {
+            break;
+        }
+
+        // That process has ended since, so the node was right to take the port.
+        assert!(taken.is_err() && attempt < 10, "{banner}");
+        assert_eq!(home.run("stop").0, 0);
+    }
+
     let (code, status) = home.run("status --interval-s 0.1");
     assert!(code == 0 && status.contains("latency"), "{status}");
     assert_eq!(home.run("stop").0, 0);
