@@ -258,13 +258,18 @@ class Migrations:
 
     def skipped_event(self) -> None:
         """The converter may not register the table's new schema, and the source tolerates that."""
-        self.worker.stop_connector("users")
-        # Until the task's configuration is removed, a resumed task starts with its former settings, and registers the schema.
-        eventually(lambda: must(not self.worker.request("GET", "/connectors/users/tasks"), "the task is still configured"), PATIENCE_S)
-        schemas = self.schema_count()
+        marker = {"transforms": "mark", "transforms.mark.type": "org.apache.kafka.connect.transforms.InsertHeader",
+                  "transforms.mark.header": "settings", "transforms.mark.value.literal": "tolerant"}
+        self.worker.put("users", self.source | marker | {"errors.tolerance": "all", "value.converter.auto.register.schemas": "false"})
 
-        self.worker.put("users", self.source | {"errors.tolerance": "all", "value.converter.auto.register.schemas": "false"})
-        self.worker.request("PUT", "/connectors/users/resume")
+        # The former task finishes its last poll with its own settings, and would register the schema.
+        def has_new_settings() -> None:
+            self.database.sql("UPDATE app.users SET vip = NOT vip WHERE id = 6")
+            command = ["kcat", "-C", "-b", self.bootstrap, "-t", self.topic, "-e", "-q", "-f", "%h"]
+            must(b"tolerant" in subprocess.check_output(command, timeout=PATIENCE_S), "the task has its former settings")
+        eventually(has_new_settings, PATIENCE_S)
+
+        schemas = self.schema_count()
         self.database.sql("ALTER TABLE app.users ADD late int; UPDATE app.users SET late = 1")
 
         def is_reported() -> None:
