@@ -71,8 +71,7 @@ class Clients:
         command("acls", "create", "reader", "read", "--topic", EVENTS, "--group", "readers")
 
     def producer(self) -> Producer:
-        # With pipelined requests, librdkafka can resend a stored batch in a new epoch; see docs/reference/guarantees.md.
-        return Producer({**self.cluster.client, "enable.idempotence": True, "max.in.flight": 1, "topic.metadata.refresh.interval.ms": 5000})
+        return Producer({**self.cluster.client, "enable.idempotence": True, "topic.metadata.refresh.interval.ms": 5000})
 
     def send(self, producer: Producer, topic: str, number: int) -> None:
         producer.produce(topic, str(number).encode(), str(number % 50).encode(), on_delivery=partial(self.delivered, topic, number))

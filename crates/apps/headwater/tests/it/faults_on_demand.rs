@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use headwater_base::ErrorCode;
 
-use crate::client::batch;
+use crate::client::{batch, sequenced};
 use crate::node::{Node, TestDir};
 
 #[test]
@@ -30,6 +30,19 @@ fn requests_fail_are_delayed_and_are_dropped_as_configured() {
     assert!(client.receive().is_none(), "the connection ends");
     let mut client = node.client();
     assert_eq!(client.produce_one("t", batch(&["last"])).error_code, 0, "there are no more faults");
+}
+
+#[test]
+fn no_batch_overtakes_one_with_an_injected_error() {
+    let folder = TestDir::new();
+    let rules = "headwater.faults=produce:1x:LEADER_NOT_AVAILABLE, produce:1x:MESSAGE_TOO_LARGE";
+    let node = Node::start_with(&folder, &[rules]);
+    let mut client = node.client();
+    client.create_topic("t", 1, &[]);
+    let producer = client.new_producer();
+
+    let send = |sequence| client.produce_one("t", sequenced(producer, 0, sequence, &["value"]));
+    assert_eq!([0, 1, 2, 0, 1].map(send).map(|answer| answer.base_offset), [-1, -1, -1, 0, 1]);
 }
 
 #[cfg(feature = "services")]

@@ -32,7 +32,7 @@ fn r6_a_second_batch_does_not_overtake_a_refused_first_one() {
     assert_eq!(send(&mut client, producer, 0, 0, 1).0, ErrorCode::UnknownTopicOrPartition);
 
     client.create_topic("t", 1, &[]);
-    assert_eq!(send(&mut client, producer, 0, 1, 1).0, ErrorCode::OutOfOrderSequenceNumber);
+    assert_eq!(send(&mut client, producer, 0, 1, 1).0, ErrorCode::NotEnoughReplicas);
     assert_eq!(send(&mut client, producer, 0, 0, 1), (ErrorCode::None, 0));
     assert_eq!(send(&mut client, producer, 0, 1, 1), (ErrorCode::None, 1));
 

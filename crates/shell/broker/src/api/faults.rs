@@ -4,6 +4,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use headwater_base::ErrorCode;
 use headwater_metadata::Image;
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse;
@@ -29,6 +30,7 @@ use headwater_protocol::messages::produce_response::{
     PartitionProduceResponse, ProduceResponse, TopicProduceResponse,
 };
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
+use headwater_protocol::view::ProduceRequestView;
 use headwater_protocol::{DecodeError, Message, Reader};
 
 use super::{Close, Reply, RequestHeader, ResponseEncoder, Scope, Server};
@@ -62,7 +64,10 @@ pub fn dispatch(
         && let Some(refuse) = refusal(answerer.key)
         && answerer.key.has_version(answerer.version)
     {
-        return refuse(&answerer, error.code(), body).map_err(|error| Close(error.to_string()));
+        let reply = refuse(&answerer, error.code(), body);
+        let reply =
+            reply.and_then(|reply| note_refused_batches(peer, &answerer, body, error, reply));
+        return reply.map_err(|error| Close(error.to_string()));
     }
     let reply = super::dispatch(server, peer, header, body)?;
     match what {
@@ -72,6 +77,33 @@ pub fn dispatch(
         }
         _ => Ok(reply),
     }
+}
+
+/// Notes an injected Produce error like a real one, so that no later batch overtakes its batches.
+fn note_refused_batches(
+    peer: &Peer,
+    answerer: &ResponseEncoder,
+    body: &[u8],
+    error: ErrorCode,
+    reply: Reply,
+) -> Result<Reply, DecodeError> {
+    let response = match reply {
+        Reply::Now(response) if answerer.key == ApiKey::Produce => response,
+        other => return Ok(other),
+    };
+
+    let batches = peer.pipelined_batches.clone();
+    let mut received = Vec::new();
+    for topic in &ProduceRequestView::parse(body, answerer.version)?.topics {
+        received.extend(topic.partitions.iter().filter_map(|it| batches.receive(body, topic, it)));
+    }
+
+    Ok(Reply::Later(Box::pin(async move {
+        for batch in received {
+            batches.answer(batch, error);
+        }
+        response
+    })))
 }
 
 /// Whether a Produce request has records for a topic, which it identifies by name or by id.

@@ -23,6 +23,8 @@ pub(super) struct Append<'a> {
     /// The Produce request version.
     pub(super) version: i16,
     pub(super) reservation: Option<&'a Arc<Reservation>>,
+    /// See [`ProduceOptions::is_pipelined`].
+    pub(super) is_pipelined: bool,
 }
 
 impl OrderedAppends {
@@ -31,7 +33,7 @@ impl OrderedAppends {
     pub(super) fn append(
         &self,
         broker: &Arc<Broker>,
-        Append { partition, acks, version, reservation }: Append<'_>,
+        Append { partition, acks, version, reservation, is_pipelined }: Append<'_>,
         transactional_id: Option<&str>,
         batch: &mut [u8],
         deferred: Option<&mut DeferredAppends>,
@@ -51,6 +53,7 @@ impl OrderedAppends {
             let terms = ProduceOptions {
                 deferred: deferred.filter(|_| transaction.is_none()),
                 reservation,
+                is_pipelined,
                 ..ProduceOptions::default()
             };
             return partition.append(&broker.runtime, batch, acks, version, terms);
@@ -83,6 +86,7 @@ impl OrderedAppends {
                 let terms = ProduceOptions {
                     verification,
                     reservation: reservation.as_ref(),
+                    is_pipelined,
                     ..ProduceOptions::default()
                 };
                 Ok(partition.append(&broker.runtime, &mut batch, acks, version, terms))

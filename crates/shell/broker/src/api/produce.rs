@@ -22,7 +22,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::error_code::ErrorCode;
-use headwater_base::{AclOperation, LeaderEpoch, Offset, PartitionIndex, Resource};
+use headwater_base::{AclOperation, PartitionIndex, Resource};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::produce_response::{
     BatchIndexAndErrorMessage, LeaderIdAndEpoch, NodeEndpoint, PartitionProduceResponse,
@@ -40,7 +40,7 @@ use super::ordered_appends::Append;
 use super::topic_names::is_internal;
 use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
-use crate::request::Peer;
+use crate::request::{Peer, ReceivedBatch};
 
 pub const ROW: Row = Row { key: ApiKey::Produce, decides: ApiHandler::Broker(handle) };
 
@@ -58,10 +58,6 @@ const LEADERS_FROM: i16 = 10;
 /// The first version with topic ids.
 const TOPIC_IDS_FROM: i16 = 13;
 
-/// The errors for a partition that this broker may lead a moment later.
-const NOT_LED_YET: [ErrorCode; 3] =
-    [ErrorCode::UnknownTopicOrPartition, ErrorCode::UnknownTopicId, ErrorCode::NotLeaderOrFollower];
-
 /// The request fields that apply to all partitions.
 #[derive(Clone, Copy)]
 struct ProduceParameters<'a> {
@@ -77,7 +73,23 @@ struct ProduceParameters<'a> {
 
 struct Topic {
     answer: TopicProduceResponse,
-    appends: Vec<(i32, PendingAppend)>,
+    appends: Vec<PartitionAppend>,
+}
+
+struct PartitionAppend {
+    index: i32,
+    append: PendingAppend,
+    /// `None` unless an idempotent producer waits for the answer.
+    received: Option<ReceivedBatch>,
+}
+
+impl PartitionAppend {
+    /// Whether the answer is known. The error for an idempotent batch depends on the connection's
+    /// earlier responses, so it is decided after them.
+    fn is_decided(&self) -> bool {
+        let is_refused = matches!(self.append, PendingAppend::Made(Err(_)));
+        self.append.is_over() && !(is_refused && self.received.is_some())
+    }
 }
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
@@ -113,8 +125,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         return finish_without_acks(&topics);
     }
 
-    if topics.iter().flat_map(|topic| &topic.appends).all(|(_, append)| append.is_over()) {
-        let responses = topics.into_iter().map(Topic::into_answer).collect();
+    if topics.iter().flat_map(|topic| &topic.appends).all(PartitionAppend::is_decided) {
+        let responses = topics.into_iter().map(|topic| topic.into_answer(request.peer)).collect();
         return Ok(request.answerer.now(&response(
             request.broker,
             request.peer,
@@ -131,7 +143,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     Ok(request.answerer.later(async move {
         let mut responses = Vec::with_capacity(topics.len());
         for topic in topics {
-            responses.push(topic.committed(&broker, deadline).await);
+            responses.push(topic.committed(&broker, &peer, deadline).await);
         }
         response(&broker, &peer, version, responses)
     }))
@@ -208,18 +220,16 @@ fn start_topic(
         topic_id: topic.topic_id,
         ..TopicProduceResponse::default()
     };
+
+    let is_tracked = !terms.is_copied && terms.acks != Some(Acks::None);
     let appends = topic
         .partitions
         .iter()
         .map(|wanted| {
-            let append = start_partition(request, body, topic, wanted, terms, deferred);
-            if let (PendingAppend::Made(Err(refused)), Some(range)) = (&append, &wanted.records)
-                && NOT_LED_YET.contains(&refused.code)
-            {
-                let batch = &body[range.clone()];
-                request.peer.refused_first_batches.note_refusal(topic, wanted.index, batch);
-            }
-            (wanted.index, append)
+            let receive = || request.peer.pipelined_batches.receive(body, topic, wanted);
+            let received = is_tracked.then(receive).flatten();
+            let append = start_partition(request, body, topic, wanted, received, terms, deferred);
+            PartitionAppend { index: wanted.index, append, received }
         })
         .collect();
     Topic { answer, appends }
@@ -230,6 +240,7 @@ fn start_partition(
     body: &mut [u8],
     topic: &TopicProduceView,
     wanted: &PartitionProduceView,
+    received: Option<ReceivedBatch>,
     terms: ProduceParameters<'_>,
     deferred: &mut Option<DeferredAppends>,
 ) -> PendingAppend {
@@ -243,15 +254,8 @@ fn start_partition(
         return partition.append_copied(&request.broker.runtime, batch, version, reservation);
     }
 
-    let end_offset = || partition.offsets(LeaderEpoch::NONE).map(|offsets| offsets.log_end);
-    let first_batches = &request.peer.refused_first_batches;
-    if first_batches.is_overtaken_by(topic, wanted.index, batch, || {
-        end_offset().is_ok_and(|end| end == Offset::ZERO)
-    }) {
-        return PendingAppend::Made(Err(Refused::code(ErrorCode::OutOfOrderSequenceNumber)));
-    }
-
-    let append = Append { partition, acks, version, reservation };
+    let is_pipelined = received.is_some_and(|batch| batch.is_pipelined);
+    let append = Append { partition, acks, version, reservation, is_pipelined };
     request.peer.ordered_appends.append(
         request.broker,
         append,
@@ -307,7 +311,7 @@ fn admit<'b>(
 /// connection: that is the only way to report the error, and makes the client refresh its metadata.
 fn finish_without_acks(topics: &[Topic]) -> Result<Reply, Close> {
     for topic in topics {
-        for (index, append) in &topic.appends {
+        for PartitionAppend { index, append, .. } in &topic.appends {
             if let PendingAppend::Made(Err(refused)) = append {
                 let (name, id) = (&topic.answer.name, topic.answer.topic_id);
                 let code = refused.code.name();
@@ -322,22 +326,37 @@ fn finish_without_acks(topics: &[Topic]) -> Result<Reply, Close> {
 
 impl Topic {
     /// The response for a topic whose appends have all completed.
-    fn into_answer(mut self) -> TopicProduceResponse {
-        for (index, append) in self.appends {
+    fn into_answer(mut self, peer: &Peer) -> TopicProduceResponse {
+        for PartitionAppend { index, append, received } in self.appends {
             if let PendingAppend::Made(result) = append {
+                let result = note_result(peer, received, result);
                 self.answer.partition_responses.push(partition_answer(index, result));
             }
         }
         self.answer
     }
 
-    async fn committed(mut self, broker: &Broker, deadline: Tick) -> TopicProduceResponse {
-        for (index, append) in self.appends {
+    async fn committed(
+        mut self,
+        broker: &Broker,
+        peer: &Peer,
+        deadline: Tick,
+    ) -> TopicProduceResponse {
+        for PartitionAppend { index, append, received } in self.appends {
             let result = append.committed(&broker.runtime, deadline).await;
+            let result = note_result(peer, received, result);
             self.answer.partition_responses.push(partition_answer(index, result));
         }
         self.answer
     }
+}
+
+/// Notes a batch's result in its connection's pipeline, which may replace the error.
+fn note_result(peer: &Peer, received: Option<ReceivedBatch>, result: AppendResult) -> AppendResult {
+    let Some(batch) = received else { return result };
+    let own = result.as_ref().map_or_else(|refused| refused.code, |_| ErrorCode::None);
+    let code = peer.pipelined_batches.answer(batch, own);
+    if code == own { result } else { Err(Refused::code(code)) }
 }
 
 fn partition_answer(index: i32, result: AppendResult) -> PartitionProduceResponse {

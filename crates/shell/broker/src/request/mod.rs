@@ -3,21 +3,22 @@
 
 mod broker_connections;
 mod close_hook;
-mod first_batches;
 mod heartbeat_ages;
 mod last_heard;
 mod ordered_appends;
 mod peer;
+mod pipelined_batches;
 mod response;
 mod session;
 
 pub use broker_connections::{BrokerConnections, HeartbeatingBrokers, Incarnation};
 pub use close_hook::CloseHook;
-pub use first_batches::RefusedFirstBatches;
 pub(crate) use heartbeat_ages::HeartbeatAges;
 pub use last_heard::LastResponseTime;
 pub use ordered_appends::OrderedAppends;
 pub use peer::Peer;
+pub use pipelined_batches::PipelinedBatches;
+pub(crate) use pipelined_batches::ReceivedBatch;
 pub use response::{Piece, Response};
 pub use session::Session;
 

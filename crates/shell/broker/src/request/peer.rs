@@ -9,7 +9,7 @@ use headwater_base::{AclOperation, Principal, Resource};
 use headwater_security::acl::Client;
 
 use super::{
-    CloseHook, HeartbeatingBrokers, LastResponseTime, OrderedAppends, RefusedFirstBatches, Scope,
+    CloseHook, HeartbeatingBrokers, LastResponseTime, OrderedAppends, PipelinedBatches, Scope,
     Session,
 };
 use crate::authorizer::{Authorizer, java_host};
@@ -39,7 +39,7 @@ pub struct Peer {
     /// Keeps this connection's appends in order while some wait for a transaction coordinator or
     /// for schema validation.
     pub ordered_appends: OrderedAppends,
-    pub refused_first_batches: RefusedFirstBatches,
+    pub pipelined_batches: PipelinedBatches,
     /// The earliest time at which the client can have sent its next request. It is used to detect
     /// transactional requests that were delayed in the network.
     pub last_heard: LastResponseTime,
@@ -76,7 +76,7 @@ impl Peer {
             authorizer,
             limits,
             ordered_appends,
-            refused_first_batches: RefusedFirstBatches::default(),
+            pipelined_batches: PipelinedBatches::default(),
             last_heard: LastResponseTime::default(),
             heard_brokers: HeartbeatingBrokers::default(),
             share_sessions: CloseHook::default(),

@@ -15,6 +15,7 @@ use headwater_base::config::SubjectNameStrategy;
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{Offset, planted};
 use headwater_log::{Append, AppendContext, AppendError, LogError, Origin, ProducerError};
+use headwater_records::BatchHeader;
 use headwater_records::validate::{self, RecordError, Refusal};
 use headwater_records::{Scratch, TimestampType, batches};
 use headwater_runtime::sync::{Reservation, lock, oneshot};
@@ -50,6 +51,7 @@ struct AppendOptions {
     origin: Origin,
     /// Whether the batches are for a `headwater.copy` topic, and so keep their original offsets.
     is_copied: bool,
+    is_pipelined: bool,
     waiter: Waiter,
     /// The `transaction.version` of a transaction marker; −1 for a data batch.
     transaction_version: i16,
@@ -68,6 +70,9 @@ pub struct ProduceOptions<'a> {
     pub waiter: Waiter,
     /// The request's reserved memory, which a queued append holds until it is written.
     pub reservation: Option<&'a Arc<Reservation>>,
+    /// Whether the producer's previous batch is unacknowledged. The log must then know the
+    /// producer, or this batch could overtake that one.
+    pub is_pipelined: bool,
 }
 
 /// The partitions of a large Produce request that have queued appends and no I/O thread yet.
@@ -247,12 +252,14 @@ impl Partition {
                 let stamped = validated.header.timestamp_type() == TimestampType::LogAppendTime;
                 let log_append_time_ms = if stamped { now_ms } else { -1 };
 
-                let ProduceOptions { verification, deferred, waiter, reservation } = terms;
+                let ProduceOptions { verification, deferred, waiter, reservation, is_pipelined } =
+                    terms;
                 let options = AppendOptions {
                     acks,
                     bulk: deferred.is_some(),
                     origin: Origin::Client,
                     is_copied: false,
+                    is_pipelined,
                     waiter,
                     transaction_version: -1,
                     verification,
@@ -302,6 +309,7 @@ impl Partition {
             bulk: false,
             origin: Origin::Client,
             is_copied: true,
+            is_pipelined: false,
             waiter: Waiter::default(),
             transaction_version: -1,
             verification: None,
@@ -362,6 +370,7 @@ impl Partition {
             bulk: false,
             origin: Origin::Coordinator,
             is_copied: false,
+            is_pipelined: false,
             waiter: Waiter::Patient,
             transaction_version,
             verification,
@@ -494,6 +503,15 @@ impl Partition {
             && (state.is_draining() || state.handover.is_draining(context.leader_epoch))
         {
             return (Err(Refused::code(ErrorCode::NotLeaderOrFollower)), Wakes::default());
+        }
+        if options.is_pipelined
+            && let Ok(header) = BatchHeader::parse(batch)
+            && state.log.producers().get(header.producer_id).is_none()
+        {
+            // Kafka too uses this code where every client must retry.
+            let message = "The producer's previous batch was not appended.".to_owned();
+            let refused = Refused::with_message(ErrorCode::NotEnoughReplicas, message);
+            return (Err(refused.at(log_start_offset)), Wakes::default());
         }
         if !self.take_room(batch.len() as u64) {
             return (Err(Refused::code(ErrorCode::KafkaStorageError)), Wakes::default());

@@ -2,6 +2,7 @@
 //! (test case R6).
 
 use headwater_base::ErrorCode;
+use headwater_log::disk::{Fault, FaultKind};
 use headwater_protocol::Records;
 use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
 use headwater_protocol::messages::fetch_response::FetchResponse;
@@ -33,6 +34,17 @@ async fn send(
     base_sequence: i32,
     count: usize,
 ) -> (ErrorCode, i64) {
+    let request = produce(bench, topic, identity, base_sequence, count);
+    outcome(&bench.client.ask(13, &request).await.unwrap())
+}
+
+fn produce(
+    bench: &SingleNode,
+    topic: &Topic,
+    identity: Identity,
+    base_sequence: i32,
+    count: usize,
+) -> ProduceRequest {
     let draft = UnsentRecord {
         key: None,
         value: Some(b"value".to_vec()),
@@ -50,14 +62,15 @@ async fn send(
         topic_id: topic.id,
         partition_data: vec![data],
     };
-    let request = ProduceRequest {
+    ProduceRequest {
         transactional_id: None,
         acks: -1,
         timeout_ms: 1_000,
         topic_data: vec![topic_data],
-    };
+    }
+}
 
-    let answer: ProduceResponse = bench.client.ask(13, &request).await.unwrap();
+fn outcome(answer: &ProduceResponse) -> (ErrorCode, i64) {
     let found = &answer.responses[0].partition_responses[0];
     (ErrorCode::from_code(found.error_code), found.base_offset)
 }
@@ -145,6 +158,77 @@ fn d1_a_kill_does_not_take_the_high_watermark_back() {
             let answer: FetchResponse = bench.client.ask(17, &request).await.unwrap();
             assert_eq!(answer.responses[0].partitions[0].high_watermark, 10, "seed {seed}");
         });
+    }
+}
+
+/// Sends the `stored` batches of two records, and then the `refused` one while the disk is full.
+/// Returns the error codes of the `later` batches, which are pipelined on the same connection.
+fn answers_after_a_refusal(
+    stored: &'static [i32],
+    refused: i32,
+    later: &'static [i32],
+) -> Vec<ErrorCode> {
+    let bench = SingleNode::new(9, &[]);
+    let sim = bench.sim.clone();
+    sim.run_until(async move {
+        bench.start().await;
+        let topic = bench.topic("t").await;
+        let other = identity(&bench).await;
+        assert_eq!(send(&bench, &topic, other, 0, 1).await.0, ErrorCode::None);
+
+        let one = identity(&bench).await;
+        let mut connection = bench.client.connect().await.unwrap();
+        let mut pipeline = async |sequences: &[i32]| {
+            for &sequence in sequences {
+                connection.send(13, &produce(&bench, &topic, one, sequence, 2)).await.unwrap();
+            }
+            let mut codes = Vec::new();
+            for _ in sequences {
+                codes.push(outcome(&connection.receive().await.unwrap()).0);
+            }
+            codes
+        };
+        assert_eq!(pipeline(stored).await, vec![ErrorCode::None; stored.len()]);
+
+        bench.sim.driver().sleep(std::time::Duration::from_secs(1)).await;
+        let error = std::io::ErrorKind::StorageFull;
+        let fault = Fault {
+            kind: FaultKind::Write,
+            path: "t-0".to_owned(),
+            after: 0,
+            times: u64::MAX,
+            error,
+        };
+        bench.server.disks()[0].inject(fault);
+        assert_eq!(pipeline(&[refused]).await, [ErrorCode::KafkaStorageError]);
+
+        // The other producer shows that the partition is available again.
+        bench.server.disks()[0].heal();
+        bench.sim.driver().sleep(std::time::Duration::from_secs(30)).await;
+        assert_eq!(send(&bench, &topic, other, 1, 1).await.0, ErrorCode::None);
+        pipeline(later).await
+    })
+}
+
+/// After OUT_OF_ORDER_SEQUENCE_NUMBER, librdkafka would bump its epoch and could store a batch
+/// twice.
+#[test]
+fn r6_the_batches_behind_a_refused_one_get_its_retriable_error() {
+    let codes = answers_after_a_refusal(&[0], 2, &[4, 6, 4, 6, 2, 4, 6]);
+    assert_eq!(codes[..2], [ErrorCode::KafkaStorageError; 2]);
+    assert_eq!(codes[2..4], [ErrorCode::OutOfOrderSequenceNumber; 2], "this retry has a gap");
+    assert_eq!(codes[4..], [ErrorCode::None; 3]);
+}
+
+/// librdkafka would report the overtaken batch as delivered.
+#[test]
+fn r6_a_producer_that_the_log_does_not_know_cannot_overtake_its_refused_batch() {
+    let new = answers_after_a_refusal(&[], 0, &[2, 4, 0, 2, 4]);
+    let expired = answers_after_a_refusal(&[], 10, &[12, 14, 10, 12, 14]);
+    let has_dropped_the_batch = answers_after_a_refusal(&[], 0, &[2, 4, 2, 4, 6]);
+    for codes in [new, expired, has_dropped_the_batch] {
+        assert_eq!(codes[..2], [ErrorCode::NotEnoughReplicas; 2]);
+        assert_eq!(codes[2..], [ErrorCode::None; 3]);
     }
 }
 
