@@ -20,6 +20,17 @@ impl Random {
         Self(seed)
     }
 
+    /// This loop bounds the tool's throughput. The crate is optimized for size, so without forced
+    /// inlining each byte would cost several calls.
+    fn letters(&mut self, count: usize) -> Vec<u8> {
+        let mut letters = vec![b'A'; count];
+        for letter in &mut letters {
+            *letter += self.below(26) as u8;
+        }
+        letters
+    }
+
+    #[inline(always)]
     fn next(&mut self) -> u32 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.0 ^ (self.0 >> 33)).wrapping_mul(0x62a9_d9ed_7997_05f5);
@@ -27,6 +38,7 @@ impl Random {
     }
 
     /// A random number below `bound`, which must be at least 1.
+    #[inline(always)]
     pub fn below(&mut self, bound: u32) -> u32 {
         let drawn = self.next();
         if bound.is_power_of_two() {
@@ -48,7 +60,7 @@ impl Payload {
     /// The next record's payload.
     pub fn next(&self, number: u64, random: &mut Random) -> Vec<u8> {
         match self {
-            Self::Random(size) => (0..*size).map(|_| b'A' + random.below(26) as u8).collect(),
+            Self::Random(size) => random.letters(*size),
             Self::OneOf(payloads) => {
                 let count = u32::try_from(payloads.len()).unwrap_or(u32::MAX);
                 payloads[random.below(count.max(1)) as usize].clone()
