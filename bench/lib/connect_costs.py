@@ -1,5 +1,6 @@
 """What the benchmarks of `bench/connect` share: a worker's cost for some rows, and the table that compares two workers."""
 import contextlib
+import itertools
 import os
 import re
 import subprocess
@@ -10,6 +11,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from brokers import KAFKA_LIBS
+from jvm import compiler_cpu_s, compiler_cpu_s_since, take_warning, warm_up_rounds
 
 from harness.connect import JSON_CONVERTER, Worker
 from harness.paths import CONFORMANCE, HEADWATER
@@ -40,7 +42,8 @@ class Bench:
     def worker(self, kind: str, plugins: Sequence[str]) -> Iterator[Worker]:
         """A running worker. `kind` is "headwater" or "java", and `plugins` are the Debezium connectors of the latter."""
         with contextlib.closing(Worker(kind, self.bootstrap, self.work, kind, jvm=JVM, plugins=plugins)) as worker:
-            if kind == "java":
+            # Debezium 3.6 for MongoDB needs a class that Kafka 4.4 no longer has, so it keeps the harness's Kafka 4.3.
+            if kind == "java" and "mongodb" not in plugins:
                 subprocess.run([CONFORMANCE / "lib/install", "kafka"], check=True)
                 worker.command[worker.command.index("-cp") + 1] = KAFKA_LIBS
             worker.start()
@@ -71,17 +74,22 @@ class Bench:
         # This resets the peak.
         (process / "clear_refs").write_text("5")
         cpu_before = cpu_s()
+        compilers_before = compiler_cpu_s([worker.pid])
         begin()
         began = time.monotonic()
         eventually(finished, 1800, every=0.2)
         peak_kib = int(re.findall(r"VmHWM:\s+(\d+)", (process / "status").read_text())[0])
-        print(f"{worker}: {connector}: {rows:,} rows in {time.monotonic() - began:.1f} s and {cpu_s() - cpu_before:.2f} CPU s", file=sys.stderr)
+        compiling = f", {compiler_cpu_s_since(compilers_before, [worker.pid]):.2f} of them in the compilers" if compilers_before else ""
+        print(f"{worker}: {connector}: {rows:,} rows in {time.monotonic() - began:.1f} s and {cpu_s() - cpu_before:.2f} CPU s{compiling}", file=sys.stderr)
         return Cost(rows, max(cpu_s() - cpu_before, 0.01), time.monotonic() - began, peak_kib / 1024)
 
 
-def round_names(kind: str, warm_up: int) -> list[str]:
-    """A name for each round's connectors and tables. Only the last round is reported."""
-    return [f"{kind}{number}" for number in range(warm_up + 1)]
+def round_names(kind: str, worker: Worker, warm_up: int | None) -> Iterator[str]:
+    """A name for each round's connectors and tables. Each round must run before the next name is taken, and only the last is reported."""
+    numbers = itertools.count()
+    for _ in warm_up_rounds("the Java worker", [worker.pid]) if warm_up is None else range(warm_up):
+        yield f"{kind}{next(numbers)}"
+    yield f"{kind}{next(numbers)}"
 
 
 def print_comparison(ours: dict[str, Cost], java: dict[str, Cost], peer: str = "Debezium on Java") -> None:
@@ -91,6 +99,7 @@ def print_comparison(ours: dict[str, Cost], java: dict[str, Cost], peer: str = "
     for name, cost in ours.items():
         for unit, figure in figures.items():
             print(f"| {name}, {cost.rows:,} rows: {unit} | {figure(cost):,.0f} | {figure(java[name]):,.0f} | {figure(cost) / figure(java[name]):.2f} |")
+    print(take_warning(), end="")
 
 
 def print_alone(costs: dict[str, Cost]) -> None:

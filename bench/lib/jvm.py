@@ -33,30 +33,42 @@ def compiler_cpu_s(pids: Sequence[int]) -> dict[Path, float]:
     return found
 
 
-def warm_up(name: str, pids: Sequence[int], load: Callable[[], object]) -> bool:
-    """Repeats `load` until the CPU time that the processes take for it has settled, and returns whether it has. Without a JVM, once is enough."""
+def compiler_cpu_s_since(before: dict[Path, float], pids: Sequence[int]) -> float:
+    return sum(seconds - before.get(thread, 0) for thread, seconds in compiler_cpu_s(pids).items())
+
+
+def warm_up_rounds(name: str, pids: Sequence[int]) -> Iterator[None]:
+    """Yields for each repetition of a load, until the CPU time that the processes take for it has settled. Without a JVM, once is enough."""
     if not compiler_cpu_s(pids):
-        load()
-        return True
+        yield
+        return
 
     deadline, previous = time.monotonic() + LIMIT_S * len(pids), math.inf
     while True:
         began, cpu_before, compilers_before = time.monotonic(), sum(map(cpu_s, pids)), compiler_cpu_s(pids)
         loads = 0
         while time.monotonic() - began < MIN_ROUND_S:
-            load()
+            yield
             loads += 1
 
         used = sum(map(cpu_s, pids)) - cpu_before
-        compiling = sum(seconds - compilers_before.get(thread, 0) for thread, seconds in compiler_cpu_s(pids).items())
+        compiling = compiler_cpu_s_since(compilers_before, pids)
         say(f"warm-up of {name}: {used / loads:.2f} CPU s, {compiling / used:.0%} of it in the compilers")
         if used / loads > previous * (1 - MAX_GAIN) and compiling < used * MAX_COMPILER_SHARE:
-            return True
+            return
         if time.monotonic() > deadline:
             say(f"the CPU time of {name} has not settled; raise HEADWATER_WARM_UP_S")
             unsettled.append(name)
-            return False
+            return
         previous = used / loads
+
+
+def warm_up(name: str, pids: Sequence[int], load: Callable[[], object]) -> bool:
+    """Repeats `load` until its CPU time has settled, and returns whether it has."""
+    given_up = len(unsettled)
+    for _ in warm_up_rounds(name, pids):
+        load()
+    return len(unsettled) == given_up
 
 
 def take_warning() -> str:

@@ -30,7 +30,7 @@ def run(bench: Bench, options: argparse.Namespace) -> None:
                 if kind == "java":
                     worker.command[worker.command.index("-cp") + 1] = f"{CACHE}/connect-libs-4.3.1/*"
                 worker.start()
-                for name in round_names(kind, options.warm_up):
+                for name in round_names(kind, worker, options.warm_up):
                     create = functools.partial(worker.put, name, config | {"source.cluster.alias": name})
                     cost = bench.measure(worker, name, records, create, functools.partial(bench.records, f"{name}.events"))
                     worker.stop_connector(name)

@@ -34,8 +34,13 @@ def run(bench: Bench, options: argparse.Namespace) -> None:
         config = {"connector.class": "io.debezium.connector.mongodb.MongoDbConnector", "mongodb.connection.string": server.uri,
                   "collection.include.list": "shop.orders", **LARGE_BATCHES, **WITHOUT_SCHEMAS}
         insert(server, rows)
-        rounds = [(kind, worker, name) for kind, worker in workers.items() for name in round_names(kind, options.warm_up)]
-        costs = {kind: {"Snapshot": measure(worker, name, 0, "config", config | {"topic.prefix": name})} for kind, worker, name in rounds}
+        rounds, costs = [], {}
+        for kind, worker in workers.items():
+            for name in round_names(kind, worker, options.warm_up):
+                costs[kind] = {"Snapshot": measure(worker, name, 0, "config", config | {"topic.prefix": name})}
+                rounds.append((kind, worker, name))
+
+        # Each snapshot's connector reads the stream, so the stream has as many rounds.
         insert(server, rows)
         for kind, worker, name in rounds:
             costs[kind]["Stream of inserts"] = measure(worker, name, rows, "resume", None)

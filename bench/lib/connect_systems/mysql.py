@@ -47,7 +47,7 @@ def run(bench: Bench, options: argparse.Namespace) -> None:
                     loads.snapshot(1, {"producer.override.compression.type": "lz4"})
                     print_transaction(loads.stream(options.transaction, loads.insert(2, options.transaction + 1)))
                     return
-                for name in round_names(kind, options.warm_up):
+                for name in round_names(kind, worker, options.warm_up):
                     loads = Loads(bench, database, worker, name)
                     last = {"Snapshot": loads.snapshot(rows, {}), "Stream of one UPDATE": loads.stream(rows, f"UPDATE {name} SET status = 'delivered'")}
                     worker.stop_connector(name)

@@ -70,7 +70,7 @@ def run(bench: Bench, options: argparse.Namespace) -> None:
                 if options.transaction:
                     print_transaction(loads.transaction(worker, options.transaction))
                     return
-                rounds = [loads.compare(worker, name, rows, sink_rows) for name in round_names(kind, options.warm_up)]
+                rounds = [loads.compare(worker, name, rows, sink_rows) for name in round_names(kind, worker, options.warm_up)]
                 if options.alone or options.avro:
                     print_alone(rounds[-1])
                     return
