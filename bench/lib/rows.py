@@ -268,7 +268,8 @@ def transactions():
     commits = lambda: figure("transactions/s", "transactions_s", lambda run: run["requests_s"], True)()
     cpu = lambda: figure("broker CPU per transaction, µs", "cpu_transaction", lambda run: run["broker_cpu_s"] / run["requests"] * 1e6)()
     for promise, name in ((MEMORY, "memory"), (SYNCED, "synced")):
-        for connections, requests in ((1, 4000), (100, 20000)):
+        # The busy load comes first, because one producer needs many minutes to get a JVM's code compiled.
+        for connections, requests in ((100, 20000), (1, 4000)):
             yield Row(f"transaction-{connections}-{name}", TRANSACTIONS, f"one record of 100 B and a commit, {connections} producer{'s' * (connections > 1)}, 6 partitions",
                       promise, [commits(), p50(), p99(), *([cpu()] if promise is MEMORY else [])],
                       f"transactions {{t}} --partitions 6 --connections {connections} --requests {{{requests}}} --config {{offsets}}", 6,
