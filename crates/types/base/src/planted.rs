@@ -1,14 +1,14 @@
 //! Bugs that the simulation injects into the product, to verify that its invariants detect them.
 
 /// Whether this build contains the bugs that the simulation can inject. Installs and packages do
-/// not.
-pub const ENABLED: bool = cfg!(feature = "planted-bugs");
+/// not. A Cargo feature would make the tests compile every crate a second time.
+pub const ENABLED: bool = cfg!(debug_assertions);
 
 /// `planted!(selected, Bug, [condition,] action)` runs the action if that [`PlantedBug`] is
 /// selected and the condition is true.
 ///
-/// Without the Cargo feature `planted-bugs`, the deliberately faulty code passed to this macro is
-/// type-checked but not compiled into the binary.
+/// Without debug assertions, the deliberately faulty code passed to this macro is type-checked but
+/// not compiled into the binary.
 #[macro_export]
 macro_rules! planted {
     ($selected:expr, $($bug:ident)|+, $action:expr) => {
