@@ -7,7 +7,6 @@ mod cpu;
 mod features;
 mod full;
 mod process;
-mod profile;
 mod report;
 mod rotation;
 mod run;
@@ -36,6 +35,9 @@ const USAGE: &str = "\
 
 HEADWATER_CACHE (default ~/.cache/headwater) keeps downloads, and can be deleted at any time.
 The last line is `N passed, N failed`. With CI=true, a suite that lacks a tool or server fails.";
+
+/// The environment variable that tells `xtask/cargo-checked` which profile to use.
+const PROFILE_VARIABLE: &str = "HEADWATER_TEST_PROFILE";
 
 /// The parsed command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -82,7 +84,7 @@ impl Directories {
             ("CARGO_TERM_COLOR", "never".to_owned()),
             // The native client's checks reuse the build profile of the unit tests.
             ("PROFILE", "checked".to_owned()),
-            (profile::VARIABLE, "checked".to_owned()),
+            (PROFILE_VARIABLE, "checked".to_owned()),
         ]
     }
 }

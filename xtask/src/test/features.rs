@@ -74,9 +74,6 @@ fn a_suite_runs_each_integration_test_program() {
 fn tests_optimize_every_dependency_of_the_broker() {
     let root = workspace_root();
     let manifest = std::fs::read_to_string(root.join("Cargo.toml")).expect("Cargo.toml");
-    // That profile does not optimize the broker.
-    let sections = manifest.split("\n[").filter(|it| !it.starts_with("profile.basic."));
-    let manifest = Vec::from_iter(sections).join("\n[");
 
     let command =
         "tree --offline --package headwater-broker --edges normal,no-proc-macro --prefix none";
@@ -88,7 +85,7 @@ fn tests_optimize_every_dependency_of_the_broker() {
     }
 }
 
-/// The README's `cargo run --release -- start` names no package and no binary.
+/// The README's `cargo run -- demo` names no package and no binary.
 #[test]
 fn cargo_run_finds_exactly_the_headwater_binary() {
     let metadata = metadata();

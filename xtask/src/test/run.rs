@@ -4,17 +4,16 @@ use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use super::Directories;
 use super::changed::output;
 use super::controls::Control;
 use super::cpu::{CpuMeter, CpuTimes};
 use super::process::{Ended, Running, TIMED_OUT};
-use super::profile::{self, Profile};
 use super::report::{Report, other_suites};
 use super::schedule::{Machine, next};
 use super::selection::Selection;
 use super::suites::{Load, Suite, When};
 use super::sums::{Sums, failed_setup, failures, ignored, skips, sums};
+use super::{Directories, PROFILE_VARIABLE};
 use crate::Outcome;
 
 /// The interval at which running suites are polled.
@@ -60,24 +59,19 @@ pub fn run(places: &Directories, quick: bool, selection: &Selection) -> Outcome 
     let commit = output(&places.root, "git", &["rev-parse", "HEAD"]).unwrap_or_default();
     let suites = selection.suites(quick, &commit)?;
 
-    let requested = std::env::var(profile::VARIABLE).ok().map(|name| {
-        Profile::from_name(&name)
-            .ok_or_else(|| format!("{} is basic or checked, not {name}", profile::VARIABLE))
-    });
-    let profile = Profile::choose(selection, requested.transpose()?, &places.target);
+    let profile = selection.profile(std::env::var(PROFILE_VARIABLE).ok().as_deref())?;
+    let programs = places.target.join(if profile == "dev" { "debug" } else { profile });
     super::tools::provide(places, &suites)?;
 
     let logs = places.target.join("test-logs");
     std::fs::create_dir_all(&logs).map_err(|error| format!("{}: {error}", logs.display()))?;
 
     let mut environment = places.environment();
-    environment.push((profile::VARIABLE, profile.name().to_owned()));
+    environment.push((PROFILE_VARIABLE, profile.to_owned()));
+    environment.push(("programs", programs.display().to_string()));
     environment.push(("quick", if quick { "1".to_owned() } else { String::new() }));
     if std::env::var_os("HEADWATER_BINARY").is_none() {
-        environment.push((
-            "HEADWATER_BINARY",
-            places.target.join(profile.name()).join("headwater").display().to_string(),
-        ));
+        environment.push(("HEADWATER_BINARY", programs.join("headwater").display().to_string()));
     }
 
     eprintln!("{} suites; their logs are in {}", suites.len(), logs.display());
@@ -100,11 +94,10 @@ pub fn run(places: &Directories, quick: bool, selection: &Selection) -> Outcome 
     }
 
     run.report.skipped_lines().for_each(|line| eprintln!("{line}"));
-    if profile == Profile::Basic {
+    if profile == "dev" {
         eprintln!(
             "Left out: the tests of the connectors' crates, of the test tools and of the released \
-             API. `./test --all` or {}=checked builds them.",
-            profile::VARIABLE
+             API. `./test --all` or {PROFILE_VARIABLE}=checked builds them."
         );
     }
     match selection {

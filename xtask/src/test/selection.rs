@@ -19,8 +19,17 @@ pub enum Selection {
 }
 
 impl Selection {
+    /// The cargo profile of the run. Only the suites of `./test` can use that of `cargo run`.
+    pub fn profile(&self, requested: Option<&str>) -> Result<&'static str, String> {
+        match requested {
+            None | Some("dev") if self.is_basic() => Ok("dev"),
+            None | Some("dev" | "checked") => Ok("checked"),
+            Some(name) => Err(format!("{} is dev or checked, not {name}", super::PROFILE_VARIABLE)),
+        }
+    }
+
     /// Whether the command is `./test`, or names only suites of it.
-    pub fn is_basic(&self) -> bool {
+    fn is_basic(&self) -> bool {
         let is_basic =
             |name: &String| SUITES.iter().any(|it| it.name == name && it.when == When::Basic);
 
@@ -81,6 +90,18 @@ mod tests {
         let other_groups = BTreeSet::from_iter(rotation::GROUPS[1..].concat());
         assert_eq!(&basic | &rest, &names(&Selection::All) - &other_groups);
         assert_eq!(&basic & &rest, BTreeSet::new());
+    }
+
+    #[test]
+    fn only_the_suites_of_plain_test_use_the_unoptimized_build() {
+        let named = |line: &str| Selection::Named(line.split(' ').map(str::to_owned).collect());
+
+        assert_eq!(Selection::Basic.profile(None), Ok("dev"));
+        assert_eq!(named("unit").profile(None), Ok("dev"));
+        assert_eq!(Selection::Basic.profile(Some("checked")), Ok("checked"));
+        assert_eq!(named("unit lint").profile(None), Ok("checked"));
+        assert_eq!(Selection::All.profile(Some("dev")), Ok("checked"));
+        assert!(Selection::Basic.profile(Some("release")).is_err());
     }
 
     #[test]

@@ -66,7 +66,7 @@ pub struct Suite {
     /// the others.
     pub clients: &'static [Client],
     /// A bash command, run in the repository root. `$quick` is 1 with `--quick`, else empty;
-    /// `$clients` lists the `clients` that have to run.
+    /// `$clients` lists the `clients` that have to run; `$programs` is the build's directory.
     pub run: &'static str,
 }
 

@@ -172,8 +172,7 @@ pub const SUITES: &[Suite] = &[
         load: Load::Background,
         crates: Crates::Programs(&["crates/testing/sim"]),
         run: "for kind in '' --clusters '--clusters --tiered' --shares; do \
-              ${CARGO_TARGET_DIR:-target}/$HEADWATER_TEST_PROFILE/headwater-sim $kind --seeds 1 \
-              || exit; done",
+              \"$programs/headwater-sim\" $kind --seeds 1 || exit; done",
         ..RUST_TESTS
     },
     // This build uses the time in which the tests above wait. It follows the simulation, so that
@@ -192,6 +191,12 @@ pub const SUITES: &[Suite] = &[
         // The suite `tidy` makes the skipped check.
         run: "xtask/cargo-checked test --no-fail-fast --lib --bins -- --test-threads $(($(nproc) + \
               2)) --skip the_workspace_passes_tidy",
+        ..RUST_TESTS
+    },
+    Suite {
+        name: "serializers",
+        after: &["build-unit"],
+        run: "xtask/cargo-checked serializers -- --test-threads $(($(nproc) + 2))",
         ..RUST_TESTS
     },
     Suite {
