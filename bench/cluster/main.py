@@ -2,7 +2,7 @@
 
     bench/run cluster [loads] [failures] [partitions] [--quick] [--docs] [--subjects kafka,headwater,under]
 
-Each part measures one cluster after the other, and prints a table. With --docs it replaces its own table in docs/reference/measured/cluster.md.
+Each part measures one cluster after the other, and prints a table. With --docs, `failures` also writes docs/reference/plots/failover.svg.
 
     --quick         shorter loads, and each failure once instead of three times
     --subjects      `under` is three brokers of Headwater under a controller of Apache Kafka
@@ -18,7 +18,6 @@ import parts
 import tables
 from brokers import ROOT, machine, say
 from jvm import take_warning
-from report import write_between
 
 
 def main() -> None:
@@ -45,12 +44,9 @@ def main() -> None:
             measured[name] = subject.figures
         command = f"bench/run cluster {part}" + " --quick" * options.quick
         about = f"Measured {time.strftime('%Y-%m-%d %H:%M UTC', time.gmtime())} on {machine()}."
-        warning = take_warning()
-        print(tables.section(part, command, about, measured, targets=True) + warning, flush=True)
-        if options.docs:
-            write_between(f"{ROOT}/docs/reference/measured/cluster.md", f"cluster-{part}", tables.section(part, command, about, measured, targets=False) + warning)
-            if part == "failures" and {"kafka", "headwater"} <= set(measured):
-                Path(ROOT, "docs", "reference", "plots", "failover.svg").write_text(tables.failover_plot(measured))
+        print(tables.section(part, command, about, measured) + take_warning(), flush=True)
+        if options.docs and part == "failures" and {"kafka", "headwater"} <= set(measured):
+            Path(ROOT, "docs", "reference", "plots", "failover.svg").write_text(tables.failover_plot(measured))
 
 
 main()

@@ -95,7 +95,7 @@ def failover_plot(measured: dict[str, Figures]) -> str:
     return failover([(words, median(theirs[f"{name} led"]), median(ours[f"{name} led"])) for name, words in failures.items()])
 
 
-def section(part: str, command: str, about: str, measured: dict[str, Figures], targets: bool) -> str:
+def section(part: str, command: str, about: str, measured: dict[str, Figures]) -> str:
     title, rows, words = PARTS[part]
     measured = {subject: figures for subject, figures in measured.items() if figures}
     table = [["", *(SUBJECTS[subject] for subject in measured), "Ratio", "Target"], ["---", *["---:"] * (len(measured) + 1), "---"]]
@@ -107,6 +107,4 @@ def section(part: str, command: str, about: str, measured: dict[str, Figures], t
             judged = [number(ratio), row.verdict(median(ours), ratio)]
         if any(values.values()):
             table.append([row.words, *map(spread, values.values()), *judged])
-    if not targets:
-        table = [cells[:-1] for cells in table]
     return "\n".join([f"### {title}", "", f"    {command}", "", f"{about} {words}", "", *(f"| {' | '.join(cells)} |" for cells in table), ""])

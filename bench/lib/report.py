@@ -14,6 +14,24 @@ HEADLINES = [
     ("The same in the page cache (Kafka's default; Headwater: `headwater.acks.all=memory`)", "one-200-memory", "requests_s", "requests/s"),
     ("Restart with 10,000 partitions after `kill -9`", "partitions-10000", "killed_s", "s"),
 ]
+# The manual's figures of one node, in the same form. They include the kinds of load in which Kafka is better.
+MANUAL = [
+    ("Start on an empty directory until clients are served", "start-fresh", "ready_ms", "ms"),
+    ("Memory at rest", "idle", "mib", "MiB"),
+    ("Restart with 10,000 partitions after `kill -9`", "partitions-10000", "killed_s", "s"),
+    ("One record a request, 200 connections, on disk", "one-200-synced", "requests_s", "requests/s"),
+    ("The same in memory", "one-200-memory", "requests_s", "requests/s"),
+    ("Batches of 17 KB to 6 partitions, defaults", "dirty-160-6", "mb_s", "MB/s"),
+    ("Batches of 70 KB to 64 partitions, defaults", "dirty-640-64", "mb_s", "MB/s"),
+    ("Batches of 1 MB, in memory", "batch-1m-memory", "mb_s", "MB/s"),
+    ("Their p99 latency at full speed", "batch-1m-memory", "p99", "µs"),
+    ("Their p99 latency at 100 MB/s", "equal-1m-memory", "p99", "µs"),
+    ("Compression with lz4 in the broker, `acks=1`", "lz4-broker", "mb_s", "MB/s"),
+    ("End-to-end p99 latency at 1,000 records/s, on disk", "e2e-synced", "p99", "µs"),
+    ("Transactions of 100 producers, on disk", "transaction-100-synced", "transactions_s", "commits/s"),
+    ("Java's `kafka-consumer-perf-test`, 100 B", "tool-consumer", "records_s", "records/s"),
+    ("Java's `kafka-e2e-latency`, p99, in memory", "tool-e2e", "p99_ms", "ms"),
+]
 
 
 def values(results, subject, row, key):
@@ -90,6 +108,26 @@ def headlines(results):
     return [(words, show("headwater", row, key, unit), show("kafka", row, key, unit)) for words, row, key, unit in HEADLINES]
 
 
+def manual_table(results: dict) -> str:
+    """The manual's figures of one node. Headwater's figure is bold where Kafka's is better."""
+    rows = {row.id: row for row in ALL}
+    row_ids = [row_id for _, row_id, *_ in MANUAL]
+    out = [f"| Load | Headwater | {kafka_name(results, row_ids)} | Name |", "| --- | ---: | ---: | --- |"]
+
+    for words, row_id, key, unit in MANUAL:
+        ours, theirs = (median(results, subject, rows[row_id], key) for subject in ("headwater", "kafka"))
+        if ours is None or theirs is None:
+            raise SystemExit(f"the manual needs the row {row_id} of both brokers; combine the results of several runs with --from")
+
+        [figure] = (figure for figure in rows[row_id].figures if figure.key == key)
+        bold = "**" if (ours < theirs if figure.higher else ours > theirs) else ""
+        note = " (the JVM's CPU time had not settled)" if results["kafka"].get("settled", {}).get(row_id) is False else ""
+        out.append(f"| {words} | {bold}{number(ours)} {unit}{bold} | {number(theirs)} {unit}{note} | `{row_id}` |")
+
+    runs = sorted({run_of(results, row_id) for row_id in row_ids})
+    return "\n".join([*out, "", f"Measured {', and '.join(runs)}.", ""])
+
+
 def run_of(results: dict, row_id: str) -> str:
     """The time and the machine of the run that measured a row."""
     about = results["about"]
@@ -114,16 +152,15 @@ def runs_of(results: dict, section: str) -> str:
     return f"Measured {usual}.{''.join(others + unsettled)}"
 
 
-def table(results, full=False, targets=True):
+def table(results, full=False):
     out, last_section, last_row = [], None, None
-    heads = ["load", "acks", "figure", "Apache Kafka", "Headwater", "ratio", *(["target"] if targets else []), "what bounds it"]
+    heads = ["load", "acks", "figure", "Apache Kafka", "Headwater", "ratio", "target", "what bounds it"]
     rule = ["---:" if head in ("Apache Kafka", "Headwater", "ratio") else "---" for head in heads]
     for section, row, figure, cells, reached in lines(results, full):
         if section != last_section:
-            title = f"**{section}**" if targets else f"### {section}"
+            title = f"**{section}**"
             kafka = kafka_name(results, (row.id for row in ALL if row.section == section))
             out += ["", title, "", runs_of(results, section), "", f"| {' | '.join(heads)} |".replace("Apache Kafka", kafka), f"| {' | '.join(rule)} |"]
-        cells = cells if targets else cells[:-1]
         again = row is last_row
         bound = "; ".join(filter(None, ["" if again else row.bound, "" if again else spent(results, row), floor(results, row, figure)]))
         cells = ["" if again else row.name, "" if again else row.promise.text, figure.label, *cells, bound]
