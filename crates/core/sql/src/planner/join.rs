@@ -63,6 +63,18 @@ fn check_distinct(left: &Flow, right: &Flow, mode: Mode) -> Result<()> {
     Ok(())
 }
 
+fn several_conditions(kind: JoinKind) -> &'static str {
+    match kind {
+        JoinKind::Inner => {
+            "A continuous query joins on one equality. Move the other conditions to WHERE."
+        }
+        _ => {
+            "A continuous query joins on one equality. In WHERE, the other conditions would remove \
+             rows that an outer join keeps. Filter the optional side in a subquery instead."
+        }
+    }
+}
+
 impl Planner<'_> {
     /// Joins `right`, whose columns start at zero, to `left`. `equalities` are those of WHERE, from
     /// which a join without a condition takes its keys.
@@ -123,10 +135,7 @@ impl Planner<'_> {
             }
             None => return Err(Error::new("A continuous query needs JOIN … ON or JOIN … USING.")),
             Some(on) if left_keys.len() + rest.len() > 1 => {
-                return Err(Error::at(
-                    on.position,
-                    "A continuous query joins on one equality. Move the other conditions to WHERE.",
-                ));
+                return Err(Error::at(on.position, several_conditions(join.kind)));
             }
             Some(on) => {
                 self.check_types(&left.scope, on)?;

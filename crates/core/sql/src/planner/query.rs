@@ -104,10 +104,12 @@ fn check_outside_lambdas(expr: &Expr) -> Result<()> {
 }
 
 fn check_clauses(query: &Query, mode: Mode) -> Result<()> {
+    // The parser gives a UNION a DISTINCT. It is refused later, under its own name.
+    let is_union = query.from.subquery.as_ref().is_some_and(|branches| branches.len() > 1);
     let rules = [
         (query.offset > 0 && mode != Mode::History, "A continuous query has no OFFSET."),
         (
-            query.distinct && mode != Mode::History,
+            query.distinct && !is_union && mode != Mode::History,
             "A continuous query has no DISTINCT. Use GROUP BY.",
         ),
         (
