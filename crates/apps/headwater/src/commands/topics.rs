@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use headwater_client::admin::{AclResourceType, NewPartitions, NewTopic, OffsetSpec, ResourceType};
 use headwater_client::config::Properties;
 use headwater_client::{Admin, PartitionIndex, Runtime, TopicPartition};
+use headwater_platform::SubjectKind;
 use headwater_tools::table::{Cell, Screen, Table};
 use serde_json::json;
 
@@ -21,6 +22,9 @@ use crate::remote::servers::{ServerOption, ask};
 use crate::remote::watch::Watch;
 use crate::terminal::OutputFormat;
 use headwater_health::words::things;
+
+const MARKERS_NOTE: &str = "RECORDS includes transaction markers. A SQL query writes none after \
+                            SET 'processing.guarantee' = 'at_least_once'.\n";
 
 /// Arguments of `topics`.
 #[derive(Debug, clap::Args)]
@@ -257,11 +261,17 @@ async fn list(
         }
     }
 
+    // The report is empty unless the output is a terminal.
+    let report = read_report(server);
+    let has_results =
+        report.jobs().any(|it| it.subject.kind == SubjectKind::Query && !it.outputs.is_empty());
+    let note = if has_results { MARKERS_NOTE } else { "" };
+
     let mut listing = Listing::new(
         AclResourceType::Topic,
         &["TOPIC", "PARTITIONS", "RECORDS"],
         shows_all,
-        read_report(server),
+        report,
     );
     let mut listed = Vec::new();
     for (topic, (partitions, records)) in topics {
@@ -269,7 +279,7 @@ async fn list(
         let records = records.map_or("?".to_owned(), |sum| sum.to_string());
         listing.row(&topic, [partitions.to_string(), records].map(Cell::from));
     }
-    format.print(&text(listing.render(Screen::of_process()), &names), &listed.into())?;
+    format.print(&text(listing.render(Screen::of_process()) + note, &names), &listed.into())?;
 
     match offline.first() {
         None => Ok(ExitCode::SUCCESS),
