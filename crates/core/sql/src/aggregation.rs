@@ -14,8 +14,9 @@ use crate::expr::eval::{self, Program, eval_all};
 use crate::expr::{Expr, Op};
 use crate::format::internal::max_size;
 use crate::host::Host;
-use crate::plan::Aggregate;
+use crate::plan::{Aggregate, Step};
 use crate::value::{Row, Value, row_bytes};
+use crate::warning::WarningCode;
 use direct::DirectUpdate;
 
 /// The largest input row, in bytes, for which the size check of the aggregate state is skipped.
@@ -45,12 +46,8 @@ fn function_name(call: &Expr) -> &str {
 
 impl EmptyResults {
     fn new(aggregate: &Aggregate, compiled: &[Compiled], host: &Arc<dyn Host>) -> EmptyResults {
-        // A query that counts the same argument can tell the two meanings of 0 apart.
-        let is_counted = |call: &Expr| {
-            (aggregate.calls.iter()).any(|it| function_name(it) == "COUNT" && it.args == call.args)
-        };
         let calls = (aggregate.calls.iter().enumerate())
-            .filter(|(_, call)| matches!(function_name(call), "SUM" | "AVG") && !is_counted(call))
+            .filter(|(_, call)| matches!(function_name(call), "SUM" | "AVG"))
             .map(|(index, call)| {
                 let warning = format!(
                     "{call} is 0 for a group that has only NULLs, as in ksqlDB. For standard SQL's \
@@ -69,8 +66,51 @@ impl EmptyResults {
             // The other values of a table's group can be retracted later.
             && (self.of_table || state == initial)
         {
-            self.host.count_warning(warning);
+            self.host.count_warning(WarningCode::NonstandardResult, warning);
         }
+    }
+}
+
+/// Whether the steps after an aggregation give the same result for a SUM or AVG of no values,
+/// whether that is 0 or NULL. `index` is the position of the call.
+fn is_guarded(aggregate: &Aggregate, index: usize, later_steps: &[Step]) -> bool {
+    let is_count =
+        |it: &Expr| function_name(it) == "COUNT" && it.args == aggregate.calls[index].args;
+    let count = aggregate.calls.iter().position(is_count).map(|it| aggregate.keys.len() + it);
+    let tests_count = |expr: &Expr| count.is_some_and(|count| expr.columns().contains(&count));
+    let is_exposed = |expr: &Expr| exposes(expr, aggregate.keys.len() + index, &tests_count);
+
+    for step in later_steps {
+        match step {
+            Step::Filter(having) if tests_count(having) => return true,
+            Step::Filter(having) if !is_exposed(having) => {}
+            Step::Project(columns) => return !columns.iter().any(is_exposed),
+            _ => break,
+        }
+    }
+    false
+}
+
+/// Whether `expr` uses the column `sum` outside `COALESCE(sum, 0)` and a CASE on its count.
+fn exposes(expr: &Expr, sum: usize, tests_count: &dyn Fn(&Expr) -> bool) -> bool {
+    let is_zero = |mut expr: &Expr| {
+        while expr.op == Op::Cast {
+            expr = &expr.args[0];
+        }
+        matches!(&expr.op, Op::Literal(it) if it.text().parse() == Ok(0.0))
+    };
+
+    match (&expr.op, &expr.args[..]) {
+        (Op::Column(index, _), _) => *index == sum,
+        (Op::Case { .. }, [condition, ..]) if tests_count(condition) => false,
+        (_, [first, default])
+            if expr.is_call_of(&["COALESCE", "IFNULL"])
+                && first.as_column().is_some()
+                && is_zero(default) =>
+        {
+            false
+        }
+        (_, args) => args.iter().any(|arg| exposes(arg, sum, tests_count)),
     }
 }
 
@@ -189,6 +229,13 @@ impl Aggregation {
         let calls: Vec<_> = calls.collect::<Result<_>>()?;
         let empty_results = Some(EmptyResults::new(aggregate, &calls, host));
         Ok(Aggregation { calls, max_state_bytes, empty_results })
+    }
+
+    /// Turns off the warning for each SUM and AVG whose 0 the `later_steps` do not let through.
+    pub fn trust_guarded_sums(&mut self, aggregate: &Aggregate, later_steps: &[Step]) {
+        if let Some(EmptyResults { calls, .. }) = &mut self.empty_results {
+            calls.retain(|(index, ..)| !is_guarded(aggregate, *index, later_steps));
+        }
     }
 
     /// Makes the floating-point functions keep exact sums, from which a row can be subtracted

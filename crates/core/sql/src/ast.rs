@@ -46,6 +46,8 @@ pub enum Statement {
     Terminate(Option<String>),
     Pause(Option<String>),
     Resume(Option<String>),
+    /// ACKNOWLEDGE with a query id.
+    Acknowledge(String),
     Select(Box<Query>),
     Show {
         what: Listing,

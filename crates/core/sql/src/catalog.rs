@@ -9,6 +9,7 @@ use crate::error::{Error, Result, suggestion};
 use crate::plan::{PLAN_VERSION, Plan};
 use crate::source::Source;
 use crate::types::Type;
+use crate::warning::Warning;
 
 /// A query that runs until it is terminated.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -29,6 +30,9 @@ pub struct PersistentQuery {
     /// in the older plan format 1.
     #[serde(default)]
     pub topics: BTreeMap<String, TopicState>,
+    /// The warnings of the query's statement that stay true as long as it runs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<Warning>,
 }
 
 /// A topic's id and end offsets at one point in time.

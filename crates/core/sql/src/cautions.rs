@@ -10,19 +10,25 @@ use crate::format::Format;
 use crate::plan::{Join, JoinMethod, Pipeline, Plan, Step};
 use crate::planner::volatile::retracts_volatile_results;
 use crate::source::{Source, SourceKind};
+use crate::temporal::DAY_MS;
 use crate::types::Type;
+use crate::warning::{Warning, WarningCode};
 
 const RECREATE: &str = "DROP or TERMINATE it, and create it again";
+/// Timestamps begin in 1970, so no window is older than this retention.
+const CENTURY_MS: i64 = 36_500 * DAY_MS;
 
 impl Catalog {
-    /// Sentences about the limits of a query's plan, and of the way in which it is chained with
+    /// Advice about the limits of a query's plan, and of the way in which it is chained with
     /// other queries. They name only the query's own sources.
-    pub fn cautions(&self, query: &PersistentQuery) -> Vec<String> {
+    pub fn cautions(&self, query: &PersistentQuery) -> Vec<Warning> {
         let mut cautions = Vec::new();
         if !query.plan.options.source_order {
             let faults = query.plan.faults_of_earlier_formats();
             cautions.extend(faults.map(|fault| {
-                format!("The query was created by an earlier release, so {fault}. {RECREATE}.")
+                WarningCode::OldPlan.with(format!(
+                    "The query was created by an earlier release, so {fault}. {RECREATE}."
+                ))
             }));
         }
 
@@ -32,9 +38,9 @@ impl Catalog {
             && let Some(effect) =
                 pipeline.effect_of_delays(index + 1, query.plan.options.source_order)
         {
-            cautions.push(format!(
+            cautions.push(WarningCode::TimingDependent.with(format!(
                 "The query's outer join of streams delays each record without a partner. {effect}"
-            ));
+            )));
         }
 
         // A query in a cycle cannot wait for its own results, whenever it is created.
@@ -43,7 +49,8 @@ impl Catalog {
         for source in query.plan.sources() {
             let mut writers = self.topic_writers(&source.topic);
             if writers.any(|writer| !downstream.contains(writer.id.as_str())) {
-                cautions.extend(self.caution_about_writers(&query.plan, source));
+                let caution = self.caution_about_writers(&query.plan, source);
+                cautions.extend(caution.map(|it| WarningCode::TimingDependent.with(it)));
             }
         }
         cautions
@@ -202,7 +209,9 @@ impl Plan {
             source.key_format.format == Format::Json
                 && matches!(key, Type::Struct(fields) if !fields.is_empty())
         };
-        let has_windows = aggregate.is_some_and(|it| it.window.is_some())
+        let window = aggregate.and_then(|it| it.window);
+        let retention_ms = window.map(|it| it.retention_ms.or(self.options.retention_ms));
+        let has_expiring_windows = retention_ms.is_some_and(|ms| ms < Some(CENTURY_MS))
             || pipeline.joins().any(|join| matches!(join.method, JoinMethod::Streams(_)));
 
         let waits_for_table =
@@ -237,7 +246,7 @@ impl Plan {
                 "the order of its collected values depends on timing",
             ),
             (
-                has_windows && pipeline.all().any(|it| it.source.timestamp.is_some()),
+                has_expiring_windows && pipeline.all().any(|it| it.source.timestamp.is_some()),
                 "its changelog loses the windows whose time is older than their retention",
             ),
         ];

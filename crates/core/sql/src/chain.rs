@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use headwater_topology::Part;
 
+use crate::ast::JoinKind;
 use crate::catalog::{Catalog, PersistentQuery};
-use crate::plan::{JoinMethod, Plan, Step};
+use crate::plan::{JoinMethod, Pipeline, Plan, Step};
 use crate::source::{Source, SourceKind, TimestampColumn};
 
 /// What a query's results depend on besides its own plan. When that changes, the query must be
@@ -82,6 +83,24 @@ impl Catalog {
         if ids.insert(&query.id) {
             self.topic_readers(query).for_each(|(reader, _)| self.add_downstream(reader, ids));
         }
+    }
+
+    /// Whether a pipeline, or a query that feeds it, has an outer join of tables.
+    pub(crate) fn has_outer_join_of_tables<'a>(
+        &'a self,
+        pipeline: &'a Pipeline,
+        seen: &mut BTreeSet<&'a str>,
+    ) -> bool {
+        let has_own = pipeline.joins().any(|join| {
+            join.kind != JoinKind::Inner
+                && matches!(join.method, JoinMethod::Tables | JoinMethod::ForeignKey)
+        });
+        let mut writers = pipeline.all().flat_map(|it| self.topic_writers(&it.source.topic));
+
+        has_own
+            || writers.any(|it| {
+                seen.insert(&it.id) && self.has_outer_join_of_tables(&it.plan.pipeline, seen)
+            })
     }
 
     fn add_upstream<'a>(

@@ -9,6 +9,7 @@ use headwater_topology::{Cause, RawRecord, UnusableRecord};
 
 use crate::error::Result;
 use crate::format::WriterSchema;
+use crate::warning::WarningCode;
 
 /// The topics of the cluster, as the planner sees them. An error's kind is
 /// [`Forbidden`](crate::ErrorKind::Forbidden) or [`Unavailable`](crate::ErrorKind::Unavailable),
@@ -102,8 +103,21 @@ pub trait Host: Send + Sync {
     /// Counts one occurrence of a problem that distorts a result without costing its record, such
     /// as an integer that wraps around. The message quotes no data, so a query has few distinct
     /// ones.
-    fn count_warning(&self, message: &str) {
+    fn count_warning(&self, _code: WarningCode, message: &str) {
         self.warn(message.to_owned());
+    }
+
+    /// Like [`Host::count_warning`], for a problem of which not every occurrence is detected.
+    fn note_warning(&self, _code: WarningCode, message: &str) {
+        self.warn(message.to_owned());
+    }
+
+    /// Remembers that a record has found no row for `key` in a table. The host may forget it.
+    fn note_missed_key(&self, _table: &str, _key: &[u8]) {}
+
+    /// Forgets a key of [`Host::note_missed_key`], and returns whether it was known.
+    fn take_missed_key(&self, _table: &str, _key: &[u8]) -> bool {
+        false
     }
 
     /// Whether to warn when an expression's result differs from standard SQL because of how NULL or

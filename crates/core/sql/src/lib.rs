@@ -39,6 +39,7 @@ mod temporal;
 mod timestamp;
 mod types;
 mod value;
+mod warning;
 mod zone;
 
 use std::sync::Arc;
@@ -63,10 +64,13 @@ pub use record::{
     ColumnRemoval, KeyRewriter, QueuedRecord, RecordBlock, RecordQueue, RecordReader, RecordWriter,
     describe_bytes,
 };
-pub use runtime::{Built, Decoded, InputDecoder, Next, ResultRow, Run, TableStore, WriteLimits};
+pub use runtime::{
+    Built, Decoded, InputDecoder, LeftOut, Next, ResultRow, Run, TableStore, WriteLimits,
+};
 pub use source::{Column, ColumnRole, KeyWindow, Source, SourceKind, TimestampColumn};
 pub use types::{Field, Type};
 pub use value::{JavaDouble, Row, Value};
+pub use warning::{Severity, Warning, WarningCode};
 
 /// The value and the type of an expression without columns.
 pub fn evaluate(expression: &str, host: &Arc<dyn Host>) -> Result<(Value, Type), Error> {

@@ -5,6 +5,7 @@
 //! pseudo columns. Each plan step documents the columns that it outputs. The record key is passed
 //! alongside the row, which also has a copy of the key columns.
 
+mod compared;
 mod rank;
 
 use std::collections::BTreeSet;
@@ -18,6 +19,7 @@ use crate::format::FormatSpec;
 use crate::source::{KeyWindow, Source, SourceKind};
 use crate::temporal::DAY_MS;
 use crate::types::Field;
+pub(crate) use compared::ComparedColumns;
 pub(crate) use rank::Rank;
 
 /// The format version of stored catalog changes and their query plans. It is increased when a
@@ -71,6 +73,14 @@ pub(crate) struct Options {
     /// table keeps its earlier rows, and collected values keep their positions.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub delayed_topics: BTreeSet<String>,
+    /// The time of the query's creation, if stream records up to it are joined with the rows that
+    /// their tables had then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backfill_until_ms: Option<i64>,
+    /// Whether grouped rows come from an outer join of tables, which gives a row NULLs until its
+    /// partner arrives. The query then counts the rows that have no group at present.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub counts_ungrouped_rows: bool,
 }
 
 /// The choices that can differ between two starts of a query, because its topics and stores do not

@@ -92,6 +92,11 @@ pub struct TimestampColumn {
 }
 
 impl Source {
+    /// Whether it is a table without windows, whose topic must keep each row until it is deleted.
+    pub fn keeps_rows(&self) -> bool {
+        self.kind == SourceKind::Table && self.window.is_none()
+    }
+
     /// Creates the definition of a read-only stream that is not in the SQL catalog, such as an
     /// undeclared topic or a subquery.
     pub(crate) fn undeclared(name: &str, topic: &str, columns: Vec<Column>) -> Source {

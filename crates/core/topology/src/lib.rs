@@ -81,7 +81,8 @@ pub use store::{
     StoreSpec, WindowFilter,
 };
 pub use task::{
-    CommitOffset, InputLoss, InputRecord, OffsetMetadata, Task, TaskConfig, TaskMetrics, Watermark,
+    CommitOffset, CommittedWarning, InputLoss, InputRecord, OffsetMetadata, Task, TaskConfig,
+    TaskMetrics, Watermark,
 };
 pub use topology::Topology;
 pub use unusable::{Cause, UnusableRecord};

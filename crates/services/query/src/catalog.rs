@@ -1,5 +1,5 @@
 //! The SQL catalog's topic: a single partition that logs each catalog change, called a command.
-//! Every record has a unique key, so compaction removes none.
+//! Every command has a unique key, so compaction removes none.
 //!
 //! Writes use optimistic concurrency, so no leader is needed. Each command has the sequence number
 //! at which it was planned. If another server's command took that number first, all servers skip
@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use tokio::sync::watch;
 
+use crate::acknowledgement::Acknowledgement;
 use crate::failure::{Failure, Result};
 use crate::ownership::{Owner, Owners};
 
@@ -79,6 +80,8 @@ pub(crate) struct State {
     pub owners: Owners,
     /// By query id, why a DENY pauses the query. The catalog topic does not set it.
     pub denied: BTreeMap<String, String>,
+    /// The damage that users have accepted, by application.
+    pub acknowledgements: BTreeMap<String, Acknowledgement>,
     /// The latest status message of each command, by command id.
     pub messages: BTreeMap<String, String>,
     /// The streams application names ([`State::application`]) of the terminated queries.
@@ -112,6 +115,10 @@ impl State {
         let entry = match serde_json::from_slice::<Entry>(value) {
             Ok(entry) if entry.sequence == self.sequence() && self.blocked.is_none() => entry,
             Ok(_) => return,
+            Err(_) if let Ok(it) = serde_json::from_slice::<Acknowledgement>(value) => {
+                self.acknowledgements.insert(it.acknowledged.clone(), it);
+                return;
+            }
             Err(error) => {
                 return tracing::warn!(
                     %error, "skipping a record of the SQL catalog that is not a command"
@@ -212,6 +219,14 @@ impl CatalogLog {
         state.blocked.clone().map_or(Ok(state), |reason| Err(Failure::unavailable(reason)))
     }
 
+    /// Replaces the acknowledgement of a query.
+    pub(crate) async fn acknowledge(&self, acknowledgement: &Acknowledgement) -> Result<()> {
+        let key = format!("acknowledged-{}", acknowledgement.acknowledged);
+        let value = serde_json::to_vec(acknowledgement).expect("it has only string keys");
+        self.log.write(LogEntry::put(key, value)).await?;
+        Ok(())
+    }
+
     /// Appends a catalog change to the catalog topic. Returns false if a concurrent change took its
     /// sequence number first, so that it has no effect.
     pub(crate) async fn append(&self, entry: &Entry) -> Result<bool> {
@@ -245,6 +260,18 @@ mod tests {
             (state.catalog.queries().count(), state.origins.len(), state.terminated.len()),
             (2, 2, 1)
         );
+    }
+
+    #[test]
+    fn warnings_plan_options_and_acknowledgements_are_read_as_stored() {
+        let state = replay(include_str!("../testdata/catalog-warnings.jsonl").lines());
+        assert!(state.acknowledgements.contains_key(&state.application("CTAS_O_3")));
+
+        let query = state.catalog.materializer("G").expect("a query");
+        assert_eq!(query.warnings[0].code, headwater_sql::WarningCode::EmptyGroups);
+
+        let options = &serde_json::to_value(&query.plan).expect("a plan is JSON")["options"];
+        assert!(options["backfill_until_ms"].is_i64() && options["counts_ungrouped_rows"] == true);
     }
 
     #[test]

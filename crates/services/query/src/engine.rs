@@ -12,13 +12,15 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_schema::{Schema, SchemaId};
 use headwater_serdes::{RegistryClient, SchemaText, Version, block_on};
 use headwater_sql::{
-    Error, ErrorKind, Host, ProcessingError, ProcessingErrorKind, SpillFile, WriterSchema,
+    Error, ErrorKind, Host, ProcessingError, ProcessingErrorKind, SpillFile, WarningCode,
+    WriterSchema,
 };
 use headwater_streams::topology::UnusableRecord;
 use jiff::Timestamp;
 use tokio::runtime::Handle;
 
 use crate::failure::Failure;
+use crate::missed_keys::MissedKeys;
 use crate::mutex::lock;
 use crate::schemas::{Schemas, registry_error};
 use crate::server::Server;
@@ -65,6 +67,7 @@ pub(crate) struct QueryHost {
     pub first_error: OnceLock<String>,
     pub skipped_records: Arc<AtomicU64>,
     pub warning_counts: Arc<WarningCounts>,
+    missed_keys: Mutex<MissedKeys>,
 }
 
 impl QueryHost {
@@ -87,6 +90,7 @@ impl QueryHost {
             first_error: OnceLock::new(),
             skipped_records: Arc::default(),
             warning_counts: Arc::default(),
+            missed_keys: Mutex::default(),
         })
     }
 
@@ -240,6 +244,7 @@ impl Host for QueryHost {
         // skipped. A query that ends reports its errors in its response.
         if error.topic.is_none() && self.followed_topics.get().is_some() {
             self.warning_counts.add(
+                WarningCode::ExpressionFailed,
                 "An expression has failed, so its value is NULL or its condition is false. The \
                  processing log has the reasons.",
             );
@@ -285,8 +290,8 @@ impl Host for QueryHost {
 
     /// Counts a warning. A continuous query may have no client that sees it, so the processing log
     /// gets the first occurrence, the tenth, the hundredth and so on.
-    fn count_warning(&self, message: &str) {
-        let count = self.warning_counts.add(message);
+    fn count_warning(&self, code: WarningCode, message: &str) {
+        let count = self.warning_counts.add(code, message);
         let is_logged = count == 10_u64.pow(count.ilog10())
             && self.followed_topics.get().is_some()
             && !self.follows_processing_log();
@@ -295,6 +300,19 @@ impl Host for QueryHost {
             let entry = ProcessingError { kind, message: with_count(message, count), topic: None };
             self.server.processing_log.write(&self.query_id, &entry);
         }
+    }
+
+    fn note_warning(&self, code: WarningCode, message: &str) {
+        self.warning_counts.note(code, message);
+        self.warn(message.to_owned());
+    }
+
+    fn note_missed_key(&self, table: &str, key: &[u8]) {
+        lock(&self.missed_keys).insert(table, key);
+    }
+
+    fn take_missed_key(&self, table: &str, key: &[u8]) -> bool {
+        lock(&self.missed_keys).remove(table, key)
     }
 
     fn warns_of_nonstandard_results(&self) -> bool {

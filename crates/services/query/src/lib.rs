@@ -25,11 +25,13 @@
 //! The SQL language is implemented in `headwater-sql`. Brokers are accessed only through the Kafka
 //! client.
 
+mod acknowledgement;
 mod catalog;
 mod cleanup;
 mod engine;
 mod failure;
 mod ksql;
+mod missed_keys;
 mod mutex;
 mod offsets;
 mod owner_acls;
@@ -48,6 +50,8 @@ mod settings;
 pub mod shell;
 mod spill;
 mod statements;
+mod table_topics;
+mod topic_settings;
 mod transient;
 mod unusable;
 mod warnings;

@@ -3,9 +3,11 @@
 
 mod chain;
 mod creation;
+mod damage;
 mod launch;
 pub(crate) mod offsets;
 mod stored_warnings;
+pub(crate) mod waits;
 pub(crate) mod warnings;
 
 use std::collections::BTreeMap;
@@ -108,7 +110,7 @@ async fn supervise(
     stop: CancellationToken,
 ) {
     for caution in states.borrow().catalog.cautions(&query) {
-        tracing::warn!(query = query.id, "{caution}");
+        tracing::info!(query = query.id, code = caution.code.name(), "{}", caution.message);
     }
 
     stop.run_until_cancelled(session_timeout::shorten(&server, &application)).await;

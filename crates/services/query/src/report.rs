@@ -7,13 +7,13 @@ use headwater_client::ErrorCode;
 use headwater_host::platform::{
     Job, JobState, Owned, Problem, ProblemKind, ServiceReport, Subject, SubjectKind,
 };
-use headwater_sql::{ColumnRemoval, PersistentQuery};
+use headwater_sql::PersistentQuery;
 use tokio::time::Instant;
 
 use crate::catalog::State;
 use crate::failure::Result;
-use crate::persistent::offsets::committed;
-use crate::persistent::warnings;
+use crate::persistent::offsets::{committed, left_out, progress};
+use crate::persistent::{waits, warnings};
 use crate::server::Server;
 use crate::unusable::dead_letter_topic;
 
@@ -55,7 +55,7 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
 
     let deadline = Instant::now() + REGISTRY_WAIT;
     for (application, query) in &queries {
-        report.problems.extend(skipped_records(server, application, query).await?);
+        report.problems.extend(skipped_records(server, &state, application, query).await?);
         report.problems.extend(result_problems(server, &state, query, deadline).await?);
     }
     report.problems.extend(crate::query_rights::problems(server, &state, subject).await?);
@@ -125,45 +125,74 @@ fn add_query(
     });
 }
 
-/// Reports a query that waits for a stopped one, and one whose results can differ from those of
-/// its definition. The report is filtered by each problem's subject, so no other query is named.
+/// Reports a query that waits for a stopped one, and one whose results are damaged. The report is
+/// filtered by each problem's subject, so no other query is named.
 async fn result_problems(
     server: &Arc<Server>,
     state: &State,
     query: &PersistentQuery,
     deadline: Instant,
 ) -> Result<Vec<Problem>> {
-    let application = state.application(&query.id);
-    let waits = warnings::of_stopped_writers(server, state, query, &[]);
-    let mut faults = warnings::of_recreated_sources(server, query).await?;
-    faults.extend(warnings::of_lost_input(&committed(server, &application).await?, query));
-    let removal = ColumnRemoval::Registered;
-    faults
-        .extend(warnings::of_removed_columns(server, &application, query, removal, deadline).await);
-    faults.extend(state.catalog.cautions(query));
+    let problem =
+        |kind, predicate, detail: &str| Problem::new(kind, &subject(query), predicate, detail);
+    let mut problems = Vec::new();
 
-    let problem = |kind, predicate, reasons: &[String]| {
-        (!reasons.is_empty())
-            .then(|| Problem::new(kind, &subject(query), predicate, &reasons.join(" ")))
-    };
-    let problems = [
-        problem(ProblemKind::QueryWaiting, "waits for another query", &waits[..waits.len().min(1)]),
-        problem(ProblemKind::QueryInexact, "may have wrong results", &faults),
-    ];
-    Ok(problems.into_iter().flatten().collect())
+    if let Some(wait) = waits::of_stopped_writers(server, state, query, &[]).first() {
+        problems.push(problem(ProblemKind::QueryWaiting, "waits for another query", &wait.message));
+    }
+
+    let damage = warnings::open_damage(server, state, query, deadline).await?;
+    if !damage.is_empty() {
+        let detail = Vec::from_iter(damage.into_iter().map(|it| it.message)).join(" ");
+        problems.push(problem(ProblemKind::QueryInexact, "may have wrong results", &detail));
+    }
+    Ok(problems)
+}
+
+/// Reports the rows of an outer join that have no group. While the query or a writer of its sources
+/// has a lag, their partners may be on the way.
+async fn ungrouped_rows(
+    server: &Server,
+    state: &State,
+    query: &PersistentQuery,
+) -> Result<Option<Problem>> {
+    let sources = query.plan.sources();
+    let writers =
+        Vec::from_iter(sources.iter().flat_map(|it| state.catalog.topic_writers(&it.topic)));
+    for writer in writers {
+        if progress(server, &state.application(&writer.id), writer).await?.lag > 0 {
+            return Ok(None);
+        }
+    }
+
+    let own = progress(server, &state.application(&query.id), query).await?;
+    let count = if own.lag == 0 { own.ungrouped_rows } else { 0 };
+    Ok(warnings::of_ungrouped_rows(count).map(|it| {
+        Problem::of_skipped_records(
+            ProblemKind::QuerySkipsRecords,
+            &subject(query),
+            count,
+            &it.message,
+        )
+    }))
 }
 
 /// Reports a query that has recently skipped records. The reasons can quote record data, so they
 /// appear only in the processing log, which has its own ACLs.
 async fn skipped_records(
     server: &Server,
+    state: &State,
     application: &str,
     query: &PersistentQuery,
 ) -> Result<Option<Problem>> {
-    let offsets =
-        server.context.clients().admin()?.last_committed_offsets(&server.name(application)).await?;
-    let count = headwater_streams::unusable_records(offsets.iter().map(|(_, offset)| offset));
-    Ok(server.persistent.observe_skipped(application, count).then(|| {
+    let offsets = committed(server, application).await?;
+    let count = headwater_streams::unusable_records(offsets.values());
+    let has_skipped = server.persistent.observe_skipped(application, count);
+    if !has_skipped && left_out(&offsets).ungrouped_rows > 0 {
+        return ungrouped_rows(server, state, query).await;
+    }
+
+    Ok(has_skipped.then(|| {
         let detail = format!("The topic {} has the reasons.", server.processing_log.topic);
         Problem::of_skipped_records(ProblemKind::QuerySkipsRecords, &subject(query), count, &detail)
             .at(server

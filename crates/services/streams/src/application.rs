@@ -11,7 +11,7 @@ use headwater_client::shared::BaseConfig;
 use headwater_client::{Runtime, Uuid};
 use headwater_runtime::sync::oneshot;
 use headwater_runtime::{RealConfig, RealGround};
-use headwater_topology::{BadRecord, Topology, UnusableRecord};
+use headwater_topology::{BadRecord, CommittedWarning, Topology, UnusableRecord};
 
 use crate::config::{BadRecords, Config, Connection, Listeners};
 use crate::error::{Error, ErrorKind, Result};
@@ -194,14 +194,25 @@ impl Application {
         self
     }
 
-    /// Stores the texts and times that `warnings` returns with each task's committed offsets, so
-    /// that no result is committed without its warning.
+    /// Stores what `warnings` returns with each task's committed offsets, so that no result is
+    /// committed without its warning.
     #[doc(hidden)]
     pub fn commit_warnings(
         mut self,
-        warnings: impl Fn() -> Vec<(String, i64)> + Send + Sync + 'static,
+        warnings: impl Fn() -> Vec<CommittedWarning> + Send + Sync + 'static,
     ) -> Application {
         self.listeners.warnings = Some(Arc::new(warnings));
+        self
+    }
+
+    /// Makes each task commit a note if tombstones may have expired before it read them.
+    /// `retention_ms` returns the `delete.retention.ms` of each input topic that is to be watched.
+    #[doc(hidden)]
+    pub fn watch_tombstones(
+        mut self,
+        retention_ms: impl Fn(&str) -> Option<i64> + Send + Sync + 'static,
+    ) -> Application {
+        self.listeners.tombstone_retention = Some(Arc::new(retention_ms));
         self
     }
 

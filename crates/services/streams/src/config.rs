@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use headwater_client::config::{Credentials, Properties, properties};
 use headwater_client::shared::BaseConfig;
-use headwater_topology::{BadRecord, UnusableRecord};
+use headwater_topology::{BadRecord, CommittedWarning, UnusableRecord};
 
 use crate::error::{Error, ErrorKind, Result};
 use crate::machine::assignment::Endpoint;
@@ -63,8 +63,11 @@ pub(crate) type UnusableHandler = Arc<dyn Fn(&UnusableRecord) -> ControlFlow<()>
 /// differs.
 pub(crate) type KeyRewriter = Arc<dyn Fn(&str, &[u8]) -> Option<Vec<u8>> + Send + Sync>;
 
-/// Returns the application's warnings about its results, each with a time.
-pub(crate) type WarningSource = Arc<dyn Fn() -> Vec<(String, i64)> + Send + Sync>;
+/// Returns the application's warnings about its results.
+pub(crate) type WarningSource = Arc<dyn Fn() -> Vec<CommittedWarning> + Send + Sync>;
+
+/// Returns the `delete.retention.ms` of a compacted topic that is read as a table.
+pub(crate) type TombstoneRetention = Arc<dyn Fn(&str) -> Option<i64> + Send + Sync>;
 
 /// The application's callbacks for skipped records and for records that cannot be processed.
 #[derive(Clone, Default)]
@@ -73,6 +76,7 @@ pub(crate) struct Listeners {
     pub(crate) unusable: Option<UnusableHandler>,
     pub(crate) key_rewriter: Option<KeyRewriter>,
     pub(crate) warnings: Option<WarningSource>,
+    pub(crate) tombstone_retention: Option<TombstoneRetention>,
 }
 
 /// The source of the Kafka clients' connection settings: the application's properties, or an

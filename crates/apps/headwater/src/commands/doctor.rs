@@ -192,7 +192,7 @@ fn finding_of(problem: &Problem, servers: &str) -> Finding {
         ProblemKind::QuerySkipsRecords => {
             "Correct the records, or the columns of the query's source."
         }
-        ProblemKind::QueryInexact => "Apply the remedy that SHOW QUERIES gives for the query.",
+        ProblemKind::QueryInexact => "Apply the remedy that SHOW QUERIES gives, or ACKNOWLEDGE it.",
         ProblemKind::QueryWaiting => "RESUME or TERMINATE the query that SHOW QUERIES names.",
         ProblemKind::GroupStuck => "Check whether its consumers fail on the next record.",
         ProblemKind::GroupBehind => "Check its consumers, or add more of them.",

@@ -18,6 +18,7 @@ use crate::host::{Host, ProcessingError, ProcessingErrorKind};
 use crate::limits::{MAX_EXPRESSION_BYTES, MAX_LAMBDA_CALLS, MAX_STATEMENT_BYTES};
 use crate::types::Type;
 use crate::value::{Outcome, Row, Value};
+use crate::warning::WarningCode;
 
 /// A compiled expression.
 pub(crate) struct Program {
@@ -126,11 +127,14 @@ impl Program {
 
     #[cold]
     fn count_overflow(&self) {
-        self.host.count_warning(&format!(
-            "An integer overflows in {}, so the result is wrong. CAST an operand to BIGINT or \
+        self.host.count_warning(
+            WarningCode::IntegerOverflow,
+            &format!(
+                "An integer overflows in {}, so the result is wrong. CAST an operand to BIGINT or \
              DECIMAL.",
-            self.text
-        ));
+                self.text
+            ),
+        );
     }
 
     /// If the expression is a plain column reference, borrows that column's value from `row`
@@ -160,7 +164,7 @@ impl Program {
             self.count_overflow();
         }
         if frame.has_truncated && self.checks_truncation.swap(false, Ordering::Relaxed) {
-            self.host.warn(format!(
+            self.host.note_warning(WarningCode::NonstandardResult, &format!(
                 "A CAST in {} drops a fraction, as in ksqlDB, where PostgreSQL would round up. Use \
                  ROUND or TRUNC.",
                 self.text
@@ -177,10 +181,13 @@ impl Program {
             self.checks_null_rules.store(false, Ordering::Relaxed);
             let rules = "As in ksqlDB, a comparison with NULL is false, and || ignores NULL. Add \
                          IS NOT NULL or use COALESCE";
-            self.host.warn(format!(
-                "For a NULL, {} has another result than in standard SQL. {rules}.",
-                self.text
-            ));
+            self.host.note_warning(
+                WarningCode::NonstandardResult,
+                &format!(
+                    "For a NULL, {} has another result than in standard SQL. {rules}.",
+                    self.text
+                ),
+            );
         }
 
         value

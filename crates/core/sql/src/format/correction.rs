@@ -7,6 +7,7 @@ use super::path::{ColumnPath, update_elements};
 use crate::error::ValueError;
 use crate::types::Type;
 use crate::value::{Outcome, Value};
+use crate::warning::WarningCode;
 
 pub(crate) struct Correction {
     pub path: ColumnPath,
@@ -81,12 +82,16 @@ impl Correction {
         })
     }
 
-    pub fn apply(&self, row: &mut [Value], warn: impl Fn(&str)) -> Result<(), ValueError> {
+    pub fn apply(
+        &self,
+        row: &mut [Value],
+        warn: impl Fn(WarningCode, &str),
+    ) -> Result<(), ValueError> {
         match &self.action {
             // A JSON record can have a member that its schema does not list.
             Action::Fill { .. } if !self.path.any(row, &Value::is_null) => Ok(()),
             Action::Fill { default, warning } => {
-                warning.iter().for_each(|warning| warn(warning));
+                warning.iter().for_each(|warning| warn(WarningCode::ColumnMissing, warning));
                 self.path.update(row, &|value| {
                     if value.is_null() {
                         value.clone_from(default);
@@ -98,13 +103,13 @@ impl Correction {
             Action::Narrow { ty, warning } => self.convert(row, |stored| {
                 let value = narrow(stored, ty)?;
                 if let Some(loss) = Loss::of_value(stored, ty) {
-                    warn(&format!("{warning} {loss}"));
+                    warn(WarningCode::ColumnMismatch, &format!("{warning} {loss}"));
                 }
                 Ok(value)
             }),
             Action::Warn(warning) => {
                 if self.path.any(row, &|_| true) {
-                    warn(warning);
+                    warn(WarningCode::ColumnMismatch, warning);
                 }
                 Ok(())
             }

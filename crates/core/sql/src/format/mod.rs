@@ -20,6 +20,7 @@ pub(crate) mod kafka;
 pub(crate) mod logical;
 mod narrowing;
 pub(crate) mod path;
+pub(crate) mod precision;
 pub(crate) mod protobuf;
 pub(crate) mod registry;
 pub(crate) mod resolution;
@@ -188,6 +189,7 @@ pub(crate) fn find_field(fields: &[Field], name: &str, hint: usize) -> Option<us
 fn adapt(value: Value, ty: &Type) -> Outcome {
     match (&value, ty, value.as_i64()) {
         (Value::Null, ..)
+        | (_, &precision::AS_STORED, _)
         | (Value::Boolean(_), Type::Boolean, _)
         | (Value::Double(_), Type::Double, _)
         | (Value::String(_), Type::String, _)

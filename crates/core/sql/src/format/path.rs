@@ -47,6 +47,10 @@ impl ColumnPath {
         found
     }
 
+    pub fn positions(&self) -> &[usize] {
+        &self.positions
+    }
+
     /// Whether the query uses the path's column. An empty `wanted` stands for all columns.
     pub fn is_wanted(&self, wanted: &[bool]) -> bool {
         self.positions.first().and_then(|column| wanted.get(*column)) != Some(&false)

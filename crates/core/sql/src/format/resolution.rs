@@ -327,7 +327,7 @@ fn default_value(record: SchemaNode<'_>, position: usize, ty: &Type) -> Option<V
     for correction in
         resolver.corrections.iter().filter(|it| !matches!(it.action, Action::Fill { .. }))
     {
-        correction.apply(&mut row, |_| {}).ok()?;
+        correction.apply(&mut row, |_, _| {}).ok()?;
     }
     row.into_iter().next()
 }

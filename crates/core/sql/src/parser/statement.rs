@@ -10,7 +10,7 @@ use crate::source::{ColumnRole, SourceKind};
 type Rule = fn(&mut Cursor<'_, '_>) -> Result<Statement>;
 
 /// The keyword that starts each kind of statement, with the function that parses the rest of it.
-const STATEMENTS: [(&str, Rule); 18] = [
+const STATEMENTS: [(&str, Rule); 19] = [
     ("CREATE", |it| it.create()),
     ("INSERT", |it| it.insert()),
     ("DROP", |it| it.drop_statement()),
@@ -23,6 +23,7 @@ const STATEMENTS: [(&str, Rule); 18] = [
     ("TERMINATE", |it| it.query_id().map(Statement::Terminate)),
     ("PAUSE", |it| it.query_id().map(Statement::Pause)),
     ("RESUME", |it| it.query_id().map(Statement::Resume)),
+    ("ACKNOWLEDGE", |it| it.spelling("the id of a query").map(Statement::Acknowledge)),
     ("DEFINE", |it| Ok(Statement::Define { name: it.spelling("a name")?, value: it.assigned()? })),
     ("UNDEFINE", |it| it.spelling("a name").map(Statement::Undefine)),
     ("SET", |it| Ok(Statement::Set { name: it.string()?, value: it.assigned()? })),

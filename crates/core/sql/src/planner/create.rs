@@ -134,6 +134,7 @@ impl Planner<'_> {
             paused: false,
             exactly_once: false,
             topics: Default::default(),
+            warnings: Vec::new(),
             plan,
             owner: owner.map(str::to_owned),
         }
@@ -228,8 +229,15 @@ impl Planner<'_> {
 
     fn sample_json(&self, topic: &str) -> Result<Option<(FormatSpec, Vec<Field>)>> {
         let records = self.topics.sample(topic, SAMPLE_RECORDS)?;
-        Ok(infer::from_sample(topic, &records, Part::Value, self.host)?
-            .filter(|(spec, _)| spec.format == Format::Json))
+        let inferred =
+            infer::from_sample(topic, &records, Part::Value, self.infers_payloads(), self.host)?;
+        Ok(inferred.filter(|(spec, _)| spec.format == Format::Json))
+    }
+
+    /// Whether inferred columns include the payload's fields of Kafka Connect's JSON envelope.
+    pub(super) fn infers_payloads(&self) -> bool {
+        let setting = self.properties.get("ksql.source.infer.payload.columns");
+        setting.is_none_or(|it| it.eq_ignore_ascii_case("true"))
     }
 
     pub(super) fn schema_by_id(&self, subject: &str, id: i32) -> Result<Arc<WriterSchema>> {

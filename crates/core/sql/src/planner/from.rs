@@ -361,9 +361,10 @@ impl Planner<'_> {
 
     fn topic_source(&self, topic: &str) -> Result<Source> {
         let records = self.topics.sample(topic, SAMPLE_RECORDS)?;
-        let (key_format, mut keys) = infer::from_sample(topic, &records, Part::Key, self.host)?
-            .unwrap_or((FormatSpec::new(Format::None), Vec::new()));
-        let value = infer::from_value_subject(topic, &records, self.host)?;
+        let (key_format, mut keys) =
+            infer::from_sample(topic, &records, Part::Key, false, self.host)?
+                .unwrap_or((FormatSpec::new(Format::None), Vec::new()));
+        let value = infer::from_value_subject(topic, &records, self.infers_payloads(), self.host)?;
         let (value_format, values) = value.ok_or_else(|| {
             Error::new(format!(
                 "The topic {topic} has no records and no schema to take columns from. CREATE a \

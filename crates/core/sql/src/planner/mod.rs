@@ -182,6 +182,7 @@ impl Planner<'_> {
         command.version = command.query().map_or(1, |query| query.plan.version());
         self.catalog.check(&command)?;
         let plan = command.query().map(|query| &query.plan);
+        plan.map_or(Ok(()), sink::check_backfill)?;
         let reads = match &command.change {
             Change::Create { source, query: None, .. } => vec![source.topic.clone()],
             _ => plan

@@ -49,15 +49,14 @@ impl Planner<'_> {
         loop {
             let shaped = self.shape(query, Mode::Persistent, &unhashed_topics)?;
             let before = unhashed_topics.len();
+            let is_keyed = shaped.flow.pipeline.keyed_sources(false).next().is_some();
             for source in shaped.flow.pipeline.keyed_sources(true) {
-                if examined.insert(source.topic.clone()) && !self.is_hashed(source)? {
+                if examined.insert(source.topic.clone()) && !self.is_hashed(source, is_keyed)? {
                     unhashed_topics.insert(source.topic.clone());
                 }
             }
             if unhashed_topics.len() == before {
                 let pipeline = &shaped.flow.pipeline;
-                self.warn_of_empty_groups(pipeline);
-
                 let sources = pipeline.all().map(|it| &it.source);
                 let followed: Vec<_> =
                     sources.filter(|it| self.catalog.time_writers(it).next().is_some()).collect();
@@ -66,6 +65,12 @@ impl Planner<'_> {
                     unhashed_topics,
                     followed_topics: followed.iter().map(|it| it.topic.clone()).collect(),
                     delayed_topics: delayed.map(|it| it.topic.clone()).collect(),
+                    backfill_until_ms: self.backfill_until_ms(),
+                    counts_ungrouped_rows: pipeline
+                        .all()
+                        .flat_map(|it| &it.steps)
+                        .any(Step::groups)
+                        && self.catalog.has_outer_join_of_tables(pipeline, &mut BTreeSet::new()),
                     ..self.new_options(&pipeline.source)?
                 };
                 return Ok((shaped, options));
@@ -73,20 +78,15 @@ impl Planner<'_> {
         }
     }
 
-    /// As in ksqlDB, only a filter removes a group from the aggregation of a table.
-    fn warn_of_empty_groups(&self, pipeline: &Pipeline) {
-        let mut steps = pipeline.steps.iter().rev();
-        let last = steps.find(|step| matches!(step, Step::Aggregate(_) | Step::Filter(_)));
-        if matches!(last, Some(Step::Aggregate(it)) if it.of_table) {
-            self.host.warn(
-                "A group that loses its last row stays in the result, as in ksqlDB. To remove it \
-                 as standard SQL does, add HAVING COUNT(*) > 0."
-                    .to_owned(),
-            );
-        }
+    /// The current time, if the session asks for a backfill of joins with tables.
+    fn backfill_until_ms(&self) -> Option<i64> {
+        let setting = self.properties.get("ksql.source.table.backfill")?;
+        setting.eq_ignore_ascii_case("true").then(|| self.host.now_ms())
     }
 
-    fn is_hashed(&self, source: &Source) -> Result<bool> {
+    /// Whether a query may rely on the murmur2 partitioning of a source. `is_keyed` says whether it
+    /// joins or groups by the source's key.
+    fn is_hashed(&self, source: &Source, is_keyed: bool) -> Result<bool> {
         let has_writer = || self.has_writer(source);
         match self.properties.get("ksql.source.partitioner").map(|it| it.to_lowercase()).as_deref()
         {
@@ -97,6 +97,16 @@ impl Planner<'_> {
             Some("any") => return Ok(false),
             _ => {}
         }
+
+        // A table that is not joined is valid with any mix of partitioners, so a sample of its
+        // present producers must not make the query fail on the keys of a later one.
+        if !is_keyed
+            && !has_writer()
+            && self.topics.describe(&source.topic)?.is_some_and(|it| it.partitions > 1)
+        {
+            return Ok(false);
+        }
+
         Ok(match self.topics.key_placement(&source.topic)? {
             KeyPlacement::Murmur2 => self.has_own_key_bytes(source)?.unwrap_or(true),
             KeyPlacement::Other => false,

@@ -11,7 +11,7 @@ pub(super) fn with_rebuild_steps(refusal: Error, catalog: &Catalog, name: &str) 
     let mut removal = Removal::new(catalog);
     removal.remove(name);
     let repeating = removal.inserts_into_kept_topics();
-    let Removal { mut steps, mut others, .. } = removal;
+    let Removal { mut steps, mut others, deletes_table, .. } = removal;
 
     others.retain(|other| other != name && !repeating.contains(&other.as_str()));
     others.reverse();
@@ -33,6 +33,10 @@ pub(super) fn with_rebuild_steps(refusal: Error, catalog: &Catalog, name: &str) 
     message.push('.');
     if is_derived || !others.is_empty() {
         message += " The new results cover only the records that the source topics still have.";
+    }
+    if deletes_table {
+        message += " A running consumer can create a deleted topic again, so give each table \
+                    without windows CLEANUP_POLICY = 'compact'.";
     }
     if !repeating.is_empty() {
         message += &format!(
@@ -56,6 +60,8 @@ struct Removal<'a> {
     /// The terminated INSERT queries.
     inserts: Vec<&'a PersistentQuery>,
     deleted_topics: BTreeSet<&'a str>,
+    /// Whether a deleted topic has to be compacted.
+    deletes_table: bool,
 }
 
 impl<'a> Removal<'a> {
@@ -67,6 +73,7 @@ impl<'a> Removal<'a> {
             others: Vec::new(),
             inserts: Vec::new(),
             deleted_topics: BTreeSet::new(),
+            deletes_table: false,
         }
     }
 
@@ -101,6 +108,7 @@ impl<'a> Removal<'a> {
         let kind = source.kind.to_string().to_uppercase();
         let topic = if is_derived { " DELETE TOPIC" } else { "" };
         self.deleted_topics.extend(is_derived.then_some(source.topic.as_str()));
+        self.deletes_table |= is_derived && source.keeps_rows();
         self.steps.push(format!("DROP {kind} {}{topic};", quoted(name)));
         self.others.push(name.to_owned());
     }

@@ -17,7 +17,7 @@ use crate::error::{Error, Result};
 use crate::expr::joined;
 use crate::format::{self, Format, FormatSpec};
 use crate::limits::MAX_DURATION_MS;
-use crate::plan::{Options, Pipeline, Plan, Step, retention_ms};
+use crate::plan::{JoinMethod, Options, Pipeline, Plan, Step, retention_ms};
 use crate::record::holds;
 use crate::source::{Source, SourceKind};
 use crate::types::Field;
@@ -189,7 +189,7 @@ impl Planner<'_> {
         }
         self.warn_of_divided_sums(&query.plan.pipeline);
         if create.kind == SourceKind::Table && sink.window.is_none() {
-            self.warn_of_stale_rows(&query.plan.pipeline)?;
+            self.warn_of_stale_rows(&mut query)?;
         }
 
         let message = format!("Created query with ID {}", query.id);
@@ -278,6 +278,20 @@ impl Planner<'_> {
         }
         Ok(None)
     }
+}
+
+/// A backfill changes the times of a table's records, so the query must not use them.
+pub(super) fn check_backfill(plan: &Plan) -> Result<()> {
+    let lookups = plan.pipeline.joins().filter(|join| join.method == JoinMethod::StreamTable);
+    for Pipeline { source, used, .. } in lookups.map(|join| &join.right) {
+        if plan.options.backfill_until_ms.is_some() && used[source.columns.len()] {
+            return Err(Error::new(format!(
+                "With 'ksql.source.table.backfill', a query cannot use the ROWTIME of {}.",
+                source.name
+            )));
+        }
+    }
+    Ok(())
 }
 
 pub(super) fn check_loop(plan: Plan) -> Result<Plan> {

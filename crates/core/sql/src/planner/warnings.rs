@@ -3,6 +3,7 @@
 use super::{Input, Planner};
 use crate::aggregation::Aggregation;
 use crate::ast::Arithmetic;
+use crate::catalog::PersistentQuery;
 use crate::error::Result;
 use crate::expr::eval::Program;
 use crate::expr::{Expr, Op};
@@ -10,6 +11,7 @@ use crate::plan::{Aggregate, Pipeline, Step};
 use crate::source::SourceKind;
 use crate::types::Type;
 use crate::value::Value;
+use crate::warning::WarningCode;
 
 /// Whether a step's result would change as time passes. A column that only records the time of an
 /// update does not count.
@@ -72,8 +74,8 @@ impl Planner<'_> {
     }
 
     /// Warns of the rows of a derived table that standard SQL would not have.
-    pub(super) fn warn_of_stale_rows(&self, pipeline: &Pipeline) -> Result<()> {
-        let steps = &pipeline.steps;
+    pub(super) fn warn_of_stale_rows(&self, query: &mut PersistentQuery) -> Result<()> {
+        let steps = &query.plan.pipeline.steps;
         if steps.iter().zip(1..).any(|(step, count)| depends_on_clock(step, count == steps.len())) {
             self.host.warn(
                 "The query reads the clock only when it processes a record, so the table does not \
@@ -83,19 +85,37 @@ impl Planner<'_> {
             );
         }
 
+        // A replaced query has the warning of its earlier statement.
+        query.warnings.retain(|it| it.code != WarningCode::EmptyGroups);
+        if let Some(message) = self.empty_groups_warning(steps)? {
+            self.host.warn(message.to_owned());
+            query.warnings.push(WarningCode::EmptyGroups.with(message));
+        }
+        Ok(())
+    }
+
+    /// As in ksqlDB, only a filter removes a group from the aggregation of a table.
+    fn empty_groups_warning(&self, steps: &[Step]) -> Result<Option<&'static str>> {
+        let last = steps.iter().rfind(|step| matches!(step, Step::Aggregate(_) | Step::Filter(_)));
+        if matches!(last, Some(Step::Aggregate(it)) if it.of_table) {
+            return Ok(Some(
+                "A group that loses its last row stays in the result, as in ksqlDB. To remove it \
+                 as standard SQL does, add HAVING COUNT(*) > 0.",
+            ));
+        }
+
         for pair in steps.windows(2) {
             if let [Step::Aggregate(aggregate), Step::Filter(having)] = pair
                 && aggregate.of_table
                 && !self.rejects_empty_groups(aggregate, having)?
             {
-                self.host.warn(
+                return Ok(Some(
                     "A group that loses its last row can meet HAVING, and then stays in the \
-                     result, as in ksqlDB. To remove it as standard SQL does, add AND COUNT(*) > 0."
-                        .to_owned(),
-                );
+                     result, as in ksqlDB. To remove it as standard SQL does, add AND COUNT(*) > 0.",
+                ));
             }
         }
-        Ok(())
+        Ok(None)
     }
 
     /// Whether HAVING is false for a group without rows, whatever its key.

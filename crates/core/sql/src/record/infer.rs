@@ -65,11 +65,12 @@ pub(super) fn as_text(bytes: &[u8]) -> Option<&str> {
 }
 
 /// Infers the format and columns of the key or value from the majority of the sampled records;
-/// `None` if all are null.
+/// `None` if all are null. `with_payloads` adds the fields inside Kafka Connect's JSON envelope.
 pub(crate) fn from_sample(
     topic: &str,
     records: &[RawRecord],
     part: Part,
+    with_payloads: bool,
     host: &Arc<dyn Host>,
 ) -> Result<Option<(FormatSpec, Vec<Field>)>> {
     let present = records.iter().filter_map(|record| {
@@ -114,7 +115,9 @@ pub(crate) fn from_sample(
         && is_most(objects)
     {
         let payload = payload_columns(&texts);
-        if payload.iter().all(|column| find_field(&fields, &column.name, 0).is_none()) {
+        if with_payloads
+            && payload.iter().all(|column| find_field(&fields, &column.name, 0).is_none())
+        {
             fields.extend(payload);
         }
 
@@ -182,9 +185,10 @@ fn payload_columns(records: &[&str]) -> Vec<Field> {
 pub(crate) fn from_value_subject(
     topic: &str,
     records: &[RawRecord],
+    with_payloads: bool,
     host: &Arc<dyn Host>,
 ) -> Result<Option<(FormatSpec, Vec<Field>)>> {
-    if let Some(sampled) = from_sample(topic, records, Part::Value, host)? {
+    if let Some(sampled) = from_sample(topic, records, Part::Value, with_payloads, host)? {
         return Ok(Some(sampled));
     }
     let latest = host.latest_schema(&subject(topic, Part::Value))?;

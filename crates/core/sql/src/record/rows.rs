@@ -20,11 +20,12 @@ use crate::format::registry::Model;
 use crate::format::resolution::SchemaNode;
 use crate::format::{
     Format, FormatSpec, JsonStyle, WriterSchema, delimited, derive_schema, find_field, kafka,
-    logical, subject, write_json,
+    logical, precision, subject, write_json,
 };
 use crate::host::Host;
 use crate::types::{Field, Type};
 use crate::value::{Row, Value};
+use crate::warning::WarningCode;
 
 pub(crate) struct RowReader {
     spec: FormatSpec,
@@ -44,6 +45,17 @@ pub(crate) struct RowReader {
     timestamps: Vec<ColumnPath>,
     /// The STRING and BYTES columns and fields that the query uses, in the value of a source.
     texts: Vec<ColumnPath>,
+    compared_times: Option<Box<ComparedTimes>>,
+    /// Whether another reader decodes the same records, and counts their warnings.
+    is_quiet: bool,
+}
+
+/// The times that a query uses as keys or sort values.
+struct ComparedTimes {
+    /// Each column or field, with the warning for a value of it that is cut to milliseconds.
+    paths: Vec<(ColumnPath, String)>,
+    /// Reads the times as they are stored.
+    reader: RowReader,
 }
 
 /// For the format PROTOBUF_NOSR, derives a Protobuf schema from the columns and returns it with the
@@ -71,6 +83,8 @@ impl RowReader {
             resolutions: Resolutions::new(spec, &columns, &[], host),
             timestamps: ColumnPath::default().descendants_of_type(&columns, &Type::Timestamp),
             texts: Vec::new(),
+            compared_times: None,
+            is_quiet: false,
             capacity: columns.len(),
             fit: if spec.sampled { Fit::Sampled } else { Fit::Declared },
             columns,
@@ -115,6 +129,50 @@ impl RowReader {
         .with_object_reader()
     }
 
+    /// Makes the reader count the times that lose digits, in the fields whose positions meet
+    /// `is_compared`.
+    pub fn count_truncated_times(
+        &mut self,
+        topic: &str,
+        is_compared: impl Fn(&[usize]) -> bool,
+    ) -> Result<()> {
+        let mut wanted = vec![false; self.columns.len()];
+        let mut paths = Vec::new();
+        for ty in [Type::Time, Type::Timestamp] {
+            let times = ColumnPath::default().descendants_of_type(&self.columns, &ty);
+            for path in times.into_iter().filter(|path| is_compared(path.positions())) {
+                let warning = format!(
+                    "The column {path} of the topic {topic} is cut to milliseconds, so as a key or \
+                     sort value it can merge or reorder rows. To keep all digits of a captured \
+                     time, declare it with its stored type, BIGINT or STRING."
+                );
+                wanted[path.positions()[0]] = true;
+                paths.push((path, warning));
+            }
+        }
+
+        if !paths.is_empty()
+            && let Some(columns) = precision::stored_columns(&self.columns, self.spec.format)
+        {
+            let reader = RowReader::new(&self.spec, columns, &self.host)?;
+            let reader =
+                RowReader { fit: Fit::Narrowing, is_quiet: true, ..reader }.for_source(&wanted);
+            self.compared_times = Some(Box::new(ComparedTimes { paths, reader }));
+        }
+        Ok(())
+    }
+
+    fn check_compared_times(&self, field: topology::Field<'_>, bytes: &[u8], row: &[Value]) {
+        let Some(ComparedTimes { paths, reader }) = self.compared_times.as_deref() else { return };
+        let Ok(stored) = reader.decode(field, bytes) else { return };
+
+        for (path, warning) in paths {
+            if path.any(row, &|time| path.any(&stored, &|it| precision::is_truncated(time, it))) {
+                self.host.count_warning(WarningCode::TimeTruncated, warning);
+            }
+        }
+    }
+
     pub fn removed_columns(
         &self,
         topic: &str,
@@ -139,6 +197,7 @@ impl RowReader {
         let row = self.decode(field, bytes)?;
         self.check_timestamps(field.topic, &row);
         self.check_texts(field.topic, &row);
+        self.check_compared_times(field, bytes, &row);
         if field.part == Part::Key && bytes.starts_with(b"{\"") {
             self.check_whole_key(field.topic, bytes, &row);
         }
@@ -172,7 +231,7 @@ impl RowReader {
             members.keys().any(|name| name.eq_ignore_ascii_case(&column.name))
         });
         if has_value {
-            self.host.count_warning(&format!(
+            self.host.count_warning(WarningCode::ColumnMismatch, &format!(
                 "The key column {} of the topic {topic} has a whole JSON object, and not the value \
                  inside it. Declare a STRUCT of the object's fields, with KEY_FORMAT = 'JSON'.",
                 column.name
@@ -185,7 +244,7 @@ impl RowReader {
     fn check_timestamps(&self, topic: &str, row: &[Value]) {
         for path in &self.timestamps {
             if path.any(row, &|value| any_element(value, &logical::is_implausible)) {
-                self.host.count_warning(&format!(
+                self.host.count_warning(WarningCode::ColumnMismatch, &format!(
                     "The column {path} of the topic {topic} is after the year 9999. If its numbers \
                      are not milliseconds, declare it BIGINT and divide it, or set the connector's \
                      time.precision.mode=connect."
@@ -198,7 +257,7 @@ impl RowReader {
     fn check_texts(&self, topic: &str, row: &[Value]) {
         for path in &self.texts {
             if path.any(row, &|value| any_element(value, &logical::is_unavailable)) {
-                self.host.count_warning(&format!(
+                self.host.count_warning(WarningCode::UnavailableValue, &format!(
                     "The column {path} of the topic {topic} has a marker instead of an unchanged \
                      value. Set REPLICA IDENTITY FULL on its table, and snapshot it again."
                 ));
@@ -237,6 +296,7 @@ impl RowReader {
             && self.spec.format == Format::Json
             && !self.spec.unwrapped
             && !self.columns.is_empty()
+            && self.compared_times.is_none()
             && let json = without_prefix(bytes)
             && !Envelope::may_be(json)
         {
@@ -267,7 +327,11 @@ impl RowReader {
     }
 
     fn corrected(&self, mut row: Row, corrections: &[Correction]) -> Result<Row, ValueError> {
-        let warn = |warning: &str| self.host.count_warning(warning);
+        let warn = |code, warning: &str| {
+            if !self.is_quiet {
+                self.host.count_warning(code, warning);
+            }
+        };
         corrections.iter().try_for_each(|it| it.apply(&mut row, warn)).map(|()| row)
     }
 
@@ -283,9 +347,10 @@ impl RowReader {
     }
 
     fn warn_of_loss(&self, topic: &str, loss: &dyn std::fmt::Display) {
-        self.host.count_warning(&format!(
-            "The topic {topic} has values that a column cannot hold. {loss}"
-        ));
+        self.host.count_warning(
+            WarningCode::ColumnMismatch,
+            &format!("The topic {topic} has values that a column cannot hold. {loss}"),
+        );
     }
 
     /// Reads plain JSON, or the payload of Kafka Connect's envelope.
@@ -320,7 +385,7 @@ impl RowReader {
             }
             Err(distortion) if fit == Fit::Sampled => {
                 let row = self.parse_json_as(text, Fit::Distorting)?;
-                self.host.count_warning(&format!(
+                self.host.count_warning(WarningCode::ColumnMismatch, &format!(
                     "A record of the topic {topic} does not fit an inferred column. {distortion} \
                      Declare the columns."
                 ));
@@ -500,7 +565,7 @@ impl RowWriter {
                 value.is_null() || *includes_elements && any_element(value, &Value::is_null)
             };
             if path.any(row, &is_lost) {
-                self.host.count_warning(warning);
+                self.host.count_warning(WarningCode::NullLost, warning);
             }
         }
 

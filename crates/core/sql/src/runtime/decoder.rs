@@ -12,7 +12,7 @@ use super::source::{Envelope, RowBuilder, TopicFormat};
 use crate::error::Result;
 use crate::format::dictionary::Dictionaries;
 use crate::host::Host;
-use crate::plan::Pipeline;
+use crate::plan::{ComparedColumns, Pipeline};
 use crate::source::{KeyWindow, SourceKind};
 use crate::timestamp::TimestampReader;
 use crate::value::Row;
@@ -38,13 +38,17 @@ pub(super) struct Decoder {
 impl Decoder {
     /// Creates a record decoder for a pipeline's source. With `is_strict`, a record that could
     /// change the inferred columns is invalid.
-    pub fn new(pipeline: &Pipeline, is_strict: bool, host: &Arc<dyn Host>) -> Result<Decoder> {
+    pub fn new(
+        pipeline: &Pipeline,
+        compared: &ComparedColumns,
+        is_strict: bool,
+        host: &Arc<dyn Host>,
+    ) -> Result<Decoder> {
         let source = &pipeline.source;
-        let key = TopicFormat::key(&source.key_format, source.fields(Part::Key), host)?;
+        let [key, value] = TopicFormat::of_source(pipeline, compared, host)?;
         let uses_key =
             pipeline.used[source.fields(Part::Value).len()..source.columns.len()].contains(&true);
         let needs_key = uses_key || source.kind == SourceKind::Table || source.timestamp.is_some();
-        let value = TopicFormat::value(pipeline, host)?;
         Ok(Decoder {
             topic: source.topic.clone(),
             key: match source.window.map(KeyWindow::size_ms) {

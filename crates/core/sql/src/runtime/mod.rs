@@ -2,6 +2,7 @@
 //! Streams library, or by `push` for a push query. A history query has bounded input, so `history`
 //! runs the same steps on in-memory maps, without serializing any state.
 
+mod counts;
 mod decoder;
 mod history;
 mod push;
@@ -21,6 +22,7 @@ use crate::value::{Row, Value};
 use history::History;
 use push::Push;
 
+pub use counts::LeftOut;
 pub use history::{Decoded, InputDecoder};
 pub use sink::{TableStore, WriteLimits};
 pub use topology::Built;

@@ -61,7 +61,7 @@ fn time_decoders(select: &Select, host: &Arc<dyn Host>) -> Result<Vec<Option<Dec
     pipelines
         .map(|it| {
             (depends_on_time && it.source.timestamp.is_some())
-                .then(|| Decoder::new(it, false, host))
+                .then(|| Decoder::new(it, &Default::default(), false, host))
                 .transpose()
         })
         .collect()

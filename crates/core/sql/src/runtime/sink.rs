@@ -18,6 +18,7 @@ use crate::record::RecordWriter;
 use crate::source::{KeyWindow, Source};
 use crate::timestamp::TimestampReader;
 use crate::value::{Row, Value};
+use crate::warning::WarningCode;
 
 /// The broker's limits on produced records. They are checked before producing, because a record
 /// that the broker rejects would fail its whole transaction, and would do so again after each
@@ -133,7 +134,7 @@ impl ExpiredResults {
                 message: format!("{message} Such results since the query started: {count}."),
                 topic: Some(topic.clone()),
             });
-            host.warn(message);
+            host.note_warning(WarningCode::TopicRetention, &message);
         }
     }
 }

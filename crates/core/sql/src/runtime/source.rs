@@ -11,7 +11,7 @@ use headwater_topology::{
 use crate::error::Result;
 use crate::format::{FormatSpec, subject};
 use crate::host::Host;
-use crate::plan::{Pipeline, Plan};
+use crate::plan::{ComparedColumns, Pipeline, Plan};
 use crate::record::{ColumnRemoval, RowReader, RowWriter};
 use crate::source::{ColumnRole, KeyWindow};
 use crate::types;
@@ -25,6 +25,24 @@ pub(super) struct TopicFormat {
 }
 
 impl TopicFormat {
+    /// The formats of the keys and of the values of a pipeline's source.
+    pub fn of_source(
+        pipeline: &Pipeline,
+        compared: &ComparedColumns,
+        host: &Arc<dyn Host>,
+    ) -> Result<[TopicFormat; 2]> {
+        let source = &pipeline.source;
+        let mut key = TopicFormat::key(&source.key_format, source.fields(Part::Key), host)?;
+        let mut value = TopicFormat::value(pipeline, host)?;
+
+        for (format, part) in [(&mut key, Part::Key), (&mut value, Part::Value)] {
+            format.reader.count_truncated_times(&source.topic, |path| {
+                compared.contains(source, part, path)
+            })?;
+        }
+        Ok([key, value])
+    }
+
     pub fn key(
         spec: &FormatSpec,
         columns: Vec<types::Field>,

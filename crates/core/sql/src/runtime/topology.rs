@@ -6,6 +6,7 @@
 
 mod aggregate;
 mod join;
+mod lookup;
 mod sorted;
 
 use std::sync::Arc;
@@ -13,9 +14,7 @@ use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::Duration;
 
 use headwater_topology::graph::{self, AnyFormat, AnyRecord, AnyTopic, Flow, Formats, Graph};
-use headwater_topology::{
-    Cause, FormatError, Materialized, Part, Topology, Window, Windowed, millis,
-};
+use headwater_topology::{Cause, FormatError, Materialized, Topology, Window, Windowed, millis};
 
 use super::explode;
 use super::sink::{ExpiredResults, SinkWriter, TableStore, WriteLimits};
@@ -26,10 +25,11 @@ use crate::expr::Expr;
 use crate::expr::eval::{self, Program, eval_all};
 use crate::format::internal::Internal;
 use crate::host::Host;
-use crate::plan::{KeyEncoding, Options, Pipeline, Plan, Step, Tuning};
+use crate::plan::{ComparedColumns, KeyEncoding, Options, Pipeline, Plan, Step, Tuning};
 use crate::source::{ColumnRole, SourceKind};
 use crate::timestamp::TimestampReader;
 use crate::value::{Row, Value};
+use crate::warning::WarningCode;
 
 /// A persistent SQL query compiled to a topology that the Streams library can run.
 pub struct Built {
@@ -76,6 +76,7 @@ impl Plan {
             builder.graph.always_use_watermarks();
         }
         builder.stores_timestamps = self.is_stateful();
+        builder.looked_up_topics = self.looked_up_tables().map(|it| it.topic.clone()).collect();
         let rows = builder.pipeline(&self.pipeline)?;
         let target = self.sink.as_ref().unwrap_or(&self.pipeline.source);
         let sink = Arc::new(SinkWriter::new(target, host)?);
@@ -226,6 +227,9 @@ pub(super) struct Builder {
     /// Whether the query writes source timestamps to a state store, in which case they are checked
     /// against `limits`. The check also keeps a far-future timestamp from closing all windows.
     stores_timestamps: bool,
+    compared: ComparedColumns,
+    /// The topics of the tables with which a stream is joined.
+    looked_up_topics: Vec<String>,
 }
 
 impl Builder {
@@ -253,6 +257,8 @@ impl Builder {
             delays_records: false,
             interleaves_tables: false,
             stores_timestamps: false,
+            compared: ComparedColumns::default(),
+            looked_up_topics: Vec::new(),
         }
     }
 
@@ -337,6 +343,7 @@ impl Builder {
             pipeline.steps.iter().any(|it| it.groups() || matches!(it, Step::Join(_)));
         self.interleaves_tables =
             self.plan.source_order && is_mixed && combines_rows && pipeline.joins_plain_tables();
+        self.compared = ComparedColumns::of(pipeline, 0..0);
 
         self.first_steps(pipeline, &pipeline.steps)
     }
@@ -349,7 +356,7 @@ impl Builder {
                 let is_repartitioned = matches!(steps[..index], [.., Step::Repartition { .. }]);
                 rows.flow = self.order_updates(&rows, &pipeline.source.topic, is_repartitioned);
             }
-            rows = self.step(rows, step, steps.get(index + 1))?;
+            rows = self.step(rows, step, &steps[index + 1..])?;
         }
         Ok(rows)
     }
@@ -357,26 +364,25 @@ impl Builder {
     fn source(&mut self, pipeline: &Pipeline) -> Result<Rows> {
         let source = &pipeline.source;
         let host = self.host.clone();
-        let key = key_format(
-            TopicFormat::key(&source.key_format, source.fields(Part::Key), &host)?,
-            source.window,
-        );
-        let topic = AnyTopic::new(
-            &source.topic,
-            Formats { key, value: AnyFormat::new(TopicFormat::value(pipeline, &host)?) },
-        );
+        let [key, value] = TopicFormat::of_source(pipeline, &self.compared, &host)?;
+        let formats = Formats { key: key_format(key, source.window), value: AnyFormat::new(value) };
+        let topic = AnyTopic::new(&source.topic, formats);
 
         let is_windowed = source.window.is_some();
         let is_table = source.kind == SourceKind::Table;
         let reader = TimestampReader::new(source)?;
         let limits = if self.stores_timestamps { self.limits } else { WriteLimits::NONE };
+        let backfill_until_ms =
+            self.plan.backfill_until_ms.filter(|_| self.looked_up_topics.contains(&source.topic));
         let read_timestamp = move |record: &AnyRecord| {
             let (key, _) = split_key(record.key.as_ref(), is_windowed);
             let value = row(record).filter(|row| !row.is_empty());
             let time = reader
                 .as_ref()
                 .map_or(Ok(record.timestamp), |it| it.read(key, value, record.timestamp));
-            time.and_then(|time| limits.check_timestamp(time, &*host)).map_err(FormatError::from)
+            time.and_then(|time| limits.check_timestamp(time, &*host))
+                .map(|time| backfill_until_ms.map_or(time, |ms| lookup::backfill_time(time, ms)))
+                .map_err(FormatError::from)
         };
         let stream = self.graph.stream_with_timestamps(&topic, Arc::new(read_timestamp));
         if self.plan.followed_topics.contains(&source.topic) {
@@ -417,7 +423,7 @@ impl Builder {
         Ok(Rows::stream(flow, is_windowed))
     }
 
-    fn step(&mut self, rows: Rows, step: &Step, next: Option<&Step>) -> Result<Rows> {
+    fn step(&mut self, rows: Rows, step: &Step, later_steps: &[Step]) -> Result<Rows> {
         let host = &self.host;
         let flow = match step {
             Step::Filter(condition) if rows.is_table => {
@@ -459,13 +465,14 @@ impl Builder {
                 return self.partition_by(&rows, keys, from_key);
             }
             Step::Repartition { keys, encoding } => {
-                let is_grouping = matches!(next, Some(Step::Aggregate(_) | Step::Rank(_)));
+                let is_grouping =
+                    matches!(later_steps.first(), Some(Step::Aggregate(_) | Step::Rank(_)));
                 return self.repartition(&rows, keys.as_deref(), encoding, is_grouping);
             }
             Step::ToTable => return self.table(&rows, None),
             Step::ToFilteredTable(condition) => return self.table(&rows, Some(condition)),
             Step::Join(join) => return self.join(&rows, join),
-            Step::Aggregate(aggregate) => return self.aggregate(&rows, aggregate),
+            Step::Aggregate(aggregate) => return self.aggregate(&rows, aggregate, later_steps),
             Step::Rank(rank) => return self.rank(&rows, rank),
             Step::RepartitionTable(encoding) => {
                 let updates = Rows::stream(self.updates(&rows), false);
@@ -605,6 +612,8 @@ impl Builder {
             let checked = limits.check_internal(key.get::<Row>(), &[], &[]);
             checked
                 .map_err(|reason| {
+                    let warning = "A row of a table is left out, because its new key is too large.";
+                    host.count_warning(WarningCode::RowLeftOut, warning);
                     eval::log(&*host, format!("A row of a table is left out. {reason}"))
                 })
                 .ok()

@@ -511,3 +511,13 @@ fn stored_plans_of_version_1() {
 fn stored_plans_of_version_3() {
     check("stored-plans-3");
 }
+
+#[test]
+fn precision() {
+    check("precision");
+}
+
+#[test]
+fn postgresql() {
+    check("postgresql");
+}

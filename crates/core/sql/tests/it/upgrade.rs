@@ -1,16 +1,18 @@
 //! Tests the state and the cautions of plans in the current and in the previous format.
 
-use headwater_sql::{Command, Planned, WriteLimits};
+use headwater_sql::{Command, Planned, Severity, WriteLimits};
 
 use crate::world::World;
 
 /// Creates a query in plan format 2 or 3. Returns the names of its stores, and its cautions.
 fn create(select: &str, format: u32) -> (Vec<String>, String) {
+    // Release 0.2.0 trusted the partitioning of a table that is not joined.
     let mut world = World::new();
+    world.properties.insert("ksql.source.partitioner".to_owned(), "murmur2".to_owned());
     for statement in [
-        "CREATE STREAM s (k INT KEY, g INT, t BIGINT) WITH (kafka_topic='s', format='JSON', \
-         partitions=2, timestamp='t');",
-        "CREATE TABLE a (k INT PRIMARY KEY, g INT) WITH (kafka_topic='a', format='JSON', \
+        "CREATE STREAM s (k INT KEY, g INT, t BIGINT) WITH (kafka_topic='s', \
+         value_format='JSON', partitions=2, timestamp='t');",
+        "CREATE TABLE a (k INT PRIMARY KEY, g INT) WITH (kafka_topic='a', value_format='JSON', \
          partitions=2);",
         "CREATE TABLE b (k INT PRIMARY KEY, g INT) WITH (kafka_topic='b', format='AVRO', \
          partitions=2);",
@@ -36,12 +38,15 @@ fn create(select: &str, format: u32) -> (Vec<String>, String) {
     let query = catalog.materializer("X").expect("just created");
     let built = query.plan.build("app", &world.host, WriteLimits::NONE).expect("a valid plan");
     let stores = built.topology.stores().iter().map(|store| store.name.clone());
-    (stores.collect(), catalog.cautions(query).join(" "))
+    let cautions = catalog.cautions(query);
+    assert!(cautions.iter().all(|it| it.code.severity() == Severity::Advice), "{cautions:?}");
+    (stores.collect(), cautions.into_iter().map(|it| it.message).collect())
 }
 
 #[test]
 fn a_plan_of_format_2_keeps_its_stores_and_names_its_faults() {
     let window = "WINDOW TUMBLING (SIZE 1 MINUTE) GROUP BY k";
+    let kept = "WINDOW TUMBLING (SIZE 1 MINUTE, RETENTION 36500 DAYS) GROUP BY k";
     for (select, stores, added, fault) in [
         ("SELECT k, COUNT(*) FROM s GROUP BY k", "aggregate-1", "", ""),
         ("SELECT g, LATEST_BY_OFFSET(t) FROM s GROUP BY g", "aggregate-2", "order-2", "LATEST_BY"),
@@ -61,6 +66,7 @@ fn a_plan_of_format_2_keeps_its_stores_and_names_its_faults() {
             "",
         ),
         (&format!("SELECT k, COUNT(*) FROM s {window}"), "aggregate-1", "", "its changelog"),
+        (&format!("SELECT k, COUNT(*) FROM s {kept}"), "aggregate-1", "", ""),
         (&format!("SELECT k, COUNT(*) FROM f {window}"), "aggregate-1", "", "does not follow"),
     ] {
         let (old_stores, old_cautions) = create(select, 2);

@@ -9,8 +9,8 @@ use std::sync::{Arc, Mutex};
 use headwater_schema::{Schema, SchemaId};
 use headwater_sql::{
     Catalog, Command, Error, Host, KeyPlacement, Planned, Planner, Prepared, ProcessingError,
-    RecordWriter, Select, SpillFile, TableStore, TopicInfo, Topics, WriteLimits, WriterSchema,
-    parse,
+    RecordWriter, Select, SpillFile, TableStore, TopicInfo, Topics, WarningCode, WriteLimits,
+    WriterSchema, parse,
 };
 use headwater_topology::{RawRecord, TestDriver};
 
@@ -92,7 +92,7 @@ impl Host for Registry {
         self.notices.lock().expect("not poisoned").push(message);
     }
 
-    fn count_warning(&self, message: &str) {
+    fn count_warning(&self, _: WarningCode, message: &str) {
         *self.warnings.lock().expect("not poisoned").entry(message.to_owned()).or_default() += 1;
     }
 

@@ -30,6 +30,9 @@ use crate::error::Result;
 use crate::id::{NodeId, StoreId};
 use crate::record::{AnyRecord, Row, TopicId, Value};
 
+/// What precedes the name of an operator's counter in the offset metadata.
+pub(crate) const COUNTER_PREFIX: &str = "headwater:count:";
+
 /// A user-supplied function that computes a `T` from a record.
 pub type RecordFn<T> = Arc<dyn Fn(&AnyRecord) -> T + Send + Sync>;
 

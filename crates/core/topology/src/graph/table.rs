@@ -80,6 +80,26 @@ impl Graph {
         table.at(self.add("to stream", Role::Stream, &[table.node], ToStream))
     }
 
+    /// Keeps the number of a table's rows that meet `condition` in a counter, as
+    /// [`Emitter::add_to_counter`](super::Emitter::add_to_counter) does.
+    #[doc(hidden)]
+    pub fn count_rows(
+        &mut self,
+        table: &Flow,
+        counter: String,
+        condition: impl Fn(&Value) -> bool + Send + Sync + 'static,
+    ) {
+        self.need_old.push(table.node);
+        self.transform(table, false, move |record, out| {
+            let [old, new] =
+                [&record.old, &record.value].map(|it| it.as_ref().is_some_and(&condition));
+            if old != new {
+                out.add_to_counter(&counter, if new { 1 } else { -1 });
+            }
+            Ok(())
+        });
+    }
+
     /// Maps the values of a table; `None` deletes the row.
     pub fn map_table(&mut self, table: &Flow, map: RowFn<Option<Value>>) -> Flow {
         let operator = TableMap { parent: table.node, map, is_filter: false };

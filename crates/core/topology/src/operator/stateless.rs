@@ -1,6 +1,8 @@
 //! Sources, sinks and operators without state.
 
-use crate::dataflow::{Context, Node, Operator, Provenance, RecordFn, SourcePosition};
+use crate::dataflow::{
+    COUNTER_PREFIX, Context, Node, Operator, Provenance, RecordFn, SourcePosition,
+};
 use crate::error::Result;
 use crate::format::{AnyFormat, Field, Formats};
 use crate::output::{Destination, Pending, Route};
@@ -107,6 +109,18 @@ impl Emitter<'_, '_> {
     pub fn source_position(&self, record: &AnyRecord) -> SourcePosition {
         let Provenance { time, origin, .. } = self.cx.provenance(record);
         SourcePosition { time, partition: origin.partition, offset: origin.offset }
+    }
+
+    /// Changes a counter that the task commits with its offsets. It does not fall below zero.
+    #[doc(hidden)]
+    pub fn add_to_counter(&mut self, name: &str, change: i64) {
+        let task = &mut *self.cx.task;
+        let entry = format!("{COUNTER_PREFIX}{name}:{}", task.partition);
+        match task.metadata.get(&entry).unwrap_or(&0) + change {
+            count @ 1.. => task.metadata.insert(entry, count),
+            _ => task.metadata.remove(&entry),
+        };
+        task.metadata_changed = true;
     }
 
     /// Drops a record and reports it as an [`UnusableRecord`](crate::UnusableRecord).

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
-use crate::dataflow::WatermarkKind;
+use crate::dataflow::{COUNTER_PREFIX, WatermarkKind};
 use crate::reader::{Reader, put_nullable};
 
 const VERSION: u8 = 2;
@@ -26,10 +26,15 @@ pub(super) const DELAYED_WATERMARK: &str = "headwater:delayed-watermark";
 /// The time that closes windows while the task's stream time is ahead of the clock.
 pub(super) const CAPPED_TIME: &str = "headwater:capped";
 
-/// What precedes a warning's text in the name of its entry, whose value is a time.
+/// What precedes an input's index in the name of the entry for [`Task::caught_up_ms`](super::Task).
+pub(super) const CAUGHT_UP_PREFIX: &str = "headwater:caught-up:";
+
+/// The beginning of a warning's entry, whose value is a time. `[code] `, or `[code!] ` for a severe
+/// warning, and then the text follow. Release 0.3.0 wrote only the text.
 const WARNING_PREFIX: &str = "headwater:warning:";
 /// The limit for a task's warnings, which keeps its metadata within the default
-/// `offset.metadata.max.bytes`. Above it, the oldest ones become [`OTHER_WARNINGS`].
+/// `offset.metadata.max.bytes`. Above it, the oldest ones become [`OTHER_WARNINGS`], the severe
+/// ones last.
 const MAX_WARNINGS_BYTES: usize = 900;
 const MAX_WARNING_BYTES: usize = 300;
 const OTHER_WARNINGS: &str = "There are further warnings.";
@@ -44,6 +49,9 @@ pub enum InputLoss {
     Truncated,
     /// Records were deleted before the task had read them.
     Deleted,
+    /// Compaction removed records that the task had left unread for longer than the topic keeps
+    /// tombstones.
+    Compacted,
 }
 
 impl InputLoss {
@@ -52,7 +60,40 @@ impl InputLoss {
         match self {
             InputLoss::Truncated => "headwater:truncated:",
             InputLoss::Deleted => "headwater:deleted:",
+            InputLoss::Compacted => "headwater:compacted:",
         }
+    }
+}
+
+/// A warning about an application's results, which is committed with its offsets.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CommittedWarning {
+    /// Empty for a warning that was stored without a code.
+    pub code: String,
+    /// A severe warning is never displaced by one that is not.
+    pub is_severe: bool,
+    pub text: String,
+    pub time_ms: i64,
+}
+
+impl CommittedWarning {
+    /// What is stored of a text. A shortened one ends with an ellipsis.
+    pub fn shorten(text: &str) -> String {
+        let (kept, rest) = text.split_at(text.floor_char_boundary(MAX_WARNING_BYTES));
+        [kept, if rest.is_empty() { "" } else { "…" }].concat()
+    }
+
+    fn of_entry(name: &str, time_ms: i64) -> Option<CommittedWarning> {
+        let stored = name.strip_prefix(WARNING_PREFIX)?;
+        let tagged = stored.strip_prefix('[').and_then(|rest| rest.split_once("] "));
+        let (tag, text) = tagged.unwrap_or(("", stored));
+        Some(CommittedWarning {
+            code: tag.trim_end_matches('!').to_owned(),
+            is_severe: tag.ends_with('!'),
+            text: text.to_owned(),
+            time_ms,
+        })
     }
 }
 
@@ -86,10 +127,13 @@ pub(super) fn encode(
     STANDARD.encode(bytes)
 }
 
-pub(super) fn note_warning(entries: &mut BTreeMap<String, i64>, text: &str, time_ms: i64) {
-    let (kept, rest) = text.split_at(text.floor_char_boundary(MAX_WARNING_BYTES));
-    let name = [WARNING_PREFIX, kept, if rest.is_empty() { "" } else { "…" }].concat();
-    raise(entries, name, time_ms);
+pub(super) fn note_warning(entries: &mut BTreeMap<String, i64>, warning: &CommittedWarning) {
+    let text = CommittedWarning::shorten(&warning.text);
+    let mark = if warning.is_severe { "!" } else { "" };
+
+    // The same warning may have been stored without its code.
+    entries.remove(&[WARNING_PREFIX, &text].concat());
+    raise(entries, format!("{WARNING_PREFIX}[{}{mark}] {text}", warning.code), warning.time_ms);
 
     while let Some((oldest, time_ms)) = excess_warning(entries) {
         entries.remove(&oldest);
@@ -102,14 +146,20 @@ fn raise(entries: &mut BTreeMap<String, i64>, name: String, number: i64) {
     *kept = number.max(*kept);
 }
 
-/// The entry of the oldest warning, if the warnings exceed their limit.
+/// The entry to remove first, if the warnings exceed their limit.
 fn excess_warning(entries: &BTreeMap<String, i64>) -> Option<(String, i64)> {
     let warnings = entries.iter().filter(|(name, _)| {
         name.strip_prefix(WARNING_PREFIX).is_some_and(|text| text != OTHER_WARNINGS)
     });
     let bytes: usize = warnings.clone().map(|(name, _)| name.len() + ENTRY_BYTES).sum();
-    let (name, time_ms) = warnings.min_by_key(|(_, time_ms)| **time_ms)?;
-    (bytes > MAX_WARNINGS_BYTES).then(|| (name.clone(), *time_ms))
+    if bytes <= MAX_WARNINGS_BYTES {
+        return None;
+    }
+
+    let (name, time_ms) = warnings.min_by_key(|(name, time_ms)| {
+        CommittedWarning::of_entry(name, **time_ms).map(|it| (it.is_severe, it.time_ms))
+    })?;
+    Some((name.clone(), *time_ms))
 }
 
 impl OffsetMetadata {
@@ -129,15 +179,31 @@ impl OffsetMetadata {
 
     /// The input topics that have lost records in this way since the task first ran.
     pub fn topics_with_loss(&self, loss: InputLoss) -> impl Iterator<Item = &str> {
-        self.operators.keys().filter_map(move |name| name.strip_prefix(loss.prefix()))
+        self.losses(loss).map(|(topic, _)| topic)
     }
 
-    /// The texts given to [`Task::note_warning`](super::Task::note_warning) since the task first
-    /// ran, each with its latest time. A shortened text ends with an ellipsis.
+    /// Like [`OffsetMetadata::topics_with_loss`], with the offset of each topic's last loss.
     #[doc(hidden)]
-    pub fn warnings(&self) -> impl Iterator<Item = (&str, i64)> {
+    pub fn losses(&self, loss: InputLoss) -> impl Iterator<Item = (&str, i64)> {
+        self.entries(loss.prefix())
+    }
+
+    /// The warnings given to [`Task::note_warning`](super::Task::note_warning) since the task first
+    /// ran, each with its latest time.
+    #[doc(hidden)]
+    pub fn warnings(&self) -> impl Iterator<Item = CommittedWarning> {
+        self.operators.iter().filter_map(|(name, ms)| CommittedWarning::of_entry(name, *ms))
+    }
+
+    /// The task's counters that are above zero. Each name ends with the task's partition.
+    #[doc(hidden)]
+    pub fn counters(&self) -> impl Iterator<Item = (&str, u64)> {
+        self.entries(COUNTER_PREFIX).map(|(name, count)| (name, count.unsigned_abs()))
+    }
+
+    fn entries(&self, prefix: &'static str) -> impl Iterator<Item = (&str, i64)> {
         (self.operators.iter())
-            .filter_map(|(name, time_ms)| Some((name.strip_prefix(WARNING_PREFIX)?, *time_ms)))
+            .filter_map(move |(name, number)| Some((name.strip_prefix(prefix)?, *number)))
     }
 
     /// Returns the upper limit for the event-time watermark of downstream tasks, which must not
@@ -163,32 +229,51 @@ impl OffsetMetadata {
 mod tests {
     use super::*;
 
-    #[test]
-    fn a_stored_warning_has_its_latest_time() {
-        let stored = "AgAAAAAAAAAJAAAAAQAAABZoZWFkd2F0ZXI6d2FybmluZzpPZGQuAAAAAAAAAAc=";
-        let mut entries = BTreeMap::new();
-        for time_ms in [5, 7, 6] {
-            note_warning(&mut entries, "Odd.", time_ms);
-        }
+    fn warning(text: &str, is_severe: bool, time_ms: i64) -> CommittedWarning {
+        CommittedWarning { code: "odd".to_owned(), is_severe, text: text.to_owned(), time_ms }
+    }
 
-        assert_eq!(encode(9, &entries, &[]), stored);
+    #[test]
+    fn a_stored_warning_gets_its_code_and_has_its_latest_time() {
+        let without_code = "AgAAAAAAAAAJAAAAAQAAABZoZWFkd2F0ZXI6d2FybmluZzpPZGQuAAAAAAAAAAc=";
+        let mut metadata = OffsetMetadata::decode(without_code).expect("valid");
+        let expected = CommittedWarning { code: String::new(), ..warning("Odd.", false, 7) };
+        assert_eq!(Vec::from_iter(metadata.warnings()), [expected]);
+
+        for time_ms in [5, 7, 6] {
+            note_warning(&mut metadata.operators, &warning("Odd.", true, time_ms));
+        }
+        let stored = "AgAAAAAAAAAJAAAAAQAAAB1oZWFkd2F0ZXI6d2FybmluZzpbb2RkIV0gT2RkLgAAAAAAAAAH";
+        assert_eq!(encode(9, &metadata.operators, &[]), stored);
+        assert_eq!(Vec::from_iter(metadata.warnings()), [warning("Odd.", true, 7)]);
+    }
+
+    #[test]
+    fn counters_and_the_entries_about_compaction_are_read_as_stored() {
+        let stored = "AgAAAAAAAAAJAAAAAwAAABVoZWFkd2F0ZXI6Y2F1Z2h0LXVwOjAAAAAAAAAACAAAABVoZWFkd2\
+                      F0ZXI6Y29tcGFjdGVkOmEAAAAAAAAAAwAAABNoZWFkd2F0ZXI6Y291bnQ6bjowAAAAAAAAAAI=";
         let metadata = OffsetMetadata::decode(stored).expect("valid");
-        assert_eq!(Vec::from_iter(metadata.warnings()), [("Odd.", 7)]);
+        assert_eq!(Vec::from_iter(metadata.counters()), [("n:0", 2)]);
+        assert_eq!(Vec::from_iter(metadata.losses(InputLoss::Compacted)), [("a", 3)]);
+        assert_eq!(Vec::from_iter(metadata.entries(CAUGHT_UP_PREFIX)), [("0", 8)]);
     }
 
     #[test]
     fn warnings_take_a_third_of_the_default_metadata_limit_at_most() {
         for length in [0, 40, 149, 5_000] {
             let mut entries = BTreeMap::new();
+            note_warning(&mut entries, &warning("Severe.", true, -1));
             for number in 0..100 {
-                note_warning(&mut entries, &format!("{number}{}", "é".repeat(length)), number);
+                let text = format!("{number}{}", "é".repeat(length));
+                note_warning(&mut entries, &warning(&text, false, number));
             }
 
             let stored = encode(0, &entries, &[]);
             assert!(stored.len() < 4_096 / 3, "{length}");
             let metadata = OffsetMetadata::decode(&stored).expect("valid");
-            assert!(metadata.warnings().any(|it| it.0.starts_with("99")), "{length}");
-            assert!(metadata.warnings().any(|it| it.0 == OTHER_WARNINGS), "{length}");
+            assert!(metadata.warnings().any(|it| it.text.starts_with("99")), "{length}");
+            assert!(metadata.warnings().any(|it| it.is_severe), "{length}");
+            assert!(metadata.warnings().any(|it| it.text == OTHER_WARNINGS), "{length}");
         }
     }
 

@@ -13,7 +13,7 @@ use std::collections::VecDeque;
 
 pub use input::InputRecord;
 use input::Inputs;
-pub use metadata::{InputLoss, OffsetMetadata};
+pub use metadata::{CommittedWarning, InputLoss, OffsetMetadata};
 pub use watermark::Watermark;
 
 use crate::dataflow::{Clock, Context, Environment, Subtopology, TaskState};
@@ -204,8 +204,20 @@ impl Task {
 
     /// Adds a warning about the results to all later commits, for [`OffsetMetadata::warnings`].
     #[doc(hidden)]
-    pub fn note_warning(&mut self, text: &str, time_ms: i64) {
-        metadata::note_warning(&mut self.state.metadata, text, time_ms);
+    pub fn note_warning(&mut self, warning: &CommittedWarning) {
+        metadata::note_warning(&mut self.state.metadata, warning);
+    }
+
+    /// The time that the runtime has last given to [`Task::note_caught_up`], also in an earlier run.
+    #[doc(hidden)]
+    pub fn caught_up_ms(&self, input: usize) -> Option<i64> {
+        self.state.metadata.get(&format!("{}{input}", metadata::CAUGHT_UP_PREFIX)).copied()
+    }
+
+    /// Notes for all later commits that the task has processed what an input had at `time_ms`.
+    #[doc(hidden)]
+    pub fn note_caught_up(&mut self, input: usize, time_ms: i64) {
+        self.state.metadata.insert(format!("{}{input}", metadata::CAUGHT_UP_PREFIX), time_ms);
     }
 
     /// Makes the task collect the records that its operators reject, for [`Task::take_unusable`].

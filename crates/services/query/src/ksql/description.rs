@@ -178,6 +178,9 @@ pub(crate) struct QueryDescription {
 pub(crate) struct QueryStatus {
     pub state: &'static str,
     pub consumer_group_id: String,
+    /// For EXPLAIN, the records that an inner join with a table has dropped, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unmatched_records: Option<u64>,
     pub skipped_records: Option<u64>,
     pub guarantee: &'static str,
     pub lag: Option<i64>,

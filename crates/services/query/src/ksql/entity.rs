@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use headwater_host::platform::connect::{BasicRunStatus, ConnectorStatus};
+use headwater_sql::{Severity, WarningCode};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -24,6 +25,24 @@ pub(crate) struct StatementResult {
 #[derive(Serialize)]
 pub(crate) struct Warning {
     pub message: String,
+    #[serde(flatten)]
+    pub about: Option<WarningSubject>,
+}
+
+/// Headwater's additions to a warning about a persistent query.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct WarningSubject {
+    pub query_id: String,
+    pub code: WarningCode,
+    pub severity: Severity,
+    pub acknowledged: bool,
+}
+
+impl From<String> for Warning {
+    fn from(message: String) -> Warning {
+        Warning { message, about: None }
+    }
 }
 
 #[derive(Serialize)]

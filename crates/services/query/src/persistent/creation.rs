@@ -3,7 +3,6 @@
 
 use std::time::Duration;
 
-use headwater_client::ErrorCode;
 use headwater_sql::limits::MAX_DURATION_MS;
 use headwater_sql::{Host, PersistentQuery, SourceKind, TopicState};
 
@@ -11,6 +10,8 @@ use crate::failure::Result;
 use crate::offsets::ranges;
 use crate::properties::{self, OFFSET_RESET};
 use crate::server::Server;
+use crate::table_topics;
+use crate::topic_settings::TopicSettings;
 
 const GUARANTEE: &str = "ksql.streams.processing.guarantee";
 const EXACTLY_ONCE: &str = "exactly_once_v2";
@@ -59,11 +60,11 @@ pub(crate) async fn complete(
                 source.name
             ));
         }
-        if has_records && is_sink && source.kind == SourceKind::Table {
-            host.warn(format!(
-                "The topic {topic} already has records. SELECT ignores them, but consumers and \
-                 persistent queries read them. DROP … DELETE TOPIC removes them."
-            ));
+        if !is_sink
+            && let Some(warning) = table_topics::expired_rows(server, source, &ranges).await?
+        {
+            host.warn(warning.message.clone());
+            query.warnings.push(warning);
         }
 
         let id = admin.describe_topic(topic).await?.id.to_string();
@@ -73,6 +74,9 @@ pub(crate) async fn complete(
         );
     }
 
+    if let Some(warning) = table_topics::old_results(server, query).await? {
+        host.warn(warning.message);
+    }
     if let Some(retention_ms) = longer_topic_retention_ms(server, query).await? {
         query.plan.extend_window_retention(retention_ms);
     }
@@ -95,28 +99,8 @@ pub(crate) async fn longer_topic_retention_ms(
         return Ok(None);
     };
 
-    let configs = match server.context.clients().admin()?.topic_config(&sink.topic).await {
-        Err(error)
-            if error.is(ErrorCode::TopicAuthorizationFailed)
-                || error.is(ErrorCode::UnknownTopicOrPartition) =>
-        {
-            return Ok(None);
-        }
-        configs => configs?,
-    };
-
-    let config = |name| {
-        configs
-            .iter()
-            .find(|it| it.name == name)
-            .and_then(|it| it.value.as_deref())
-            .unwrap_or_default()
-    };
-    let limit = config("retention.ms")
-        .parse()
-        .ok()
-        .filter(|ms: &i64| *ms >= 0 && config("cleanup.policy").contains("delete"));
-    let topic_ms = limit.unwrap_or(i64::MAX).min(MAX_DURATION_MS);
+    let Some(settings) = TopicSettings::read(server, &sink.topic).await? else { return Ok(None) };
+    let topic_ms = settings.retention_ms().unwrap_or(i64::MAX).min(MAX_DURATION_MS);
     Ok((topic_ms > store_ms).then_some(topic_ms))
 }
 

@@ -1,5 +1,6 @@
 //! Configures and starts the Streams application that executes a persistent SQL query.
 
+use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
@@ -15,6 +16,7 @@ use crate::failure::Failure;
 use crate::mutex::lock;
 use crate::properties::{self, OFFSET_RESET, Properties, STREAMS};
 use crate::server::Server;
+use crate::topic_settings::TopicSettings;
 use crate::unusable::{Policy, dead_letter_topic};
 
 /// The time to close a query, which must fit within the host's shutdown timeout.
@@ -88,7 +90,7 @@ impl From<headwater_streams::Error> for QueryError {
     }
 }
 
-fn number(properties: &Properties, name: &str) -> Option<usize> {
+pub(super) fn number(properties: &Properties, name: &str) -> Option<usize> {
     properties.get(&format!("{STREAMS}{name}"))?.parse().ok()
 }
 
@@ -102,22 +104,8 @@ async fn write_limits(
     properties: &Properties,
 ) -> Result<WriteLimits, Failure> {
     let topic = &query.plan.sink.as_ref().unwrap_or(query.plan.sources()[0]).topic;
-    let configs = match server.context.clients().admin()?.topic_config(topic).await {
-        Err(error)
-            if error.is(ErrorCode::TopicAuthorizationFailed)
-                || error.is(ErrorCode::UnknownTopicOrPartition) =>
-        {
-            Vec::new()
-        }
-        configs => configs?,
-    };
-    let config = |name| {
-        configs
-            .iter()
-            .find(|it| it.name == name)
-            .and_then(|it| it.value.as_deref())
-            .unwrap_or_default()
-    };
+    let settings = TopicSettings::read(server, topic).await?.unwrap_or_default();
+    let config = |name| settings.get(name);
 
     let request_bytes =
         number(properties, "producer.max.request.size").unwrap_or(INTERNAL_TOPIC_BYTES);
@@ -142,13 +130,24 @@ async fn write_limits(
         } else {
             config("message.timestamp.after.max.ms").parse().unwrap_or(DEFAULT_AHEAD_MS)
         },
-        needs_key: config("cleanup.policy").contains("compact"),
-        retention_ms: config("retention.ms").parse().ok().filter(|ms| {
-            *ms >= 0
-                && config("cleanup.policy").contains("delete")
-                && config("message.timestamp.type") != "LogAppendTime"
-        }),
+        needs_key: settings.has_policy("compact"),
+        retention_ms: settings
+            .retention_ms()
+            .filter(|_| config("message.timestamp.type") != "LogAppendTime"),
     })
+}
+
+/// The `delete.retention.ms` of each compacted topic that a query reads as a table.
+async fn tombstone_retentions(
+    server: &Server,
+    query: &PersistentQuery,
+) -> Result<BTreeMap<String, i64>, Failure> {
+    let mut retentions = BTreeMap::new();
+    for table in query.plan.sources().into_iter().filter(|it| it.keeps_rows()) {
+        let settings = TopicSettings::read(server, &table.topic).await?.unwrap_or_default();
+        retentions.extend(settings.tombstone_retention_ms().map(|ms| (table.topic.clone(), ms)));
+    }
+    Ok(retentions)
 }
 
 /// The streams library's settings for this query.
@@ -200,6 +199,7 @@ pub(super) async fn start(
 
     let properties = properties::effective(context.settings(), &query.properties);
     let limits = write_limits(server, query, &properties).await?;
+    let retentions = tombstone_retentions(server, query).await?;
 
     let host = QueryHost::new(server, &query.id, context.own_authorization());
     lock(&host.diagnostics).warns_of_nonstandard_results = true;
@@ -214,7 +214,6 @@ pub(super) async fn start(
     };
     let (built, upstream, rewriters) =
         tokio::task::block_in_place(build).map_err(QueryError::temporary)?;
-    server.persistent.update(application, |it| it.diagnostics = Arc::clone(&host.diagnostics));
     host.look_up_schemas_in_background();
     server.persistent.update(application, |it| it.warning_counts = host.warning_counts.clone());
     host.followed_topics
@@ -227,8 +226,9 @@ pub(super) async fn start(
         .follow(upstream)
         .commit_warnings({
             let host = Arc::clone(&host);
-            move || stored_warnings::to_commit(&host)
+            move || stored_warnings::to_commit(&host.warning_counts)
         })
+        .watch_tombstones(move |topic| retentions.get(topic).copied())
         .check_rewritten_keys(move |topic, key| {
             rewriters.iter().find(|it| it.topic == topic)?.rewritten(key)
         })

@@ -8,7 +8,7 @@ use std::time::Duration;
 use headwater_client::TopicPartition;
 use headwater_client::admin::{CommittedOffset, TopicOrigins};
 use headwater_host::{CancellationToken, TaskResult};
-use headwater_sql::{PersistentQuery, ProcessingError, ProcessingErrorKind, SourceKind};
+use headwater_sql::{LeftOut, PersistentQuery, ProcessingError, ProcessingErrorKind, SourceKind};
 use tokio::sync::watch;
 
 use crate::catalog::State;
@@ -33,6 +33,10 @@ pub(crate) async fn committed(server: &Server, application: &str) -> Result<Comm
         .await?
         .into_iter()
         .collect())
+}
+
+pub(crate) fn left_out(offsets: &CommittedOffsets) -> LeftOut {
+    LeftOut::of(offsets.values().map(|it| it.metadata.as_str()))
 }
 
 /// Commits a new query's start offsets, so that they do not depend on how long its group takes to
@@ -160,6 +164,8 @@ pub(crate) struct Progress {
     /// The query's consumer lag, summed over its source and repartition topics.
     pub lag: i64,
     pub skipped_records: u64,
+    /// The part of `skipped_records` that a later change of a table can bring back.
+    pub ungrouped_rows: u64,
 }
 
 pub(crate) async fn progress(
@@ -183,7 +189,10 @@ pub(crate) async fn progress(
             .max(0);
         }
     }
-    Ok(Progress { lag, skipped_records: headwater_streams::unusable_records(committed.values()) })
+
+    let ungrouped_rows = left_out(&committed).ungrouped_rows;
+    let skipped_records = headwater_streams::unusable_records(committed.values()) + ungrouped_rows;
+    Ok(Progress { lag, skipped_records, ungrouped_rows })
 }
 
 /// Commits the offsets of paused and failed queries again, because those of a group without members

@@ -1,59 +1,59 @@
 //! The warnings that a persistent query commits with its offsets. Like the results that they are
 //! about, they outlast a restart and are visible on every server.
-//!
-//! They are no problems of the platform's report, because several also occur while the results are
-//! right, such as that about a column which older records lack.
 
 use std::collections::BTreeMap;
 
-use headwater_streams::topology::OffsetMetadata;
-use jiff::Timestamp;
+use headwater_sql::WarningCode;
+use headwater_streams::topology::{CommittedWarning, OffsetMetadata};
 
 use super::offsets::CommittedOffsets;
-use crate::engine::QueryHost;
-use crate::mutex::lock;
+use crate::warnings::{QueryWarning, WarningCounts};
 
 /// The time of a warning whose occurrences are not counted, such as one about ksqlDB's rules for
 /// NULL.
 const UNCOUNTED: i64 = -1;
 
 /// The warnings of this server's instance of a query, for its next commit.
-pub(super) fn to_commit(host: &QueryHost) -> Vec<(String, i64)> {
-    let mut warnings = host.warning_counts.times();
-    warnings.extend(lock(&host.diagnostics).warnings.iter().map(|it| (it.clone(), UNCOUNTED)));
-    warnings
+pub(super) fn to_commit(counts: &WarningCounts) -> Vec<CommittedWarning> {
+    let committed = |warning: QueryWarning| CommittedWarning {
+        code: warning.code.name().to_owned(),
+        is_severe: warning.is_damage(),
+        text: warning.message,
+        time_ms: warning.latest_ms.unwrap_or(UNCOUNTED),
+    };
+    counts.all().into_iter().map(committed).collect()
 }
 
-/// The texts of a query's warnings, each with the time of its last occurrence.
-pub(crate) struct StoredWarnings(BTreeMap<String, i64>);
+pub(crate) struct StoredWarnings(Vec<CommittedWarning>);
 
 impl StoredWarnings {
     pub(crate) fn of(offsets: &CommittedOffsets) -> StoredWarnings {
-        let mut warnings = BTreeMap::new();
+        let mut warnings = Vec::new();
         for metadata in offsets.values().filter_map(|it| OffsetMetadata::decode(&it.metadata)) {
-            for (text, time_ms) in metadata.warnings() {
-                let latest = warnings.entry(text.to_owned()).or_insert(time_ms);
-                *latest = time_ms.max(*latest);
-            }
+            warnings.extend(metadata.warnings());
         }
         StoredWarnings(warnings)
     }
 
     pub(crate) fn has_counted(&self) -> bool {
-        self.0.values().any(|time_ms| *time_ms != UNCOUNTED)
+        self.0.iter().any(|it| it.time_ms != UNCOUNTED)
     }
 
-    /// The warnings that are not among `shown`, with their times.
-    pub(super) fn other_than(&self, shown: &[String]) -> Vec<String> {
-        let is_shown =
-            |text: &str| shown.iter().any(|it| it.starts_with(text.trim_end_matches('…')));
+    /// Each warning once, with its latest time. The `local` ones are those of this server, which
+    /// have their whole texts and their counts.
+    pub(super) fn merge(self, local: Vec<QueryWarning>) -> Vec<QueryWarning> {
+        let mut merged: BTreeMap<_, _> =
+            local.into_iter().map(|it| (CommittedWarning::shorten(&it.message), it)).collect();
 
-        (self.0.iter().filter(|(text, _)| !is_shown(text)))
-            .map(|(text, &time_ms)| match Timestamp::from_millisecond(time_ms) {
-                Ok(time) if time_ms != UNCOUNTED => format!("{text} Last occurrence: {time:.0}."),
-                _ => text.clone(),
-            })
-            .collect()
+        for CommittedWarning { code, text, time_ms, .. } in self.0 {
+            let warning =
+                merged.entry(text).or_insert_with_key(|text| WarningCode::Other.with(text).into());
+            if warning.code == WarningCode::Other {
+                warning.code = code.into();
+            }
+            warning.latest_ms = warning.latest_ms.max((time_ms != UNCOUNTED).then_some(time_ms));
+        }
+        merged.into_values().collect()
     }
 }
 
@@ -62,13 +62,34 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_warning_is_shown_once_even_if_its_stored_text_is_shortened() {
-        let warnings = [("New and lo…", 5_000_000), ("Old.", 1_500), ("Uncounted.", UNCOUNTED)];
-        let stored = StoredWarnings(warnings.map(|(text, ms)| (text.to_owned(), ms)).into());
+    fn a_warning_is_shown_once_even_if_it_is_stored_shortened_or_without_a_code() {
+        let long = "Long. ".repeat(99);
+        let counts = WarningCounts::default();
+        counts.add(WarningCode::NullLost, &long);
 
+        let stored = [
+            ("null-lost", long.as_str(), 5_000),
+            ("", "Old.", 1_500),
+            ("", "Repeated.", 1_000),
+            ("integer-overflow", "Repeated.", 2_000),
+            ("", "Uncounted.", UNCOUNTED),
+        ];
+        let stored = stored.map(|(code, text, time_ms)| CommittedWarning {
+            code: code.to_owned(),
+            is_severe: false,
+            text: CommittedWarning::shorten(text),
+            time_ms,
+        });
+
+        let merged = StoredWarnings(stored.into()).merge(counts.all());
         assert_eq!(
-            stored.other_than(&["New and long. Occurrences: 2.".to_owned()]),
-            ["Old. Last occurrence: 1970-01-01T00:00:01Z.", "Uncounted."]
+            Vec::from_iter(merged.iter().map(|it| format!("{} {it}", it.code.name()))),
+            [
+                format!("null-lost {long} Occurrences: 1.").as_str(),
+                "other Old. Last occurrence: 1970-01-01T00:00:01Z.",
+                "integer-overflow Repeated. Last occurrence: 1970-01-01T00:00:02Z.",
+                "other Uncounted.",
+            ]
         );
     }
 }

@@ -12,7 +12,6 @@ use headwater_streams::Running;
 use headwater_streams::topology::{Cause, UnusableRecord};
 
 use crate::mutex::lock;
-use crate::unusable::Diagnostics;
 
 /// How long a query's skipped records are reported as a problem after their committed count last
 /// grew. The count never decreases, so the warning would otherwise never clear.
@@ -35,12 +34,11 @@ pub(crate) struct BadRecordHistory {
 pub(crate) struct Instance {
     pub running: Option<Arc<Running>>,
     pub table: Option<TableStore>,
-    /// The warnings since the query's last start.
-    pub diagnostics: Arc<Mutex<Diagnostics>>,
     /// The query's last error, kept until it runs again.
     pub error: Option<String>,
     unusable_records: BTreeMap<Cause, u64>,
     pub bad_records: BadRecordHistory,
+    /// The warnings since the query's last start.
     pub warning_counts: Arc<crate::warnings::WarningCounts>,
     pub written_schema_check: crate::warnings::SchemaCheck,
     pub registered_schema_check: crate::warnings::SchemaCheck,

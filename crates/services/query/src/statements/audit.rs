@@ -79,6 +79,7 @@ fn change(statement: &Statement) -> Option<(&'static str, String)> {
         Statement::DropType { name, .. } => ("DROP", format!("TYPE {}", name.text)),
         Statement::Pause(id) => ("PAUSE", query(id)),
         Statement::Resume(id) => ("RESUME", query(id)),
+        Statement::Acknowledge(id) => ("ACKNOWLEDGE", format!("QUERY {id}")),
         Statement::Terminate(id) => ("TERMINATE", query(id)),
         _ => return None,
     })

@@ -23,7 +23,7 @@ use crate::ksql::{CommandStatus, SUCCESS};
 use crate::ownership::Owner;
 use crate::server::{Call, path_segment};
 use crate::unusable::dead_letter_topic;
-use crate::{cleanup, offsets, persistent, processing_log};
+use crate::{cleanup, offsets, persistent, processing_log, table_topics};
 
 /// The maximum number of attempts to plan a statement when other servers keep writing to the
 /// catalog topic first.
@@ -295,6 +295,14 @@ impl Execution<'_> {
                 _ => {}
             }
             await_topic(&admin, &topic.name).await;
+        }
+
+        if let Change::Create { source, .. } = &prepared.command.change
+            && !table_topics::compact_if_requested(self.call, after, source).await?
+            && let Some(warning) =
+                table_topics::expiring_rows(&self.call.server, after, source).await?
+        {
+            self.host.warn(warning.message);
         }
 
         for query in differing_queries(after, &state.catalog) {

@@ -21,7 +21,8 @@ use crate::ksql::description::{
     CustomType, FieldInfo, QueryDescription, QueryError, QueryStatus, QuerySummary,
     SourceDescription, SourceSummary,
 };
-use crate::ksql::entity::{Entity, Property, TopicSummary, Variable};
+use crate::ksql::entity::{Entity, Property, TopicSummary, Variable, Warning, WarningSubject};
+use crate::persistent::offsets::{committed, left_out};
 use crate::server::Call;
 use crate::{persistent, properties};
 
@@ -148,18 +149,35 @@ pub(super) async fn query_warnings(
     call: &Call,
     state: &State,
     id: Option<&str>,
-) -> Result<Vec<String>> {
+) -> Result<Vec<Warning>> {
     let visible = visible_queries(state, &call.visible_topics(state).await?);
     let deadline = tokio::time::Instant::now() + WARNINGS_TIMEOUT;
 
     // The queries are checked concurrently, so that a slow check does not use up the others' time.
     let selected = visible.iter().filter(|it| id.is_none_or(|id| it.id.eq_ignore_ascii_case(id)));
+    let selected = Vec::from_iter(selected.copied());
     let checks = selected
+        .iter()
         .map(|query| persistent::warnings::current(&call.server, state, query, &visible, deadline));
-    let mut warnings = join_all(checks).await.concat();
+    let found = join_all(checks).await;
+
+    let mut warnings = Vec::new();
+    for (query, found) in selected.iter().zip(found) {
+        warnings.extend(found.iter().map(|it| Warning {
+            message: format!("{}: {it}", query.id),
+            about: Some(WarningSubject {
+                query_id: query.id.clone(),
+                code: it.code,
+                severity: it.code.severity(),
+                acknowledged: it.is_acknowledged,
+            }),
+        }));
+    }
 
     if tokio::time::Instant::now() >= deadline {
-        warnings.push("A check has timed out, so warnings can be missing or outdated.".to_owned());
+        warnings.push(
+            "A check has timed out, so warnings can be missing or outdated.".to_owned().into(),
+        );
     }
     Ok(warnings)
 }
@@ -209,6 +227,7 @@ fn query_description(
         status: Some(QueryStatus {
             state: running.state,
             consumer_group_id: running.group.clone(),
+            unmatched_records: None,
             skipped_records: running.skipped_records,
             guarantee: running.guarantee,
             lag: running.lag,
@@ -434,17 +453,29 @@ pub(super) async fn describe_all(
     Ok(Entity::SourceDescriptions { source_descriptions: descriptions })
 }
 
-pub(super) async fn explain_query(call: &Call, state: &State, id: &str) -> Result<Entity> {
+pub(super) async fn visible_query<'a>(
+    call: &Call,
+    state: &'a State,
+    id: &str,
+) -> Result<&'a PersistentQuery> {
     let queries = visible_queries(state, &call.visible_topics(state).await?);
     let absent = || {
         Failure::statement(format!("There is no persistent query {id}. SHOW QUERIES lists them."))
     };
-    let query =
-        queries.into_iter().find(|query| query.id.eq_ignore_ascii_case(id)).ok_or_else(absent)?;
+    queries.into_iter().find(|query| query.id.eq_ignore_ascii_case(id)).ok_or_else(absent)
+}
+
+pub(super) async fn explain_query(call: &Call, state: &State, id: &str) -> Result<Entity> {
+    let query = visible_query(call, state, id).await?;
     let running = with_lag(call, state, &[query]).await;
-    Ok(Entity::QueryDescription {
-        query_description: Box::new(query_description(call, query, &running[0])),
-    })
+    let mut description = query_description(call, query, &running[0]);
+
+    let application = state.application(&query.id);
+    let offsets = tokio::time::timeout(WARNINGS_TIMEOUT, committed(&call.server, &application));
+    if let (Some(status), Ok(Ok(offsets))) = (&mut description.status, offsets.await) {
+        status.unmatched_records = Some(left_out(&offsets).unmatched_records).filter(|it| *it > 0);
+    }
+    Ok(Entity::QueryDescription { query_description: Box::new(description) })
 }
 
 pub(super) async fn explain(call: &Call, planned: Planned, text: &str) -> Result<Entity> {

@@ -1,6 +1,7 @@
 //! Executes one SQL statement. The result is either a query or the JSON object that ksqlDB's
 //! `/ksql` endpoint returns for the statement.
 
+mod acknowledge;
 mod assert;
 mod audit;
 mod change;
@@ -38,7 +39,7 @@ pub(crate) struct Session {
     /// The session's variables, by lower-case name.
     pub variables: BTreeMap<String, String>,
     /// Warnings to attach to the next statement that has a response.
-    warnings: Vec<String>,
+    warnings: Vec<Warning>,
 }
 
 impl Session {
@@ -57,7 +58,8 @@ impl Session {
 
     fn set(&mut self, name: &str, value: &str) -> Result<()> {
         self.warnings.extend(
-            properties::is_ignored(name).then(|| format!("The property '{name}' is ignored.")),
+            properties::is_ignored(name)
+                .then(|| format!("The property '{name}' is ignored.").into()),
         );
         properties::set(&mut self.properties, name, value)
     }
@@ -145,20 +147,20 @@ pub(crate) async fn execute(
     audit::record(&call.caller, &state, &statement, &outcome);
     let executed = outcome.map_err(located)?;
 
-    session.warnings.extend(execution.host.take_warnings());
+    session.warnings.extend(execution.host.take_warnings().into_iter().map(Warning::from));
     let entity = match executed {
         Executed::Entity(entity) => entity,
         Executed::Query(query) => {
-            session.warnings.drain(..).for_each(|warning| query.warn(warning));
+            session.warnings.drain(..).for_each(|warning| query.warn(warning.message));
             return Ok(Executed::Query(query));
         }
         Executed::Nothing if accepted == Accepted::All && !session.warnings.is_empty() => {
-            warning(std::mem::take(&mut session.warnings).join("\n"))
+            warning(Vec::from_iter(session.warnings.drain(..).map(|it| it.message)).join("\n"))
         }
         Executed::Nothing => return Ok(Executed::Nothing),
     };
 
-    let warnings = session.warnings.drain(..).map(|message| Warning { message }).collect();
+    let warnings = std::mem::take(&mut session.warnings);
     Ok(Executed::Entity(StatementResult {
         entity,
         statement_text: redacted_text(&statement, &text),
@@ -289,6 +291,7 @@ impl Execution<'_> {
             Statement::Terminate(Some(id)) if call.server.transient.cancel(call, id).await? => {
                 Entity::TerminateQuery { query_id: id.clone(), was_terminated: true }
             }
+            Statement::Acknowledge(id) => self.acknowledge(state, id).await?,
             _ => self.change().await?,
         };
 
@@ -314,7 +317,9 @@ impl Execution<'_> {
     }
 
     async fn select_or_insert(&self, state: &State) -> Result<Executed> {
-        let mut survey = Survey::new(state, self.statement);
+        let properties =
+            properties::effective(self.call.server.context.settings(), &self.properties);
+        let mut survey = Survey::new(state, self.statement, &properties);
         let planned = match self.plan(state, self.statement).await {
             Err(failure) => {
                 Planned::Select(survey.plan_after(failure, self.call, &self.host, self.text).await?)
@@ -324,8 +329,6 @@ impl Execution<'_> {
 
         match planned {
             Planned::Select(select) => {
-                let properties =
-                    properties::effective(self.call.server.context.settings(), &self.properties);
                 let query = Query::select(
                     self.call,
                     state,

@@ -131,6 +131,7 @@ fn query(output: &mut Output, query: &QueryDescription) {
             ),
             ("Lag", or_empty(status.lag)),
             ("Skipped records", or_empty(status.skipped_records)),
+            ("Unmatched records", or_empty(status.unmatched_records)),
             ("Guarantee", status.guarantee.to_owned()),
             ("Created by", status.created_by.clone()),
             ("Group", status.consumer_group_id.clone()),

@@ -8,7 +8,10 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use headwater_sql::{ErrorKind, Host as _, Input, Next, ResultRow, Run, Select, SourceKind};
+use headwater_sql::{
+    ErrorKind, Host as _, Input, Next, PersistentQuery, ResultRow, Run, Select, SourceKind,
+    WarningCode,
+};
 use headwater_streams::topology::{InputRecord, RawRecord};
 use tokio::task::block_in_place;
 use tokio::time::{Instant, timeout};
@@ -22,9 +25,10 @@ use crate::failure::{Failure, Result};
 use crate::mutex::lock;
 use crate::offsets::{self, Range};
 use crate::persistent::offsets::committed;
-use crate::persistent::{StoredWarnings, longer_topic_retention_ms};
+use crate::persistent::{StoredWarnings, longer_topic_retention_ms, waits};
 use crate::scan::Scan;
 use crate::server::{Call, Server};
+use crate::table_topics::expired_rows;
 
 /// The maximum time for which a query may delay its response header once its column types are
 /// known. The client needs the header to learn the query id.
@@ -39,20 +43,35 @@ pub(super) enum Read {
     Store(Box<StoreScan>),
 }
 
-/// Whether the query that writes `input` has counted a warning. A lookup by key only considers this
-/// server's counts, because a request for the stored warnings would take longer than the lookup.
-async fn has_counted_warnings(server: &Server, application: &str, input: &Input) -> bool {
+/// Warns about a query that writes `input`. A lookup by key only considers this server's
+/// counts, because a request for the query's offsets would take longer than the lookup.
+async fn warn_of_writer(
+    server: &Server,
+    state: &State,
+    writer: &PersistentQuery,
+    input: &Input,
+    host: &QueryHost,
+) {
     const COORDINATOR_WAIT: Duration = Duration::from_secs(1);
 
-    if server.persistent.get(application).is_some_and(|it| it.warning_counts.total() > 0) {
-        return true;
-    }
-    if input.bounds.keys.is_some() {
-        return false;
+    let application = state.application(&writer.id);
+    let mut has_counted =
+        server.persistent.get(&application).is_some_and(|it| it.warning_counts.total() > 0);
+    if input.bounds.keys.is_none()
+        && let Ok(Ok(offsets)) = timeout(COORDINATOR_WAIT, committed(server, &application)).await
+    {
+        has_counted |= StoredWarnings::of(&offsets).has_counted();
+        if let Some(warning) = waits::awaited_clock(server, &offsets, writer) {
+            host.warn(warning.message);
+        }
     }
 
-    let offsets = timeout(COORDINATOR_WAIT, committed(server, application)).await;
-    matches!(offsets, Ok(Ok(offsets)) if StoredWarnings::of(&offsets).has_counted())
+    if has_counted {
+        host.warn(format!(
+            "A query that writes {} has warnings about its results. See SHOW QUERIES.",
+            input.source.name
+        ));
+    }
 }
 
 impl Read {
@@ -64,12 +83,7 @@ impl Read {
     ) -> Result<Read> {
         let source = &input.source;
         for writer in state.catalog.writers(&source.name) {
-            if has_counted_warnings(&call.server, &state.application(&writer.id), input).await {
-                host.warn(format!(
-                    "A query that writes {} has warnings about its results. See SHOW QUERIES.",
-                    source.name
-                ));
-            }
+            warn_of_writer(&call.server, state, writer, input, host).await;
         }
 
         let query =
@@ -132,7 +146,15 @@ impl Read {
             .map_or(0, Vec::len);
         call.server.lookups.scanned.fetch_add(keys as u64, Ordering::Relaxed);
 
+        // The ranges of a query's table begin after the results of earlier queries.
         let ranges = offsets::of_source(call, state, source).await?;
+        if query.is_none_or(|it| it.plan.sink.is_none())
+            && let Some(warning) = expired_rows(&call.server, source, &ranges).await?
+            && warning.code == WarningCode::InputLost
+        {
+            host.warn(warning.message);
+        }
+
         Ok(Read::Topic(
             offsets::narrowed(&call.caller.clients().admin()?, ranges, &input.bounds).await?,
         ))

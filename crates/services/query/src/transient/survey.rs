@@ -19,6 +19,7 @@ use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
 use crate::mutex::lock;
 use crate::offsets::{self, Range};
+use crate::properties::Properties;
 use crate::scan::Scan;
 use crate::server::Call;
 use crate::server::transient_queries::QueryKind;
@@ -30,16 +31,18 @@ const REFUSAL_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) struct Survey {
     catalog: Catalog,
     statement: Statement,
+    properties: Properties,
     /// By topic, the records that required wider column types than first inferred. They are added
     /// to the sample for schema inference.
     examples: BTreeMap<String, Vec<RawRecord>>,
 }
 
 impl Survey {
-    pub(crate) fn new(state: &State, statement: &Statement) -> Survey {
+    pub(crate) fn new(state: &State, statement: &Statement, properties: &Properties) -> Survey {
         Survey {
             catalog: state.catalog.clone(),
             statement: statement.clone(),
+            properties: properties.clone(),
             examples: BTreeMap::new(),
         }
     }
@@ -101,7 +104,7 @@ impl Survey {
             catalog: &self.catalog,
             topics: &topics,
             host: &host.as_host(),
-            properties: &BTreeMap::new(),
+            properties: &self.properties,
         };
         let select = match block_in_place(|| planner.plan(&self.statement, "")) {
             Ok(Planned::Select(select)) => Ok(select),

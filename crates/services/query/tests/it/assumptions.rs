@@ -58,6 +58,23 @@ fn a_change_of_the_partitioner_stops_a_query_that_relies_on_it() {
 }
 
 #[test]
+fn a_table_that_is_not_joined_takes_the_keys_of_a_later_partitioner() {
+    let it = Fixture::start(&[("u", 2)]);
+    let row = |n: i32| Record::new("u", r#"{"v": 1}"#).with_key(format!("k{n}"));
+    it.produce((0..40).map(|n| row(n).with_timestamp(recent_ms())));
+    it.run(
+        "CREATE TABLE u (k STRING PRIMARY KEY, v INT) WITH (kafka_topic='u', value_format='JSON');
+         CREATE TABLE kept AS SELECT * FROM u WHERE v > 0;
+         CREATE TABLE t AS SELECT v, COUNT(*) n FROM u GROUP BY v HAVING COUNT(*) > 0;",
+    );
+
+    it.produce((30..60).map(|n| row(n).with_partition(n % 2)));
+    it.await_rows("SELECT COUNT(*) FROM kept;", "[60]");
+    it.await_rows("SELECT n FROM t;", "[60]");
+    assert_eq!(it.warnings() + &it.problems(), "[]");
+}
+
+#[test]
 fn a_table_whose_topic_has_grown_has_each_key_once() {
     let it = Fixture::start(&[("u", 2)]);
     let start = recent_ms();
@@ -227,7 +244,8 @@ fn json_keys_of_another_form_are_repartitioned_or_stop_the_query() {
 
     // The sample has only the query's own form.
     it.produce(rows("own", "ID"));
-    it.run(&format!("{} CREATE TABLE t AS SELECT * FROM own;", table("own")));
+    it.run(&table("own"));
+    it.run("SET 'ksql.source.partitioner' = 'murmur2'; CREATE TABLE t AS SELECT * FROM own;");
     it.await_rows("SELECT COUNT(*) FROM t;", "[30]");
     it.produce(rows("own", "id"));
     it.await_error("T", "serialized in another form");

@@ -99,6 +99,7 @@ fn a_query_that_cannot_follow_a_writer_says_so() {
         "CTAS_OF_S_0: The query does not follow the progress of the query that writes S",
     );
 
+    assert_eq!(it.problems(), "", "a caution raises no alarm");
     assert_eq!(it.run(&count("same"))[0]["warnings"], json!([]));
     assert!(it.run(&count("other"))[0]["warnings"].to_string().contains("another TIMESTAMP"));
 }

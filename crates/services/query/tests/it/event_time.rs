@@ -87,3 +87,24 @@ fn an_idle_partition_is_named_and_can_follow_the_others() {
     it.await_rows("SELECT SUM(n), COUNT(ROWOFFSET) FROM t;", "[3,3]");
     assert_eq!(it.warnings(), "[]");
 }
+
+#[test]
+fn a_window_that_waits_for_the_clock_names_the_setting_that_closes_it() {
+    let it = Fixture::start(&[("s", 1)]);
+    let now = std::time::UNIX_EPOCH.elapsed().unwrap().as_millis() as i64;
+    let event = |minutes: i64| record("s", 0, json!({"t": now + minutes * MINUTE})).with_key("a");
+    it.produce([event(20), event(30)]);
+
+    let query = "CREATE OR REPLACE TABLE t AS SELECT k, COUNT(*) n FROM s WINDOW TUMBLING (SIZE 1 \
+                 MINUTE) GROUP BY k EMIT FINAL;";
+    it.run(&format!("{STREAM} {query}"));
+    it.await_warning("watermark.max.ahead.ms");
+    let select = || it.server.client().post("/sql/query", "SELECT * FROM t;").text();
+    eventually(|| select().contains("watermark.max.ahead.ms"), true);
+
+    it.pause();
+    it.run(&format!("SET 'watermark.max.ahead.ms' = '3600000'; {query} RESUME ALL;"));
+    it.produce([event(30)]);
+    it.await_rows("SELECT n FROM t;", "[1]");
+    assert_eq!(it.warnings(), "[]");
+}

@@ -15,6 +15,7 @@ mod scans;
 mod security;
 mod sharing;
 mod support;
+mod table_topics;
 mod tables;
 mod transient;
 mod unusable;

@@ -147,3 +147,18 @@ fn a_statement_needs_its_users_rights_on_all_its_topics() {
         [400, 200]
     );
 }
+
+#[test]
+fn only_a_user_who_may_run_a_query_acknowledges_its_damage() {
+    let (_broker, options) = start_secured_broker();
+    let server = Server::open(&options);
+    let [admin, ann, bob] = ["admin", "ann", "bob"].map(|name| server.user(name));
+    admin.run(&format!(
+        "{ORDERS} CREATE STREAM ann_copy AS SELECT * FROM orders;
+         CREATE STREAM other WITH (kafka_topic='orders-copy') AS SELECT * FROM orders;"
+    ));
+
+    ann.run("ACKNOWLEDGE CSAS_ANN_COPY_0;");
+    bob.refused("ACKNOWLEDGE CSAS_ANN_COPY_0;", 40001, "There is no persistent query");
+    bob.refused("ACKNOWLEDGE CSAS_OTHER_1;", 40300, "WRITE");
+}

@@ -297,15 +297,18 @@ impl Fixture {
         attempts.find(|it| !it.contains("A check has timed out")).expect("all checks complete")
     }
 
+    /// The problems of the platform's report, each as a line with its kind and its subject.
+    pub fn problems(&self) -> String {
+        let report = self.server.client().send("GET", "/platform", String::new()).json();
+        let services = report["services"].as_array().unwrap().iter();
+        let problems = services.flat_map(|it| it["problems"].as_array().unwrap());
+        let lines = problems.map(|it| format!("{} {}", it["kind"], it["subject"]["name"]));
+        Vec::from_iter(lines).join("\n").replace('"', "")
+    }
+
     #[track_caller]
     pub fn await_problem(&self, kind: &str, query: &str) {
-        let is_reported = || {
-            let report = self.server.client().send("GET", "/platform", String::new()).json();
-            let services = report["services"].as_array().unwrap().iter();
-            let mut problems = services.flat_map(|it| it["problems"].as_array().unwrap());
-            problems.any(|it| it["kind"] == kind && it["subject"]["name"] == query)
-        };
-        eventually(is_reported, true);
+        eventually(|| self.problems().lines().any(|it| it == format!("{kind} {query}")), true);
     }
 
     #[track_caller]

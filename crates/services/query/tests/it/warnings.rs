@@ -34,6 +34,34 @@ fn an_overflow_in_a_persistent_query_is_counted_and_shown() {
 }
 
 #[test]
+fn damage_is_a_problem_until_it_is_acknowledged_and_again_when_it_recurs() {
+    let it = Fixture::start(&[("s", 1)]);
+    let overflow = || [record("s", 0, json!({"n": i32::MAX}))];
+    it.produce(overflow());
+    it.run(
+        "CREATE STREAM s (n INT) WITH (kafka_topic='s', value_format='JSON');
+         CREATE STREAM o AS SELECT n + 1 AS n FROM s;
+         CREATE STREAM advised AS SELECT n / 0 AS n FROM s;",
+    );
+    it.await_rows("SELECT COUNT(*) FROM o;", "[1]");
+    it.await_warning("integer-overflow");
+    it.await_warning("expression-failed");
+    eventually(|| it.problems(), "query-inexact O");
+
+    it.run("ACKNOWLEDGE csas_o_0;");
+    eventually(|| it.problems(), "");
+
+    let Fixture { server, broker } = it;
+    drop(server);
+    let it = Fixture { server: Server::open(&options(&broker)), broker };
+    it.await_warning("Z. Acknowledged.");
+    assert_eq!(it.problems(), "");
+
+    it.produce(overflow());
+    it.await_problem("query-inexact", "O");
+}
+
+#[test]
 fn warnings_and_the_skipped_count_outlast_a_restart_with_restored_offsets() {
     let it = Fixture::start(&[("s", 1)]);
     it.produce([Record::new("s", "{"), record("s", 0, json!({"n": i32::MAX}))]);
@@ -265,6 +293,10 @@ fn a_persistent_query_warns_of_results_that_standard_sql_would_not_give() {
             it.run(&format!("CREATE TABLE {name} AS SELECT g, MAX(n) FROM t GROUP BY g {having};"));
         assert_eq!(created.to_string().contains("loses its last row"), warns, "{created}");
     }
+
+    it.await_warning("CTAS_KEPT_1: A group that loses its last row");
+    it.run("CREATE OR REPLACE TABLE kept AS SELECT g, MAX(n) FROM t GROUP BY g HAVING MAX(n) > 0;");
+    assert!(!it.warnings().contains("empty-groups"));
 }
 
 #[test]

@@ -17,12 +17,13 @@ use super::opening::TaskInput;
 use super::output::{Deliveries, Output};
 use super::schema_wait::SchemaWait;
 use super::unusable;
-use crate::config::{BadRecords, Config};
+use crate::config::BadRecords;
 use crate::error::{Error, ErrorKind, Result};
 use crate::instance::Instance;
 use crate::lookup::{self, LogRanges};
 use crate::machine::assignment::TaskId;
 use crate::machine::commit::CommitInfo;
+use crate::machine::tombstones::TombstoneWatch;
 use crate::state::{BufferedStore, StoreStatus};
 
 /// A stream task yields to the other tasks after this time, or after `TURN_OUTPUT_BYTES` of output.
@@ -57,6 +58,7 @@ struct Input {
     /// Set after the input log was truncated or recreated: the topic id to use once the already
     /// buffered records are processed. Reading may then resume at a lower offset.
     continues_in: Option<Uuid>,
+    tombstones: Option<TombstoneWatch>,
 }
 
 pub(super) struct ActiveTask {
@@ -139,6 +141,12 @@ impl ActiveTask {
                 repartition_topics.iter().any(|topic| topic.name == partition.topic);
             let hashed_partitions =
                 config.hashed_topics.contains(&partition.topic).then_some(partition_count);
+            let retention = config.listeners.tombstone_retention.as_ref();
+            let tombstones = retention.and_then(|it| it(&partition.topic)).map(|retention_ms| {
+                let offset = committed.as_ref().map(|it| it.offset);
+                TombstoneWatch::new(retention_ms, offset, task.caught_up_ms(index))
+            });
+
             Input {
                 partition,
                 exists,
@@ -150,6 +158,7 @@ impl ActiveTask {
                 info,
                 hashed_partitions,
                 continues_in: None,
+                tombstones,
             }
         };
         let inputs = inputs.into_iter().enumerate().map(input).collect();
@@ -275,8 +284,9 @@ impl ActiveTask {
     pub(super) fn fill(
         &mut self,
         consumer: &Consumer,
-        config: &Config,
+        instance: &Instance,
     ) -> Result<Option<Discontinuity>> {
+        let config = &instance.config;
         for (index, input) in self.inputs.iter_mut().enumerate().filter(|(_, input)| input.exists) {
             let buffered = self.task.buffered_records(index);
             if let Some(topic_id) = input.continues_in.take_if(|_| buffered == 0) {
@@ -313,6 +323,17 @@ impl ActiveTask {
             input.lag = batch.end_offset.map(|end| (end - position).max(0));
             if let Some(known) = consumer.log_position(&input.partition) {
                 input.leader_epoch = known.leader_epoch;
+            }
+
+            if let Some(watch) = &mut input.tombstones {
+                let records = batch.records.records().map(|record| {
+                    let info = record.batch_info();
+                    (record.offset(), info.is_transactional.then_some(info.producer_id))
+                });
+                let now_ms = instance.runtime.wall_clock_ms();
+                if let Some(offset) = watch.observe(records, position, batch.end_offset, now_ms) {
+                    self.task.note_loss(&input.partition.topic, InputLoss::Compacted, offset);
+                }
             }
 
             guarded(self.id, || {
@@ -569,8 +590,8 @@ impl ActiveTask {
             self.send_output(instance, output).await?;
         }
 
-        for (text, time_ms) in instance.config.listeners.warnings.iter().flat_map(|it| it()) {
-            self.task.note_warning(&text, time_ms);
+        for warning in instance.config.listeners.warnings.iter().flat_map(|it| it()) {
+            self.task.note_warning(&warning);
         }
 
         for it in self.task.offsets() {
@@ -579,6 +600,13 @@ impl ActiveTask {
                 self.failed_at.as_ref().filter(|record| record.topic == input.partition.topic);
             let offset = bad.map_or(it.offset, |record| record.offset);
             input.committed = Some(offset.into());
+        }
+        for (index, input) in self.inputs.iter_mut().enumerate() {
+            if let (Some(watch), Some(committed)) = (&mut input.tombstones, &input.committed)
+                && let Some(time_ms) = watch.commit(committed.offset)
+            {
+                self.task.note_caught_up(index, time_ms);
+            }
         }
         for (index, input) in self.inputs.iter_mut().enumerate() {
             if let Some(committed) = &mut input.committed {

@@ -331,9 +331,7 @@ impl Worker {
                 turn_began = runtime.now();
             }
 
-            if let Some(discontinuity) =
-                self.active[0].fill(&self.consumer, &self.instance.config)?
-            {
+            if let Some(discontinuity) = self.active[0].fill(&self.consumer, &self.instance)? {
                 self.active
                     .iter_mut()
                     .for_each(|task| task.resume_after(&self.consumer, &discontinuity));

@@ -13,7 +13,7 @@ use headwater_client::{
 };
 use headwater_runtime::sim::{Node, Sim};
 use headwater_sim::server::{Phase, Roles, Server, Shape};
-use headwater_sql::{PersistentQuery, TableStore, Tuning, WriteLimits};
+use headwater_sql::{LeftOut, PersistentQuery, TableStore, Tuning, WriteLimits};
 use headwater_streams::topology::{Cause, OffsetMetadata, RawRecord, UnusableRecord};
 use headwater_streams::{
     Application, Connect as _, Running, SimulatedState, Status, Upstream, unusable_records,
@@ -309,7 +309,9 @@ impl Cluster {
     }
 
     pub fn skipped_records(&self, index: usize) -> usize {
-        unusable_records(self.committed(index).iter().flatten()) as usize
+        let committed = self.committed(index);
+        let left_out = LeftOut::of(committed.iter().flatten().map(|it| it.metadata.as_str()));
+        (unusable_records(committed.iter().flatten()) + left_out.ungrouped_rows) as usize
     }
 
     /// The committed records of a topic to which no transaction is being written.

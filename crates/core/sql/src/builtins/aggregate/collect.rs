@@ -10,6 +10,7 @@ use crate::error::ValueError;
 use crate::host::Host;
 use crate::types::Type;
 use crate::value::Value;
+use crate::warning::WarningCode;
 
 /// The maximum number of values in an aggregate's state, which must fit into one changelog record.
 const MAX_VALUES: usize = 1_000;
@@ -53,7 +54,7 @@ impl Capacity {
     fn admits(&self, length: usize) -> bool {
         match self {
             Capacity::Limited { host, warning } if length >= MAX_VALUES => {
-                host.count_warning(warning);
+                host.count_warning(WarningCode::CollectionFull, warning);
                 false
             }
             _ => true,

@@ -7,6 +7,7 @@ use headwater_schema::binary::{Strictness, avro};
 use super::{Layout, Member, Node};
 use crate::error::ValueError;
 use crate::format::logical::{VARIABLE_DECIMAL, variable_decimal};
+use crate::format::precision::AS_STORED;
 use crate::format::{adapt, find_field, from_number, in_field, internal, mismatch};
 use crate::types::{Field, Type};
 use crate::value::{Outcome, Row, Value};
@@ -70,6 +71,7 @@ impl<'a> Reader<'a> {
         let value = match node {
             Node::Null => Value::Null,
             Node::Boolean => input.boolean()?.into(),
+            Node::Integer(..) if matches!(ty, Some(&AS_STORED)) => input.long()?.into(),
             Node::Integer(own, unit) => from_number(input.long()?.div_euclid(*unit), own)?,
             Node::Float => f64::from(input.float()?).into(),
             Node::Double => input.double()?.into(),

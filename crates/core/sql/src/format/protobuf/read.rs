@@ -11,6 +11,7 @@ use super::{Layout, Role};
 use crate::error::ValueError;
 use crate::format::internal::{self, Input};
 use crate::format::logical::{VARIABLE_DECIMAL, variable_decimal};
+use crate::format::precision::AS_STORED;
 use crate::format::{adapt, find_field, from_number, in_field, mismatch};
 use crate::temporal;
 use crate::types::{Field, Type};
@@ -259,6 +260,8 @@ impl Layout {
 
         let [_, a, b, c, d] = parts.map(|part| i64::from(part.bits as i32));
         let value = match role {
+            Role::Timestamp if *ty == AS_STORED => format!(".{b:09}").as_str().into(),
+            Role::Time if *ty == AS_STORED => format!(".{d:09}").as_str().into(),
             Role::Timestamp => Value::Timestamp(
                 (parts[1].bits as i64).saturating_mul(1_000).saturating_add(b / 1_000_000),
             ),

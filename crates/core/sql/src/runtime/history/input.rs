@@ -12,7 +12,7 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::expr::eval::Program;
 use crate::format::dictionary::Dictionaries;
 use crate::host::Host;
-use crate::plan::Pipeline;
+use crate::plan::{ComparedColumns, Pipeline};
 use crate::planner::Select;
 use crate::record::RecordQueue;
 use crate::runtime::decoder::{Decoder, Key};
@@ -249,6 +249,7 @@ impl InputDecoder {
 impl TopicInput {
     pub fn new(
         pipeline: &Pipeline,
+        compared: &ComparedColumns,
         filter: Option<Program>,
         limit: Option<usize>,
         shared: &mut Shared<'_>,
@@ -262,7 +263,7 @@ impl TopicInput {
             is_requested: false,
             table: is_table.then(|| Table::new(limit, shared.memory.clone(), shared.host.clone())),
             decoder: Arc::new(InputDecoder {
-                decoder: Decoder::new(pipeline, is_strict, shared.host)?,
+                decoder: Decoder::new(pipeline, compared, is_strict, shared.host)?,
                 used_columns: (0..pipeline.used.len())
                     .filter(|index| pipeline.used[*index])
                     .collect(),

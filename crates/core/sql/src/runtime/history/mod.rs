@@ -23,7 +23,7 @@ use crate::expr::Expr;
 use crate::expr::eval::{Program, eval_all};
 use crate::expr::scope::PSEUDO_COLUMNS;
 use crate::host::Host;
-use crate::plan::{Join, Pipeline, Step};
+use crate::plan::{ComparedColumns, Join, Pipeline, Step};
 use crate::planner::{Select, own_conditions};
 use crate::value::{Row, Value};
 use groups::Groups;
@@ -145,6 +145,8 @@ impl History {
 
     fn of(select: &Select, shared: &mut Shared<'_>) -> Result<History> {
         let host = shared.host;
+        let width = select.columns.len();
+        let compared = ComparedColumns::of(&select.pipeline, width..width + select.order.len());
 
         let mut inputs = VecDeque::new();
         for ((pipeline, filter), subquery) in
@@ -159,6 +161,7 @@ impl History {
                     let filter = filter.map(|it| Program::new(&it, host)).transpose()?;
                     Input::Topic(Box::new(TopicInput::new(
                         pipeline,
+                        &compared,
                         filter,
                         input_limit(select),
                         shared,

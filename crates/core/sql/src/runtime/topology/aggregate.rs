@@ -15,7 +15,8 @@ use crate::error::Result;
 use crate::expr::Expr;
 use crate::expr::eval::Program;
 use crate::format::internal::Internal;
-use crate::plan::{Aggregate, grace_ms, retention_ms};
+use crate::plan::{Aggregate, Step, grace_ms, retention_ms};
+use crate::runtime::counts::UNGROUPED;
 use crate::runtime::source::split_key;
 use crate::value::{Row, Value};
 
@@ -43,10 +44,16 @@ pub(super) fn refuse_null_group(
 }
 
 impl Builder {
-    pub(super) fn aggregate(&mut self, rows: &Rows, aggregate: &Aggregate) -> Result<Rows> {
+    pub(super) fn aggregate(
+        &mut self,
+        rows: &Rows,
+        aggregate: &Aggregate,
+        later_steps: &[Step],
+    ) -> Result<Rows> {
         // Reserve a sixteenth of the record size limit for the key and the field names.
         let max_state_bytes = self.limits.sink_bytes.min(self.limits.internal_bytes) / 16 * 15;
         let mut aggregation = Aggregation::continuous(aggregate, &self.host, max_state_bytes)?;
+        aggregation.trust_guarded_sums(aggregate, later_steps);
         // The stored states of plan formats 1 and 2 have rounded sums.
         if aggregate.of_table && (self.plan.source_order || self.local.is_some()) {
             aggregation.keep_exact_sums(aggregate);
@@ -120,13 +127,19 @@ impl Builder {
         name: &str,
     ) -> Result<graph::Regrouped> {
         // The key function also runs for the old row of an update, and cannot report a record. So
-        // a branch of its own counts the new rows that belong to no group.
+        // a branch of its own counts the rows that belong to no group.
         let programs = Program::all(keys, &self.host)?;
-        let updates = self.updates(rows);
-        self.graph.transform(&updates, false, move |record, out| match row(&record) {
-            Some(row) if complete_key(&programs, row).is_none() => refuse_null_group(&record, out),
-            _ => Ok(()),
-        });
+        let has_no_group = move |row: &[Value]| complete_key(&programs, row).is_none();
+        if self.plan.counts_ungrouped_rows {
+            let counter = format!("{UNGROUPED}{name}");
+            self.graph.count_rows(&rows.flow, counter, move |row| has_no_group(row.get::<Row>()));
+        } else {
+            let updates = self.updates(rows);
+            self.graph.transform(&updates, false, move |record, out| match row(&record) {
+                Some(row) if has_no_group(row) => refuse_null_group(&record, out),
+                _ => Ok(()),
+            });
+        }
 
         let key_of = self.key_of_table_row(keys)?;
         let select =

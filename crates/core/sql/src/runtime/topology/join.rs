@@ -16,7 +16,7 @@ use crate::value::{Row, Value};
 impl Builder {
     /// Whether a joined table must keep its earlier rows. Plans of earlier formats have no store for
     /// them.
-    fn keeps_history(&self, join: &Join) -> bool {
+    pub(super) fn keeps_history(&self, join: &Join) -> bool {
         join.method == JoinMethod::StreamTable && self.delays_records && self.plan.source_order
     }
 
@@ -45,7 +45,7 @@ impl Builder {
         }
         let [flow, left] = flows;
         let right = Rows { flow, ..right };
-        Ok([left, after.iter().try_fold(right, |rows, step| self.step(rows, step, None))?.flow])
+        Ok([left, after.iter().try_fold(right, |rows, step| self.step(rows, step, &[]))?.flow])
     }
 
     pub(super) fn join(&mut self, left: &Rows, join: &Join) -> Result<Rows> {
@@ -96,16 +96,8 @@ impl Builder {
                     is_windowed,
                 ));
             }
-            JoinMethod::StreamTable if self.keeps_history(join) => {
-                let history = Materialized::new(format!("{name}-history"));
-                let joined = self.graph.join_delayed_stream_table(sides, kind, history, joiner);
-                return Ok(Rows::stream(joined, is_windowed));
-            }
             JoinMethod::StreamTable => {
-                return Ok(Rows::stream(
-                    self.graph.join_stream_table(sides[0], sides[1], kind, None, joiner),
-                    is_windowed,
-                ));
+                return Ok(Rows::stream(self.lookup(sides, join, &name, joiner), is_windowed));
             }
             JoinMethod::Tables => self.graph.join_tables(sides, kind, joiner),
             JoinMethod::ForeignKey => {

@@ -20,6 +20,7 @@ use crate::plan::{Aggregate, Rank};
 use crate::sortable;
 use crate::types::Type;
 use crate::value::{Row, Value};
+use crate::warning::WarningCode;
 
 type Outcome<T = ()> = Result<T, headwater_topology::Error>;
 /// An entry of a [`SortedStore`].
@@ -46,10 +47,13 @@ impl SortedStore {
     /// Whether the store can have a key. Counts a warning if it cannot.
     fn accepts(&self, key: &[u8]) -> bool {
         if key.len() > MAX_KEY_BYTES {
-            self.host.count_warning(&format!(
-                "ROW_NUMBER, MIN or MAX leaves out a row whose group and sort values have more \
+            self.host.count_warning(
+                WarningCode::RowLeftOut,
+                &format!(
+                    "ROW_NUMBER, MIN or MAX leaves out a row whose group and sort values have more \
                  than {MAX_KEY_BYTES} bytes."
-            ));
+                ),
+            );
         }
         key.len() <= MAX_KEY_BYTES
     }

@@ -1,0 +1,54 @@
+//! ACKNOWLEDGE, which ends the alarm about the damage that a persistent query has reported so far.
+
+use std::time::Duration;
+
+use headwater_host::AclOperation;
+use tokio::time::Instant;
+
+use super::{Execution, inspect, warning};
+use crate::catalog::State;
+use crate::failure::Result;
+use crate::ksql::entity::Entity;
+use crate::ksql::{CommandStatus, SUCCESS};
+use crate::persistent::warnings;
+
+const REGISTRY_WAIT: Duration = Duration::from_secs(5);
+
+impl Execution<'_> {
+    pub(super) async fn acknowledge(&self, state: &State, id: &str) -> Result<Entity> {
+        let call = self.call;
+        call.require_writable()?;
+
+        let query = inspect::visible_query(call, state, id).await?;
+        for source in query.plan.sources() {
+            call.require(AclOperation::Read, &source.topic).await?;
+        }
+        if let Some(sink) = &query.plan.sink {
+            call.require(AclOperation::Write, &sink.topic).await?;
+        }
+
+        let deadline = Instant::now() + REGISTRY_WAIT;
+        let damage = warnings::open_damage(&call.server, state, query, deadline).await?;
+        if damage.is_empty() {
+            return Ok(warning(format!("{} has no damage to acknowledge.", query.id)));
+        }
+
+        let application = state.application(&query.id);
+        let mut accepted = state.acknowledgements.get(&application).cloned().unwrap_or_default();
+        accepted.acknowledged = application;
+        accepted.user = call.caller.name().to_owned();
+        damage.iter().for_each(|warning| accepted.add(warning));
+        call.server.catalog().await?.acknowledge(&accepted).await?;
+
+        let messages = Vec::from_iter(damage.iter().map(|it| it.message.as_str()));
+        Ok(Entity::CurrentStatus {
+            command_id: format!("acknowledge/{}/execute", query.id),
+            command_status: CommandStatus {
+                message: format!("Acknowledged: {}", messages.join(" ")),
+                query_id: Some(Some(query.id.clone())),
+                status: SUCCESS,
+            },
+            command_sequence_number: state.sequence() - 1,
+        })
+    }
+}

@@ -1,0 +1,57 @@
+//! The settings of a topic that a query reads or writes.
+
+use std::collections::BTreeMap;
+
+use headwater_client::ErrorCode;
+
+use crate::failure::Result;
+use crate::server::Server;
+
+#[derive(Default)]
+pub(crate) struct TopicSettings(BTreeMap<String, String>);
+
+impl TopicSettings {
+    /// `None` if the topic does not exist, or the service may not describe its settings.
+    pub(crate) async fn read(server: &Server, topic: &str) -> Result<Option<TopicSettings>> {
+        match server.context.clients().admin()?.topic_config(topic).await {
+            Err(error)
+                if error.is(ErrorCode::TopicAuthorizationFailed)
+                    || error.is(ErrorCode::UnknownTopicOrPartition) =>
+            {
+                Ok(None)
+            }
+            entries => {
+                let values = entries?.into_iter().filter_map(|it| Some((it.name, it.value?)));
+                Ok(Some(TopicSettings(values.collect())))
+            }
+        }
+    }
+
+    /// A setting's value, which is empty if it is unknown.
+    pub(crate) fn get(&self, name: &str) -> &str {
+        self.0.get(name).map_or("", String::as_str)
+    }
+
+    pub(crate) fn has_policy(&self, policy: &str) -> bool {
+        self.get("cleanup.policy").contains(policy)
+    }
+
+    /// The age at which the topic deletes a record, if it does.
+    pub(crate) fn retention_ms(&self) -> Option<i64> {
+        self.limit("retention.ms")
+    }
+
+    /// Whether retention deletes records, by their age or by the size of the log.
+    pub(crate) fn expires_records(&self) -> bool {
+        self.retention_ms().or(self.limit("retention.bytes")).is_some()
+    }
+
+    /// How long compaction keeps a tombstone; `None` if the topic is not compacted.
+    pub(crate) fn tombstone_retention_ms(&self) -> Option<i64> {
+        self.get("delete.retention.ms").parse().ok().filter(|_| self.has_policy("compact"))
+    }
+
+    fn limit(&self, name: &str) -> Option<i64> {
+        self.get(name).parse().ok().filter(|limit| *limit >= 0 && self.has_policy("delete"))
+    }
+}
