@@ -170,7 +170,9 @@ impl Cluster {
                 error_message: response.error_message,
             },
         };
-        check_with(found.error_code, found.error_message.as_deref())?;
+
+        // A broker sends an empty message with a denial.
+        check_with(found.error_code, found.error_message.as_deref().filter(|it| !it.is_empty()))?;
 
         let port = u16::try_from(found.port)
             .map_err(|_| Error::api(ErrorCode::CoordinatorNotAvailable, None))?;

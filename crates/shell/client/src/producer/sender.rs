@@ -307,7 +307,11 @@ async fn acquire_producer_id(core: Rc<Core>, busy: Shared) {
         Err(error) => {
             let failed = core.machine.borrow_mut().fail_all(&error);
             failed.into_iter().for_each(|settled| core.tell(settled));
-            *core.fatal.borrow_mut() = Some(error);
+
+            // As in Java, the next record asks again, because the ACL may exist by then.
+            if !error.is(ErrorCode::ClusterAuthorizationFailed) {
+                *core.fatal.borrow_mut() = Some(error);
+            }
         }
     }
     core.wake.notify_one();
