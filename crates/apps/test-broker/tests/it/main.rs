@@ -3,6 +3,7 @@
 
 #[rustfmt::skip]
 mod api_e51ce38;
+mod poll_memory;
 mod secured;
 mod share_consumer;
 

@@ -13,6 +13,8 @@ use headwater_client::shared::{ClientThread, SharedShareConsumer};
 use headwater_client::{Admin, Error, ErrorCode, ErrorKind, Producer, Record, Runtime};
 use headwater_test_broker::TestBroker;
 
+use crate::poll_memory::{MIB, write_batch};
+
 const PATIENCE: Duration = Duration::from_secs(60);
 const EXPLICIT: (&str, &str) = ("share.acknowledgement.mode", "explicit");
 
@@ -202,5 +204,25 @@ fn a_cluster_without_share_groups_is_named_as_the_cause() {
         assert_eq!(error.kind(), ErrorKind::UnsupportedVersion);
         assert!(error.message().ends_with("upgrade --feature share.version=1"), "{error}");
         Ok(())
+    });
+}
+
+#[test]
+fn a_response_that_exceeds_a_polls_memory_is_delivered_once_over_several_polls() {
+    Queue::test(&[], async |queue| {
+        for sizes in [&[5 * MIB][..], &[5 * MIB], &[3 * MIB; 4]] {
+            write_batch(&queue.runtime, &queue.address, 0, sizes).await?;
+        }
+
+        let consumer = queue.consumer(&[("fetch.max.bytes", "1000000")])?;
+        for offsets in [0..7, 7..10, 10..11] {
+            let records = consumer.poll(PATIENCE).await?;
+            let delivered = records.iter().map(|it| (it.offset(), it.delivery_count()));
+            assert_eq!(Vec::from_iter(delivered), Vec::from_iter(offsets.map(|it| (it, 1))));
+        }
+
+        consumer.commit().await?;
+        assert_eq!(queue.lag().await?, Some(0));
+        consumer.close().await
     });
 }

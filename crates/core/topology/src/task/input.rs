@@ -54,6 +54,10 @@ pub(super) struct Queue {
 }
 
 impl Queue {
+    /// The largest buffer that an empty queue keeps. Otherwise every partition would keep the memory
+    /// of its largest record.
+    const RETAINED_BYTES: usize = 4 << 20;
+
     fn new(source: usize) -> Queue {
         Queue {
             source,
@@ -162,6 +166,10 @@ impl Queue {
 
         self.read = read;
         self.records.pop_front();
+        if self.records.is_empty() && self.bytes.capacity() > Self::RETAINED_BYTES {
+            self.bytes = Vec::new();
+            self.read = 0;
+        }
         result
     }
 

@@ -9,6 +9,11 @@ use super::Consumer;
 use super::records::{Batch, Part};
 use crate::admin::IsolationLevel;
 use crate::error::{Error, ErrorKind, Result};
+use crate::machine::poll_budget::PollBudget;
+
+/// The decompressed size at which a poll of one partition ends. It is small because the caller may
+/// buffer a poll of each partition.
+const MAX_DECOMPRESSED_BYTES: usize = 1 << 20;
 
 /// The result of [`Consumer::poll_partition`].
 #[derive(Debug)]
@@ -26,7 +31,7 @@ pub struct PartitionBatch {
 impl Consumer {
     /// Takes up to `max_records` records that have been fetched from one partition, without
     /// waiting. It is for partitions that were assigned with [`Consumer::assign`]: it neither
-    /// commits nor takes part in a group.
+    /// commits nor takes part in a group. It stops early after 1 MiB of decompressed data.
     ///
     /// Pause any partition that you stop polling. Otherwise its buffer fills up and blocks all
     /// fetches from its broker.
@@ -57,7 +62,8 @@ impl Consumer {
         let buffered = assigned.fetched.len();
         let outcome = match assigned.is_readable() {
             true => {
-                assigned.take_records(max_records, &mut core.scratch.borrow_mut(), &mut records)
+                let mut budget = PollBudget::new(max_records, MAX_DECOMPRESSED_BYTES);
+                assigned.take_records(&mut budget, &mut core.scratch.borrow_mut(), &mut records)
             }
             false => Ok(()),
         };

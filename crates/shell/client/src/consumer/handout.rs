@@ -10,38 +10,38 @@ use super::state::{Assigned, Position};
 use super::stream::SharedRecord;
 use crate::error::Result;
 use crate::machine::decode::{BatchReader, StoredRecord};
+use crate::machine::poll_budget::PollBudget;
 use crate::machine::record_index::RecordViews;
 
 /// The number of records that were returned before the end or before an error.
 type Taken = (usize, Result<()>);
 
 impl Assigned {
-    /// Appends fetched records until `records` has `max_records`, and advances the position. A
+    /// Appends fetched records as far as `budget` admits, and advances the position. A
     /// damaged batch is fetched again.
     pub(super) fn take_records(
         &mut self,
-        max_records: usize,
+        budget: &mut PollBudget,
         scratch: &mut Scratch,
         records: &mut Vec<StoredRecord>,
     ) -> Result<()> {
-        let room = max_records.saturating_sub(records.len());
-        let (_, outcome) = self.advance(room, |fetched, room| {
+        let (_, outcome) = self.advance(budget, |fetched, budget| {
             let before = records.len();
-            let outcome = fetched.take(room, scratch, records);
+            let outcome = fetched.take_within(budget, scratch, records);
             (records.len() - before, outcome)
         });
         outcome
     }
 
-    /// Lets `take` read up to `max_records` records from the fetches, and advances the position.
+    /// Lets `take` read from the fetches within `budget`, and advances the position.
     fn advance(
         &mut self,
-        max_records: usize,
-        mut take: impl FnMut(&mut BatchReader<Arc<Vec<u8>>>, usize) -> Taken,
+        budget: &mut PollBudget,
+        mut take: impl FnMut(&mut BatchReader<Arc<Vec<u8>>>, &mut PollBudget) -> Taken,
     ) -> Taken {
         let mut total = 0;
-        while let Some(fetched) = self.fetched.front_mut().filter(|_| max_records > total) {
-            let (count, outcome) = take(fetched, max_records - total);
+        while let Some(fetched) = self.fetched.front_mut().filter(|_| budget.records > 0) {
+            let (count, outcome) = take(fetched, budget);
             total += count;
 
             let epoch = fetched.last_epoch();
@@ -52,9 +52,10 @@ impl Assigned {
                 self.drop_fetched();
                 return (total, outcome);
             }
-            if fetched.is_done() {
-                self.fetched.pop_front();
+            if !fetched.is_done() {
+                break;
             }
+            self.fetched.pop_front();
         }
         (total, Ok(()))
     }
@@ -64,9 +65,9 @@ impl Core {
     /// Collects buffered records for a poll.
     pub(super) fn collect(&self) -> Result<Batch> {
         let mut batch = Batch::default();
-        self.take_from_partitions(&mut |assigned, room, scratch| {
+        self.take_from_partitions(&mut |assigned, budget, scratch| {
             let mut records = Vec::new();
-            let outcome = assigned.take_records(room, scratch, &mut records);
+            let outcome = assigned.take_records(budget, scratch, &mut records);
 
             let count = records.len();
             if count > 0 {
@@ -83,12 +84,12 @@ impl Core {
 
     /// Lends the records of a poll to `visit`, and returns their number.
     pub(super) fn lend(&self, visit: &mut dyn FnMut(&str, i32, RecordViews<'_>)) -> Result<usize> {
-        self.take_from_partitions(&mut |assigned, room, scratch| {
+        self.take_from_partitions(&mut |assigned, budget, scratch| {
             let (topic, partition) = (assigned.topic.clone(), assigned.partition);
 
-            assigned.advance(room, |fetched, room| {
+            assigned.advance(budget, |fetched, budget| {
                 let mut count = 0;
-                let outcome = fetched.lend(room, scratch, &mut |records| {
+                let outcome = fetched.lend(budget, scratch, &mut |records| {
                     count += records.len();
                     visit(&topic, partition, records);
                 });
@@ -97,11 +98,11 @@ impl Core {
         })
     }
 
-    /// Offers the room of one poll to the readable partitions, starting with a different one each
+    /// Offers the budget of one poll to the readable partitions, starting with a different one each
     /// time. Returns the number of records that were taken.
     fn take_from_partitions(
         &self,
-        take: &mut dyn FnMut(&mut Assigned, usize, &mut Scratch) -> Taken,
+        take: &mut dyn FnMut(&mut Assigned, &mut PollBudget, &mut Scratch) -> Taken,
     ) -> Result<usize> {
         let mut state = self.state.borrow_mut();
         if let Some(error) = state.next_error() {
@@ -109,9 +110,18 @@ impl Core {
         }
 
         let state = &mut *state;
+        let mut budget =
+            PollBudget::of_fetch(self.config.max_poll_records, self.config.fetch_max_bytes);
+
+        // Count the batches that earlier polls have begun, or each partition could keep one.
+        let readable = state.partitions.values().filter(|it| it.is_readable());
+        budget.decompressed_bytes =
+            readable.filter_map(|it| it.fetched.front()).map(|it| it.decompressed_bytes()).sum();
+
+        // A partition keeps its turn until a poll can begin a batch, so that none is starved.
         let count = state.partitions.len().max(1);
         let first = state.turn % count;
-        state.turn = state.turn.wrapping_add(1);
+        state.turn = state.turn.wrapping_add(usize::from(budget.admits_batch()));
 
         let mut scratch = self.scratch.borrow_mut();
         let mut total = 0;
@@ -123,7 +133,7 @@ impl Core {
             let Some(it) = partitions.get_mut(index).filter(|it| it.is_readable()) else {
                 continue;
             };
-            let (taken, outcome) = take(it, self.config.max_poll_records - total, &mut scratch);
+            let (taken, outcome) = take(it, &mut budget, &mut scratch);
             total += taken;
             trouble = outcome.err().or(trouble);
         }

@@ -229,6 +229,7 @@ impl Consumer {
     // ---- reading ----
 
     /// Returns up to `max.poll.records` records, or an empty batch after `timeout`. Cancel-safe.
+    /// A poll also ends once it has decompressed `fetch.max.bytes`, or 8 MiB if that is more.
     ///
     /// # Errors
     /// A partition has no start offset, a batch is corrupt, or authorization fails. The other

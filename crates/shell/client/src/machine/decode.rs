@@ -11,6 +11,7 @@ use headwater_base::Uuid;
 use headwater_records::control::TransactionMarker;
 use headwater_records::{BatchError, BatchView, Codec, Scratch, TimestampType};
 
+use super::poll_budget::PollBudget;
 use super::record_index::{RecordIndex, RecordView, RecordViews};
 use crate::error::{Error, ErrorKind, Result};
 
@@ -128,6 +129,8 @@ pub struct RecordSpan<S> {
 struct OpenBatch<B: Buffer> {
     /// The buffer with the uncompressed records.
     buffer: B,
+    /// The size of `buffer`, or 0 if that is the fetch response.
+    decompressed_bytes: usize,
     source: B::Source,
     leader_epoch: i32,
     log_append_time: bool,
@@ -227,7 +230,17 @@ impl<B: Buffer> BatchReader<B> {
         scratch: &mut Scratch,
         out: &mut Vec<RecordSpan<B::Source>>,
     ) -> Result<()> {
-        self.take_with(most, scratch, |batch, records| {
+        self.take_within(&mut PollBudget::new(most, usize::MAX), scratch, out)
+    }
+
+    /// Like [`BatchReader::take`], but takes the records that `budget` admits, and charges it.
+    pub(crate) fn take_within(
+        &mut self,
+        budget: &mut PollBudget,
+        scratch: &mut Scratch,
+        out: &mut Vec<RecordSpan<B::Source>>,
+    ) -> Result<()> {
+        self.take_with(budget, scratch, |batch, records| {
             out.reserve(records.len());
             for record in records {
                 out.push(batch.span(record));
@@ -235,14 +248,14 @@ impl<B: Buffer> BatchReader<B> {
         })
     }
 
-    /// Like [`BatchReader::take`], but lends the records of each batch to `visit`.
+    /// Like [`BatchReader::take_within`], but lends the records of each batch to `visit`.
     pub(crate) fn lend(
         &mut self,
-        most: usize,
+        budget: &mut PollBudget,
         scratch: &mut Scratch,
         visit: &mut dyn FnMut(RecordViews<'_>),
     ) -> Result<()> {
-        self.take_with(most, scratch, |_, records| visit(records))
+        self.take_with(budget, scratch, |_, records| visit(records))
     }
 
     /// Takes one record; `None` only at the end.
@@ -251,7 +264,7 @@ impl<B: Buffer> BatchReader<B> {
     /// As [`BatchReader::take`].
     pub fn take_one(&mut self, scratch: &mut Scratch) -> Result<Option<RecordSpan<B::Source>>> {
         let mut taken = None;
-        self.take_with(1, scratch, |batch, mut records| {
+        self.take_with(&mut PollBudget::new(1, usize::MAX), scratch, |batch, mut records| {
             taken = records.next().map(|record| batch.span(record));
         })?;
         Ok(taken)
@@ -259,24 +272,35 @@ impl<B: Buffer> BatchReader<B> {
 
     fn take_with(
         &mut self,
-        mut room: usize,
+        budget: &mut PollBudget,
         scratch: &mut Scratch,
         mut visit: impl FnMut(&OpenBatch<B>, RecordViews<'_>),
     ) -> Result<()> {
-        while room > 0 {
+        while budget.records > 0 {
             if let Some(batch) = &self.open {
-                let records = self.index.take(room, &batch.buffer);
-                room -= records.len();
-                visit(batch, records);
-            } else if !self.next_batch(scratch)? {
-                break;
-            }
+                // Most callers copy their records, so a very large batch is spread over polls.
+                if batch.decompressed_bytes > budget.max_bytes {
+                    budget.records = self.index.count_within(budget.records, budget.max_bytes);
+                }
 
-            if self.index.next_offset().is_none() {
-                self.open = None;
+                let records = self.index.take(budget.records, &batch.buffer);
+                budget.records -= records.len();
+                visit(batch, records);
+                if self.index.next_offset().is_none() {
+                    self.open = None;
+                }
+            } else if budget.admits_batch() && self.next_batch(scratch)? {
+                budget.decompressed_bytes += self.decompressed_bytes();
+            } else {
+                break;
             }
         }
         Ok(())
+    }
+
+    /// The memory of the decompressed batch whose records have not all been taken.
+    pub(crate) fn decompressed_bytes(&self) -> usize {
+        self.open.as_ref().map_or(0, |batch| batch.decompressed_bytes)
     }
 
     /// Whether all fetched records have been taken.
@@ -353,7 +377,11 @@ impl<B: Buffer> BatchReader<B> {
             .records(scratch, &mut space, MAX_BATCH)
             .and_then(|records| self.index.fill(records, self.position))
             .map_err(|error| self.corrupt(&error))?;
+        if self.index.next_offset().is_none() {
+            return Ok(());
+        }
 
+        let decompressed_bytes = space.len();
         let is_compressed = batch.codec() != Some(Codec::None);
         let buffer = if is_compressed { B::from(space) } else { self.source.clone() };
         let mut source = buffer.clone().into_source(batch);
@@ -361,6 +389,7 @@ impl<B: Buffer> BatchReader<B> {
 
         self.open = Some(OpenBatch {
             buffer,
+            decompressed_bytes,
             source,
             leader_epoch: batch.leader_epoch.0,
             log_append_time: batch.timestamp_type() == TimestampType::LogAppendTime,
@@ -466,7 +495,7 @@ mod tests {
                     lent.push(offset);
                 }
             };
-            fetched.lend(3, scratch, &mut visit).unwrap();
+            fetched.lend(&mut PollBudget::new(3, usize::MAX), scratch, &mut visit).unwrap();
 
             assert_eq!((lent, fetched.position()), (vec![1, 2, 3], 4));
             assert_eq!(offsets(&mut fetched), [4, 5]);

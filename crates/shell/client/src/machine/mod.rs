@@ -8,6 +8,7 @@ pub mod decode;
 pub mod frames;
 pub mod member;
 pub mod metadata;
+pub(crate) mod poll_budget;
 pub mod producer;
 pub(crate) mod record_index;
 pub mod session;

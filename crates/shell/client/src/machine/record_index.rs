@@ -91,6 +91,22 @@ impl RecordIndex {
         self.entries.get(self.taken_count).map(|entry| entry.offset)
     }
 
+    /// How many of the next `max_count` records it takes to reach `max_bytes`.
+    pub(super) fn count_within(&self, max_count: usize, max_bytes: usize) -> usize {
+        let size = |bytes: Option<Addresses>| bytes.map_or(0, |it| it.end - it.start);
+
+        let mut total = 0;
+        let has_room = |entry: &&Entry| {
+            let has_room = total < max_bytes;
+            total += size(entry.key) + size(entry.value);
+            for (name, value) in &self.headers[entry.headers.clone()] {
+                total += size(Some(*name)) + size(*value);
+            }
+            has_room
+        };
+        self.entries[self.taken_count..].iter().take(max_count).take_while(has_room).count()
+    }
+
     /// Takes up to `max_count` records. `buffer` is the one that was parsed.
     pub(super) fn take<'a>(&'a mut self, max_count: usize, buffer: &'a [u8]) -> RecordViews<'a> {
         let remaining = &self.entries[self.taken_count..];

@@ -32,6 +32,7 @@
 //! move between threads.
 
 mod config;
+mod decoding;
 mod membership;
 mod records;
 mod requests;
@@ -49,6 +50,7 @@ use headwater_runtime::sync::{Notify, select2};
 use headwater_runtime::{Runtime, Tick};
 
 pub use self::config::{AcknowledgementMode, AcquireMode, ShareConsumerConfig};
+use self::decoding::Undecoded;
 use self::records::{Acquired, Slot};
 pub use self::records::{ShareRecord, ShareRecords, ShareRecordsIter};
 use self::requests::{Node, Receiver};
@@ -82,8 +84,10 @@ struct Core {
 #[derive(Default)]
 struct State {
     nodes: BTreeMap<i32, Node>,
-    /// Acquired records that no poll has returned yet: at most one response per broker.
-    fetched: VecDeque<Arc<Acquired>>,
+    /// Acquired records that wait behind those of the next poll: at most one response per broker.
+    undecoded: VecDeque<Undecoded>,
+    /// The records of the next poll.
+    decoded: Option<Arc<Acquired>>,
     /// The records of the last poll.
     current: Option<Arc<Acquired>>,
     /// The error that the next poll returns.
@@ -294,8 +298,9 @@ impl Core {
             self.queue_acknowledgements(is_implicit);
         }
         let mut state = self.state.borrow_mut();
+        self.decode_next(&mut state);
         let error = state.error.take();
-        state.current = if error.is_some() { None } else { state.fetched.pop_front() };
+        state.current = if error.is_some() { None } else { state.decoded.take() };
         let current = state.current.clone();
         drop(state);
         self.send_requests(error.is_none() && current.is_none());

@@ -47,7 +47,7 @@ impl Slot {
     }
 }
 
-/// The records that one ShareFetch response acquired.
+/// The records of one poll, which one ShareFetch response acquired.
 #[derive(Default)]
 pub(super) struct Acquired {
     /// The id of the broker that holds the records' acquisition locks. The next field is the

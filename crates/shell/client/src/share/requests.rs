@@ -16,16 +16,15 @@ use headwater_protocol::messages::share_fetch_request::{
 };
 use headwater_protocol::messages::share_fetch_response::{PartitionData, ShareFetchResponse};
 use headwater_protocol::{ApiKey, Reader};
-use headwater_records::Scratch;
 use headwater_runtime::Tick;
 
-use super::records::{Acquired, Slot};
+use super::decoding::{AcquiredBatches, Undecoded};
+use super::records::Acquired;
 use super::{AcquireMode, Core};
-use crate::consumer::SharedRecord;
 use crate::error::{Error, ErrorKind, Result, check_with};
 use crate::machine::decode::BatchReader;
 use crate::machine::metadata::Broker;
-use crate::machine::share::{Acknowledgements, Run, SessionRequest, ShareSession, gaps, kind};
+use crate::machine::share::{Acknowledgements, Run, SessionRequest, ShareSession};
 
 /// The first version of ShareFetch and ShareAcknowledge with lock renewal and `record_limit`.
 const WITH_RENEWAL: i16 = 2;
@@ -77,9 +76,7 @@ pub(super) struct Node {
 #[derive(Default)]
 struct Outcome {
     acknowledge_results: BTreeMap<TopicIdPartition, ErrorCode>,
-    acquired: Acquired,
-    /// Acknowledgements for offsets that were acquired but are not delivered to the application.
-    skipped: Vec<Acknowledgements<Receiver>>,
+    acquired: Undecoded,
     has_fetch_error: bool,
 }
 
@@ -139,10 +136,9 @@ impl Core {
         let mut state = self.state.borrow_mut();
         let node = state.nodes.entry(id).or_default();
 
-        if outcome
-            .as_ref()
-            .is_ok_and(|outcome| !outcome.has_fetch_error || !outcome.acquired.slots.is_empty())
-        {
+        if outcome.as_ref().is_ok_and(|outcome| {
+            !outcome.has_fetch_error || !outcome.acquired.partitions.is_empty()
+        }) {
             node.failures = 0;
         } else {
             node.failures = node.failures.saturating_add(1);
@@ -155,7 +151,7 @@ impl Core {
         }
 
         match outcome {
-            Ok(Outcome { acknowledge_results, acquired, skipped, .. }) => {
+            Ok(Outcome { acknowledge_results, acquired, .. }) => {
                 for Acknowledgements { partition, receiver, .. } in node.session.succeeded() {
                     let code = acknowledge_results
                         .get(&partition)
@@ -163,14 +159,9 @@ impl Core {
                         .unwrap_or(ErrorCode::InvalidRecordState);
                     receiver.into_iter().for_each(|receiver| receiver.complete(code));
                 }
-                skipped.into_iter().for_each(|skipped| node.session.acknowledge(skipped));
-                if !acquired.slots.is_empty() {
-                    let generation = node.session.generation();
-                    state.fetched.push_back(Arc::new(Acquired {
-                        node: id,
-                        generation,
-                        ..acquired
-                    }));
+                if !acquired.partitions.is_empty() {
+                    state.undecoded.push_back(Undecoded { node: id, ..acquired });
+                    self.decode_next(&mut state);
                 }
             }
             Err(error) => {
@@ -182,7 +173,8 @@ impl Core {
                     .filter_map(|it| it.receiver)
                     .for_each(|it| it.complete(code));
 
-                state.fetched.retain(|acquired| acquired.node != id);
+                state.undecoded.retain(|response| response.node != id);
+                state.decoded.take_if(|acquired| acquired.node == id);
                 drop(state);
 
                 if !error.retriable() && request.is_fetch {
@@ -334,12 +326,11 @@ impl Core {
                 // deleted meanwhile.
                 match &name {
                     Some(name) if data.error_code != 0 => self.partition_failed(name, &data),
-                    Some(name) => self.read_records(
-                        (name, partition),
-                        (&frame, answer.body),
-                        data,
-                        &mut outcome,
-                    ),
+                    Some(name) => {
+                        let batches =
+                            self.acquired_batches((name, partition), (&frame, answer.body), data);
+                        outcome.acquired.partitions.extend(batches);
+                    }
                     None => {}
                 }
             }
@@ -371,60 +362,20 @@ impl Core {
         }
     }
 
-    /// Decodes one partition's batches from a ShareFetch response, keeping only the acquired
-    /// records. Acquired offsets without a record are acknowledged as gaps. Those from a corrupt
-    /// batch onward are released, so that the delivery count limit ends the retries.
-    fn read_records(
+    /// One partition's batches in a ShareFetch response; `None` if no offset was acquired.
+    fn acquired_batches(
         &self,
         (topic, partition): (&Arc<str>, TopicIdPartition),
         (frame, body): (&Arc<Vec<u8>>, usize),
         data: PartitionData,
-        outcome: &mut Outcome,
-    ) {
-        let Some(position) = data.acquired_records.first().map(|it| it.first_offset) else {
-            return;
-        };
-
+    ) -> Option<AcquiredBatches> {
+        let position = data.acquired_records.first()?.first_offset;
         let bytes = data.records.range().map_or(0..0, |range| range.start + body..range.end + body);
-        let mut reader =
+        let reader =
             BatchReader::new(Arc::clone(frame), bytes, position, None, self.config.check_crcs);
-        let mut scratch = Scratch::new();
-        let mut failure = None;
-        let mut records = std::iter::from_fn(|| {
-            reader.take_one(&mut scratch).unwrap_or_else(|error| failure.replace(error).and(None))
-        })
-        .fuse()
-        .peekable();
 
-        let slots = &mut outcome.acquired.slots;
-        let mut missing = Vec::new();
-        let first_slot = slots.len();
-        for range in data.acquired_records {
-            let first = slots.len();
-            while let Some(located) = records.next_if(|record| record.offset <= range.last_offset) {
-                if located.offset >= range.first_offset {
-                    let record =
-                        SharedRecord::new(Arc::clone(topic), partition.partition.0, located);
-                    slots.push(Slot::new(record, range.delivery_count));
-                }
-            }
-
-            let offsets = slots[first..].iter().map(|slot| slot.record.offset());
-            missing.extend(gaps(range.first_offset..=range.last_offset, offsets, kind::GAP));
-        }
-
-        if let Some(error) = failure {
-            missing
-                .iter_mut()
-                .filter(|run| run.last >= reader.position())
-                .for_each(|run| run.kind = kind::RELEASE);
-            self.report(error);
-        }
-
-        outcome.acquired.partitions.push((partition, first_slot..slots.len()));
-        if !missing.is_empty() {
-            outcome.skipped.push(Acknowledgements { partition, runs: missing, receiver: None });
-        }
+        let ranges = data.acquired_records.into();
+        Some(AcquiredBatches { topic: Arc::clone(topic), partition, reader, ranges })
     }
 }
 
