@@ -167,6 +167,24 @@ impl RegistryClient {
         Ok(usages.into_iter().map(|it| (it.subject, it.version)).collect())
     }
 
+    /// Lists the subjects that have the schema `id`, also as a soft-deleted version. The id is
+    /// looked up in the schema context of `subject`.
+    pub async fn subjects_of(&self, subject: &str, id: i32) -> Result<Vec<String>> {
+        self.get_by_id(&format!("/schemas/ids/{id}/subjects?deleted=true"), subject).await
+    }
+
+    /// Like [`Self::lookup`] without normalization, but also finds a soft-deleted version.
+    pub async fn lookup_with_deleted(
+        &self,
+        subject: &str,
+        schema: &SchemaText,
+    ) -> Result<SubjectVersion> {
+        let path = format!("/subjects/{}?deleted=true", path_segment(subject));
+        self.call::<SchemaBody>(Method::POST, path, bodies::request(schema))
+            .await?
+            .subject_version()
+    }
+
     /// Deletes a subject and returns its versions. Its ids still resolve until it is deleted again
     /// with `permanent`.
     pub async fn delete_subject(&self, subject: &str, permanent: bool) -> Result<Vec<i32>> {

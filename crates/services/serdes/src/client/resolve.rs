@@ -105,7 +105,8 @@ impl RegistryClient {
         subject: &str,
     ) -> Result<T> {
         if !subject.is_empty() {
-            match self.get(format!("{path}?subject={}", path_segment(subject))).await {
+            let separator = if path.contains('?') { '&' } else { '?' };
+            match self.get(format!("{path}{separator}subject={}", path_segment(subject))).await {
                 Err(error) if error.is_not_found() && context_of(subject).is_empty() => {}
                 outcome => return outcome,
             }
