@@ -33,6 +33,7 @@ mod create_acls;
 mod create_delegation_token;
 mod create_partitions;
 mod create_topics;
+mod dead_letter_access;
 mod delete_acls;
 mod delete_groups;
 mod delete_records;
@@ -460,6 +461,7 @@ pub fn dispatch(
         }
     }?;
 
+    let reply = dead_letter_access::guard(server, peer, answerer, body, reply);
     Ok(match audited {
         Some(audited) => audited.observe(reply),
         None => reply,

@@ -9,9 +9,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
+use headwater_base::Principal;
 use headwater_base::config::Value;
 use headwater_base::config::node::NodeConfig;
 use headwater_base::config::oauth::{Endpoint, Validation};
+use headwater_base::config::protection::{PROFILE, SECURED};
 use headwater_oauth::{Jwt, KeySet, UnknownGroups, Unverified};
 use headwater_runtime::Runtime;
 use headwater_runtime::sync::{Notify, select2};
@@ -24,6 +26,7 @@ use headwater_security::bearer::{InvalidToken, check_signed, check_unsecured};
 /// retrying a failed identity provider.
 const PAUSE: Duration = Duration::from_secs(5);
 const RESERVED_USERS: &str = "headwater.oauth.reserved.users";
+const RESERVE_PASSWORD_USERS: &str = "headwater.oauth.reserve.password.users";
 
 /// Why a listener's token signing keys cannot be loaded.
 #[derive(Debug, thiserror::Error)]
@@ -46,6 +49,21 @@ pub(crate) struct Validator {
     requires_groups_claim: bool,
     reserved_users: Vec<String>,
     reserves_password_users: bool,
+    /// The users whose names are reserved if they have a password.
+    reserved_super_users: Vec<Principal>,
+}
+
+/// The super users, if the secured profile reserves their names. It does not if the nodes use tokens
+/// themselves, because they could lock each other out.
+fn reserved_super_users(config: &NodeConfig) -> Vec<Principal> {
+    let is = |name, wanted: &str| matches!(config.value(name), Value::Text(text) if text == wanted);
+    let applies = is(PROFILE, SECURED)
+        && !config.is_set(RESERVE_PASSWORD_USERS)
+        && !is("sasl.mechanism.inter.broker.protocol", "OAUTHBEARER")
+        && !is("sasl.mechanism.controller.protocol", "OAUTHBEARER");
+
+    let authorizer = config.authorizer.iter().filter(|_| applies);
+    authorizer.flat_map(|it| &it.super_users).cloned().collect()
 }
 
 impl Validator {
@@ -67,8 +85,8 @@ impl Validator {
             requires_groups_claim: config.value("headwater.oauth.groups.claim.required")
                 != Value::Boolean(false),
             reserved_users,
-            reserves_password_users: config.value("headwater.oauth.reserve.password.users")
-                == Value::Boolean(true),
+            reserves_password_users: config.value(RESERVE_PASSWORD_USERS) == Value::Boolean(true),
+            reserved_super_users: reserved_super_users(config),
         }
     }
 
@@ -84,7 +102,9 @@ impl Validator {
         if self.reserved_users.contains(&client.user) {
             return Err(InvalidToken::ReservedUser { user: client.user });
         }
-        if self.reserves_password_users && has_password(&client.user) {
+        let is_reserved = self.reserves_password_users
+            || self.reserved_super_users.contains(&Principal::user(client.user.clone()));
+        if is_reserved && has_password(&client.user) {
             return Err(InvalidToken::PasswordUser { user: client.user });
         }
 

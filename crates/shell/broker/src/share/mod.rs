@@ -23,6 +23,7 @@ mod batches;
 mod dead_letters;
 mod decoded;
 mod driver;
+mod group_topics;
 mod load;
 mod manager;
 mod metrics;
