@@ -147,6 +147,10 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations: {summary: '{{ or $labels.subject "a topic" }} has waiting dead letters'}
+      - alert: HeadwaterRestQuotedDecimals
+        expr: increase(headwater_rest_ambiguous_decimals_total[15m]) > 0
+        labels: {severity: warning}
+        annotations: {summary: 'a REST client sends Avro decimals in quotes, which are stored as other numbers'}
       - alert: HeadwaterQueryProcessingErrors
         expr: increase(headwater_sql_processing_errors_total[10m]) > 0
         labels: {severity: warning}

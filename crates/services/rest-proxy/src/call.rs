@@ -1,7 +1,7 @@
 //! Gives a REST request access to Kafka and the schema registry with the caller's credentials.
 
 use std::fmt::Write as _;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use axum::extract::{FromRequestParts, OriginalUri};
 use axum::http::request::Parts;
@@ -15,7 +15,7 @@ use crate::encoded::Expansion;
 use crate::error::{Error, ErrorKind, Result};
 use crate::instances::Instances;
 use crate::settings;
-use crate::warnings::Warnings;
+use crate::warnings::{QUOTED_DECIMAL, Warnings};
 
 /// The most records in one produce request. It bounds the memory for their results.
 pub(crate) const MAX_RECORDS: usize = 50_000;
@@ -41,8 +41,9 @@ pub(crate) struct Call {
     pub proxy: Proxy,
     pub caller: Caller,
     headers: HeaderMap,
-    /// The service's path on the port that received the request.
+    /// The service's path on the port that received the request, with the base path.
     prefix: String,
+    warning: OnceLock<&'static str>,
 }
 
 impl FromRequestParts<Proxy> for Call {
@@ -60,7 +61,9 @@ impl FromRequestParts<Proxy> for Call {
             proxy: proxy.clone(),
             caller,
             headers: parts.headers.clone(),
-            prefix: prefix.to_owned(),
+            // A reverse proxy may have removed the base path. All ports accept it.
+            prefix: format!("{}{prefix}", proxy.context.base_path()),
+            warning: OnceLock::new(),
         })
     }
 }
@@ -73,6 +76,16 @@ struct ProxyClient<T>(T);
 impl Call {
     pub(crate) fn header(&self, name: HeaderName) -> Option<&str> {
         self.headers.get(name)?.to_str().ok()
+    }
+
+    pub(crate) fn warn_of_quoted_decimal(&self, topic: &str) {
+        self.proxy.warnings.of_ambiguous_decimal(topic);
+        self.warning.get_or_init(|| QUOTED_DECIMAL);
+    }
+
+    /// The `Warning` header of the response. Clients may reject an unknown field in its body.
+    pub(crate) fn warning_header(&self) -> Option<[(HeaderName, String); 1]> {
+        self.warning.get().map(|text| [(header::WARNING, format!("299 - \"{text}\""))])
     }
 
     /// The token with which the caller has authenticated, if any.

@@ -1,6 +1,8 @@
 //! One consumer instance: which records its client has received, its membership in the group, and
 //! its credentials.
 
+mod eviction;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -42,7 +44,7 @@ enum Membership {
     Settled,
     /// The instance has subscribed, and waits for its first assignment.
     Joining,
-    /// The instance has left its group while it was idle. The next poll joins again.
+    /// The instance has left its group while it was idle. A poll or a commit joins again.
     Left,
 }
 
@@ -78,6 +80,10 @@ pub(crate) struct Instance {
     group_at_latest: Option<GroupAtLatest>,
     /// The positions before the consumer lost its partitions, as when its token expires.
     lost_positions: Offsets,
+    /// The positions at which the instance left its group while it was idle, until the next poll.
+    evicted_at: Option<Offsets>,
+    /// By partition, the offset of the first record that was polled since its assignment.
+    first_polled: BTreeMap<TopicPartition, i64>,
     subscription: Subscription,
     membership: Membership,
     undelivered: Undelivered,
@@ -109,6 +115,8 @@ impl Instance {
             user_groups: Some(caller.groups().to_vec()),
             group_at_latest,
             lost_positions: Offsets::new(),
+            evicted_at: None,
+            first_polled: BTreeMap::new(),
             subscription: Subscription::None,
             membership: Membership::Settled,
             undelivered: Undelivered::new(),
@@ -172,6 +180,7 @@ impl Instance {
             Subscription::None | Subscription::Manual => {
                 self.subscription = subscription;
                 self.membership = Membership::Settled;
+                self.evicted_at = None;
                 self.lost_positions.clear();
                 self.added_partitions.as_mut().map(std::mem::take);
                 return Ok(self.consumer.unsubscribe().await?);
@@ -234,19 +243,6 @@ impl Instance {
             )
     }
 
-    /// Leaves the group if a rebalance waits for this instance. It would not help to take part
-    /// instead, because the instance would get partitions without reading them.
-    pub(crate) async fn leave_if_awaited(&mut self) -> Result<bool> {
-        if !self.consumer.run(async |consumer| consumer.delays_classic_rebalance()).await? {
-            return Ok(false);
-        }
-        self.rewind().await?;
-        self.warn_of_lost_positions(self.consumer.assignment().await?).await;
-        self.membership = Membership::Left;
-        self.consumer.unsubscribe().await?;
-        Ok(true)
-    }
-
     /// Warns if the next owner of one of these partitions will skip to its end.
     async fn warn_of_lost_positions(&mut self, partitions: Vec<TopicPartition>) {
         let Some(group) = self.group_at_latest.as_ref().filter(|_| !partitions.is_empty()) else {
@@ -261,15 +257,18 @@ impl Instance {
         }
     }
 
-    /// Fails if the instance has left its group, so that others may own its partitions.
-    pub(crate) fn check_membership(&self) -> Result<()> {
-        match self.membership {
-            Membership::Left => Err(ErrorKind::IllegalState.with(
-                "The consumer instance was idle during a rebalance, and has left its group. \
-                 The group continues at its committed offsets, or by auto.offset.reset where it \
-                 has none. Request records to join again.",
-            )),
-            Membership::Settled | Membership::Joining => Ok(()),
+    /// By partition, the offset after the records that the client has received.
+    pub(crate) async fn delivered_offsets(&self) -> Result<Offsets> {
+        match &self.evicted_at {
+            Some(positions) => Ok(positions.clone()),
+            None => Ok(self.consumer.positions().await?),
+        }
+    }
+
+    pub(crate) async fn commit(&mut self, offsets: Offsets) -> Result<()> {
+        match self.evicted_at {
+            Some(_) => self.commit_late(offsets).await,
+            None => Ok(self.consumer.commit_offsets(offsets).await?),
         }
     }
 
@@ -281,6 +280,7 @@ impl Instance {
         timeout: Duration,
         abandoned: &Abandoned,
     ) -> Result<Vec<ConsumerRecord>> {
+        self.evicted_at = None;
         if self.membership == Membership::Left {
             self.subscribe(self.subscription.clone()).await?;
         }
@@ -323,6 +323,10 @@ impl Instance {
                 Ok(ConsumerEvent::Records(batch)) => {
                     let records = Vec::from_iter(ConsumerRecords::from(batch));
                     self.undelivered = first_offsets(&records);
+                    for (partition, offset) in &self.undelivered {
+                        self.first_polled.entry(partition.clone()).or_insert(*offset);
+                    }
+
                     if let Some(denial) = denial {
                         return self.report(denial).await;
                     }
@@ -330,11 +334,7 @@ impl Instance {
                     return Ok(records);
                 }
                 Ok(ConsumerEvent::Assigned(partitions)) => {
-                    if let Some(added) = &mut self.added_partitions {
-                        let is_unread = |it: &&_| !self.lost_positions.contains_key(it);
-                        added.note_assigned(partitions.iter().filter(is_unread));
-                    }
-                    self.restore_positions(partitions).await?;
+                    self.accept_assignment(partitions).await?;
                     if self.membership == Membership::Joining {
                         self.membership = Membership::Settled;
                         deadline = Instant::now() + timeout;
@@ -359,6 +359,18 @@ impl Instance {
                 Err(error) => return self.report(error).await,
             }
         }
+    }
+
+    async fn accept_assignment(&mut self, partitions: Vec<TopicPartition>) -> Result<()> {
+        let unread = partitions.iter().filter(|it| !self.lost_positions.contains_key(it));
+        for partition in unread.clone() {
+            self.first_polled.remove(partition);
+        }
+        if let Some(added) = &mut self.added_partitions {
+            added.note_assigned(unread);
+        }
+
+        self.restore_positions(partitions).await
     }
 
     /// Continues where the instance was before it lost these partitions, unless another member has

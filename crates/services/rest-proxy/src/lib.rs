@@ -4,27 +4,31 @@
 //! | --- | --- |
 //! | `v2/`, `v3/` | the routes and their bodies |
 //! | `call.rs` | the clients of a request's caller |
-//! | `format.rs` | keys and values between JSON and bytes |
+//! | `format.rs`, `conversion.rs` | keys and values between JSON and bytes |
+//! | `schema_ids.rs` | which schema ids a topic accepts |
 //! | `encoded.rs` | the limits on the size of converted records |
 //! | `instance.rs` | one consumer instance: delivery, group membership and credentials |
+//! | `instance/eviction.rs` | an idle instance that leaves its group, and its late commits |
 //! | `instances.rs` | all consumer instances: ownership, limits and expiry |
 //! | `settings.rs` | the settings, and those that are passed to Kafka clients |
 //! | `warnings.rs` | the counted warnings |
 //!
 //! **Invariants**
-//! - Every request to a broker has the caller's own credentials, so the ACLs are the only
-//!   authorization.
+//! - Everything that a caller reads or changes uses the caller's own credentials, so the ACLs are
+//!   the only authorization.
 //! - A record is reported as written only after `acks=all`.
 //! - A consumer instance skips and commits no record until an open connection has taken a response
 //!   with it.
 
 mod added_partitions;
 mod call;
+mod conversion;
 mod encoded;
 mod error;
 mod format;
 mod instance;
 mod instances;
+mod schema_ids;
 mod settings;
 mod v2;
 mod v3;

@@ -9,6 +9,9 @@ use headwater_host::metrics_text::{Kind, Text};
 /// The most names that are remembered as logged, for each warning.
 const MAX_LOGGED: usize = 1_000;
 
+pub(crate) const QUOTED_DECIMAL: &str = "an Avro decimal was sent as a string of digits, which is \
+    read as its bytes and gives another number; send it without quotes";
+
 #[derive(Default)]
 struct Warning {
     count: AtomicU64,
@@ -37,11 +40,7 @@ pub(crate) struct Warnings {
 impl Warnings {
     pub(crate) fn of_ambiguous_decimal(&self, topic: &str) {
         if self.ambiguous_decimals.add(topic) {
-            tracing::warn!(
-                topic,
-                "an Avro decimal was sent as a string of digits, which is read as its bytes and \
-                 gives another number; send it without quotes"
-            );
+            tracing::warn!(topic, "{QUOTED_DECIMAL}");
         }
     }
 

@@ -55,17 +55,17 @@ pub(super) async fn commit(call: Call, path: InstancePath, body: Bytes) -> Resul
     let request =
         if body.is_empty() { OffsetList::default() } else { serde_json::from_slice(&body)? };
     let mut instance = lock(&call, path).await?;
-    instance.check_membership()?;
-    let Some(processed) = request.offsets else {
-        let assigned = instance.consumer.assignment().await?;
-        instance.require_read(&call.caller, assigned.iter().map(|it| &*it.topic).collect()).await?;
-        instance.consumer.commit().await?;
-        return Ok(StatusCode::OK);
+    let offsets = match request.offsets {
+        Some(processed) => offsets_after(&instance, processed)?,
+        None => instance.delivered_offsets().await?,
     };
 
-    let topics = processed.iter().map(|it| &*it.name.topic).collect();
-    instance.require_read(&call.caller, topics).await?;
+    instance.require_read(&call.caller, offsets.keys().map(|it| &*it.topic).collect()).await?;
+    instance.commit(offsets).await?;
+    Ok(StatusCode::OK)
+}
 
+fn offsets_after(instance: &Instance, processed: Vec<PartitionOffset>) -> Result<Offsets> {
     let mut offsets = Offsets::new();
     for it in processed {
         let next = it.offset.checked_add(1).filter(|next| *next >= 0);
@@ -81,8 +81,7 @@ pub(super) async fn commit(call: Call, path: InstancePath, body: Bytes) -> Resul
         }
         offsets.insert(partition, committed);
     }
-    instance.consumer.commit_offsets(offsets).await?;
-    Ok(StatusCode::OK)
+    Ok(offsets)
 }
 
 /// Returns the committed offsets of the partitions in the request body. Without a body, which many

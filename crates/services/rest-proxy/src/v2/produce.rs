@@ -5,6 +5,7 @@ use axum::Json;
 use axum::body::Bytes;
 use axum::extract::Path;
 use axum::http::{StatusCode, header};
+use axum::response::IntoResponse as _;
 use headwater_client::{Record, RecordMetadata};
 use headwater_serdes::{Part, SchemaText, topic_subject};
 use serde::{Deserialize, Serialize};
@@ -12,8 +13,9 @@ use serde_json::value::RawValue;
 
 use super::metadata::describe_partition;
 use crate::call::{Call, check_request};
+use crate::conversion::{SchemaChoice, Serializer};
 use crate::error::{ErrorKind, Result};
-use crate::format::{Format, SchemaChoice, Serializer};
+use crate::format::Format;
 
 /// A record in a produce request. Unknown fields are rejected, because a misspelled `value` would
 /// otherwise produce a tombstone.
@@ -80,7 +82,7 @@ impl From<Result<RecordMetadata>> for RecordResult {
     }
 }
 
-type Response = Result<(StatusCode, Json<ProduceResponse>)>;
+type Response = Result<axum::response::Response>;
 
 pub(super) async fn to_topic(call: Call, Path(topic): Path<String>, body: Bytes) -> Response {
     produce(&call, &topic, None, &body).await
@@ -115,8 +117,8 @@ async fn produce(call: &Call, topic: &str, partition: Option<i32>, body: &[u8]) 
             partition: partition.or(new.partition),
             ..Record::default()
         };
-        keys.write(new.key, &mut record, &call.proxy.warnings)
-            .and_then(|_| values.write(new.value, &mut record, &call.proxy.warnings))
+        keys.write(new.key, &mut record, call)
+            .and_then(|_| values.write(new.value, &mut record, call))
             .map_err(|error| error.kind.with(format!("records[{index}]: {}", error.message)))?;
         encoded.add(&record)?;
         records.push(Ok(record));
@@ -133,10 +135,9 @@ async fn produce(call: &Call, topic: &str, partition: Option<i32>, body: &[u8]) 
     let [key_schema_id, value_schema_id] =
         [keys, values].map(|it| it.schema.map(|schema| schema.schema_id));
 
-    Ok((
-        denial.map_or(StatusCode::OK, ErrorKind::status),
-        Json(ProduceResponse { offsets, key_schema_id, value_schema_id }),
-    ))
+    let status = denial.map_or(StatusCode::OK, ErrorKind::status);
+    let body = Json(ProduceResponse { offsets, key_schema_id, value_schema_id });
+    Ok((status, call.warning_header(), body).into_response())
 }
 
 /// The record format named by `Content-Type`. `application/json` is rejected as ambiguous: a string
@@ -175,9 +176,7 @@ async fn serializer(
     };
 
     let subject = topic_subject(topic, part);
-    let serializer =
-        Serializer::with_schema(&call.registry()?, &call.caller, topic, part, subject, choice)
-            .await?;
+    let serializer = Serializer::with_schema(call, topic, part, subject, choice).await?;
     if serializer.format != format {
         return Err(ErrorKind::InvalidSchema.with(format!(
             "This schema needs the Content-Type {}.",

@@ -16,8 +16,9 @@ use serde_json::value::RawValue;
 
 use super::consumers::{InstancePath, instance_id, lock};
 use crate::call::Call;
+use crate::conversion::Deserializer;
 use crate::error::{ErrorKind, Result};
-use crate::format::{Deserializer, Format};
+use crate::format::Format;
 use crate::instance::Subscription;
 use crate::settings::MAX_TIMEOUT;
 

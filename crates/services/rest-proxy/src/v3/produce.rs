@@ -16,8 +16,9 @@ use serde_json::value::RawValue;
 use super::resources::check_cluster;
 use super::topics::TopicPath;
 use crate::call::{Call, MAX_RECORDS, check_request};
+use crate::conversion::{SchemaChoice, Serializer, from_base64};
 use crate::error::{Error, ErrorKind, Result};
-use crate::format::{Format, SchemaChoice, Serializer, from_base64};
+use crate::format::Format;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -129,7 +130,7 @@ pub(super) async fn stream(
         }
         lines.extend(b"\r\n");
     }
-    Ok(([(header::CONTENT_TYPE, "application/json")], lines).into_response())
+    Ok(([(header::CONTENT_TYPE, "application/json")], call.warning_header(), lines).into_response())
 }
 
 pub(super) async fn batch(
@@ -156,7 +157,7 @@ pub(super) async fn batch(
             Err(result) => response.failures.push(WithId { id, result }),
         }
     }
-    Ok((StatusCode::MULTI_STATUS, Json(response)).into_response())
+    Ok((StatusCode::MULTI_STATUS, call.warning_header(), Json(response)).into_response())
 }
 
 async fn produce<'a>(
@@ -269,7 +270,7 @@ impl Converter<'_> {
             }
         };
 
-        let size = serializer.write(Some(&json), record, &self.call.proxy.warnings)?;
+        let size = serializer.write(Some(&json), record, self.call)?;
         Ok(Some(WrittenData { size, serializer }))
     }
 
@@ -303,15 +304,8 @@ impl Converter<'_> {
             }
         };
 
-        let serializer = Serializer::with_schema(
-            &self.call.registry()?,
-            &self.call.caller,
-            self.topic,
-            part,
-            subject,
-            choice,
-        )
-        .await?;
+        let serializer =
+            Serializer::with_schema(self.call, self.topic, part, subject, choice).await?;
         if data.format.is_some_and(|format| format != serializer.format) {
             return Err(ErrorKind::InvalidSchema.with("The schema does not have the given type."));
         }

@@ -92,45 +92,69 @@ fn a_rebalance_continues_without_a_crashed_client() {
 
     let replacement = proxy.subscribe("g", "json");
     assert_eq!(proxy.next_values(&replacement), json!([0]));
+    proxy.produce([1]);
+    assert_eq!(proxy.next_values(&replacement), json!([1]));
     proxy.send(&format!("POST {replacement}/offsets"), "", Null, 200);
     proxy.send(&format!("DELETE {replacement}"), "", Null, 204);
 
-    // A client that was only slow learns that its commit came too late, and joins again.
-    let refusal = proxy.fails(&format!("POST {crashed}/offsets"), "", Null, 40903);
-    assert!(refusal.contains("has left its group"), "{refusal}");
-    proxy.produce([1]);
-    assert_eq!(proxy.next_values(&crashed), json!([1]));
+    // The commit of a client that was only slow does not move the group back.
+    for body in [Null, at(0)] {
+        proxy.send(&format!("POST {crashed}/offsets"), "", body, 200);
+        assert_eq!(proxy.committed("g").unwrap().offset, 2);
+    }
+    proxy.produce([2]);
+    assert_eq!(proxy.next_values(&crashed), json!([2]));
+}
+
+/// Joins the group `g` with `auto.offset.reset=latest`, without a poll.
+fn subscribe_at_latest(proxy: &Proxy, name: &str) -> String {
+    proxy.send("POST /consumers/g", "", json!({"name": name, "format": "json"}), 200);
+    let instance = format!("/consumers/g/instances/{name}");
+    proxy.send(&format!("POST {instance}/subscription"), "", json!({"topics": ["t"]}), 204);
+    instance
+}
+
+/// Writes records until the instance gets one, and returns its offset.
+fn first_offset(proxy: &Proxy, instance: &str) -> i64 {
+    wait_for("a record", || {
+        proxy.produce([0]);
+        proxy.fetch(instance, "timeout=100&max_bytes=0", "offset")[0].as_i64()
+    })
 }
 
 #[test]
-fn giving_up_a_partition_at_latest_without_a_commit_is_counted() {
+fn a_slow_client_at_latest_loses_no_record_and_its_late_commit_counts() {
     let proxy = Proxy::start(&[
         ("consumer.instance.rebalance.timeout.ms", "500"),
         ("consumer.heartbeat.interval.ms", "100"),
         ("consumer.enable.auto.commit", "false"),
     ]);
-    let join = |name: &str| {
-        proxy.send("POST /consumers/g", "", json!({"name": name, "format": "json"}), 200);
-        let instance = format!("/consumers/g/instances/{name}");
-        proxy.send(&format!("POST {instance}/subscription"), "", json!({"topics": ["t"]}), 204);
-        wait_for("a record", || {
-            proxy.produce([0]);
-            (proxy.fetch(&instance, "timeout=100", "value") != json!([])).then_some(())
-        });
-        instance
-    };
+    let slow = subscribe_at_latest(&proxy, "slow");
+    let start = first_offset(&proxy, &slow);
+    proxy.produce(1..9);
 
-    join("crashed");
+    let second = subscribe_at_latest(&proxy, "second");
+    assert_eq!(first_offset(&proxy, &second), start);
+
+    proxy.send(&format!("POST {slow}/offsets"), "", Null, 200);
+    assert_eq!(proxy.committed("g").unwrap().offset, start + 1);
+    assert_eq!(first_offset(&proxy, &slow), start + 1);
     assert_eq!(proxy.counter("lost_positions"), 0);
-    let replacement = join("replacement");
-    assert_eq!(proxy.counter("lost_positions"), 1);
-    proxy.send(&format!("DELETE {replacement}"), "", Null, 204);
-    assert_eq!(proxy.counter("lost_positions"), 2);
+}
 
-    let careful = join("careful");
-    proxy.send(&format!("POST {careful}/offsets"), "", Null, 200);
-    proxy.send(&format!("DELETE {careful}"), "", Null, 204);
-    assert_eq!(proxy.counter("lost_positions"), 2);
+#[test]
+fn giving_up_a_partition_at_latest_without_a_commit_is_counted() {
+    let proxy = Proxy::start(&[("consumer.enable.auto.commit", "false")]);
+    for commits in [false, true] {
+        let instance = subscribe_at_latest(&proxy, "i");
+        first_offset(&proxy, &instance);
+        if commits {
+            proxy.send(&format!("POST {instance}/offsets"), "", Null, 200);
+        }
+
+        proxy.send(&format!("DELETE {instance}"), "", Null, 204);
+        assert_eq!(proxy.counter("lost_positions"), 1);
+    }
 }
 
 #[test]

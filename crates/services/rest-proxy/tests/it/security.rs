@@ -21,7 +21,12 @@ const OAUTH: &str = "org.apache.kafka.common.security.oauthbearer";
 /// Starts a proxy whose broker has the super user `admin` and the user `guest`, and accepts
 /// unsigned tokens.
 fn start_secured() -> Proxy {
+    start_with_profile("kafka")
+}
+
+fn start_with_profile(profile: &str) -> Proxy {
     let broker = TestBroker::builder()
+        .set("headwater.security.profile", profile)
         .set("listeners", "SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
         .set("listener.security.protocol.map", "SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT")
         .set("inter.broker.listener.name", "SASL_PLAINTEXT")
@@ -268,4 +273,28 @@ fn an_instance_does_not_keep_the_rights_of_an_earlier_token() {
     // The refused request has taken no record.
     proxy.headers = token_of("tina", &["ops", "sales"], expiry);
     assert_eq!(proxy.next_values(&instance), json!([1]));
+}
+
+#[test]
+fn a_refused_producer_works_once_write_is_granted() {
+    let mut proxy = start_secured();
+    proxy.headers = credentials("admin:a");
+    proxy.produce([0]);
+    allow(&proxy, "User:guest", AclOperation::Describe, AclResourceType::Topic, "t");
+
+    proxy.headers = credentials("guest:g");
+    let refusal = proxy.send("POST /topics/t", "json", json!({"records": [{"value": 1}]}), 403);
+    assert!(refusal.to_string().contains("Cluster authorization failed"), "{refusal}");
+
+    allow(&proxy, "User:guest", AclOperation::Write, AclResourceType::Topic, "t");
+    proxy.produce([1]);
+}
+
+#[test]
+fn the_secured_profile_refuses_a_token_for_a_super_user_who_has_a_password() {
+    let mut proxy = start_with_profile("secured");
+    for (user, status) in [("admin", 401), ("guest", 200)] {
+        proxy.headers = token_of(user, &[], SystemTime::now() + Duration::from_secs(3_600));
+        proxy.send("GET /topics", "", Null, status);
+    }
 }

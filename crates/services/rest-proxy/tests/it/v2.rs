@@ -1,3 +1,7 @@
+use headwater_client::shared::SharedAdmin;
+use headwater_host::Options;
+use headwater_test_broker::TestBroker;
+use headwater_testkit::http;
 use serde_json::Value::Null;
 use serde_json::json;
 
@@ -285,4 +289,64 @@ fn a_decimal_in_quotes_is_counted_if_it_fits_the_precision_as_bytes() {
         );
         assert_eq!(proxy.counter("ambiguous_decimals"), total, "{amount}");
     }
+}
+
+#[test]
+fn a_setting_refuses_a_decimal_in_quotes() {
+    let decimal = json!({"type": "bytes", "logicalType": "decimal", "precision": 18, "scale": 2});
+    let body = |value| json!({"value_schema": decimal.to_string(), "records": [{"value": value}]});
+
+    let proxy = Proxy::start(&[("avro.refuse.quoted.decimals", "true")]);
+    proxy.fails("POST /topics/t", "avro", body(json!("19.99")), 42203);
+    let written = proxy.send("POST /topics/t", "avro", body(json!(19.99)), 200);
+    assert_eq!(written["offsets"][0]["offset"], 0);
+}
+
+#[test]
+fn the_ids_of_soft_deleted_versions_and_of_record_name_subjects_are_accepted() {
+    let proxy = Proxy::start(&[]);
+    let registry = |method, path: &str, body: &str| {
+        let url = format!("{}/registry/subjects/{path}", proxy.host.url());
+        let headers = ["Content-Type: application/json".to_owned()];
+        let response = http::request(method, &url, &headers, body);
+        assert_eq!(response.status, 200, "{}", response.body);
+        serde_json::from_str::<serde_json::Value>(&response.body).unwrap()
+    };
+    let with_id_in = |subject: &str, name: &str| {
+        let schema = json!({"type": "record", "name": name, "fields": []});
+        let body = json!({"schema": schema.to_string()}).to_string();
+        let id = registry("POST", &format!("{subject}/versions"), &body)["id"].take();
+        json!({"value_schema_id": id, "records": [{"value": {}}]})
+    };
+
+    let deleted = with_id_in("t-value", "Old");
+    registry("DELETE", "t-value/versions/1", "");
+    with_id_in("t-value", "New");
+    proxy.send("POST /topics/t", "avro", deleted, 200);
+
+    // The topic `wide` has no subject of its own.
+    let named = with_id_in("shop.Order", "shop.Order");
+    proxy.send("POST /topics/wide", "avro", named.clone(), 200);
+    proxy.fails("POST /topics/t", "avro", named.clone(), 42205);
+
+    let admin = SharedAdmin::builder(proxy._broker.bootstrap_servers()).build().unwrap();
+    let strategy = "headwater.schema.subject.name.strategy";
+    headwater_client::run(async |_| {
+        admin.set_topic_config("t", &[(strategy, Some("record"))]).await
+    })
+    .unwrap();
+    proxy.send("POST /topics/t", "avro", named, 200);
+}
+
+#[test]
+fn an_instances_url_has_the_base_path() {
+    let broker = TestBroker::builder().start().unwrap();
+    let options =
+        Options::new(broker.bootstrap_servers()).set("headwater.services.base.path", "/kafka");
+    let proxy = Proxy::open(broker, options);
+
+    let created = proxy.send("POST /consumers/g", "", json!({"name": "i"}), 200);
+    let url = created["base_uri"].as_str().unwrap();
+    assert!(url.ends_with("/kafka/rest/consumers/g/instances/i"), "{url}");
+    assert_eq!(http::request("DELETE", url, &proxy.headers, "").status, 204);
 }

@@ -35,7 +35,6 @@ const RESTRICTIONS: &[(&str, &str)] = &[
 /// Unsupported settings of the Kafka clients and serializers that affect delivery, each with the
 /// value that has no effect.
 const UNSUPPORTED: &[(&str, &str)] = &[
-    ("interceptor.classes", MONITORING_INTERCEPTORS),
     ("group.instance.id", ""),
     ("transactional.id", ""),
     ("auto.register.schemas", "true"),
@@ -45,8 +44,10 @@ const UNSUPPORTED: &[(&str, &str)] = &[
     ("value.subject.name.strategy", TOPIC_NAME_STRATEGY),
 ];
 
-/// The package of Control Center's interceptors, which change no record.
-const MONITORING_INTERCEPTORS: &str = "io.confluent.monitoring.clients.interceptor.";
+/// Words in the class names of interceptors that only observe records, such as those of Control
+/// Center, OpenTelemetry, OpenTracing and Brave. They are ignored with a warning.
+const OBSERVING_INTERCEPTORS: [&str; 3] = ["monitoring", "telemetry", "tracing"];
+const DEFAULT_PARTITIONER: &str = "org.apache.kafka.clients.producer.internals.DefaultPartitioner";
 const TOPIC_NAME_STRATEGY: &str = "io.confluent.kafka.serializers.subject.TopicNameStrategy";
 
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
@@ -84,6 +85,13 @@ fn translate(mut file: Properties) -> Result<Plan, SettingsError> {
     let unsupported = unsupported(&file).join(", ");
     if !unsupported.is_empty() {
         return Err(SettingsError::AffectsDelivery { names: unsupported });
+    }
+
+    // Kafka 4 has removed this class. It placed keys as the built-in partitioner does.
+    let partitioners = ["producer.partitioner.class", "client.partitioner.class"];
+    let partitioner = partitioners.map(|key| file.remove(key)).into_iter().flatten().next();
+    if let Some(class) = partitioner.filter(|it| !it.is_empty() && it != DEFAULT_PARTITIONER) {
+        file.insert(partitioners[0].to_owned(), class);
     }
 
     let mut plan = Plan::default();
@@ -137,9 +145,10 @@ fn unsupported(file: &Properties) -> Vec<&str> {
         };
         match UNSUPPORTED.iter().find(|(setting, _)| *setting == name) {
             _ if value.is_empty() => false,
-            Some((_, MONITORING_INTERCEPTORS)) => {
-                value.split(',').any(|class| !class.trim().starts_with(MONITORING_INTERCEPTORS))
-            }
+            None if name == "interceptor.classes" => value
+                .to_lowercase()
+                .split(',')
+                .any(|class| !OBSERVING_INTERCEPTORS.iter().any(|word| class.contains(word))),
             Some((_, neutral)) => !value.eq_ignore_ascii_case(neutral),
             // All Kafka clients connect to one cluster.
             None => name == "bootstrap.servers" && Some(*value) != servers,
@@ -172,15 +181,30 @@ mod tests {
     }
 
     #[test]
+    fn a_tracing_interceptor_and_the_default_partitioner_do_not_stop_the_start() {
+        let tracing = "io.opentracing.contrib.kafka.TracingProducerInterceptor";
+        let translated = |interceptors: &str| {
+            translate(headwater_client::config::properties([
+                ("producer.interceptor.classes", interceptors),
+                ("producer.partitioner.class", DEFAULT_PARTITIONER),
+            ]))
+        };
+
+        assert_eq!(translated(tracing).expect("a plan").get("producer.partitioner.class"), None);
+        assert!(translated(&format!("{tracing},com.example.Encryption")).is_err());
+    }
+
+    #[test]
     fn a_setting_that_affects_delivery_is_applied_or_refused() {
         let translated =
             |text: &str| translate(headwater_base::properties::parse(text).expect("properties"));
-        let plan = translated(&format!(
+        let plan = translated(
             "bootstrap.servers=a:1\nproducer.bootstrap.servers=a:1\n\
              client.auto.offset.reset=earliest\nclient.compression.type=zstd\n\
              client.enable.auto.commit=true\nconsumer.enable.auto.commit=false\n\
-             producer.interceptor.classes={MONITORING_INTERCEPTORS}MonitoringProducerInterceptor"
-        ))
+             producer.interceptor.classes=io.confluent.monitoring.clients.interceptor.\
+             MonitoringProducerInterceptor",
+        )
         .expect("a plan");
         assert_eq!(plan.get("consumer.enable.auto.commit"), Some("false"));
         if services::has_setting("rest", "schema.registry.url") {

@@ -9,8 +9,13 @@ use crate::node::{Node, TestDir};
 /// The name prefixes of the services' metrics, which are served by a different endpoint than the
 /// broker's. The scenario `conformance/scenarios/packages` tests the monitoring queries against
 /// both endpoints.
-const OF_SERVICES: [&str; 4] =
-    ["headwater_services_", "headwater_connect_", "headwater_sql_", "headwater_registry_"];
+const OF_SERVICES: [&str; 5] = [
+    "headwater_services_",
+    "headwater_connect_",
+    "headwater_sql_",
+    "headwater_registry_",
+    "headwater_rest_",
+];
 
 /// The names of metrics in a text.
 fn names(text: &str) -> BTreeSet<&str> {
