@@ -194,6 +194,11 @@ pub enum Warning {
     )]
     CharacterAsByte,
     #[error(
+        "has a cell such as 0x41FF for a field of bytes, which is read as hexadecimal digits. \
+         --hex-cells bytes confirms that, and --hex-cells text reads it like other text."
+    )]
+    AssumedHex,
+    #[error(
         "has text in a Protobuf field of bytes, which is read as Base64. Write other binary data \
          in hexadecimal digits, as in 0xC3A9."
     )]

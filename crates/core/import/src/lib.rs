@@ -33,7 +33,7 @@ pub use export::{is_export, may_be_long};
 pub use headwater_schema::DecimalSeparator;
 pub use importer::Importer;
 pub use json::members;
-pub use options::{Format, KeySource, Options, RegisteredSchema};
+pub use options::{Format, HexCells, KeySource, Options, RegisteredSchema};
 pub use partitions::{ExportedPartitions, PartitionFit};
 pub use retention::retention_warning;
 pub use schemas::{SchemaDefinition, SchemaReference, Schemas};

@@ -29,6 +29,18 @@ pub enum KeySource {
     Separator(String),
 }
 
+/// How a CSV cell such as `0x41FF` is read into a field of bytes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum HexCells {
+    /// As hexadecimal digits.
+    #[default]
+    Bytes,
+    /// The same, with a warning.
+    AssumedBytes,
+    /// Like any other text: as its characters in Avro, and as Base64 in Protobuf.
+    Text,
+}
+
 #[derive(Clone, Debug, Default)]
 pub struct Options {
     /// The input format; detected if `None`.
@@ -42,6 +54,7 @@ pub struct Options {
     pub decimal_separator: Option<DecimalSeparator>,
     /// The text of an unquoted cell that stands for null.
     pub null_text: Option<String>,
+    pub hex_cells: HexCells,
 }
 
 impl Options {

@@ -40,6 +40,14 @@ impl ExportedPartitions {
         self.highest.max(self.declared_count.map(|count| count.saturating_sub(1)))
     }
 
+    /// Whether the records so far can keep their partitions in a topic that has fewer than the
+    /// exported one. A key's hash selects the same partition if one count divides the other.
+    pub fn fits_fewer(&self, partition_count: i32) -> bool {
+        let divides =
+            self.declared_count.is_some_and(|it| it.checked_rem(partition_count) == Some(0));
+        self.highest.is_none_or(|it| it < partition_count) && (divides || !self.has_keys)
+    }
+
     pub fn fit(&self, partition_count: i32) -> PartitionFit {
         match self.last_partition() {
             Some(last) if last >= partition_count => PartitionFit::Missing(last),

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD_PAD_INDIFFERENT;
 use headwater_schema::{DecimalSeparator, RowCell, RowEncoder};
 use serde_json::Value;
 
 use crate::error::Warnings;
-use crate::{ErrorKind, Format, Options, Record, Warning};
+use crate::{ErrorKind, Format, HexCells, Options, Record, Warning};
 
 const DOWNLOAD_HEADER: [&str; 6] = ["partition", "offset", "timestamp", "key", "value", "headers"];
 const ESCAPES: [&str; 3] = ["\\t", "\\n", "\\\\"];
@@ -190,6 +192,11 @@ impl Table {
             warnings.add(line, warning);
         }
 
+        let escaped = self.escape_hex_cells(line, &row, options, warnings);
+        for (column, text) in &escaped {
+            row[*column] = RowCell::Text(text);
+        }
+
         let Some((prefix, rows)) = &mut self.encoder else {
             let unnamed = self.names.iter().zip(&row).filter(|(name, _)| name.is_empty());
             match unnamed.filter(|(_, cell)| has_text(**cell)).count() {
@@ -267,6 +274,43 @@ impl Table {
         }
     }
 
+    /// Applies [`Options::hex_cells`]. The encoder always decodes `0x41FF`, so a cell that is meant
+    /// as text is returned with its column, as the digits of the bytes that this text stands for.
+    fn escape_hex_cells(
+        &self,
+        line: u64,
+        row: &[RowCell<'_>],
+        options: &Options,
+        warnings: &mut Warnings,
+    ) -> Vec<(usize, String)> {
+        let mut escaped = Vec::new();
+        let Some((_, rows)) = &self.encoder else { return escaped };
+
+        for (column, cell) in row.iter().enumerate() {
+            let bytes = match *cell {
+                RowCell::Text(text) if is_hex(text) && rows.is_binary_column(column) => {
+                    Some(text.as_bytes().to_vec())
+                }
+                RowCell::Text(text) if is_hex(text) && rows.is_base64_column(column) => {
+                    STANDARD_PAD_INDIFFERENT.decode(text).ok()
+                }
+                _ => None,
+            };
+
+            match (bytes, options.hex_cells) {
+                (Some(bytes), HexCells::Text) => {
+                    let digits = Vec::from_iter(bytes.iter().map(|byte| format!("{byte:02x}")));
+                    escaped.push((column, format!("\\x{}", digits.concat())));
+                }
+                (Some(_), HexCells::AssumedBytes) if options.format == Some(Format::Csv) => {
+                    warnings.add(line, Warning::AssumedHex);
+                }
+                _ => {}
+            }
+        }
+        escaped
+    }
+
     fn read<'a>(&self, cells: &'a [TableCell], options: &Options) -> Vec<RowCell<'a>> {
         let read = |cell: &'a TableCell| match cell.notation {
             Notation::Null => RowCell::Null,
@@ -334,6 +378,12 @@ impl Table {
         let members: Vec<_> = self.names.iter().zip(row).filter_map(member).collect();
         format!("{{{}}}", members.join(","))
     }
+}
+
+fn is_hex(text: &str) -> bool {
+    text.strip_prefix("0x").is_some_and(|digits| {
+        digits.len().is_multiple_of(2) && digits.bytes().all(|it| it.is_ascii_hexdigit())
+    })
 }
 
 pub(crate) fn is_blank_row(cells: &[TableCell]) -> bool {

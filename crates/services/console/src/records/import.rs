@@ -134,6 +134,7 @@ impl Import {
                 Some("\"\"") => Some(String::new()),
                 Some(text) => Some(text.to_owned()),
             },
+            ..Options::default()
         }
     }
 

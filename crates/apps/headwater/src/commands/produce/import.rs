@@ -13,6 +13,9 @@ use super::writer::Writer;
 use super::{BUFFER_BYTES, Input, ProduceArguments};
 use crate::failure::Failure;
 
+/// The most input from a pipe whose records are held back for a topic with fewer partitions.
+const MAX_HELD_BYTES: usize = 64 << 20;
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Pass {
     /// Reads the input to find what would stop the import, and changes nothing.
@@ -37,6 +40,8 @@ pub async fn run(
         translator: None,
         partitions: ExportedPartitions::default(),
         has_checked_topic: false,
+        held: None,
+        read_bytes: 0,
         oldest_ms: None,
     };
 
@@ -82,6 +87,10 @@ struct Import<'a, 'w> {
     translator: Option<SchemaTranslator>,
     partitions: ExportedPartitions,
     has_checked_topic: bool,
+    /// The records from a pipe with their lines, if only the end of the input can show that all fit
+    /// the topic.
+    held: Option<Vec<(u64, Record)>>,
+    read_bytes: usize,
     oldest_ms: Option<i64>,
 }
 
@@ -117,6 +126,7 @@ impl Import<'_, '_> {
                         importer.push(bytes);
                     }
                     input.consume(length);
+                    self.read_bytes += length;
                 }
                 Err(error) if matches!(error.kind, ErrorKind::Header(_)) => {
                     let advice = "The header row must be the first line. --skip-column NAME leaves \
@@ -137,6 +147,15 @@ impl Import<'_, '_> {
         self.partitions.add(&record);
         if pass == Pass::Write && !self.has_checked_topic {
             self.check_topic().await?;
+            if let Some(PartitionFit::Missing(_)) = self.fit().await? {
+                eprintln!(
+                    "The exported topic has more partitions, so nothing is written before the \
+                     input ends."
+                );
+                self.held = Some(Vec::new());
+            }
+        } else if self.held.is_some() {
+            self.check_partitions().await?;
         }
 
         if let Some(translator) = &mut self.translator {
@@ -152,7 +171,11 @@ impl Import<'_, '_> {
 
         if pass == Pass::Write {
             self.oldest_ms = self.oldest_ms.into_iter().chain(record.timestamp).min();
-            self.writer.send(record.line, self.to_produce(record)).await?;
+            let (line, record) = (record.line, self.to_produce(record));
+            match &mut self.held {
+                Some(held) => held.push((line, record)),
+                None => self.writer.send(line, record).await?,
+            }
         }
         Ok(())
     }
@@ -190,19 +213,32 @@ impl Import<'_, '_> {
             );
         }
 
-        match self.fit().await? {
-            Some(PartitionFit::Missing(partition)) => {
-                let problem = format!(
-                    "The topic {topic} has no partition {partition}, which the exported topic has. \
-                     --repartition chooses partitions by key."
-                );
-                self.writer.refuse(problem).await
-            }
-            _ => Ok(()),
+        self.check_partitions().await
+    }
+
+    async fn check_partitions(&mut self) -> Result<(), Failure> {
+        let Some(PartitionFit::Missing(partition)) = self.fit().await? else { return Ok(()) };
+        let is_too_long = self.held.is_some() && self.read_bytes > MAX_HELD_BYTES;
+        if !is_too_long && self.partitions.fits_fewer(self.writer.partition_count(0).await?) {
+            return Ok(());
         }
+
+        let topic = self.arguments.topic.name();
+        let advice =
+            if is_too_long { " A file of any size is accepted if its records fit." } else { "" };
+        let problem = format!(
+            "The topic {topic} has no partition {partition}, which the exported topic has. \
+             --repartition chooses partitions by key.{advice}"
+        );
+        self.writer.refuse(problem).await
     }
 
     async fn finish(mut self) -> Result<(), Failure> {
+        for (line, record) in self.held.take().unwrap_or_default() {
+            self.writer.send(line, record).await?;
+        }
+        self.writer.flush().await?;
+
         let origin = match self.fit().await? {
             Some(PartitionFit::KeysMove(count)) => Some(format!("As their topic had only {count}")),
             Some(PartitionFit::KeysMayMove) => Some("If their topic had fewer".to_owned()),

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::mpsc;
 use std::time::Duration;
 
-use headwater_import::{DecimalSeparator, Format, KeySource, Options, RegisteredSchema};
+use headwater_import::{DecimalSeparator, Format, HexCells, KeySource, Options, RegisteredSchema};
 use headwater_serdes::{Part, SchemaId, Version, block_on, topic_subject};
 
 use super::ProduceArguments;
@@ -53,6 +53,9 @@ pub struct SchemaArguments {
     /// The text of an unquoted cell that means null, such as NULL.
     #[arg(long, requires = "structured", value_name = "TEXT")]
     pub null_text: Option<String>,
+    /// How a cell such as 0x41FF is read into a value's field of bytes. Default: bytes.
+    #[arg(long, value_enum, requires = "schema", value_name = "READING")]
+    pub hex_cells: Option<HexReading>,
     /// For an export: keep the schema ids, whatever they mean in this cluster's registry.
     #[arg(long, requires = "input_format")]
     pub keep_schema_ids: bool,
@@ -90,6 +93,12 @@ pub enum Sign {
     Point,
     #[value(alias = ",")]
     Comma,
+}
+
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+pub enum HexReading {
+    Bytes,
+    Text,
 }
 
 /// How the input of `produce` is parsed and encoded. Returns `None` if no input format or schema is
@@ -141,6 +150,11 @@ pub fn import_options(arguments: &ProduceArguments) -> Result<Option<Options>, F
             Sign::Comma => DecimalSeparator::Comma,
         }),
         null_text: given.null_text.clone(),
+        hex_cells: match given.hex_cells {
+            None => HexCells::AssumedBytes,
+            Some(HexReading::Bytes) => HexCells::Bytes,
+            Some(HexReading::Text) => HexCells::Text,
+        },
     }))
 }
 

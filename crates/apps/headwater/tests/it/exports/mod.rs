@@ -262,3 +262,45 @@ fn decoded_text_gets_a_warning_for_its_tombstones() {
     let output = cluster.0.ok("consume t --decode");
     assert!(output.starts_with("kept\n\nWarning: tombstones"), "{output}");
 }
+
+#[test]
+fn a_topic_with_fewer_partitions_takes_an_export_only_if_all_its_records_fit() {
+    let cluster = Cluster::start();
+    cluster.0.ok("topics create two:2 piped:1 filed:1");
+    cluster.produce("two -p 0 --key-separator =", "k=a\nl=b");
+    let fitting = cluster.0.ok("consume two --format json");
+    cluster.produce("two -p 1", "c");
+    let all = fitting.clone() + &cluster.0.ok("consume two -p 1 --format json");
+
+    for (reader, topic) in [(Reader::Pipe, "piped"), (Reader::File, "filed")] {
+        let (is_ok, output) = cluster.import(reader, topic, &all);
+        assert!(!is_ok && output.contains("Nothing was written"), "{output}");
+
+        let (is_ok, output) = cluster.import(reader, topic, &fitting);
+        assert!(is_ok && !output.contains("Warning"), "{output}");
+        assert_eq!(cluster.0.ok(&format!("consume {topic}")), "a\nb\n");
+    }
+}
+
+#[test]
+fn a_flag_decides_whether_a_cell_has_hexadecimal_digits() {
+    let cluster = Cluster::start();
+    let avro = json!({"type": "record", "name": "R", "fields": [{"name": "b", "type": "bytes"}]});
+    let protobuf = r#"syntax = "proto3"; message R { bytes b = 1; }"#;
+
+    for (topic, schema, decoded) in [
+        ("avro", json!({"schema": avro.to_string()}), "ABC"),
+        ("proto", json!({"schema": protobuf, "schemaType": "PROTOBUF"}), "QUJD"),
+    ] {
+        cluster.register(&format!("{topic}-value"), &schema);
+        for flag in ["", " --hex-cells bytes", " --hex-cells text"] {
+            let command =
+                format!("produce {topic} --schema {topic}-value --input-format csv{flag}");
+            let (is_ok, output) = cluster.pipe(&command, "b\n0x414243\n");
+            assert!(is_ok && output.contains("--hex-cells text") == flag.is_empty(), "{output}");
+        }
+
+        let expected = [decoded, decoded, "0x414243"].map(|it| format!("{}\n", json!({"b": it})));
+        assert_eq!(cluster.0.ok(&format!("consume {topic} --decode")), expected.concat());
+    }
+}
