@@ -12,7 +12,7 @@ use headwater_client::shared::{Credentials, SaslMechanism};
 use headwater_client::{ErrorCode, ErrorKind};
 use headwater_login::jwt::Jwt;
 use sha2::{Digest as _, Sha256};
-use tokio::sync::Semaphore;
+use tokio::sync::{Semaphore, broadcast};
 use tokio::time::Instant;
 
 use crate::caller::Caller;
@@ -77,6 +77,8 @@ pub(crate) struct Authenticator {
     cache_time: Duration,
     cache: Arc<Cache>,
     checks: Semaphore,
+    /// Announces each caller whose token with groups a broker has accepted.
+    pub(crate) token_logins: broadcast::Sender<Caller>,
 }
 
 impl Authenticator {
@@ -94,6 +96,7 @@ impl Authenticator {
             cache_time: settings.millis("authentication.cache.ms"),
             cache: Arc::default(),
             checks: Semaphore::new(MAX_CHECKS),
+            token_logins: broadcast::Sender::new(MAX_CACHED),
         }
     }
 
@@ -156,20 +159,24 @@ impl Authenticator {
         let name = name.ok_or_else(|| {
             unauthorized(format!("The token has no claim {}.", self.subject_claim))
         })?;
-        let expiry_ms = claims.as_ref().and_then(|claims| claims.time_ms("exp").ok()?);
-        let remaining = expiry_ms.map_or(Duration::MAX, |expiry_ms| {
-            let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+        let time_ms = |name| claims.as_ref().and_then(|claims| claims.time_ms(name).ok()?);
+        let remaining = time_ms("exp").map_or(Duration::MAX, |expiry_ms| {
             Duration::from_millis(u64::try_from(expiry_ms).unwrap_or(0)).saturating_sub(now)
         });
-        let groups = claims
-            .as_ref()
-            .zip(self.groups_claim.as_ref())
-            .and_then(|(claims, name)| claims.groups(name).ok());
-        let groups = groups.into_iter().flatten().map(str::to_owned).collect();
-        Ok((
-            Caller::authenticated(name, clients).with_groups(groups),
-            remaining.min(self.cache_time),
-        ))
+
+        let mut caller = Caller::authenticated(name, clients);
+        if let Some((claims, claim)) = claims.as_ref().zip(self.groups_claim.as_ref()) {
+            let groups = claims.groups(claim).into_iter().flatten().map(str::to_owned).collect();
+            // A time in the future would make this token newer than all later ones.
+            let issued_ms = time_ms("iat").unwrap_or(i64::MAX).min(now.as_millis() as i64);
+            caller = caller.with_groups(groups, issued_ms);
+
+            // Sending fails only if no service listens.
+            let _ = self.token_logins.send(caller.clone());
+        }
+        Ok((caller, remaining.min(self.cache_time)))
     }
 
     /// Verifies credentials against a broker. Returns Kafka clients that use them, or `None` if

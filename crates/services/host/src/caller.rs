@@ -46,6 +46,7 @@ impl fmt::Display for Resource<'_> {
 pub struct Caller {
     name: Option<Arc<str>>,
     groups: Arc<[String]>,
+    groups_issued_ms: Option<i64>,
     is_scram_user: bool,
     clients: Clients,
     auditor: Auditor,
@@ -56,6 +57,7 @@ impl Caller {
         Self {
             name: None,
             groups: Arc::default(),
+            groups_issued_ms: None,
             is_scram_user: false,
             clients,
             auditor: Auditor::default(),
@@ -66,8 +68,8 @@ impl Caller {
         Self { name: Some(name.into()), ..Self::anonymous(clients) }
     }
 
-    pub(crate) fn with_groups(self, groups: Arc<[String]>) -> Self {
-        Self { groups, ..self }
+    pub(crate) fn with_groups(self, groups: Arc<[String]>, issued_ms: i64) -> Self {
+        Self { groups, groups_issued_ms: Some(issued_ms), ..self }
     }
 
     pub(crate) fn with_mechanism(self, mechanism: SaslMechanism) -> Self {
@@ -88,6 +90,12 @@ impl Caller {
     #[must_use]
     pub fn groups(&self) -> &[String] {
         &self.groups
+    }
+
+    /// When the token with these groups was issued; `None` without a token or a groups claim.
+    #[must_use]
+    pub fn groups_issued_ms(&self) -> Option<i64> {
+        self.groups_issued_ms
     }
 
     /// Whether the caller has authenticated with a SCRAM credential, which the cluster stores.

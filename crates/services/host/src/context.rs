@@ -13,7 +13,7 @@ use headwater_client::config::Properties;
 use headwater_macros::boxed;
 use headwater_platform::{Report, ServiceReport, has_connector_errors};
 use headwater_runtime::metrics::text::Text;
-use tokio::sync::OnceCell;
+use tokio::sync::{OnceCell, broadcast};
 use tokio_util::sync::CancellationToken;
 
 use crate::audit::{AuditLog, Exemption};
@@ -152,6 +152,13 @@ impl Context {
     #[must_use]
     pub fn authenticates(&self) -> bool {
         self.common.authenticator.is_some()
+    }
+
+    /// The callers who authenticate from now on, at any service of this host, with a token that has
+    /// groups. A token in use is repeated every `authentication.cache.ms`.
+    #[must_use]
+    pub fn token_logins(&self) -> Option<broadcast::Receiver<Caller>> {
+        self.common.authenticator.as_ref().map(|it| it.token_logins.subscribe())
     }
 
     /// Checks the value of an `Authorization` header and starts a session. Returns the caller and

@@ -18,7 +18,7 @@ use tokio::sync::watch;
 
 use crate::acknowledgement::Acknowledgement;
 use crate::failure::{Failure, Result};
-use crate::ownership::{Owner, Owners};
+use crate::ownership::{Owner, OwnerUpdate, Owners};
 
 /// The timeout for one catalog topic operation. It is shorter than the host's request timeout, so
 /// that the error response can name the cause.
@@ -112,6 +112,10 @@ impl State {
     }
 
     fn apply(&mut self, value: &[u8]) {
+        if let Ok(update) = serde_json::from_slice(value) {
+            return self.owners.update(update);
+        }
+
         let entry = match serde_json::from_slice::<Entry>(value) {
             Ok(entry) if entry.sequence == self.sequence() && self.blocked.is_none() => entry,
             Ok(_) => return,
@@ -227,6 +231,14 @@ impl CatalogLog {
         Ok(())
     }
 
+    pub(crate) async fn append_owner(&self, update: &OwnerUpdate) -> Result<()> {
+        let issued_ms = update.owner.groups_issued_ms.unwrap_or_default();
+        let key = format!("owner-{issued_ms}-{}", update.updated_user);
+        let value = serde_json::to_vec(update).expect("an update has only string keys");
+        self.log.write(LogEntry::put(key, value)).await?;
+        Ok(())
+    }
+
     /// Appends a catalog change to the catalog topic. Returns false if a concurrent change took its
     /// sequence number first, so that it has no effect.
     pub(crate) async fn append(&self, entry: &Entry) -> Result<bool> {
@@ -293,6 +305,38 @@ mod tests {
 
         let queries = replay(VERSION_1.lines().take(3)).owners.queries;
         assert_eq!(queries["CSAS_PRICED_0"], Owner { is_administrator: true, ..Owner::default() });
+    }
+
+    #[test]
+    fn the_stored_update_with_the_newest_token_describes_an_owner() {
+        let created = include_str!("../testdata/catalog-owner.jsonl").lines();
+        let updates = include_str!("../testdata/catalog-owner-updates.jsonl").lines();
+        let state = replay(VERSION_1.lines().take(2).chain(created).chain(updates));
+
+        let owner = state.owners.of_query("CSAS_PRICED_0", "ann").expect("an owner");
+        assert_eq!((state.sequence(), &owner.groups), (3, &Some(vec!["lab".to_owned()])));
+    }
+
+    #[test]
+    fn a_deny_for_all_users_pauses_a_query_from_before_authentication() {
+        use headwater_client::admin::*;
+
+        let pattern = ResourcePattern {
+            resource_type: AclResourceType::Topic,
+            name: "*".to_owned(),
+            pattern_type: PatternType::Literal,
+        };
+        let entry = AccessControlEntry {
+            principal: "User:*".to_owned(),
+            host: "*".to_owned(),
+            operation: AclOperation::Read,
+            permission_type: AclPermissionType::Deny,
+        };
+        let denials = crate::owner_acls::Denials::default();
+        denials.replace(vec![AclBinding { pattern, entry }]);
+
+        let state = denials.apply(Arc::new(replay(VERSION_1.lines().take(3))));
+        assert!(state.denied["CSAS_PRICED_0"].contains("User:ANONYMOUS is denied READ"));
     }
 
     #[test]

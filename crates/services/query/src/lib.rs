@@ -9,7 +9,7 @@
 //! | `server/` | the state that all requests share, including the running queries |
 //! | `catalog.rs` | streams, tables, types and plans, following the catalog topic |
 //! | `ownership.rs` | the user who created each stream, table, type and query |
-//! | `query_rights.rs`, `owner_acls.rs` | pause or report a persistent query whose owner has lost a right |
+//! | `query_rights.rs`, `owner_acls.rs`, `owner_groups.rs` | pause or report a persistent query whose owner has lost a right |
 //! | `persistent.rs`, `cleanup.rs` | one instance of the Streams library for each persistent query, and what a terminated one leaves |
 //! | `transient/` | push, pull and history queries, and PRINT; they end with their response |
 //! | `scan.rs` | reads and samples ranges of topics |
@@ -35,6 +35,7 @@ mod missed_keys;
 mod mutex;
 mod offsets;
 mod owner_acls;
+mod owner_groups;
 mod ownership;
 mod persistent;
 mod processing_log;
@@ -93,6 +94,7 @@ pub const SQL: Service = Service {
 };
 
 fn spawn_catalog_tasks(server: &Arc<Server>, log: &CatalogLog) {
+    owner_groups::spawn(server);
     let states = query_rights::subscribe(server, log);
     server
         .context

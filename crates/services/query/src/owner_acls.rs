@@ -20,11 +20,15 @@ pub(crate) struct OwnedQuery<'a> {
     pub owner: &'a Owner,
 }
 
-/// The queries that write to a topic. The rows of the others are read with each caller's rights.
+/// The queries that write results or dead letters to a topic. The rows of the others are read with
+/// each caller's rights.
 pub(crate) fn owned_queries(state: &State) -> impl Iterator<Item = OwnedQuery<'_>> {
-    state.catalog.queries().filter(|query| query.plan.sink.is_some()).filter_map(|query| {
+    let writes = |query: &PersistentQuery| {
+        query.plan.sink.is_some() || dead_letter_topic(&query.properties).is_some()
+    };
+    state.catalog.queries().filter(move |query| writes(query)).filter_map(|query| {
         let user = &state.origins.get(&query.id)?.user;
-        Some(OwnedQuery { query, user, owner: state.owners.queries.get(&query.id)? })
+        Some(OwnedQuery { query, user, owner: state.owners.of_query(&query.id, user)? })
     })
 }
 
@@ -60,10 +64,13 @@ impl OwnedQuery<'_> {
 
     /// Why one of `denials` pauses the query.
     fn denial(&self, denials: &[AclBinding]) -> Option<String> {
+        // Without authentication every caller had all rights, which says nothing about the owner.
+        let may_be_super_user = self.owner.is_administrator && self.user != "ANONYMOUS";
+
         // A query has no client address, so a DENY for one host does not apply to it.
         let applies = |acl: &&AclBinding| {
             acl.entry.host == "*"
-                && (self.is_named(acl) || self.is_included(acl) && !self.owner.is_administrator)
+                && (self.is_named(acl) || self.is_included(acl) && !may_be_super_user)
         };
         // No client can use a topic that it may not describe.
         let described = self.needed_rights().map(|(_, topic)| (AclOperation::Describe, topic));
@@ -71,10 +78,23 @@ impl OwnedQuery<'_> {
             let acl = denials.iter().filter(applies).find(|acl| decides(acl, operation, topic))?;
             Some(format!(
                 "Its owner User:{} is denied {operation} on topic {topic} by an ACL for {}. It \
-                 continues when that ACL is deleted, or another user runs CREATE OR REPLACE.",
-                self.user, acl.entry.principal
+                 continues when that ACL is deleted. {}",
+                self.user,
+                acl.entry.principal,
+                self.takeover_advice()
             ))
         })
+    }
+
+    pub(crate) fn takeover_advice(&self) -> &'static str {
+        if self.query.plan.sink.is_none() {
+            "A user with ALTER on the cluster can DROP its table and create it again."
+        } else if !["CSAS_", "CTAS_"].iter().any(|it| self.query.id.starts_with(it)) {
+            "To take it over, TERMINATE it and run its INSERT INTO again, which starts a new query \
+             at auto.offset.reset."
+        } else {
+            "A user with ALTER on the cluster can take it over with CREATE OR REPLACE."
+        }
     }
 
     /// The rights of the query that none of `allows` gives to its owner.

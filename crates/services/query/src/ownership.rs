@@ -9,12 +9,15 @@ use serde::{Deserialize, Serialize};
 
 use crate::failure::Result;
 
-/// What was known about the owner of a persistent query, when that user created or replaced it.
+/// What was known about the owner of a persistent query at one request of that user.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(crate) struct Owner {
     /// The groups in the user's token; `None` if an earlier release wrote the command.
     pub groups: Option<Vec<String>>,
+    /// When that token was issued; `None` without one, and in the commands of earlier releases.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub groups_issued_ms: Option<i64>,
     pub is_scram_user: bool,
     /// Whether the user had ALTER on the cluster. Brokers do not report their super users, so such
     /// a user may be one.
@@ -27,10 +30,20 @@ impl Owner {
         let is_administrator = caller.may(AclOperation::Alter, Resource::Cluster).await?;
         Ok(caller.is_authenticated().then(|| Owner {
             groups: Some(caller.groups().to_vec()),
+            groups_issued_ms: caller.groups_issued_ms(),
             is_scram_user: caller.is_scram_user(),
             is_administrator,
         }))
     }
+}
+
+/// A record of the catalog topic that describes the owner of some queries by a newer token. It is no
+/// command and has no sequence number, so earlier releases skip it.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct OwnerUpdate {
+    pub updated_user: String,
+    pub owner: Owner,
 }
 
 /// The authorization data of a stream or table: its owner, the topics that it reads, and the topics
@@ -53,9 +66,26 @@ pub(crate) struct Owners {
     pub types: BTreeMap<String, String>,
     /// By query id. The user's name is in the query's `Origin`.
     pub queries: BTreeMap<String, Owner>,
+    /// By user, the update with the newest token.
+    updates: BTreeMap<String, Owner>,
 }
 
 impl Owners {
+    /// The newest description of `user` as the owner of a query.
+    pub(crate) fn of_query(&self, id: &str, user: &str) -> Option<&Owner> {
+        let stored = self.queries.get(id)?;
+        let is_newer = |it: &&Owner| it.groups_issued_ms >= stored.groups_issued_ms;
+        let update = self.updates.get(user).filter(|_| !stored.is_scram_user);
+        Some(update.filter(is_newer).unwrap_or(stored))
+    }
+
+    pub(crate) fn update(&mut self, OwnerUpdate { updated_user, owner }: OwnerUpdate) {
+        let known = self.updates.entry(updated_user).or_default();
+        if owner.groups_issued_ms >= known.groups_issued_ms {
+            *known = owner;
+        }
+    }
+
     /// Updates the owners of streams, tables, types and queries for an applied catalog command.
     pub(crate) fn apply(
         &mut self,

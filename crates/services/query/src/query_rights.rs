@@ -162,11 +162,8 @@ pub(crate) async fn problems(
             Some((operation, topic)) => format!("no longer has {operation} on topic {topic}"),
             None => continue,
         };
-        let detail = format!(
-            "User:{} {loss}. The query keeps running. Take it over with CREATE OR REPLACE, or \
-             TERMINATE it.",
-            it.user
-        );
+        let detail =
+            format!("User:{} {loss}. The query keeps running. {}", it.user, it.takeover_advice());
         let predicate = "has an owner who could no longer create it";
         problems.push(Problem::new(
             ProblemKind::QueryOwnerRemoved,

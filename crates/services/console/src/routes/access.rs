@@ -1,6 +1,6 @@
 //! Users, ACLs and quotas, and the answer to "may X read Y?".
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use axum::Json;
 use axum::extract::Query;
@@ -17,7 +17,7 @@ use headwater_client::admin::{
 };
 use headwater_client::shared::SaslMechanism;
 use headwater_security::acl::{
-    Client, Member, ProtectedResources, Rule, StandardAuthorizer, group,
+    Client, Groups, Member, ProtectedResources, Rule, StandardAuthorizer, group,
 };
 
 use super::DONE;
@@ -329,15 +329,19 @@ pub(super) async fn check(
         && principal == Principal::user(call.caller.name().to_owned());
     // Consider group memberships only for the caller, because those of other users are known only
     // to the identity provider.
-    let groups =
+    let groups: Groups =
         call.caller.groups().iter().filter(|_| is_caller).map(|name| group(name)).collect();
-    let member = Member { client, groups: &groups };
 
     let is_protected = protected.contains(kind, &name);
-    let rule = match is_protected {
-        true => StandardAuthorizer(config).authorize_protected_by(acls.iter(), member, operation),
-        false => StandardAuthorizer(config).authorize_by(acls.iter(), member, operation),
+    let authorizer = StandardAuthorizer(config);
+    let authorize = |groups: &Groups| {
+        let member = Member { client, groups };
+        match is_protected {
+            true => authorizer.authorize_protected_by(acls.iter(), member, operation),
+            false => authorizer.authorize_by(acls.iter(), member, operation),
+        }
     };
+    let rule = authorize(&groups);
 
     // If the checked principal is the caller and the ACLs deny it, also ask the broker, which knows
     // the super users. The broker reports only the caller's own permissions.
@@ -371,10 +375,26 @@ pub(super) async fn check(
         }
     };
     let acl = if let Rule::Acl(binding) = rule { Some(acl(binding)) } else { None };
-    Ok(Json(AccessDecision {
-        allowed: rule.allows(),
-        reason,
-        acl,
-        caveat: caveat.filter(|_| !rule.allows()),
-    }))
+
+    let of_groups = group_caveat(&acls, rule.allows(), |groups| authorize(groups).allows());
+    let caveats = [of_groups.filter(|_| !is_caller), caveat.filter(|_| !rule.allows())];
+    let caveat = caveats.into_iter().flatten().reduce(|first, second| format!("{first} {second}"));
+    Ok(Json(AccessDecision { allowed: rule.allows(), reason, acl, caveat }))
+}
+
+/// Names the groups whose members get the opposite decision.
+fn group_caveat(
+    acls: &[AclBinding],
+    is_allowed: bool,
+    allows: impl Fn(&Groups) -> bool,
+) -> Option<String> {
+    let mut names =
+        BTreeSet::from_iter(acls.iter().filter_map(|it| it.entry.principal.strip_prefix("Group:")));
+    names.retain(|name| allows(&Groups::from_iter([group(name)])) != is_allowed);
+
+    let opposite = if is_allowed { "denied" } else { "allowed" };
+    (!names.is_empty()).then(|| {
+        let names = Vec::from_iter(names).join(" or ");
+        format!("It is {opposite} if the user's token has the group {names}.")
+    })
 }

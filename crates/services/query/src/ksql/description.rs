@@ -185,6 +185,9 @@ pub(crate) struct QueryStatus {
     pub guarantee: &'static str,
     pub lag: Option<i64>,
     pub created_by: String,
+    /// The issue time of the newest stored token of the owner.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub owner_groups_confirmed_ms: Option<i64>,
 }
 
 #[derive(Serialize)]

@@ -21,6 +21,7 @@ pub(crate) struct Description {
     pub statement: String,
     pub is_push: bool,
     pub skipped_records: Arc<AtomicU64>,
+    kind: QueryKind,
     user: String,
     cancel: CancellationToken,
 }
@@ -29,8 +30,23 @@ type Queries = Arc<Mutex<BTreeMap<String, Description>>>;
 
 pub(crate) struct TransientQueries {
     queries: Queries,
-    push_slots: Arc<Semaphore>,
-    scan_slots: Arc<Semaphore>,
+    push_slots: Slots,
+    scan_slots: Slots,
+}
+
+/// The limit on one kind of query. A single user may take all of it, as applications that share an
+/// account do. While one has more than three quarters, the others get a reserve of one quarter more.
+struct Slots {
+    limit: usize,
+    common: Arc<Semaphore>,
+    reserve: Arc<Semaphore>,
+}
+
+impl Slots {
+    fn new(limit: usize) -> Slots {
+        let [common, reserve] = [limit, limit / 4].map(|count| Arc::new(Semaphore::new(count)));
+        Slots { limit, common, reserve }
+    }
 }
 
 /// Keeps a query listed, and counted against its limit, until it is dropped.
@@ -56,7 +72,7 @@ pub(crate) enum QueryKind {
 
 impl TransientQueries {
     pub(crate) fn new(settings: &Settings) -> TransientQueries {
-        let slots = |name| Arc::new(Semaphore::new(settings.size(name)));
+        let slots = |name| Slots::new(settings.size(name));
         TransientQueries {
             queries: Queries::default(),
             push_slots: slots("max.push.queries"),
@@ -66,6 +82,25 @@ impl TransientQueries {
 
     pub(crate) fn count(&self) -> usize {
         lock(&self.queries).len()
+    }
+
+    fn try_acquire(
+        &self,
+        slots: &Slots,
+        kind: QueryKind,
+        user: &str,
+    ) -> Option<OwnedSemaphorePermit> {
+        if let Ok(slot) = Arc::clone(&slots.common).try_acquire_owned() {
+            return Some(slot);
+        }
+
+        let queries = lock(&self.queries);
+        let mut counts = BTreeMap::<&str, usize>::new();
+        for query in queries.values().filter(|it| it.kind == kind && it.user != user) {
+            *counts.entry(&query.user).or_default() += 1;
+        }
+        counts.values().find(|count| 4 * **count > 3 * slots.limit)?;
+        Arc::clone(&slots.reserve).try_acquire_owned().ok()
     }
 
     pub(crate) async fn admit(
@@ -90,18 +125,21 @@ impl TransientQueries {
         let slot = match kind {
             QueryKind::Lookup => None,
             QueryKind::Push => {
-                let slot = Arc::clone(&self.push_slots).try_acquire_owned();
-                Some(slot.map_err(|_| {
+                let slot = self.try_acquire(&self.push_slots, kind, call.caller.name());
+                Some(slot.ok_or_else(|| {
                     refusal(TOO_MANY_PUSH_QUERIES, "push queries", "max.push.queries")
                 })?)
             }
             QueryKind::Scan => {
-                let slot = tokio::time::timeout(
-                    QUEUE_TIMEOUT,
-                    Arc::clone(&self.scan_slots).acquire_owned(),
-                )
-                .await;
-                Some(slot.ok().and_then(|it| it.ok()).ok_or_else(|| {
+                let mut slot = self.try_acquire(&self.scan_slots, kind, call.caller.name());
+                if slot.is_none() {
+                    let queued = Arc::clone(&self.scan_slots.common).acquire_owned();
+                    slot = tokio::time::timeout(QUEUE_TIMEOUT, queued)
+                        .await
+                        .ok()
+                        .and_then(|it| it.ok());
+                }
+                Some(slot.ok_or_else(|| {
                     refusal(TOO_MANY_REQUESTS, "history queries", "max.history.queries")
                 })?)
             }
@@ -113,6 +151,7 @@ impl TransientQueries {
             statement: statement.to_owned(),
             is_push: kind == QueryKind::Push,
             skipped_records: Arc::clone(skipped_records),
+            kind,
             user,
             cancel: cancel.clone(),
         };

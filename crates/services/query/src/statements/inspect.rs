@@ -215,6 +215,7 @@ fn plan_description(query: &PersistentQuery) -> QueryDescription {
 
 fn query_description(
     call: &Call,
+    state: &State,
     query: &PersistentQuery,
     running: &RunningQuery,
 ) -> QueryDescription {
@@ -232,6 +233,10 @@ fn query_description(
             guarantee: running.guarantee,
             lag: running.lag,
             created_by: running.created_by.clone(),
+            owner_groups_confirmed_ms: state
+                .owners
+                .of_query(&query.id, &running.created_by)
+                .and_then(|owner| owner.groups_issued_ms),
         }),
         ..plan_description(query)
     }
@@ -244,7 +249,7 @@ async fn queries(call: &Call, state: &State, extended: bool) -> Result<Entity> {
         let descriptions: Vec<_> = queries
             .iter()
             .zip(&running)
-            .map(|(query, it)| query_description(call, query, it))
+            .map(|(query, it)| query_description(call, state, query, it))
             .collect();
         return Ok(Entity::QueryDescriptions { query_descriptions: descriptions });
     }
@@ -468,7 +473,7 @@ pub(super) async fn visible_query<'a>(
 pub(super) async fn explain_query(call: &Call, state: &State, id: &str) -> Result<Entity> {
     let query = visible_query(call, state, id).await?;
     let running = with_lag(call, state, &[query]).await;
-    let mut description = query_description(call, query, &running[0]);
+    let mut description = query_description(call, state, query, &running[0]);
 
     let application = state.application(&query.id);
     let offsets = tokio::time::timeout(WARNINGS_TIMEOUT, committed(&call.server, &application));

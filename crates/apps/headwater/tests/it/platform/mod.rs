@@ -8,6 +8,7 @@ mod earlier_releases;
 mod failover;
 mod query_rights;
 mod report;
+mod revocation;
 mod routes;
 mod subject_access;
 mod token_groups;
@@ -155,6 +156,9 @@ impl Platform {
         socket.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
         let mut stream = Connector::connect_blocking(&terms, "127.0.0.1", socket).unwrap();
         let media_type = match path {
+            _ if body.contains(r#""value_schema":"#) && path.starts_with("/rest/") => {
+                "vnd.kafka.avro.v2+json"
+            }
             _ if path.starts_with("/rest/topics") => "vnd.kafka.json.v2+json",
             _ => "json",
         };
@@ -169,9 +173,13 @@ impl Platform {
 
     /// Sends an HTTP request as `user`, and returns the response text from the status code on.
     fn request(&self, user: &str, request: &str) -> String {
+        self.request_with(&self.authorization(user), request)
+    }
+
+    fn request_with(&self, header: &str, request: &str) -> String {
         let mut response = Vec::new();
         // Ignore read errors, because the server may close the connection without a TLS alert.
-        let _ = self.open(&self.authorization(user), request).read_to_end(&mut response);
+        let _ = self.open(header, request).read_to_end(&mut response);
         String::from_utf8_lossy(&response).trim_start_matches("HTTP/1.1 ").to_owned()
     }
 

@@ -15,7 +15,8 @@ use crate::living::Home;
 
 const PACKAGE: &str = "org.apache.kafka.common.security.oauthbearer";
 
-fn start() -> Platform {
+/// The options of `start` with which a node accepts unsigned tokens.
+pub(super) fn token_options() -> String {
     let overrides = [
         // The OIDC settings enable OAUTHBEARER. No request goes to these URLs.
         "headwater.services.oidc.issuer.url=https://provider.invalid",
@@ -28,7 +29,7 @@ fn start() -> Platform {
         "offsets.topic.num.partitions=1",
         "delegation.token.secret.key=secret",
     ];
-    Platform::start(&format!("--cluster 3 --override {}", overrides.join(" --override ")))
+    format!("--override {}", overrides.join(" --override "))
 }
 
 /// Sends a request as the user `ann`, with an OAUTHBEARER token whose `groups` claim is `groups`.
@@ -58,7 +59,7 @@ fn call<R: Request>(
 
 #[test]
 fn groups_apply_to_forwarded_requests_and_to_regular_expressions() {
-    let platform = start();
+    let platform = Platform::start(&format!("--cluster 3 {}", token_options()));
     platform.ok("kafka-acls --add --deny-principal Group:interns --operation All --topic hr \
                  --resource-pattern-type prefixed");
     platform.ok("kafka-acls --add --allow-principal Group:ops --operation All --topic * --group *");
