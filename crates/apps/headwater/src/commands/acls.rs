@@ -174,6 +174,27 @@ fn summary(AclBinding { pattern, entry }: &AclBinding) -> String {
     )
 }
 
+pub(super) fn warn_of_unmatched(acls: &[AclBinding]) {
+    for warning in BTreeSet::from_iter(acls.iter().filter_map(why_unmatched)) {
+        eprintln!("Warning: {warning}");
+    }
+}
+
+/// Why an ACL that the broker accepts applies to no request.
+fn why_unmatched(AclBinding { pattern, entry }: &AclBinding) -> Option<String> {
+    let (kind, name) = entry.principal.split_once(':')?;
+    let is_misspelled = |known: &&str| kind != *known && kind.eq_ignore_ascii_case(known);
+    if let Some(known) = ["User", "Group"].into_iter().find(is_misspelled) {
+        let name = name.escape_debug();
+        return Some(format!("an ACL for {kind}:{name} matches no client. Write {known}:{name}."));
+    }
+
+    // Other characters that no topic has are used for subjects, as in `common/money.proto`.
+    let name = &pattern.name;
+    (pattern.resource_type == AclResourceType::Topic && name.contains(','))
+        .then(|| format!("an ACL on {name:?} matches no topic. Repeat --topic for each name."))
+}
+
 async fn create(
     admin: &Admin,
     acls: Vec<AclBinding>,
@@ -190,6 +211,8 @@ async fn create(
             pattern.name
         )));
     }
+
+    warn_of_unmatched(&acls);
     let created = admin.create_acls(acls).await?.into_iter();
     let created = created.map(|(acl, outcome)| {
         (summary(&acl), outcome.map_err(|error| Failure::about(summary(&acl), error)))

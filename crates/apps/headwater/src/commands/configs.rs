@@ -89,6 +89,15 @@ impl ConfigArguments {
         Ok(ExitCode::SUCCESS)
     }
 
+    /// Fails if the broker would refuse these changes of a topic.
+    pub async fn validate_for_topic(&self, admin: &Admin) -> Result<(), Failure> {
+        let resource = ConfigResource::new(ResourceType::Topic, &self.name);
+        let outcomes =
+            admin.incremental_alter_configs(vec![(resource, self.changes())], true).await;
+        let outcome = outcomes.into_iter().try_for_each(|(_, outcome)| outcome);
+        outcome.map_err(|error| about_topic(&self.name, &error))
+    }
+
     pub fn has_changes(&self) -> bool {
         !self.changes().is_empty()
     }

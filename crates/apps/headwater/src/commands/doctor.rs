@@ -81,6 +81,7 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
         if !arguments.skip_services {
             service_groups = list_service_groups(&admin).await;
         }
+        super::acls::warn_of_unmatched(&super::acls::list(&admin, None).await.unwrap_or_default());
         admin.close();
 
         facts.add_certificates(&ClientConfig::from_properties(&given)?.0)?;

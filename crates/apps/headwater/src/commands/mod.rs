@@ -80,7 +80,7 @@ impl Cli {
     pub fn read() -> Self {
         let words = Vec::from_iter(std::env::args_os());
         let mut cli = Self::from_words(&words)
-            .or_else(|error| Self::with_verb_as_group(&words, error))
+            .or_else(|error| Self::with_verb_as_name(&words, error))
             .unwrap_or_else(|error| error.exit());
 
         if let Command::Start(arguments) = &mut cli.command {
@@ -102,23 +102,29 @@ impl Cli {
         Self::from_arg_matches(&Self::definition().try_get_matches_from(words)?)
     }
 
-    /// Parses a command line such as `groups config`, whose subcommand lacks its argument, as
-    /// `groups --group=config`. Returns `error` for any other command line.
-    fn with_verb_as_group(words: &[OsString], error: clap::Error) -> Result<Self, clap::Error> {
-        if error.kind() != clap::error::ErrorKind::MissingRequiredArgument {
-            return Err(error);
-        }
+    /// Parses a command line such as `groups config` or `connectors repair`, whose subcommand lacks
+    /// its argument, with that word as the name of a group or a connector. The same goes for
+    /// `groups help`. Returns `error` for any other command line.
+    fn with_verb_as_name(words: &[OsString], error: clap::Error) -> Result<Self, clap::Error> {
+        let lacks_argument = error.kind() == clap::error::ErrorKind::MissingRequiredArgument;
+        let command = words.iter().position(|word| word == "groups" || word == "connectors");
 
-        for (index, word) in words.iter().enumerate() {
-            let mut rewritten = words.to_vec();
-            rewritten[index] = format!("--group={}", word.display()).into();
-            if let Ok(mut cli) = Self::from_words(&rewritten)
-                && let Command::Groups(arguments) = &mut cli.command
-                && arguments.command.is_none()
-            {
-                arguments.usage_error = Some(error);
-                return Ok(cli);
+        for (index, word) in words.iter().enumerate().skip(command.unwrap_or(words.len()) + 1) {
+            if !lacks_argument && word != "help" {
+                continue;
             }
+
+            // After `--`, the word is a name.
+            let rewritten = [&words[..index], &words[index + 1..], &["--".into(), word.clone()]];
+            let Ok(mut cli) = Self::from_words(&rewritten.concat()) else { continue };
+            match &mut cli.command {
+                Command::Groups(it) if it.command.is_none() => it.usage_error = Some(error),
+                Command::Connectors(it) if it.command.is_none() && lacks_argument => {
+                    it.usage_error = Some(error);
+                }
+                _ => continue,
+            }
+            return Ok(cli);
         }
         Err(error)
     }

@@ -126,6 +126,10 @@ async fn execute(
         TopicsCommand::List { all } => list(&admin, server, *all, format).await,
         TopicsCommand::Config { config, partitions } => {
             if let Some(total) = *partitions {
+                // Partitions cannot be removed again.
+                if config.has_changes() {
+                    config.validate_for_topic(&admin).await?;
+                }
                 add_partitions(&admin, &config.name, total).await?;
                 if !config.has_changes() {
                     let outcome = std::iter::once((config.name.clone(), Ok(())));

@@ -44,6 +44,10 @@ pub struct ConnectorsArguments {
     /// Without one, the connectors are listed.
     #[command(subcommand)]
     pub command: Option<ConnectorsCommand>,
+    /// Set if the connector's name is also a subcommand that lacks its argument. The error is
+    /// reported unless there is such a connector.
+    #[arg(skip)]
+    pub usage_error: Option<clap::Error>,
 }
 
 #[derive(Debug, clap::Subcommand)]
@@ -124,6 +128,13 @@ pub enum ConnectorsCommand {
 }
 
 pub fn run(arguments: &ConnectorsArguments) -> Result<ExitCode, Failure> {
+    match (execute(arguments), &arguments.usage_error) {
+        (Err(_), Some(error)) => error.exit(),
+        (outcome, _) => outcome,
+    }
+}
+
+fn execute(arguments: &ConnectorsArguments) -> Result<ExitCode, Failure> {
     refuse_name_before_verb(arguments.name.as_ref(), arguments.command.is_some())?;
 
     let implied = arguments

@@ -272,8 +272,10 @@ impl Reader<'_> {
 
         self.selection.warn_if_nothing_matched();
 
-        // `produce --schema` reads decoded values, but skips empty lines.
-        if self.arguments.decode && self.tombstones > 0 {
+        // `produce --schema` reads decoded values, but skips empty lines. After a key, `produce`
+        // reads an empty value.
+        let is_keyed_copy = self.arguments.keys && !io::stdout().is_terminal();
+        if (self.arguments.decode || is_keyed_copy) && self.tombstones > 0 {
             eprintln!(
                 "Warning: tombstones are shown without a value ({} of the records), so this output \
                  cannot restore them. --format json keeps them.",

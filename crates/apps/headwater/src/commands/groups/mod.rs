@@ -53,8 +53,8 @@ pub struct GroupsArguments {
     pub all: bool,
     #[command(subcommand)]
     pub command: Option<GroupsCommand>,
-    /// Set if the group's name is also a subcommand that lacks its argument. The error is reported
-    /// if there is no such group.
+    /// Set if the group's name is `help`, or a subcommand that lacks its argument. The help or the
+    /// error is shown unless there is such a group.
     #[arg(skip)]
     pub usage_error: Option<clap::Error>,
 }
@@ -135,6 +135,13 @@ fn group_type(group: &ListedGroup) -> String {
 }
 
 pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
+    match (execute(arguments), &arguments.usage_error) {
+        (Err(_), Some(error)) => error.exit(),
+        (outcome, _) => outcome,
+    }
+}
+
+fn execute(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
     let named = arguments.group.as_ref().or(arguments.group_flag.as_ref());
     refuse_name_before_verb(named, arguments.command.is_some())?;
 
@@ -173,8 +180,14 @@ pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
             };
 
             let mut groups = read(&admin, named, new_consumer).await?;
-            if let Some(error) = arguments.usage_error.as_ref().filter(|_| groups.is_empty()) {
-                error.exit();
+
+            // If this showed that group instead, any user could change what other scripts list.
+            if matches!(arguments.command, Some(GroupsCommand::List { .. }))
+                && groups.iter().any(|it| it.group.group_id == "list")
+            {
+                eprintln!(
+                    "These are all groups. `headwater groups --group list` shows the group list."
+                );
             }
 
             if matches!(format, OutputFormat::Text) && !std::io::stdout().is_terminal() {

@@ -150,3 +150,33 @@ fn a_protected_group_does_not_fail_the_listing() {
     platform.prints("groups --command-config ann", true, "group _headwater-sql-q is omitted");
     platform.prints("groups --command-config ann", true, "billing");
 }
+
+#[test]
+fn a_request_without_its_intended_effect_says_why() {
+    let platform = Platform::start("--topic hr");
+    let says =
+        |line: &str, text: &str| crate::membership::says(&platform.run(line, b"").1, &[text]);
+
+    says("acls create tmp all --deny --topic hr,pay", "matches no topic");
+    says("acls create user:tmp all --deny --topic hr", "Write User:tmp");
+    says("doctor --interval-s 0 --skip-services", "matches no topic");
+    assert!(!platform.ok("acls create Group:ops read --topic * --group a,b").contains("Warning"));
+
+    platform.add_user("ann", &["--operation Read --topic hr"]);
+    for line in ["consume hr --group g", "groups reset g --to earliest"] {
+        says(&format!("{line} --command-config ann"), "Group authorization failed");
+    }
+
+    says("topics config hr --partitions 2 retention.ms=soon", "retention.ms");
+    assert!(!platform.ok("topics describe hr --format json").contains(r#""partition":1"#));
+
+    platform.expect(200, "admin", r#"POST /rest/topics/hr {"records": [{"key": 1}]}"#);
+    says("consume hr --keys", "cannot restore them");
+
+    let decimal = r#"{"type": "bytes", "logicalType": "decimal", "precision": 18, "scale": 2}"#;
+    for (value, warns) in [("19.99", false), ("\"19.99\"", true)] {
+        let body = format!(r#"{{"value_schema": {decimal:?}, "records": [{{"value": {value}}}]}}"#);
+        let response = platform.expect(200, "admin", &format!("POST /rest/topics/hr {body}"));
+        assert_eq!(response.contains("warning: 299"), warns, "{response}");
+    }
+}

@@ -1,9 +1,9 @@
-//! Tests that the commands, settings and ACLs in the manual of release 0.1.2 still work.
+//! Tests that the commands, settings and ACLs in the manuals of earlier releases still work.
 
 use headwater_testkit::wait_until;
 use serde_json::json;
 
-use super::{Platform, register};
+use super::{Platform, create_file_sink, register};
 use crate::membership::says;
 
 const BACKUP_ACLS: [&str; 2] = [
@@ -26,6 +26,31 @@ fn a_group_may_have_the_name_of_a_subcommand() {
     }
 
     says(&platform.ok("groups delete config"), &["Deleted group config"]);
+
+    says(&platform.ok("groups help"), &["Usage:"]);
+    platform.ok("consume orders --group help");
+    platform.ok("consume orders --group list");
+    for options in ["", " --format json"] {
+        let shown = platform.ok(&format!("groups help{options}"));
+        assert_eq!(shown, platform.ok(&format!("groups --group help{options}")));
+    }
+    for line in ["help groups", "groups --help", "groups help reset"] {
+        says(&platform.ok(line), &["Usage:"]);
+    }
+    says(&platform.ok("groups list"), &["describe", "groups --group list"]);
+}
+
+#[test]
+fn a_connector_may_have_the_name_of_a_subcommand() {
+    let platform = Platform::start("--topic orders");
+    for name in ["repair", "acknowledge"] {
+        let line = format!("connectors {name}");
+        assert_eq!(platform.home.headwater(&line).output().unwrap().status.code(), Some(2));
+
+        let create = create_file_sink("orders").replace("/file/", &format!("/{name}/"));
+        platform.expect(201, "admin", &create);
+        wait_until("the status", || platform.run(&line, b"").1.to_lowercase().contains("running"));
+    }
 }
 
 #[test]
