@@ -33,7 +33,7 @@ pub const HOST_SETTINGS: &[Definition] = &[
     list("basic.mechanisms", is("SCRAM-SHA-512,SCRAM-SHA-256,PLAIN")).list_of(&["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"])
         .doc("The SASL mechanisms with which Basic credentials are tried at the broker, in order."),
     text("bearer.sub.claim.name", is("sub")).doc("The claim of a token that names its principal, as on the brokers."),
-    text("bearer.groups.claim.name", NULL).doc("The claim of a token that lists its groups, as on the brokers. It is only displayed."),
+    text("bearer.groups.claim.name", NULL).doc("The claim of a token that lists its groups, as on the brokers. The registry and SQL apply the ACLs of these groups."),
     text("oidc.issuer.url", NULL).doc("The OpenID provider for single sign-on to the console."),
     text("oidc.console.url", NULL).doc("The URL at which browsers reach the console."),
     text("oidc.client.id", NULL).doc("The console's client id at the provider."),
