@@ -1,11 +1,14 @@
 //! Statements as the parser returns them. Names without quotes are in upper case, except those of
 //! topics, variables and queries.
 
+pub(crate) mod view;
+
 use serde::{Deserialize, Serialize};
 
 use crate::error::Position;
 use crate::source::{ColumnRole, SourceKind};
 use crate::types::Type;
+pub use view::ViewDefinition;
 
 /// A parsed SQL statement. [`Planner::plan`](crate::Planner::plan) handles the variants up to and
 /// including `Select`; the others need no planning.
@@ -27,6 +30,8 @@ pub enum Statement {
         name: Name,
         if_exists: bool,
         delete_topic: bool,
+        /// Whether the statement is DROP MATERIALIZED VIEW.
+        is_view: bool,
     },
     Alter {
         kind: SourceKind,
@@ -113,6 +118,9 @@ impl Statement {
     /// The streams, tables and topics whose columns the statement refers to.
     pub fn relations(&self) -> Vec<&Name> {
         let (target, query) = match self {
+            Statement::Create(Create { view: Some(view), .. }) => {
+                return view.inputs.iter().collect();
+            }
             Statement::Create(create) => {
                 (create.or_replace.then_some(&create.name), create.query.as_deref())
             }
@@ -136,6 +144,7 @@ impl Statement {
 pub enum Listing {
     Streams,
     Tables,
+    Views,
     Topics,
     AllTopics,
     Queries,
@@ -159,7 +168,7 @@ pub struct Name {
 /// The entries of a WITH clause, with their names in upper case.
 pub type Properties = Vec<(Name, Literal)>;
 
-/// CREATE STREAM or TABLE, plain or AS SELECT.
+/// CREATE STREAM or TABLE, plain or AS SELECT, and CREATE MATERIALIZED VIEW.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Create {
     pub kind: SourceKind,
@@ -171,6 +180,7 @@ pub struct Create {
     pub columns: Vec<ColumnDefinition>,
     pub properties: Properties,
     pub query: Option<Box<Query>>,
+    pub view: Option<Box<ViewDefinition>>,
 }
 
 #[derive(Clone, Debug, PartialEq)]

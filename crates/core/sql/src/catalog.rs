@@ -208,7 +208,9 @@ impl Catalog {
                 drop(Arc::make_mut(&mut self.types).insert(name.clone(), ty.clone()))
             }
             Change::DropType(name) => drop(Arc::make_mut(&mut self.types).remove(name)),
-            Change::Terminate(id) => self.queries.retain(|_, query| !is_chosen(id, query)),
+            Change::Terminate(id) => {
+                self.queries.retain(|_, query| !is_chosen(id, query) || query.plan.is_view())
+            }
             Change::SetPaused(id, paused) => {
                 self.queries
                     .values_mut()
@@ -260,6 +262,9 @@ impl Catalog {
                 "There is no type {name}.{}",
                 suggestion(name, self.types.keys().map(String::as_str))
             )),
+            Change::Terminate(Some(id)) if self.query(id).is_some_and(|it| it.plan.is_view()) => {
+                refuse(format!("{id} keeps a materialized view and ends when that is dropped."))
+            }
             Change::Terminate(Some(id)) | Change::SetPaused(Some(id), _) => {
                 match self.queries.get(id) {
                     None => refuse(format!(

@@ -186,7 +186,7 @@ impl Plan {
             Step::Aggregate(it) => can_reorder || !it.of_table && !is_mixed,
             // Numbered rows pass another repartition, which keeps only the order of each key.
             Step::Rank(_) => !steps[index + 1..].iter().any(|later| later.groups()),
-            Step::RepartitionTable(_) => false,
+            Step::RepartitionTable(_) | Step::View(_) => false,
             _ => true,
         })
     }

@@ -17,6 +17,11 @@ use crate::types::Type;
 pub use crate::value::Outcome;
 use crate::value::Value;
 
+/// The names under which the plans of materialized views call functions and operators.
+pub fn of_views() -> impl Iterator<Item = &'static str> {
+    crate::expr::postgres::FUNCTIONS.iter().map(|function| function.name)
+}
+
 /// Evaluates the example in a SQL function's documentation, and returns the result as text. The
 /// rows of a table function are shown as an array.
 pub fn run_example(function: &Function, host: &Arc<dyn Host>) -> Result<String> {

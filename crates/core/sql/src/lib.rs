@@ -65,7 +65,8 @@ pub use record::{
     describe_bytes,
 };
 pub use runtime::{
-    Built, Decoded, InputDecoder, LeftOut, Next, ResultRow, Run, TableStore, WriteLimits,
+    Built, Decoded, InputDecoder, LeftOut, Next, ResultRow, Run, TableStore, ViewFailures,
+    WriteLimits,
 };
 pub use source::{Column, ColumnRole, KeyWindow, Source, SourceKind, TimestampColumn};
 pub use types::{Field, Type};

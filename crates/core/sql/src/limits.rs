@@ -43,3 +43,13 @@ pub const MAX_KEY_BYTES: usize = 65_000;
 pub const SAMPLE_RECORDS: usize = 200;
 /// The highest ROW_NUMBER that a continuous query can keep. One update can move that many rows.
 pub const MAX_ROW_NUMBER: u64 = 1_000;
+/// The maximum nesting of a view's expressions, joins and subqueries together.
+pub const MAX_VIEW_NESTING: usize = 64;
+/// The maximum number of operators in the plan of a view. A record passes them recursively.
+pub const MAX_VIEW_OPERATORS: usize = 128;
+/// The maximum size of a row at any step of a view.
+pub const MAX_VIEW_ROW_BYTES: usize = 1 << 20;
+/// The maximum size of the values by which a view joins, groups or sorts one row.
+pub const MAX_VIEW_KEY_BYTES: usize = 64_000;
+/// The maximum size of the rows that one input record changes in one join of a view.
+pub const MAX_FAN_OUT_BYTES: usize = 256 << 20;

@@ -7,6 +7,7 @@
 
 mod compared;
 mod rank;
+pub(crate) mod view;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -25,8 +26,9 @@ pub(crate) use rank::Rank;
 /// The format version of stored catalog changes and their query plans. It is increased when a
 /// release starts writing entries that an earlier release could parse but would misinterpret.
 ///
-/// Version 2 is that of a command with a plan of format 3. All other commands still have version 1.
-pub const PLAN_VERSION: u32 = 2;
+/// Version 2 is that of a command with a plan of format 3, and version 3 creates a view.
+/// All other commands still have version 1.
+pub const PLAN_VERSION: u32 = 3;
 
 /// The plan of a persistent query. `Display` explains it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -138,6 +140,7 @@ pub(crate) enum Step {
     Rank(Rank),
     /// Stores the table of a subquery again, partitioned by another encoding of its key.
     RepartitionTable(KeyEncoding),
+    View(Box<view::View>),
 }
 
 /// The serialization of a key in state stores and repartition topics. The hash of the serialized
@@ -228,7 +231,13 @@ impl Aggregate {
 impl Plan {
     /// The lowest [`PLAN_VERSION`] that a server needs for this plan.
     pub(crate) fn version(&self) -> u32 {
-        if self.options.source_order { 2 } else { 1 }
+        if self.is_view() {
+            3
+        } else if self.options.source_order {
+            2
+        } else {
+            1
+        }
     }
 
     /// Whether the query uses event-time watermarks; false if it was first created with plan
@@ -266,6 +275,7 @@ impl Plan {
                     | Step::Join(_)
                     | Step::Aggregate(_)
                     | Step::Rank(_)
+                    | Step::View(_)
             )
         })
     }
@@ -365,15 +375,16 @@ impl Pipeline {
     /// it would have a key once for each partition that has it.
     pub fn keyed_sources(&self, includes_tables: bool) -> impl Iterator<Item = &Source> {
         let is_keyed = self.first_keyed_step().is_some()
-            || includes_tables && self.source.kind == SourceKind::Table;
+            || includes_tables && self.source.kind == SourceKind::Table && self.view().is_none();
         let keyed = self.all().filter(move |it| is_keyed && !it.starts_with_repartition());
         keyed.map(|it| &it.source).filter(|source| source.window.is_none())
     }
 
-    /// Iterates over this pipeline and the right input of each of its joins. Right inputs contain
-    /// no joins, so no recursion is needed.
+    /// Iterates over this pipeline and the right input of each of its joins, or a view's other
+    /// inputs. Those contain no joins, so no recursion is needed.
     pub fn all(&self) -> impl Iterator<Item = &Pipeline> {
-        [self].into_iter().chain(self.joins().map(|join| &join.right))
+        let of_view = self.view().into_iter().flat_map(|view| &view.other_inputs);
+        [self].into_iter().chain(self.joins().map(|join| &join.right)).chain(of_view)
     }
 
     pub fn explain(&self, f: &mut fmt::Formatter<'_>, indent: &str) -> fmt::Result {
@@ -422,6 +433,7 @@ impl Pipeline {
                         joined(&aggregate.keys, ", ")
                     )?;
                 }
+                Step::View(view) => view.explain(f, self)?,
                 Step::Rank(rank) => writeln!(f, "{rank}")?,
                 Step::RepartitionTable(_) => writeln!(f, "Repartition the table by its key")?,
                 Step::Project(columns) => writeln!(f, "Select {}", joined(columns, ", "))?,

@@ -34,6 +34,9 @@ pub struct Source {
     pub window: Option<KeyWindow>,
     pub timestamp: Option<TimestampColumn>,
     pub read_only: bool,
+    /// Whether the table is a materialized view. Its key is then no column of its query.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_view: bool,
     /// The statement that created the stream or table.
     pub statement: String,
 }
@@ -110,6 +113,7 @@ impl Source {
             window: None,
             timestamp: None,
             read_only: true,
+            is_view: false,
             statement: String::new(),
         }
     }
@@ -121,6 +125,17 @@ impl Source {
 
     pub fn format(&self, part: Part) -> &FormatSpec {
         if part == Part::Key { &self.key_format } else { &self.value_format }
+    }
+
+    /// The definition with which a query writes the topic. A view writes timestamps as text.
+    pub(crate) fn as_written(&self) -> Source {
+        let mut written = self.clone();
+        for column in
+            written.columns.iter_mut().filter(|it| self.is_view && it.ty == Type::Timestamp)
+        {
+            column.ty = Type::String;
+        }
+        written
     }
 
     /// The columns in the key or in the value.
@@ -148,6 +163,9 @@ impl Source {
     pub fn check_insertable(&self) -> Result<()> {
         let Source { kind, name, .. } = self;
         match self.window {
+            _ if self.is_view => {
+                Err(Error::new(format!("The view {name} changes only with its inputs.")))
+            }
             _ if self.read_only => Err(Error::new(format!(
                 "The {kind} {name} is read-only: it was created with SOURCE."
             ))),

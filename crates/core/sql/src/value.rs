@@ -36,7 +36,7 @@ pub enum Value {
     Date(i32),
     /// Milliseconds since midnight.
     Time(i32),
-    /// Milliseconds since 1970.
+    /// Milliseconds since 1970, or microseconds inside a materialized view.
     Timestamp(i64),
     Array(Arc<Vec<Value>>),
     Map(Arc<BTreeMap<Value, Value>>),

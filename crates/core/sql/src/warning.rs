@@ -43,6 +43,7 @@ codes! {
     IntegerOverflow = "integer-overflow", Damage;
     CollectionFull = "collection-full", Damage;
     RowLeftOut = "row-left-out", Damage;
+    RowNotComputed = "row-not-computed", Damage;
     UnavailableValue = "unavailable-value", Damage;
     ColumnRemoved = "column-removed", Damage;
     SourceReplaced = "source-replaced", Damage;

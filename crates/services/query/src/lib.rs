@@ -55,6 +55,7 @@ mod table_topics;
 mod topic_settings;
 mod transient;
 mod unusable;
+mod views;
 mod warnings;
 
 use std::sync::Arc;

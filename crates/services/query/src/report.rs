@@ -14,7 +14,7 @@ use crate::catalog::State;
 use crate::failure::Result;
 use crate::persistent::offsets::{committed, left_out, progress};
 use crate::persistent::{waits, warnings};
-use crate::server::Server;
+use crate::server::{Server, address};
 use crate::unusable::dead_letter_topic;
 
 const SERVICE: &str = "sql";
@@ -74,12 +74,7 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
     {
         let endpoints =
             group.into_iter().flat_map(|it| it.members).filter_map(|it| it.user_endpoint);
-        report.instances.extend(endpoints.map(|it| {
-            match it.host.contains(':') && !it.host.starts_with('[') {
-                true => format!("[{}]:{}", it.host, it.port),
-                false => format!("{}:{}", it.host, it.port),
-            }
-        }));
+        report.instances.extend(endpoints.map(|it| address(&it.host, it.port)));
     }
     Ok(())
 }
@@ -87,7 +82,7 @@ async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result
 /// The name under which a persistent query is reported: that of the stream or table that it
 /// creates. An INSERT INTO query uses its query id, because several can write to one stream.
 fn subject(query: &PersistentQuery) -> Subject {
-    let defines_sink = query.id.starts_with("CSAS_") || query.id.starts_with("CTAS_");
+    let defines_sink = ["CSAS_", "CTAS_", "CMV_"].iter().any(|it| query.id.starts_with(it));
     SubjectKind::Query.named(
         query.plan.sink.as_ref().filter(|_| defines_sink).map_or(&query.id, |sink| &sink.name),
     )

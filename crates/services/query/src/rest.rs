@@ -45,6 +45,7 @@ pub(crate) fn router(server: Arc<Server>) -> Router {
         .route("/script", post(script))
         .route("/names", get(async |call: Call| inspect::names(&call).await.map(Json)))
         .route("/queries", get(async |call: Call| inspect::running_queries(&call).await.map(Json)))
+        .route(crate::views::VERSION_PATH, get(async || Json(headwater_sql::PLAN_VERSION)))
         .route(pull::STORE_PATH, post(pull::serve))
         .route(pull::PAGE_PATH, post(pull::serve_page))
         .with_state(server)

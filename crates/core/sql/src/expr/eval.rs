@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::operators::{self, OverflowTest};
-use super::{Expr, Op};
+use super::{Expr, Op, postgres};
 use crate::ast::{Arithmetic, Comparison, Literal};
 use crate::builtins::{self, Body, Bound, Call};
 use crate::cast;
@@ -113,6 +113,11 @@ impl Program {
 
     pub fn all(exprs: &[Expr], host: &Arc<dyn Host>) -> Result<Vec<Program>> {
         exprs.iter().map(|expr| Program::new(expr, host)).collect()
+    }
+
+    /// The start of the expression, for messages.
+    pub fn text(&self) -> &str {
+        &self.text
     }
 
     /// Evaluates the expression on a row, and returns its value or the first error.
@@ -301,6 +306,13 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
         Op::Array => Kind::Array,
         Op::Map => Kind::Map,
         Op::Struct => Kind::Struct,
+        Op::Postgres(name) => {
+            let &postgres::Function { body, takes_nulls, .. } = postgres::find(name)
+                .ok_or_else(|| Error::new(format!("There is no function {name}.")))?;
+            let ty = expr.ty.clone();
+            let body: Bound = Box::new(move |args| body(args, &ty));
+            Kind::Call { body, takes_nulls, is_concatenation: false, overflows: None }
+        }
         Op::RowNumber { .. } => return Err(Error::new("ROW_NUMBER is not allowed here.")),
         Op::Call(name) => {
             let function = builtins::find(name)

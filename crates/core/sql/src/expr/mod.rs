@@ -7,6 +7,7 @@ mod coerce;
 pub(crate) mod differences;
 pub(crate) mod eval;
 mod operators;
+pub(crate) mod postgres;
 pub(crate) mod scope;
 
 use std::fmt;
@@ -61,6 +62,8 @@ pub(crate) enum Op {
     Struct,
     /// A call of any kind of function. A lambda argument is represented by its body.
     Call(String),
+    /// A function or operator of [`postgres::FUNCTIONS`].
+    Postgres(String),
     /// ROW_NUMBER, with the arguments of [`ExprKind::RowNumber`](crate::ast::ExprKind::RowNumber).
     /// The planner replaces it by a column.
     RowNumber {
@@ -250,9 +253,13 @@ impl fmt::Display for Expr {
             Op::Cast => write!(f, "CAST({} AS {})", args[0], self.ty),
             Op::Array => write!(f, "ARRAY[{}]", joined(args, ", ")),
             Op::Map | Op::Struct => write!(f, "{}({})", self.ty.base_name(), joined(args, ", ")),
+            Op::Postgres(name) if name == "CAST" => write!(f, "CAST({} AS {})", args[0], self.ty),
+            Op::Postgres(name) if !name.starts_with(char::is_alphabetic) => {
+                write!(f, "({})", joined(args, &format!(" {name} ")))
+            }
             Op::RowNumber { .. } => f.write_str("ROW_NUMBER()"),
             Op::Call(name) if name == "COUNT" && args.is_empty() => f.write_str("COUNT(*)"),
-            Op::Call(name) => write!(f, "{name}({})", joined(args, ", ")),
+            Op::Call(name) | Op::Postgres(name) => write!(f, "{name}({})", joined(args, ", ")),
         }
     }
 }

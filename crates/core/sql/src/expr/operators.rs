@@ -131,7 +131,7 @@ pub(super) fn overflow_test(function: &str) -> Option<OverflowTest> {
 }
 
 /// The quotient, cut off after `scale` digits.
-fn divide(dividend: &BigDecimal, divisor: &BigDecimal, scale: i64) -> BigDecimal {
+pub(super) fn divide(dividend: &BigDecimal, divisor: &BigDecimal, scale: i64) -> BigDecimal {
     let (divisor, divisor_scale): (BigInt, i64) = divisor.as_bigint_and_exponent();
     let (dividend, _) = dividend.with_scale(scale + divisor_scale).into_bigint_and_scale();
     BigDecimal::new(dividend / divisor, scale)

@@ -18,6 +18,7 @@ mod json_scanner;
 pub(crate) mod json_schema;
 pub(crate) mod kafka;
 pub(crate) mod logical;
+pub(crate) mod microseconds;
 mod narrowing;
 pub(crate) mod path;
 pub(crate) mod precision;

@@ -36,16 +36,21 @@ pub(crate) fn is_truncated(time: &Value, stored: &Value) -> bool {
         Value::Time(ms) => ms.into(),
         _ => return false,
     };
-    let has_remainder = |units: i64| {
-        let is_cut = |per_ms: &i64| units.div_euclid(*per_ms) == ms && units % per_ms != 0;
-        units != ms && [1_000, 1_000_000].iter().any(is_cut)
+    cut_nanoseconds(ms, stored) != 0
+}
+
+/// What `stored` has beyond the milliseconds that were read from it.
+pub(super) fn cut_nanoseconds(ms: i64, stored: &Value) -> i64 {
+    let remainder = |units: i64| {
+        let is_unit = |per_ms: &i64| units.div_euclid(*per_ms) == ms;
+        let per_ms = [1, 1_000, 1_000_000].into_iter().find(is_unit).unwrap_or(1);
+        units.rem_euclid(per_ms) * (1_000_000 / per_ms)
     };
 
-    let Value::String(text) = stored else { return stored.as_i64().is_some_and(has_remainder) };
-    match text.rsplit_once('.') {
-        Some((_, fraction)) => {
-            fraction.bytes().take_while(u8::is_ascii_digit).skip(3).any(|digit| digit != b'0')
-        }
-        None => text.parse().is_ok_and(has_remainder),
-    }
+    let Value::String(text) = stored else { return stored.as_i64().map_or(0, remainder) };
+    let Some((_, fraction)) = text.rsplit_once('.') else {
+        return text.parse().map_or(0, remainder);
+    };
+    let digits = fraction.bytes().take_while(u8::is_ascii_digit).chain(std::iter::repeat(b'0'));
+    digits.skip(3).take(6).fold(0, |nanos, digit| 10 * nanos + i64::from(digit - b'0'))
 }

@@ -13,6 +13,7 @@ mod standard;
 mod statement;
 mod subquery;
 mod types;
+mod view;
 
 use sqlparser::keywords::Keyword;
 use sqlparser::parser::Parser;

@@ -11,7 +11,7 @@ use crate::ast::{
 use crate::error::{Error, Result};
 use crate::limits::{MAX_SOURCES, MAX_WINDOWS_PER_RECORD};
 
-const JOINS: [(&str, JoinKind); 8] = [
+pub(super) const JOINS: [(&str, JoinKind); 8] = [
     ("JOIN", JoinKind::Inner),
     ("INNER JOIN", JoinKind::Inner),
     ("LEFT JOIN", JoinKind::Left),

@@ -35,9 +35,11 @@ const STATEMENTS: [(&str, Rule); 19] = [
 const KINDS: [(&str, SourceKind); 2] =
     [("STREAM", SourceKind::Stream), ("TABLE", SourceKind::Table)];
 
-const LISTINGS: [(&str, Listing); 13] = [
+const LISTINGS: [(&str, Listing); 15] = [
     ("STREAMS", Listing::Streams),
     ("TABLES", Listing::Tables),
+    ("VIEWS", Listing::Views),
+    ("MATERIALIZED VIEWS", Listing::Views),
     ("TOPICS", Listing::Topics),
     ("ALL TOPICS", Listing::AllTopics),
     ("QUERIES", Listing::Queries),
@@ -72,6 +74,11 @@ impl Cursor<'_, '_> {
     }
 
     fn create(&mut self) -> Result<Statement> {
+        if self.take("MATERIALIZED VIEW") {
+            return self.create_view();
+        }
+        self.refuse_other_views()?;
+
         if self.take("TYPE") {
             let if_not_exists = self.take("IF NOT EXISTS");
             let name = self.name()?;
@@ -120,12 +127,13 @@ impl Cursor<'_, '_> {
             columns,
             properties,
             query,
+            view: None,
         }))
     }
 
     /// Parses the name of a stream or table. Its characters are restricted, because it becomes part
     /// of topic names.
-    fn source_name(&mut self) -> Result<Name> {
+    pub(super) fn source_name(&mut self) -> Result<Name> {
         let name = self.name()?;
         let is_legal =
             |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
@@ -164,7 +172,7 @@ impl Cursor<'_, '_> {
         Ok(ColumnDefinition { name, ty, role })
     }
 
-    fn properties(&mut self) -> Result<Properties> {
+    pub(super) fn properties(&mut self) -> Result<Properties> {
         let property = |it: &mut Self| {
             let position = it.position();
             let text = it.spelling("the name of a property")?.to_uppercase();
@@ -198,13 +206,18 @@ impl Cursor<'_, '_> {
     }
 
     fn drop_statement(&mut self) -> Result<Statement> {
+        if self.take("MATERIALIZED VIEW") {
+            return self.drop_view();
+        }
+
         let what =
             self.choose(&["STREAM", "TABLE", "TYPE", "CONNECTOR"].map(|word| (word, word)))?;
         let if_exists = self.take("IF EXISTS");
         let name = self.name()?;
         Ok(match KINDS.iter().find(|(word, _)| *word == what) {
             Some(&(_, kind)) => {
-                Statement::Drop { kind, name, if_exists, delete_topic: self.take("DELETE TOPIC") }
+                let delete_topic = self.take("DELETE TOPIC");
+                Statement::Drop { kind, name, if_exists, delete_topic, is_view: false }
             }
             None if what == "TYPE" => Statement::DropType { name, if_exists },
             None => Statement::DropConnector { name, if_exists },

@@ -71,6 +71,7 @@ impl Planner<'_> {
             window: with.window()?,
             timestamp: with.timestamp()?,
             read_only: create.read_only,
+            is_view: false,
             statement: text.to_owned(),
         };
 

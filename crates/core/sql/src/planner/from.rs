@@ -239,6 +239,11 @@ impl Planner<'_> {
                 flow.scope.entries[..source.columns.len()]
                     .sort_by_cached_key(|it| (it.origin == Origin::Key, declared(it)));
             }
+            // A view's key is selected only by its name, unless the result has tombstones.
+            if source.is_view && mode == Mode::History {
+                let keys = flow.scope.entries.iter_mut().filter(|it| it.origin == Origin::Key);
+                keys.for_each(|key| key.origin = Origin::Record);
+            }
             return Ok(flow);
         };
 

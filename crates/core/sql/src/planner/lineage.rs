@@ -69,6 +69,7 @@ impl<'a> Lineage<'a> {
                     let right = self.of_pipeline(&join.right, joined.next().unwrap_or_default());
                     found.extend(right.iter().map(|index| index + join.left_width));
                 }
+                Step::View(_) => found.clear(),
                 _ => {}
             }
         }

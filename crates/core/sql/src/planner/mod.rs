@@ -21,6 +21,7 @@ mod sink;
 mod undeclared;
 mod usage;
 mod using;
+mod view;
 pub(crate) mod volatile;
 mod warnings;
 
@@ -108,6 +109,8 @@ pub struct Insert {
 impl Planner<'_> {
     /// Plans a statement. `text` is its SQL text, which the catalog stores.
     pub fn plan(&self, statement: &Statement, text: &str) -> Result<Planned> {
+        self.check_use_of_view(statement)?;
+
         let id = |id: &Option<String>| {
             id.as_ref().map(|id| self.catalog.query(id).map_or(id, |query| &query.id).clone())
         };
@@ -123,6 +126,7 @@ impl Planner<'_> {
                     (Some(Source { kind, name, .. }), _) if create.if_not_exists => {
                         return Ok(Planned::Nothing(format!("The {kind} {name} exists already.")));
                     }
+                    _ if let Some(view) = &create.view => self.create_view(create, view, text),
                     (_, Some(query)) => self.create_or_replace_as(create, query, text),
                     (_, None) => self.create(create, text),
                 }

@@ -158,6 +158,7 @@ impl Planner<'_> {
             window: shaped.flow.window,
             timestamp: with.timestamp()?,
             read_only: false,
+            is_view: false,
             statement: text.to_owned(),
         };
 
@@ -253,7 +254,7 @@ impl Planner<'_> {
 
     /// Derives the key or value schema to register for a query's output topic. If the statement
     /// names an existing schema instead, checks that this schema can represent the output columns.
-    fn sink_schema(
+    pub(super) fn sink_schema(
         &self,
         sink: &Source,
         part: Part,

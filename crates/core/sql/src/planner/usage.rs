@@ -13,9 +13,11 @@ fn columns_read_by(step: &Step) -> Vec<usize> {
         Step::Repartition { keys, .. } => keys.iter().flatten().collect(),
         // Any condition that filters a table also appears in the later filter step, and the other
         // steps read the result of a projection.
-        Step::ToTable | Step::ToFilteredTable(_) | Step::Rank(_) | Step::RepartitionTable(_) => {
-            Vec::new()
-        }
+        Step::View(_)
+        | Step::ToTable
+        | Step::ToFilteredTable(_)
+        | Step::Rank(_)
+        | Step::RepartitionTable(_) => Vec::new(),
         Step::Join(join) => {
             let condition = match &join.method {
                 JoinMethod::InMemory { condition, .. } => condition.as_ref(),

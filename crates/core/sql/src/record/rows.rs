@@ -20,7 +20,7 @@ use crate::format::registry::Model;
 use crate::format::resolution::SchemaNode;
 use crate::format::{
     Format, FormatSpec, JsonStyle, WriterSchema, delimited, derive_schema, find_field, kafka,
-    logical, precision, subject, write_json,
+    logical, microseconds, precision, subject, write_json,
 };
 use crate::host::Host;
 use crate::types::{Field, Type};
@@ -48,6 +48,8 @@ pub(crate) struct RowReader {
     compared_times: Option<Box<ComparedTimes>>,
     /// Whether another reader decodes the same records, and counts their warnings.
     is_quiet: bool,
+    /// Whether timestamps are read as [`microseconds`], for a materialized view.
+    pub keeps_microseconds: bool,
 }
 
 /// The times that a query uses as keys or sort values.
@@ -85,6 +87,7 @@ impl RowReader {
             texts: Vec::new(),
             compared_times: None,
             is_quiet: false,
+            keeps_microseconds: false,
             capacity: columns.len(),
             fit: if spec.sampled { Fit::Sampled } else { Fit::Declared },
             columns,
@@ -162,14 +165,23 @@ impl RowReader {
         Ok(())
     }
 
-    fn check_compared_times(&self, field: topology::Field<'_>, bytes: &[u8], row: &[Value]) {
-        let Some(ComparedTimes { paths, reader }) = self.compared_times.as_deref() else { return };
-        let Ok(stored) = reader.decode(field, bytes) else { return };
+    /// Counts the compared times that have lost digits, or restores those of timestamps.
+    fn check_compared_times(&self, field: topology::Field<'_>, bytes: &[u8], row: &mut [Value]) {
+        let compared = self.compared_times.as_deref();
+        let stored =
+            compared.and_then(|it| it.reader.decode(field, bytes).ok()).unwrap_or_default();
 
-        for (path, warning) in paths {
-            if path.any(row, &|time| path.any(&stored, &|it| precision::is_truncated(time, it))) {
+        for (path, warning) in compared.iter().flat_map(|it| &it.paths) {
+            let is_cut = |time: &Value| match time {
+                Value::Timestamp(_) if self.keeps_microseconds => false,
+                _ => path.any(&stored, &|it| precision::is_truncated(time, it)),
+            };
+            if path.any(row, &is_cut) {
                 self.host.count_warning(WarningCode::TimeTruncated, warning);
             }
+        }
+        if self.keeps_microseconds {
+            microseconds::restore(row, &stored);
         }
     }
 
@@ -194,10 +206,10 @@ impl RowReader {
     /// Deserializes a key or value. The row is empty if there are no columns, or if the bytes
     /// represent null.
     pub fn read(&self, field: topology::Field<'_>, bytes: &[u8]) -> Result<Row, FormatError> {
-        let row = self.decode(field, bytes)?;
+        let mut row = self.decode(field, bytes)?;
         self.check_timestamps(field.topic, &row);
         self.check_texts(field.topic, &row);
-        self.check_compared_times(field, bytes, &row);
+        self.check_compared_times(field, bytes, &mut row);
         if field.part == Part::Key && bytes.starts_with(b"{\"") {
             self.check_whole_key(field.topic, bytes, &row);
         }

@@ -25,7 +25,7 @@ use push::Push;
 pub use counts::LeftOut;
 pub use history::{Decoded, InputDecoder};
 pub use sink::{TableStore, WriteLimits};
-pub use topology::Built;
+pub use topology::{Built, ViewFailures};
 
 /// One output row of a SQL query: its column values, and whether it deletes its key from a table.
 #[derive(Clone, Debug, PartialEq)]

@@ -158,7 +158,7 @@ pub(super) struct SinkWriter {
 
 impl SinkWriter {
     pub fn new(sink: &Source, host: &Arc<dyn Host>) -> Result<SinkWriter> {
-        let writer = RecordWriter::new(sink, host)?;
+        let writer = RecordWriter::new(&sink.as_written(), host)?;
         let timestamp = TimestampReader::new(sink)?;
         Ok(SinkWriter {
             writer,

@@ -8,6 +8,7 @@ mod aggregate;
 mod join;
 mod lookup;
 mod sorted;
+mod view;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};
@@ -30,6 +31,7 @@ use crate::source::{ColumnRole, SourceKind};
 use crate::timestamp::TimestampReader;
 use crate::value::{Row, Value};
 use crate::warning::WarningCode;
+pub use view::ViewFailures;
 
 /// A persistent SQL query compiled to a topology that the Streams library can run.
 pub struct Built {
@@ -76,6 +78,7 @@ impl Plan {
             builder.graph.always_use_watermarks();
         }
         builder.stores_timestamps = self.is_stateful();
+        builder.sink_topic = self.sink.as_ref().map(|sink| sink.topic.clone());
         builder.looked_up_topics = self.looked_up_tables().map(|it| it.topic.clone()).collect();
         let rows = builder.pipeline(&self.pipeline)?;
         let target = self.sink.as_ref().unwrap_or(&self.pipeline.source);
@@ -139,7 +142,7 @@ impl Plan {
 
         Ok(Built {
             table: spec.map(|spec| TableStore {
-                is_hashed: is_hashed(&spec),
+                is_hashed: is_hashed(&spec) && !self.is_view(),
                 spec,
                 steps: rows.steps,
                 sink,
@@ -230,6 +233,7 @@ pub(super) struct Builder {
     compared: ComparedColumns,
     /// The topics of the tables with which a stream is joined.
     looked_up_topics: Vec<String>,
+    sink_topic: Option<String>,
 }
 
 impl Builder {
@@ -259,6 +263,7 @@ impl Builder {
             stores_timestamps: false,
             compared: ComparedColumns::default(),
             looked_up_topics: Vec::new(),
+            sink_topic: None,
         }
     }
 
@@ -338,6 +343,10 @@ impl Builder {
     }
 
     pub fn pipeline(&mut self, pipeline: &Pipeline) -> Result<Rows> {
+        if let Some(view) = pipeline.view() {
+            return self.view(pipeline, view);
+        }
+
         let is_mixed = pipeline.repartitions() || !self.plan.followed_topics.is_empty();
         let combines_rows =
             pipeline.steps.iter().any(|it| it.groups() || matches!(it, Step::Join(_)));
@@ -362,9 +371,12 @@ impl Builder {
     }
 
     fn source(&mut self, pipeline: &Pipeline) -> Result<Rows> {
+        self.read(pipeline, TopicFormat::of_source(pipeline, &self.compared, &self.host)?)
+    }
+
+    fn read(&mut self, pipeline: &Pipeline, [key, value]: [TopicFormat; 2]) -> Result<Rows> {
         let source = &pipeline.source;
         let host = self.host.clone();
-        let [key, value] = TopicFormat::of_source(pipeline, &self.compared, &host)?;
         let formats = Formats { key: key_format(key, source.window), value: AnyFormat::new(value) };
         let topic = AnyTopic::new(&source.topic, formats);
 
@@ -469,6 +481,7 @@ impl Builder {
                     matches!(later_steps.first(), Some(Step::Aggregate(_) | Step::Rank(_)));
                 return self.repartition(&rows, keys.as_deref(), encoding, is_grouping);
             }
+            Step::View(_) => unreachable!("a view is the only step of its pipeline"),
             Step::ToTable => return self.table(&rows, None),
             Step::ToFilteredTable(condition) => return self.table(&rows, Some(condition)),
             Step::Join(join) => return self.join(&rows, join),

@@ -10,5 +10,6 @@ mod scripts;
 mod seeded;
 mod spill;
 mod upgrade;
+mod views;
 mod world;
 mod yardstick;

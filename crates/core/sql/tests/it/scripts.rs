@@ -473,6 +473,11 @@ fn history() {
 }
 
 #[test]
+fn views() {
+    check("views");
+}
+
+#[test]
 fn clock() {
     check("clock");
 }

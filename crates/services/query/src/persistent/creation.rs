@@ -6,7 +6,7 @@ use std::time::Duration;
 use headwater_sql::limits::MAX_DURATION_MS;
 use headwater_sql::{Host, PersistentQuery, SourceKind, TopicState};
 
-use crate::failure::Result;
+use crate::failure::{Failure, Result};
 use crate::offsets::ranges;
 use crate::properties::{self, OFFSET_RESET};
 use crate::server::Server;
@@ -44,8 +44,9 @@ pub(crate) async fn complete(
     host: &dyn Host,
 ) -> Result<()> {
     let admin = server.context.clients().admin()?;
-    let has_chosen_start = properties::effective(server.context.settings(), &query.properties)
-        .contains_key(OFFSET_RESET);
+    let has_chosen_start = query.plan.is_view()
+        || properties::effective(server.context.settings(), &query.properties)
+            .contains_key(OFFSET_RESET);
 
     for source in query.plan.sources().into_iter().chain(&query.plan.sink) {
         let topic = &source.topic;
@@ -61,6 +62,7 @@ pub(crate) async fn complete(
             ));
         }
         if !is_sink
+            && !query.plan.is_view()
             && let Some(warning) = table_topics::expired_rows(server, source, &ranges).await?
         {
             host.warn(warning.message.clone());
@@ -79,6 +81,9 @@ pub(crate) async fn complete(
     }
     if let Some(retention_ms) = longer_topic_retention_ms(server, query).await? {
         query.plan.extend_window_retention(retention_ms);
+    }
+    if query.plan.is_view() {
+        complete_view(server, application, query).await?;
     }
     query.exactly_once = match explicit_exactly_once(server, query) {
         Some(explicit) => explicit,
@@ -104,7 +109,26 @@ pub(crate) async fn longer_topic_retention_ms(
     Ok((topic_ms > store_ms).then_some(topic_ms))
 }
 
-async fn may_use_transactions(server: &Server, application: &str, host: &dyn Host) -> Result<bool> {
+/// A view counts changes, so it must neither repeat a record nor, unless its session says so, skip
+/// one. The server's settings do not change that.
+async fn complete_view(
+    server: &Server,
+    application: &str,
+    query: &mut PersistentQuery,
+) -> Result<()> {
+    if let Some(reason) = transaction_problem(server, application).await? {
+        return Err(Failure::unavailable(format!(
+            "A materialized view runs exactly once, but transactions are not available: {reason}"
+        )));
+    }
+
+    query.properties.insert(GUARANTEE.to_owned(), EXACTLY_ONCE.to_owned());
+    query.properties.entry(properties::ERROR_POLICY.to_owned()).or_insert("fail".to_owned());
+    Ok(())
+}
+
+/// Why transactions are not available, if they are not.
+async fn transaction_problem(server: &Server, application: &str) -> Result<Option<String>> {
     let id = format!("{}-check", server.name(application));
     let producer = server
         .context
@@ -116,11 +140,16 @@ async fn may_use_transactions(server: &Server, application: &str, host: &dyn Hos
     let reason = match tokio::time::timeout(TRANSACTION_CHECK_TIMEOUT, producer).await {
         Ok(Ok(producer)) => {
             producer.close().await;
-            return Ok(true);
+            return Ok(None);
         }
         Ok(Err(error)) => format!("{error:#}"),
         Err(_) => "no transaction coordinator has responded".to_owned(),
     };
+    Ok(Some(reason))
+}
+
+async fn may_use_transactions(server: &Server, application: &str, host: &dyn Host) -> Result<bool> {
+    let Some(reason) = transaction_problem(server, application).await? else { return Ok(true) };
     host.warn(format!(
         "The query runs at least once, so a failure can repeat records. Transactions are not \
          available: {reason}"

@@ -70,7 +70,7 @@ impl From<headwater_streams::Error> for QueryError {
             ErrorKind::BadRecord => (
                 true,
                 "DROP the query and create it again, or SET 'ksql.errors.policy' = 'skip' and run \
-                 CREATE OR REPLACE.",
+                 CREATE OR REPLACE. A view needs that setting when it is created.",
             ),
             ErrorKind::Inconsistent | ErrorKind::Processing => {
                 (true, "DROP the query and create it again.")

@@ -48,7 +48,8 @@ pub(crate) async fn commit_start_offsets(
     query: &PersistentQuery,
 ) -> Result<()> {
     let properties = properties::effective(server.context.settings(), &query.properties);
-    let is_earliest = properties.get(OFFSET_RESET).is_some_and(|it| it == "earliest");
+    let is_earliest =
+        query.plan.is_view() || properties.get(OFFSET_RESET).is_some_and(|it| it == "earliest");
     let admin = server.context.clients().admin()?;
     let mut offsets = Vec::new();
     for source in query.plan.sources() {

@@ -63,21 +63,32 @@ pub(crate) fn of_ungrouped_rows(count: u64) -> Option<Warning> {
     })
 }
 
-/// All damage, and the advice that is stored with it. `recreated` is the result of
-/// [`damage::of_recreated_sources`], and `deadline` limits the wait for the registry.
+/// The damage that the topics of a query show.
+async fn of_topics(
+    server: &Server,
+    state: &State,
+    query: &PersistentQuery,
+) -> Result<Vec<QueryWarning>> {
+    let mut warnings = damage::of_recreated_sources(server, query).await?;
+    warnings.extend(crate::views::failed_rows(server, state, query).await?);
+    Ok(warnings)
+}
+
+/// All damage, and the advice that is stored with it. `in_topics` is the result of
+/// [`of_topics`], and `deadline` limits the wait for the registry.
 async fn of_results(
     server: &Arc<Server>,
     state: &State,
     query: &PersistentQuery,
     offsets: &CommittedOffsets,
-    recreated: Vec<QueryWarning>,
+    in_topics: Vec<QueryWarning>,
     deadline: Instant,
 ) -> Vec<QueryWarning> {
     let application = state.application(&query.id);
     let local = server.persistent.get(&application).map(|it| it.warning_counts.all());
     let removal = ColumnRemoval::Registered;
 
-    let mut warnings = recreated;
+    let mut warnings = in_topics;
     warnings.extend(damage::of_lost_input(offsets, query));
     warnings.extend(query.warnings.iter().cloned().map(QueryWarning::from));
     warnings.extend(StoredWarnings::of(offsets).merge(local.unwrap_or_default()));
@@ -99,10 +110,10 @@ pub(crate) async fn open_damage(
     query: &PersistentQuery,
     deadline: Instant,
 ) -> Result<Vec<QueryWarning>> {
-    let recreated = damage::of_recreated_sources(server, query).await?;
+    let in_topics = of_topics(server, state, query).await?;
     let offsets = committed(server, &state.application(&query.id)).await?;
 
-    let mut warnings = of_results(server, state, query, &offsets, recreated, deadline).await;
+    let mut warnings = of_results(server, state, query, &offsets, in_topics, deadline).await;
     warnings.retain(|it| it.is_damage() && !it.is_acknowledged);
     Ok(warnings)
 }
@@ -118,8 +129,7 @@ pub(crate) async fn current(
 ) -> Vec<QueryWarning> {
     let application = state.application(&query.id);
     let mut advice = waits::of_stopped_writers(server, state, query, visible);
-    let recreated =
-        look_up(damage::of_recreated_sources(server, query), deadline, &mut advice).await;
+    let in_topics = look_up(of_topics(server, state, query), deadline, &mut advice).await;
     let offsets = look_up(committed(server, &application), deadline, &mut advice).await;
     let of_sink =
         look_up(of_sink_topic(server, &state.catalog, query), deadline, &mut advice).await;
@@ -131,7 +141,7 @@ pub(crate) async fn current(
     advice.extend(of_definition(server, &state.catalog, query));
 
     let (mut warnings, mut missing) = tokio::join!(
-        of_results(server, state, query, &offsets, recreated, deadline),
+        of_results(server, state, query, &offsets, in_topics, deadline),
         damage::of_removed_columns(server, &application, query, ColumnRemoval::Written, deadline),
     );
     // A column that the subject's latest version lacks too is among the damage.

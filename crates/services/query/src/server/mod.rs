@@ -283,6 +283,14 @@ pub(crate) fn cores() -> usize {
     std::thread::available_parallelism().map_or(1, usize::from)
 }
 
+/// The address of a SQL server, as in a URL.
+pub(crate) fn address(host: &str, port: u16) -> String {
+    match host.contains(':') && !host.starts_with('[') {
+        true => format!("[{host}]:{port}"),
+        false => format!("{host}:{port}"),
+    }
+}
+
 /// Percent-encodes a name for use as one segment of a URL path.
 pub(crate) fn path_segment(name: &str) -> String {
     headwater_http::percent_encode_name(name).to_string()

@@ -107,6 +107,7 @@ impl Execution<'_> {
                 None => None,
             };
 
+            crate::views::check_creation(self.call, &state, &prepared, &*self.host).await?;
             self.prepare(&state, &after, &prepared).await?;
             if let Some(query) =
                 prepared.command.query_mut().filter(|it| state.catalog.query(&it.id).is_none())

@@ -318,6 +318,11 @@ pub(super) async fn show(
         Listing::Tables => {
             Entity::Tables { tables: sources(call, state, SourceKind::Table).await? }
         }
+        Listing::Views => {
+            let mut tables = sources(call, state, SourceKind::Table).await?;
+            tables.retain(|table| state.catalog.source(&table.name).is_some_and(|it| it.is_view));
+            Entity::Tables { tables }
+        }
         Listing::Topics | Listing::AllTopics => {
             let topics = topics(call, what == Listing::AllTopics).await?.into_iter();
             Entity::KafkaTopics {

@@ -34,11 +34,11 @@ fn difference(create: &Create, planned: &Source, existing: &Source) -> Option<&'
     };
 
     // Inferred columns change with the topic, and ALTER can add value columns.
-    let is_inferred = create.columns.is_empty() && create.query.is_none();
+    let is_inferred = create.columns.is_empty() && create.query.is_none() && create.view.is_none();
     let has_columns = columns(existing, true) == columns(planned, true)
         && columns(existing, false).starts_with(&columns(planned, false));
     [
-        ("kind", existing.kind == planned.kind),
+        ("kind", (existing.kind, existing.is_view) == (planned.kind, planned.is_view)),
         ("format", formats(existing) == formats(planned)),
         ("columns", is_inferred || has_columns),
         ("window", existing.window == planned.window),
@@ -218,6 +218,6 @@ impl Execution<'_> {
         let mut properties =
             properties::effective(self.call.server.context.settings(), &self.properties);
         let prefix = properties.remove("ksql.output.topic.name.prefix").unwrap_or_default();
-        create.query.is_some().then(|| prefix + &create.name.text)
+        (create.query.is_some() || create.view.is_some()).then(|| prefix + &create.name.text)
     }
 }

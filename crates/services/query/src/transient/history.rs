@@ -84,6 +84,7 @@ impl Read {
         let source = &input.source;
         for writer in state.catalog.writers(&source.name) {
             warn_of_writer(&call.server, state, writer, input, host).await;
+            crate::views::warn_reader(&call.server, state, writer, host).await;
         }
 
         let query =

@@ -19,4 +19,5 @@ mod table_topics;
 mod tables;
 mod transient;
 mod unusable;
+mod views;
 mod warnings;

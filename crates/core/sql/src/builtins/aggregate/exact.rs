@@ -39,7 +39,20 @@ pub(crate) fn without_rounding(name: &str, result: &Type) -> Option<Box<dyn Aggr
     Some(Box::new(Exact(statistic)))
 }
 
-fn decimal(value: &Value) -> BigDecimal {
+/// Adds `count` copies of a double to the state of a sum, which is NULL at first.
+pub(crate) fn add_to_sum(state: &mut Value, number: &Value, count: i64) {
+    if state.is_null() {
+        *state = Exact(None).initial();
+    }
+    change(items(state), std::slice::from_ref(number), count);
+}
+
+/// The result for a state of [`add_to_sum`].
+pub(crate) fn sum(state: &Value) -> Value {
+    Exact(None).result(state)
+}
+
+pub(crate) fn decimal(value: &Value) -> BigDecimal {
     match value {
         Value::Decimal(number) => (**number).clone(),
         _ => value.as_i64().unwrap_or(0).into(),
@@ -58,24 +71,24 @@ fn add_sum(slot: &mut Value, by: BigDecimal) {
     *slot = Value::Decimal((decimal(slot) + by).into());
 }
 
-/// Adds a row's arguments to the state if `sign` is 1, and removes them if it is -1.
-fn change(state: &mut [Value], args: &[Value], sign: i64) {
+/// Adds a row's arguments to the state `count` times, or removes them if that is negative.
+fn change(state: &mut [Value], args: &[Value], count: i64) {
     if let Value::Array(elements) = &args[0] {
-        return elements.chunks(1).for_each(|element| change(state, element, sign));
+        return elements.chunks(1).for_each(|element| change(state, element, count));
     }
     let (Some(x), Some(y)) = (args[0].as_f64(), args.get(1).map_or(Some(0.0), Value::as_f64))
     else {
         return;
     };
 
-    add_count(&mut state[ROWS], sign);
+    add_count(&mut state[ROWS], count);
     let (Ok(exact_x), Ok(exact_y)) = (BigDecimal::try_from(x), BigDecimal::try_from(y)) else {
         let position = match x {
             f64::INFINITY => POSITIVE_INFINITIES,
             f64::NEG_INFINITY => NEGATIVE_INFINITIES,
             _ => NANS,
         };
-        return add_count(&mut state[position], sign);
+        return add_count(&mut state[position], count);
     };
 
     for (position, slot) in state.iter_mut().enumerate().skip(X) {
@@ -86,7 +99,7 @@ fn change(state: &mut [Value], args: &[Value], sign: i64) {
             YY => &exact_y * &exact_y,
             _ => &exact_x * &exact_y,
         };
-        add_sum(slot, if sign < 0 { -term } else { term });
+        add_sum(slot, term * BigDecimal::from(count));
     }
 }
 

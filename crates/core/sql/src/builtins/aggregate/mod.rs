@@ -3,7 +3,7 @@
 
 mod collect;
 mod distinct;
-mod exact;
+pub(crate) mod exact;
 mod numeric;
 mod ordered;
 mod unbounded;

@@ -180,6 +180,7 @@ impl History {
             Step::PartitionBy { .. }
             | Step::RepartitionTable(_)
             | Step::Repartition { .. }
+            | Step::View(_)
             | Step::ToTable
             | Step::ToFilteredTable(_) => {
                 unreachable!("a history query has no partitions")

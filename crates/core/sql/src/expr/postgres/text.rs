@@ -1,0 +1,156 @@
+//! PostgreSQL's string functions, as in the locale C.UTF-8. Positions count characters from 1.
+
+use md5::{Digest as _, Md5};
+
+use super::{integer, string};
+use crate::error::ValueError;
+use crate::expr::operators;
+use crate::limits::MAX_VALUE_BYTES;
+use crate::types::Type;
+use crate::value::{Outcome, Value};
+
+fn check_size(bytes: usize) -> Result<(), ValueError> {
+    if bytes > MAX_VALUE_BYTES {
+        let message = format!("The string would be longer than {MAX_VALUE_BYTES} bytes.");
+        return Err(ValueError::limit(message));
+    }
+    Ok(())
+}
+
+/// Joins the values that are not NULL.
+pub(super) fn join(values: &[Value], separator: &str) -> Outcome {
+    let parts: Vec<&str> = values.iter().filter_map(Value::as_str).collect();
+    check_size(parts.iter().map(|part| part.len() + separator.len()).sum())?;
+    Ok(parts.join(separator).into())
+}
+
+pub(super) fn concat_ws(args: &[Value], _: &Type) -> Outcome {
+    args[0].as_str().map_or(Ok(Value::Null), |separator| join(&args[1..], separator))
+}
+
+pub(super) fn like(args: &[Value], _: &Type) -> Outcome {
+    let pattern = string(&args[1]);
+    if (pattern.len() - pattern.trim_end_matches('\\').len()) % 2 == 1 {
+        return Err(ValueError::argument("A pattern must not end with the escape character."));
+    }
+    Ok(operators::like(string(&args[0]), pattern, Some('\\')).into())
+}
+
+fn to_lower(letter: char) -> char {
+    letter.to_lowercase().next().unwrap_or(letter)
+}
+
+/// Unicode's simple case mapping, which never turns one letter into several.
+fn to_upper(letter: char) -> char {
+    let shifted = |by: u32| char::from_u32(u32::from(letter) + by);
+    let upper = match letter {
+        'ᾀ'..='ᾇ' | 'ᾐ'..='ᾗ' | 'ᾠ'..='ᾧ' => shifted(8),
+        'ᾳ' | 'ῃ' | 'ῳ' => shifted(9),
+        _ if letter.to_uppercase().len() > 1 => None,
+        _ => letter.to_uppercase().next(),
+    };
+    upper.unwrap_or(letter)
+}
+
+pub(super) fn lower(args: &[Value], _: &Type) -> Outcome {
+    Ok(String::from_iter(string(&args[0]).chars().map(to_lower)).into())
+}
+
+pub(super) fn upper(args: &[Value], _: &Type) -> Outcome {
+    Ok(String::from_iter(string(&args[0]).chars().map(to_upper)).into())
+}
+
+pub(super) fn initcap(args: &[Value], _: &Type) -> Outcome {
+    let mut result = String::new();
+    for letter in string(&args[0]).chars() {
+        let is_in_word = result.ends_with(|it: char| it.is_alphabetic() || it.is_ascii_digit());
+        result.push(if is_in_word { to_lower(letter) } else { to_upper(letter) });
+    }
+    Ok(result.into())
+}
+
+fn count(text: &str) -> i64 {
+    text.chars().count() as i64
+}
+
+pub(super) fn length(args: &[Value], _: &Type) -> Outcome {
+    Ok(Value::Integer(count(string(&args[0])) as i32))
+}
+
+pub(super) fn md5(args: &[Value], _: &Type) -> Outcome {
+    Ok(format!("{:032x}", u128::from_be_bytes(Md5::digest(string(&args[0])).into())).into())
+}
+
+pub(super) fn trim(args: &[Value], at_start: bool, at_end: bool) -> Outcome {
+    let characters = args.get(1).map_or(" ", string);
+    let text = string(&args[0]).trim_start_matches(|it| at_start && characters.contains(it));
+    Ok(text.trim_end_matches(|it| at_end && characters.contains(it)).into())
+}
+
+/// The characters whose index from 0 is in `start..end`.
+fn slice(text: &str, start: i64, end: i64) -> String {
+    text.chars().take(end.max(0) as usize).skip(start.max(0) as usize).collect()
+}
+
+pub(super) fn pad(args: &[Value], at_start: bool) -> Outcome {
+    let width = integer(&args[1]).max(0);
+    let text = slice(string(&args[0]), 0, width);
+    let filler = args.get(2).map_or(" ", string);
+    let missing = if filler.is_empty() { 0 } else { (width - count(&text)) as usize };
+    check_size(missing)?;
+
+    let padding: String = filler.chars().cycle().take(missing).collect();
+    Ok(if at_start { padding + &text } else { text + &padding }.into())
+}
+
+pub(super) fn left(args: &[Value], _: &Type) -> Outcome {
+    let (text, length) = (string(&args[0]), integer(&args[1]));
+    Ok(slice(text, 0, if length < 0 { count(text) + length } else { length }).into())
+}
+
+pub(super) fn right(args: &[Value], _: &Type) -> Outcome {
+    let (text, length) = (string(&args[0]), integer(&args[1]));
+    // In PostgreSQL the negation of the lowest integer wraps around.
+    let start =
+        if length < 0 { (length as i32).wrapping_neg().into() } else { count(text) - length };
+    Ok(slice(text, start, i64::MAX).into())
+}
+
+pub(super) fn substr(args: &[Value], _: &Type) -> Outcome {
+    let start = integer(&args[1]) - 1;
+    let end = args.get(2).map_or(i64::MAX, |length| start + integer(length));
+    if end < start {
+        return Err(ValueError::argument("The length of a substring must not be negative."));
+    }
+    Ok(slice(string(&args[0]), start, end).into())
+}
+
+pub(super) fn strpos(args: &[Value], _: &Type) -> Outcome {
+    let text = string(&args[0]);
+    Ok(text.find(string(&args[1])).map_or(0, |at| count(&text[..at]) as i32 + 1).into())
+}
+
+pub(super) fn starts_with(args: &[Value], _: &Type) -> Outcome {
+    Ok(string(&args[0]).starts_with(string(&args[1])).into())
+}
+
+pub(super) fn replace(args: &[Value], _: &Type) -> Outcome {
+    let [text, old, new] = [0, 1, 2].map(|index| string(&args[index]));
+    if old.is_empty() {
+        return Ok(args[0].clone());
+    }
+    check_size(text.matches(old).count() * new.len())?;
+    Ok(text.replace(old, new).into())
+}
+
+pub(super) fn split_part(args: &[Value], _: &Type) -> Outcome {
+    let (text, separator) = (string(&args[0]), string(&args[1]));
+    let parts = if separator.is_empty() { vec![text] } else { text.split(separator).collect() };
+
+    let part = match integer(&args[2]) {
+        0 => return Err(ValueError::argument("The position of a part must not be zero.")),
+        position @ 1.. => parts.get(position as usize - 1),
+        position => parts.iter().nth_back((-position) as usize - 1),
+    };
+    Ok(part.copied().unwrap_or("").into())
+}

@@ -1,0 +1,380 @@
+//! Parses CREATE MATERIALIZED VIEW, whose query has PostgreSQL's grammar, operator precedence and
+//! reserved words. Syntax that has no rule here is refused.
+
+mod expr;
+mod operand;
+
+use std::ops::{Deref, DerefMut};
+use std::sync::Arc;
+
+use sqlparser::tokenizer::Token;
+
+use super::cursor::Cursor;
+use super::query::JOINS;
+use crate::ast::view::{Alias, Body, FromItem, Query, Select, SelectItem, SortKey, ViewDefinition};
+use crate::ast::{Create, JoinKind, Name, Statement};
+use crate::error::{Error, Result};
+use crate::limits::{MAX_RELATIONS, MAX_VIEW_NESTING};
+use crate::source::SourceKind;
+
+/// The words that need quotes as the name of a column or relation.
+const RESERVED: &str = "ALL AND ANY ARRAY AS ASC CASE CAST COLLATE CROSS DESC DISTINCT ELSE END \
+    EXCEPT FALSE FETCH FOR FROM FULL GROUP HAVING ILIKE IN INNER INTERSECT INTO IS ISNULL JOIN \
+    LATERAL LEFT LIKE LIMIT NATURAL NOT NOTNULL NULL OFFSET ON ONLY OR ORDER OUTER RIGHT SELECT \
+    SIMILAR SOME SYMMETRIC TABLESAMPLE THEN TRUE UNION USING WHEN WHERE WINDOW WITH";
+
+struct ViewParser<'c, 'p, 'd> {
+    cursor: &'c mut Cursor<'p, 'd>,
+    /// The queries of the enclosing WITH clauses.
+    named: Vec<(Alias, Arc<Query>)>,
+    inputs: Vec<Name>,
+    relation_count: usize,
+    nesting: usize,
+}
+
+impl<'p, 'd> Deref for ViewParser<'_, 'p, 'd> {
+    type Target = Cursor<'p, 'd>;
+
+    fn deref(&self) -> &Self::Target {
+        self.cursor
+    }
+}
+
+impl DerefMut for ViewParser<'_, '_, '_> {
+    fn deref_mut(&mut self) -> &mut Self::Target {
+        self.cursor
+    }
+}
+
+impl Cursor<'_, '_> {
+    /// Parses what follows CREATE MATERIALIZED VIEW.
+    pub(super) fn create_view(&mut self) -> Result<Statement> {
+        let if_not_exists = self.take("IF NOT EXISTS");
+        self.skip_schema()?;
+        let name = self.source_name()?;
+
+        let mut parser = ViewParser {
+            cursor: self,
+            named: Vec::new(),
+            inputs: Vec::new(),
+            relation_count: 0,
+            nesting: 0,
+        };
+        let columns = parser.column_names()?;
+        let properties = parser.properties()?;
+        parser.expect("AS")?;
+        let query = parser.query()?;
+        parser.refuse_any(&["WITH NO DATA", "EMIT"])?;
+        parser.take("WITH DATA");
+
+        Ok(Statement::Create(Create {
+            kind: SourceKind::Table,
+            name,
+            or_replace: false,
+            if_not_exists,
+            read_only: false,
+            columns: Vec::new(),
+            properties,
+            query: None,
+            view: Some(Box::new(ViewDefinition { columns, query, inputs: parser.inputs })),
+        }))
+    }
+
+    /// Explains what to write for PostgreSQL's other statements that create a view.
+    pub(super) fn refuse_other_views(&self) -> Result<()> {
+        let message = if self.is("VIEW") || self.is("OR REPLACE VIEW") {
+            "Every view is stored. Write CREATE MATERIALIZED VIEW."
+        } else if self.is("OR REPLACE MATERIALIZED VIEW") {
+            "A view cannot be replaced. DROP it with DELETE TOPIC, and create it again."
+        } else {
+            return Ok(());
+        };
+        Err(Error::at(self.position(), message))
+    }
+
+    /// Parses what follows DROP MATERIALIZED VIEW.
+    pub(super) fn drop_view(&mut self) -> Result<Statement> {
+        let if_exists = self.take("IF EXISTS");
+        self.skip_schema()?;
+        let name = self.name()?;
+        let delete_topic = self.take("DELETE TOPIC");
+        Ok(Statement::Drop {
+            kind: SourceKind::Table,
+            name,
+            if_exists,
+            delete_topic,
+            is_view: true,
+        })
+    }
+
+    /// Skips `public.`, which pg_dump writes before each name.
+    fn skip_schema(&mut self) -> Result<()> {
+        if *self.peek(1) != Token::Period {
+            return Ok(());
+        }
+        if !self.take("PUBLIC") {
+            return Err(Error::at(self.position(), "There is no schema other than public."));
+        }
+        self.expect_token(&Token::Period)
+    }
+}
+
+impl ViewParser<'_, '_, '_> {
+    fn refusal(&self, what: &str) -> Error {
+        Error::at(self.position(), format!("A materialized view does not support {what}."))
+    }
+
+    fn refuse_any(&self, phrases: &[&str]) -> Result<()> {
+        phrases.iter().find(|it| self.is(it)).map_or(Ok(()), |found| Err(self.refusal(found)))
+    }
+
+    /// Runs a rule that can call itself.
+    fn nested<T>(&mut self, rule: impl FnOnce(&mut Self) -> Result<T>) -> Result<T> {
+        if self.nesting >= MAX_VIEW_NESTING {
+            return Err(self.refusal(&format!("more than {MAX_VIEW_NESTING} levels of nesting")));
+        }
+
+        self.nesting += 1;
+        let parsed = rule(self);
+        self.nesting -= 1;
+        parsed
+    }
+
+    fn separated<T>(&mut self, item: fn(&mut Self) -> Result<T>) -> Result<Vec<T>> {
+        let mut items = vec![item(self)?];
+        while self.take_token(&Token::Comma) {
+            items.push(item(self)?);
+        }
+        Ok(items)
+    }
+
+    /// The items after `words`, or none if the words are not next.
+    fn listed<T>(&mut self, words: &str, item: fn(&mut Self) -> Result<T>) -> Result<Vec<T>> {
+        if self.take(words) { self.separated(item) } else { Ok(Vec::new()) }
+    }
+
+    fn enclosed<T>(&mut self, rule: impl FnOnce(&mut Self) -> Result<T>) -> Result<T> {
+        self.expect_token(&Token::LParen)?;
+        let parsed = rule(self)?;
+        self.expect_token(&Token::RParen).map(|()| parsed)
+    }
+
+    fn is_identifier(&self) -> bool {
+        matches!(self.peek(0), Token::Word(_))
+            && !RESERVED.split(' ').any(|word| self.is(word))
+            && !self.is("EMIT CHANGES")
+    }
+
+    /// Parses a name, which may be a reserved word. As in PostgreSQL, `"total"` is `total`.
+    fn label(&mut self) -> Result<Name> {
+        let is_plain = |it: char| it.is_ascii_lowercase() || it.is_ascii_digit() || it == '_';
+        let has_double_quotes =
+            matches!(self.peek(0), Token::Word(it) if it.quote_style == Some('"'));
+
+        let mut name = self.any_name()?;
+        if has_double_quotes && name.text.chars().all(is_plain) {
+            name.text.make_ascii_uppercase();
+        }
+        Ok(name)
+    }
+
+    fn identifier(&mut self) -> Result<Name> {
+        if self.is_identifier() { self.label() } else { Err(self.expected("a name")) }
+    }
+
+    fn alias(&mut self) -> Result<Option<Name>> {
+        (self.take("AS") || self.is_identifier()).then(|| self.label()).transpose()
+    }
+
+    fn column_names(&mut self) -> Result<Vec<Name>> {
+        match self.peek(0) {
+            Token::LParen => self.enclosed(|it| it.separated(Self::identifier)),
+            _ => Ok(Vec::new()),
+        }
+    }
+
+    /// Whether the next tokens are a query in parentheses, and no expression or join that only
+    /// begins with one.
+    fn is_subquery(&self) -> bool {
+        let token = |ahead: usize| &self.parser.token_at(self.parser.index() + ahead).token;
+        let is_among = |ahead: usize, words: &[&str]| {
+            self.word(ahead).is_some_and(|it| words.contains(&it.to_uppercase().as_str()))
+        };
+        let opened = (0..MAX_VIEW_NESTING).take_while(|it| *token(*it) == Token::LParen).count();
+        if opened == 0 || !is_among(opened, &["SELECT", "WITH"]) {
+            return false;
+        }
+
+        let (mut ahead, mut depth, mut lowest) = (opened, opened, opened);
+        while lowest > 1 && *token(ahead) != Token::EOF {
+            depth += usize::from(*token(ahead) == Token::LParen);
+            depth -= usize::from(*token(ahead) == Token::RParen);
+            ahead += 1;
+            if depth < lowest && *token(ahead) != Token::RParen && !is_among(ahead, &["UNION"]) {
+                return false;
+            }
+            lowest = lowest.min(depth);
+        }
+        true
+    }
+
+    fn subquery(&mut self) -> Result<Query> {
+        self.enclosed(|it| it.nested(Self::query))
+    }
+
+    fn query(&mut self) -> Result<Query> {
+        let outer_names = self.named.len();
+        self.refuse_any(&["WITH RECURSIVE"])?;
+        self.listed("WITH", Self::named_query)?;
+
+        let mut query = self.union_branch()?;
+        while self.take("UNION") {
+            let is_all = !self.take("DISTINCT") && self.take("ALL");
+            let branches = Box::new([query, self.union_branch()?]);
+            query = unsorted(Body::Union { branches, is_all });
+        }
+        self.refuse_any(&["INTERSECT", "EXCEPT", "WINDOW"])?;
+        if ["ORDER BY", "LIMIT", "OFFSET", "FETCH"].iter().any(|it| self.is(it)) {
+            self.order_and_limit(&mut query)?;
+        }
+
+        self.named.truncate(outer_names);
+        Ok(query)
+    }
+
+    fn named_query(&mut self) -> Result<()> {
+        let alias = Alias { name: self.identifier()?.text, columns: self.column_names()? };
+        self.expect("AS")?;
+        let _ = self.take("MATERIALIZED") || self.take("NOT MATERIALIZED");
+
+        let query = self.subquery()?;
+        self.named.push((alias, Arc::new(query)));
+        Ok(())
+    }
+
+    fn order_and_limit(&mut self, query: &mut Query) -> Result<()> {
+        if !query.order_by.is_empty() || query.limit.is_some() || query.offset > 0 {
+            return Err(self.refusal("ORDER BY or LIMIT both inside and after parentheses"));
+        }
+
+        query.order_by = self.listed("ORDER BY", Self::sort_key)?;
+        query.limit = self.clause("LIMIT", Cursor::number)?;
+        if self.take("OFFSET") {
+            query.offset = self.number()?;
+            let _ = self.take("ROWS") || self.take("ROW");
+        }
+        if query.limit.is_none() && (self.take("FETCH FIRST") || self.take("FETCH NEXT")) {
+            query.limit = Some(if self.word(0).is_some() { 1 } else { self.number()? });
+            self.choose(&[("ROWS ONLY", ()), ("ROW ONLY", ())])?;
+        } else if query.limit.is_none() {
+            query.limit = self.clause("LIMIT", Cursor::number)?;
+        }
+        Ok(())
+    }
+
+    fn sort_key(&mut self) -> Result<SortKey> {
+        Ok((self.expr()?, self.direction()?))
+    }
+
+    fn union_branch(&mut self) -> Result<Query> {
+        if *self.peek(0) == Token::LParen {
+            return self.subquery();
+        }
+
+        self.expect("SELECT")?;
+        let distinct_on = match self.take("DISTINCT ON") {
+            true => self.enclosed(|it| it.separated(Self::expr))?,
+            false => Vec::new(),
+        };
+        let is_distinct = distinct_on.is_empty() && !self.take("ALL") && self.take("DISTINCT");
+        let items = self.separated(Self::select_item)?;
+        self.expect("FROM")?;
+
+        Ok(unsorted(Body::Select(Box::new(Select {
+            is_distinct,
+            distinct_on,
+            items,
+            from: self.separated(Self::joins)?,
+            filter: self.take("WHERE").then(|| self.expr()).transpose()?,
+            group_by: self.listed("GROUP BY", Self::expr)?,
+            having: self.take("HAVING").then(|| self.expr()).transpose()?,
+        }))))
+    }
+
+    fn select_item(&mut self) -> Result<SelectItem> {
+        if self.take_token(&Token::Mul) {
+            return Ok(SelectItem::All(None));
+        }
+        if [self.peek(1), self.peek(2)] == [&Token::Period, &Token::Mul] {
+            let relation = self.identifier()?;
+            (0..2).for_each(|_| self.advance());
+            return Ok(SelectItem::All(Some(relation)));
+        }
+        Ok(SelectItem::Expr(self.expr()?, self.alias()?))
+    }
+
+    fn joins(&mut self) -> Result<FromItem> {
+        let mut left = self.relation()?;
+        loop {
+            self.refuse_any(&["NATURAL", "TABLESAMPLE"])?;
+            let (mut on, mut using) = (None, Vec::new());
+
+            let (kind, right) = if self.take("CROSS JOIN") {
+                (JoinKind::Inner, self.relation()?)
+            } else if let Some((_, kind)) = JOINS.iter().find(|(words, _)| self.take(words)) {
+                // In `a JOIN b JOIN c ON x ON y`, the right side is a join.
+                let right = self.nested(Self::joins)?;
+                if self.choose(&[("ON", true), ("USING", false)])? {
+                    on = Some(Box::new(self.expr()?));
+                } else {
+                    using = self.enclosed(|it| it.separated(Self::identifier))?;
+                }
+                (*kind, right)
+            } else {
+                return Ok(left);
+            };
+            left = FromItem::Join { sides: Box::new([left, right]), kind, on, using };
+        }
+    }
+
+    fn relation(&mut self) -> Result<FromItem> {
+        self.refuse_any(&["LATERAL", "VALUES"])?;
+        if self.is_subquery() {
+            let query = Arc::new(self.subquery()?);
+            return Ok(FromItem::Subquery(query, self.relation_alias("", &[])?));
+        } else if *self.peek(0) == Token::LParen {
+            return self.enclosed(|it| it.nested(Self::joins));
+        }
+
+        self.relation_count += 1;
+        if self.relation_count > MAX_RELATIONS {
+            return Err(self.refusal(&format!("more than {MAX_RELATIONS} relations")));
+        }
+
+        let has_schema = *self.peek(1) == Token::Period;
+        self.skip_schema()?;
+        let name = self.identifier()?;
+        if *self.peek(0) == Token::LParen {
+            return Err(self.refusal("a function in FROM"));
+        }
+
+        let named = self.named.iter().rfind(|(it, _)| !has_schema && it.name == name.text);
+        if let Some((Alias { name, columns }, query)) = named.cloned() {
+            return Ok(FromItem::Subquery(query, self.relation_alias(&name, &columns)?));
+        }
+        let alias = self.relation_alias(&name.text, &[])?;
+        self.inputs.push(name.clone());
+        Ok(FromItem::Input(name, alias))
+    }
+
+    fn relation_alias(&mut self, own_name: &str, own_columns: &[Name]) -> Result<Alias> {
+        let name = self.alias()?.map_or_else(|| own_name.to_owned(), |it| it.text);
+        let mut columns = self.column_names()?;
+        columns.extend(own_columns.iter().skip(columns.len()).cloned());
+        Ok(Alias { name, columns })
+    }
+}
+
+fn unsorted(body: Body) -> Query {
+    Query { body, order_by: Vec::new(), limit: None, offset: 0 }
+}

@@ -1,0 +1,172 @@
+//! The plan of a materialized view: a tree of operators over changes of rows.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Pipeline, Plan, Step};
+use crate::ast::{Direction, JoinKind};
+use crate::expr::{Expr, joined};
+use crate::types::Type;
+
+/// The only step of a view's pipeline, whose source is the view's first input.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct View {
+    /// The further streams, tables and views that it reads, each once and without steps.
+    pub other_inputs: Vec<Pipeline>,
+    /// Each operator follows those that it reads, and refers to them by their index. The last one
+    /// has the view's columns.
+    pub operators: Vec<Operator>,
+    /// Columns in which no two rows of the view are equal, if it has such.
+    pub unique_key: Option<Vec<usize>>,
+    /// Whether the view may be created over a topic that has lost records.
+    pub allows_incomplete_input: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) enum Operator {
+    /// The rows of the input with this index in [`Pipeline::all`].
+    Read(usize),
+    Filter(usize, Expr),
+    Project(usize, Vec<Expr>),
+    Union([usize; 2]),
+    Join([usize; 2], Join),
+    Aggregate(usize, Aggregate),
+    Top(usize, Top),
+}
+
+/// A join of rows that begin with their key columns. Its result has the other columns of the left
+/// row, and then those of the right row.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Join {
+    pub kind: Matching,
+    pub key_count: usize,
+    /// The number of columns of each side, without its key.
+    pub widths: [usize; 2],
+    /// What a joined row must satisfy besides the equality of the keys.
+    pub condition: Option<Expr>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Matching {
+    Pairs(JoinKind),
+    /// A mark join, for EXISTS and IN. Its result is each left row, and whether that has a match.
+    Mark,
+}
+
+/// An aggregation of rows that have the group's key, and then the arguments of each function. Its
+/// result is the key and a column for each function. Without a key it always has one row.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Aggregate {
+    pub key_count: usize,
+    pub calls: Vec<AggregateCall>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct AggregateCall {
+    pub function: AggregateFunction,
+    pub is_distinct: bool,
+    pub ty: Type,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) enum AggregateFunction {
+    Count,
+    Sum,
+    Min,
+    Max,
+    /// The arguments are the text, the separator, and a sort column for each direction.
+    StringAgg(Vec<Direction>),
+}
+
+/// The first rows of each partition. A row begins with its partition and sort columns. The result
+/// has its other columns, and then its number if `is_numbered`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Top {
+    pub key_count: usize,
+    pub order: Vec<Direction>,
+    pub offset: u64,
+    pub limit: u64,
+    pub is_numbered: bool,
+}
+
+impl Matching {
+    /// Whether a row of the left side (0) or the right side (1) is in the result without a match.
+    pub fn preserves(self, side: usize) -> bool {
+        match self {
+            Matching::Pairs(JoinKind::Inner) => false,
+            Matching::Pairs(JoinKind::Left) | Matching::Mark => side == 0,
+            Matching::Pairs(JoinKind::Right) => side == 1,
+            Matching::Pairs(JoinKind::Full) => true,
+        }
+    }
+}
+
+impl Pipeline {
+    pub fn view(&self) -> Option<&View> {
+        if let [Step::View(view)] = &self.steps[..] { Some(view) } else { None }
+    }
+}
+
+impl Plan {
+    pub fn is_view(&self) -> bool {
+        self.pipeline.view().is_some()
+    }
+
+    /// Whether the query must be refused if an input has lost records.
+    pub fn needs_complete_input(&self) -> bool {
+        self.pipeline.view().is_some_and(|view| !view.allows_incomplete_input)
+    }
+}
+
+impl View {
+    pub(super) fn explain(&self, f: &mut fmt::Formatter<'_>, pipeline: &Pipeline) -> fmt::Result {
+        self.other_inputs.iter().try_for_each(|input| input.explain(f, ""))?;
+
+        let names: Vec<_> = pipeline.all().map(|input| &input.source.name).collect();
+        for (index, operator) in self.operators.iter().enumerate() {
+            write!(f, "#{index}: ")?;
+            match operator {
+                Operator::Read(input) => write!(f, "The rows of {}", names[*input])?,
+                Operator::Filter(input, condition) => write!(f, "Filter #{input} by {condition}")?,
+                Operator::Project(input, columns) => {
+                    write!(f, "Select ({}) from #{input}", joined(columns, ", "))?;
+                }
+                Operator::Union([left, right]) => write!(f, "Union of #{left} and #{right}")?,
+                Operator::Join([left, right], Join { kind, key_count, condition, .. }) => {
+                    match kind {
+                        Matching::Pairs(kind) => write!(f, "{kind:?}")?,
+                        Matching::Mark => f.write_str("Mark")?,
+                    }
+                    write!(f, " join of #{left} and #{right} on the first {key_count}")?;
+                    condition.iter().try_for_each(|condition| write!(f, " and {condition}"))?;
+                }
+                Operator::Aggregate(input, Aggregate { key_count, calls }) => {
+                    write!(f, "Group #{input} by the first {key_count}")?;
+                    calls.iter().try_for_each(|call| write!(f, ", {call}"))?;
+                }
+                Operator::Top(input, Top { key_count, order, offset, limit, .. }) => write!(
+                    f,
+                    "Top {limit} after {offset} of #{input}, partitioned by the first {key_count} \
+                     and sorted by the next {}",
+                    order.len()
+                )?,
+            }
+            writeln!(f)?;
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Display for AggregateCall {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self.function {
+            AggregateFunction::Count => "COUNT",
+            AggregateFunction::Sum => "SUM",
+            AggregateFunction::Min => "MIN",
+            AggregateFunction::Max => "MAX",
+            AggregateFunction::StringAgg(_) => "STRING_AGG",
+        })?;
+        f.write_str(if self.is_distinct { " DISTINCT" } else { "" })
+    }
+}

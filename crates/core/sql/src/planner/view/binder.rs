@@ -1,0 +1,164 @@
+//! The state that the binding of one view shares, and the limits on its size.
+
+use super::relation::{BoundCall, ColumnId, ColumnSet, Relation};
+use super::scope::Scope;
+use crate::ast::Direction;
+use crate::catalog::Catalog;
+use crate::error::{Error, Result};
+use crate::expr::Expr;
+use crate::limits::{MAX_RELATIONS, MAX_VIEW_NESTING};
+use crate::plan::Pipeline;
+use crate::plan::view::Matching;
+use crate::types::Type;
+
+/// The limit on the sizes of all bound expressions and their parts together. COALESCE, BETWEEN and
+/// WITH copy expressions, so a short statement could otherwise grow exponentially.
+const MAX_EXPRESSION_NODES: usize = 200_000;
+
+pub(super) struct Binder<'a> {
+    pub catalog: &'a Catalog,
+    pub inputs: Vec<Pipeline>,
+    /// The reference to each column, by its id.
+    pub columns: Vec<Expr>,
+    relation_count: usize,
+    expression_nodes: usize,
+    depth: usize,
+}
+
+/// A bound query. Its columns are expressions over its relation.
+pub(super) struct Bound {
+    pub relation: Relation,
+    pub names: Vec<String>,
+    pub exprs: Vec<Expr>,
+    /// The conditions that choose the rows for one row of the enclosing query.
+    pub correlation: Vec<Expr>,
+    /// Whether the query is a correlated aggregation without GROUP BY. The relation then lacks the
+    /// row of an empty group, whose columns result from evaluating `exprs` on NULLs.
+    pub lacks_empty_group: bool,
+}
+
+/// The names that an expression can use.
+#[derive(Clone, Copy)]
+pub(super) struct Context<'a> {
+    pub scope: &'a Scope,
+    /// The rows of FROM; `None` in a clause that allows no subquery.
+    pub rows: Option<&'a Relation>,
+    pub outer: Option<&'a Context<'a>>,
+}
+
+/// What must be computed before some expressions can be evaluated.
+#[derive(Default)]
+pub(super) struct Prerequisites {
+    pub subqueries: Vec<SubqueryJoin>,
+    pub aggregates: Vec<BoundCall>,
+    /// The subqueries in the arguments of `aggregates`.
+    pub aggregated_subqueries: Vec<SubqueryJoin>,
+    pub numbering: Option<Numbering>,
+}
+
+/// The join that gives each row the result of a subquery.
+pub(super) struct SubqueryJoin {
+    pub relation: Relation,
+    pub kind: Matching,
+    pub conditions: Vec<Expr>,
+    pub mark: Option<ColumnId>,
+}
+
+pub(super) struct Numbering {
+    pub id: ColumnId,
+    pub partition: Vec<Expr>,
+    pub order: Vec<(Expr, Direction)>,
+}
+
+impl Prerequisites {
+    /// The subqueries of a clause that allows nothing else.
+    pub fn only_subqueries(self, clause: &str) -> Result<Vec<SubqueryJoin>> {
+        if !self.aggregates.is_empty() || self.numbering.is_some() {
+            let message = format!("{clause} cannot have an aggregate function or ROW_NUMBER.");
+            return Err(Error::new(message));
+        }
+        Ok(self.subqueries)
+    }
+}
+
+pub(super) fn join_subqueries(rows: Relation, subqueries: Vec<SubqueryJoin>) -> Relation {
+    subqueries.into_iter().fold(rows, |rows, SubqueryJoin { relation, kind, conditions, mark }| {
+        Relation::join([rows, relation], kind, conditions, mark)
+    })
+}
+
+/// Replaces the expressions that have become columns of an operator's result.
+pub(super) fn substitute(expr: &Expr, computed: &[(ColumnId, Expr)], columns: &[Expr]) -> Expr {
+    let Ok(result) = expr.rewrite(&mut |part| {
+        let found = computed.iter().find(|(_, it)| it == part && !it.columns().is_empty());
+        Ok::<_, std::convert::Infallible>(found.map(|(id, _)| columns[*id].clone()))
+    });
+    result
+}
+
+fn node_count(expr: &Expr) -> usize {
+    1 + expr.args.iter().map(node_count).sum::<usize>()
+}
+
+fn too_large() -> Error {
+    Error::new("The view is too large or too deeply nested. Split it into several views.")
+}
+
+impl<'a> Binder<'a> {
+    pub fn new(catalog: &'a Catalog) -> Binder<'a> {
+        let (inputs, columns) = Default::default();
+        Binder { catalog, inputs, columns, relation_count: 0, expression_nodes: 0, depth: 0 }
+    }
+
+    pub fn new_column(&mut self, name: &str, ty: &Type) -> ColumnId {
+        const MAX_NAME_BYTES: usize = 80;
+        let name = &name[..name.floor_char_boundary(MAX_NAME_BYTES)];
+        self.columns.push(Expr::column(self.columns.len(), name, ty.clone()));
+        self.columns.len() - 1
+    }
+
+    pub fn column(&self, id: ColumnId) -> Expr {
+        self.columns[id].clone()
+    }
+
+    /// Gives each distinct expression a column, to group by it.
+    pub fn keys(&mut self, exprs: impl IntoIterator<Item = Expr>) -> Vec<(ColumnId, Expr)> {
+        let mut keys: Vec<(ColumnId, Expr)> = Vec::new();
+        for expr in exprs {
+            if keys.iter().all(|(_, known)| *known != expr) {
+                let own = expr.as_column();
+                keys.push((
+                    own.unwrap_or_else(|| self.new_column(&expr.to_string(), &expr.ty)),
+                    expr,
+                ));
+            }
+        }
+        keys
+    }
+
+    pub fn references(&self, ids: &ColumnSet) -> Vec<Expr> {
+        ids.iter().map(|id| self.column(*id)).collect()
+    }
+
+    pub fn count_relations(&mut self, count: usize) -> Result<()> {
+        self.relation_count += count;
+        if self.relation_count > MAX_RELATIONS { Err(too_large()) } else { Ok(()) }
+    }
+
+    pub fn counted(&mut self, expr: Expr) -> Result<Expr> {
+        self.expression_nodes += node_count(&expr);
+        if self.expression_nodes > MAX_EXPRESSION_NODES { Err(too_large()) } else { Ok(expr) }
+    }
+
+    /// Runs a step that can call itself.
+    pub fn nested<T>(&mut self, step: impl FnOnce(&mut Self) -> Result<T>) -> Result<T> {
+        if self.depth > MAX_VIEW_NESTING {
+            return Err(too_large());
+        }
+
+        self.depth += 1;
+        let result = step(self);
+        self.depth -= 1;
+        result
+    }
+}

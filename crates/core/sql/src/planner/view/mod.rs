@@ -1,0 +1,214 @@
+//! Plans CREATE MATERIALIZED VIEW, whose query has PostgreSQL's meaning (decision 120).
+//!
+//! The [`Binder`] resolves names and types, and gives a tree of relational algebra. [`Lowering`]
+//! turns that into the operators of the stored plan.
+
+mod binder;
+mod calls;
+mod expr;
+mod from;
+mod lower;
+mod output;
+mod relation;
+mod scope;
+mod select;
+mod subquery;
+mod types;
+
+use headwater_topology::Part;
+
+use super::create::to_columns;
+use super::properties::WithClause;
+use super::sink::check_loop;
+use super::{Planner, Prepared};
+use crate::ast::view::ViewDefinition;
+use crate::ast::{Create, Properties, Statement};
+use crate::catalog::Change;
+use crate::error::{Error, Result};
+use crate::format::{Format, FormatSpec, derive_schema};
+use crate::host::TopicInfo;
+use crate::limits::MAX_VIEW_ROW_BYTES;
+use crate::plan::view::View;
+use crate::plan::{Options, Pipeline, Plan, Step};
+use crate::source::{Source, SourceKind};
+use crate::types::{Field, Type};
+use binder::{Binder, Bound};
+use lower::Lowering;
+
+/// The key column of every view.
+const KEY_COLUMN: &str = "ROWID";
+
+const INCOMPLETE_INPUT: &str = "ALLOW_INCOMPLETE_INPUT";
+const PROPERTIES: [&str; 5] =
+    ["KAFKA_TOPIC", "PARTITIONS", "REPLICAS", "VALUE_FORMAT", INCOMPLETE_INPUT];
+
+/// Splits the WITH clause into the properties of the topic and the value of [`INCOMPLETE_INPUT`].
+fn split_properties(properties: &Properties) -> Result<(Properties, bool)> {
+    let mut of_topic = Vec::new();
+    let mut allows_incomplete_input = false;
+    for (name, value) in properties {
+        if !PROPERTIES.contains(&name.text.as_str()) {
+            let message = format!("A materialized view takes only {}.", PROPERTIES.join(", "));
+            return Err(Error::at(name.position, message));
+        } else if name.text == INCOMPLETE_INPUT {
+            allows_incomplete_input = value.text().to_lowercase().parse().map_err(|_| {
+                Error::at(name.position, format!("{INCOMPLETE_INPUT} must be TRUE or FALSE."))
+            })?;
+        } else {
+            of_topic.push((name.clone(), value.clone()));
+        }
+    }
+    Ok((of_topic, allows_incomplete_input))
+}
+
+impl Planner<'_> {
+    pub(super) fn create_view(
+        &self,
+        create: &Create,
+        definition: &ViewDefinition,
+        text: &str,
+    ) -> Result<Prepared> {
+        let name = &create.name.text;
+        let (properties, allows_incomplete_input) = split_properties(&create.properties)?;
+        let with = WithClause::new(&properties)?;
+
+        let (pipeline, columns) = self.view_pipeline(definition, allows_incomplete_input)?;
+        let sink = self.view_table(name, columns, &pipeline.source, with, text)?;
+        let schemas = Vec::from_iter(self.sink_schema(&sink.as_written(), Part::Value, with)?);
+
+        let (options, widest) = self.view_options(&pipeline)?;
+        let mut create_topic = self.topic_to_create(&sink, with, Some(widest))?;
+        if let Some(topic) = &mut create_topic {
+            // JSON can take six bytes for a character.
+            let max_bytes = 8 * MAX_VIEW_ROW_BYTES;
+            topic.configs.push(("max.message.bytes".to_owned(), max_bytes.to_string()));
+        }
+
+        let plan = check_loop(Plan { pipeline, sink: Some(sink.clone()), options })?;
+        let query = self.persistent_query(format!("CMV_{name}"), plan, Some(name), text);
+        let message = format!("Created the materialized view {name} with the query {}", query.id);
+        let change =
+            Change::Create { source: sink.into(), query: Some(query.into()), replace: false };
+        Ok(Prepared { create_topic, schemas, ..self.prepare(change, message)? })
+    }
+
+    fn view_pipeline(
+        &self,
+        definition: &ViewDefinition,
+        allows_incomplete_input: bool,
+    ) -> Result<(Pipeline, Vec<Field>)> {
+        let mut binder = Binder::new(self.catalog);
+        let Bound { relation, mut names, exprs, .. } = binder.query(&definition.query, None)?;
+        from::rename(&mut names, &definition.columns)?;
+        let exprs: Vec<_> = exprs.into_iter().map(types::typed).collect();
+        let fields = names.iter().zip(&exprs).map(|(name, it)| Field::new(name, it.ty.clone()));
+        let fields = fields.collect();
+
+        let position = |id: &usize| exprs.iter().position(|expr| expr.as_column() == Some(*id));
+        let unique_key =
+            relation.unique_keys().iter().find_map(|key| key.iter().map(position).collect());
+
+        let Binder { mut inputs, columns, .. } = binder;
+        let mut lowering =
+            Lowering { columns: &columns, inputs: &mut inputs, operators: Vec::new() };
+        lowering.project(&relation, exprs, &[].into())?;
+        let operators = lowering.operators;
+
+        let first = inputs.remove(0);
+        let view = View { other_inputs: inputs, operators, unique_key, allows_incomplete_input };
+        Ok((Pipeline { steps: vec![Step::View(Box::new(view))], ..first }, fields))
+    }
+
+    fn view_table(
+        &self,
+        name: &str,
+        columns: Vec<Field>,
+        first_input: &Source,
+        with: WithClause<'_>,
+        text: &str,
+    ) -> Result<Source> {
+        let has_inner_timestamp =
+            |ty: &Type| ty.is_nested() && ty.contains(&|it| *it == Type::Timestamp);
+        if let Some(column) = columns.iter().find(|column| has_inner_timestamp(&column.ty)) {
+            return Err(types::unsupported(format_args!("the TIMESTAMP inside {column}")));
+        }
+
+        // Avro allows no space in a name.
+        let fits_avro = || derive_schema(&FormatSpec::new(Format::Avro), &columns).is_ok();
+        // The other formats cannot tell NULL from an empty value.
+        let format = match with.format(Part::Value)? {
+            Some(format @ (Format::Json | Format::Avro)) => format,
+            Some(_) => return Err(with.error("VALUE_FORMAT", "A view's format is JSON or AVRO.")),
+            None if first_input.value_format.format.uses_registry() && fits_avro() => Format::Avro,
+            None => Format::Json,
+        };
+        let value_format = FormatSpec::new(format);
+        value_format.check(&columns)?;
+
+        let prefix =
+            self.properties.get("ksql.output.topic.name.prefix").map_or("", String::as_str);
+        let topic = with.text("KAFKA_TOPIC").unwrap_or_else(|| format!("{prefix}{name}"));
+        if let Some(other) = self.catalog.sources().find(|it| it.topic == topic && it.name != name)
+        {
+            return Err(Error::new(format!(
+                "The topic {topic} is that of {}. Set another KAFKA_TOPIC.",
+                other.name
+            )));
+        }
+
+        let key = to_columns(vec![Field::new(KEY_COLUMN, Type::String)], Part::Key);
+        let table = Source {
+            name: name.to_owned(),
+            kind: SourceKind::Table,
+            columns: key.chain(to_columns(columns, Part::Value)).collect(),
+            topic,
+            key_format: FormatSpec::new(Format::Kafka),
+            value_format,
+            window: None,
+            timestamp: None,
+            read_only: false,
+            is_view: true,
+            statement: text.to_owned(),
+        };
+        self.check_source(&table).map(|()| table)
+    }
+
+    /// The options of a view's plan, and the sizes of its input with the most partitions.
+    fn view_options(&self, pipeline: &Pipeline) -> Result<(Options, TopicInfo)> {
+        let mut options = self.new_options(&pipeline.source)?;
+        let mut sizes = Vec::new();
+        for Pipeline { source, .. } in pipeline.all() {
+            let missing = || Error::new(format!("The topic {} no longer exists.", source.topic));
+            let size = self.topics.describe(&source.topic)?.ok_or_else(missing)?;
+            sizes.push(size);
+
+            // Only a view is known to write each key to one partition.
+            if source.kind == SourceKind::Table && size.partitions > 1 && !source.is_view {
+                options.unhashed_topics.insert(source.topic.clone());
+            }
+        }
+
+        let widest = sizes.into_iter().max_by_key(|it| it.partitions).expect("a view has an input");
+        Ok((Options { partitions: Some(widest.partitions), ..options }, widest))
+    }
+
+    /// Refuses a statement that would make a view differ from its query, or that takes something
+    /// else for a view.
+    pub(super) fn check_use_of_view(&self, statement: &Statement) -> Result<()> {
+        let (name, needs_view) = match statement {
+            Statement::Drop { name, is_view: true, .. } => (name, true),
+            Statement::Create(Create { name, or_replace: true, .. })
+            | Statement::Alter { name, .. } => (name, false),
+            _ => return Ok(()),
+        };
+
+        let problem = match self.catalog.source(&name.text) {
+            Some(source) if source.is_view && !needs_view => {
+                "a materialized view, which changes only with its inputs"
+            }
+            Some(source) if !source.is_view && needs_view => "not a materialized view",
+            _ => return Ok(()),
+        };
+        Err(Error::at(name.position, format!("{} is {problem}.", name.text)))
+    }
+}

@@ -1,0 +1,97 @@
+//! The select list of a view's query, and the clauses that can refer to it by name or position.
+
+use super::binder::{Binder, Context, Prerequisites};
+use crate::ast::Literal;
+use crate::ast::view::{self as ast, Body, ExprKind, Query, SelectItem, SubqueryKind};
+use crate::error::{Error, Result};
+use crate::expr::Expr;
+use crate::limits::MAX_COLUMNS;
+
+/// The name that PostgreSQL gives a column without an alias.
+fn default_name(expr: &ast::Expr) -> &str {
+    inherited_name(expr).unwrap_or(match expr.kind {
+        ExprKind::Cast(_, name) => name,
+        ExprKind::Case { .. } => "CASE",
+        _ => "?column?",
+    })
+}
+
+fn inherited_name(expr: &ast::Expr) -> Option<&str> {
+    match &expr.kind {
+        ExprKind::Column { name, .. } | ExprKind::Field(name) | ExprKind::Call(name) => Some(name),
+        ExprKind::Aggregate(call) => Some(&call.name),
+        ExprKind::RowNumber(_) => Some("ROW_NUMBER"),
+        ExprKind::Subquery(SubqueryKind::Exists, _) => Some("EXISTS"),
+        ExprKind::Subquery(SubqueryKind::Scalar, query) => first_name(query),
+        ExprKind::Cast(..) | ExprKind::Case { .. } => inherited_name(expr.args.last()?),
+        _ => None,
+    }
+}
+
+fn first_name(query: &Query) -> Option<&str> {
+    match &query.body {
+        Body::Union { branches, .. } => first_name(&branches[0]),
+        Body::Select(select) => match &select.items[0] {
+            SelectItem::Expr(_, Some(alias)) => Some(&alias.text),
+            SelectItem::Expr(expr, None) => Some(default_name(expr)),
+            SelectItem::All(_) => None,
+        },
+    }
+}
+
+/// The selected expression that `key` refers to by its position or name, if it does.
+pub(super) fn selected(key: &ast::Expr, names: &[String], exprs: &[Expr]) -> Result<Option<Expr>> {
+    match &key.kind {
+        ExprKind::Literal(Literal::Integer(position @ 1..))
+            if *position as usize <= exprs.len() =>
+        {
+            Ok(Some(exprs[*position as usize - 1].clone()))
+        }
+        ExprKind::Literal(_) => {
+            Err(Error::at(key.position, "This constant is not the position of a selected column."))
+        }
+        ExprKind::Column { relation: None, name } => {
+            let mut found = names.iter().zip(exprs).filter(|it| it.0 == name).map(|it| it.1);
+            let first = found.next();
+            if found.any(|other| Some(other) != first) {
+                return Err(Error::at(key.position, format!("SELECT has several columns {name}.")));
+            }
+            Ok(first.cloned())
+        }
+        _ => Ok(None),
+    }
+}
+
+impl Binder<'_> {
+    pub fn select_list(
+        &mut self,
+        items: &[SelectItem],
+        cx: &Context<'_>,
+        needs: &mut Prerequisites,
+    ) -> Result<(Vec<String>, Vec<Expr>)> {
+        let mut columns = Vec::new();
+        for item in items {
+            match item {
+                SelectItem::Expr(expr, alias) => {
+                    let name = alias.as_ref().map_or(default_name(expr), |alias| &alias.text);
+                    columns.push((name.to_owned(), self.expr(expr, cx, needs)?));
+                }
+                SelectItem::All(relation) => {
+                    let relation = relation.as_ref().map(|it| it.text.as_str());
+                    let entries = cx.scope.visible(relation);
+                    if entries.is_empty() {
+                        return Err(cx.scope.unknown(relation, "*"));
+                    }
+                    columns.extend(entries.iter().map(|it| (it.name.clone(), it.expr.clone())));
+                }
+            }
+
+            if columns.len() > MAX_COLUMNS {
+                return Err(Error::new(format!(
+                    "A result can have at most {MAX_COLUMNS} columns."
+                )));
+            }
+        }
+        Ok(columns.into_iter().unzip())
+    }
+}

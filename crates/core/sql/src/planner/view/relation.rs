@@ -1,0 +1,260 @@
+//! The relational algebra into which a view's query is bound.
+//!
+//! A column has an id that is unique in the statement, and expressions refer to that instead of a
+//! position. So a condition can move through the tree unchanged.
+
+use std::collections::BTreeSet;
+
+use super::types::args_of;
+use crate::ast::{Direction, JoinKind, Literal};
+use crate::expr::{Expr, Op};
+use crate::plan::view::{AggregateCall, Matching};
+
+pub(super) type ColumnId = usize;
+pub(super) type ColumnSet = BTreeSet<ColumnId>;
+
+pub(super) const INNER: Matching = Matching::Pairs(JoinKind::Inner);
+
+/// The number of unique keys that are tracked for one relation.
+const MAX_UNIQUE_KEYS: usize = 16;
+
+#[derive(Clone)]
+pub(super) enum Relation {
+    /// An input, with its columns in the order of its rows. A stream has no primary key.
+    Read {
+        input: usize,
+        columns: Vec<ColumnId>,
+        primary_key: Option<ColumnSet>,
+    },
+    Filter(Box<Relation>, Vec<Expr>),
+    /// Adds computed columns.
+    Extend(Box<Relation>, Vec<(ColumnId, Expr)>),
+    /// UNION ALL. Each branch has an expression for each column.
+    Union(Box<[(Relation, Vec<Expr>); 2]>, Vec<ColumnId>),
+    Join(Box<Join>),
+    Aggregate(Box<Aggregate>),
+    Top(Box<Top>),
+}
+
+#[derive(Clone)]
+pub(super) struct Join {
+    pub sides: [Relation; 2],
+    pub kind: Matching,
+    pub conditions: Vec<Expr>,
+    /// The result of a mark join.
+    pub mark: Option<ColumnId>,
+}
+
+#[derive(Clone)]
+pub(super) struct Aggregate {
+    pub input: Relation,
+    /// A key that is a column of the input may keep its id.
+    pub keys: Vec<(ColumnId, Expr)>,
+    pub calls: Vec<BoundCall>,
+}
+
+#[derive(Clone)]
+pub(super) struct BoundCall {
+    pub id: ColumnId,
+    pub call: AggregateCall,
+    pub args: Vec<Expr>,
+}
+
+#[derive(Clone)]
+pub(super) struct Top {
+    pub input: Relation,
+    pub partition: Vec<Expr>,
+    pub order: Vec<(Expr, Direction)>,
+    /// The columns that pass. They decide between rows that sort equally, so unused ones are kept:
+    /// each use of one query must choose the same rows.
+    pub columns: ColumnSet,
+    pub offset: u64,
+    /// For ROW_NUMBER, a condition of an enclosing query sets the limit.
+    pub limit: Option<u64>,
+    pub number: Option<ColumnId>,
+}
+
+pub(super) fn columns_of<'a>(exprs: impl IntoIterator<Item = &'a Expr>) -> ColumnSet {
+    exprs.into_iter().flat_map(Expr::columns).collect()
+}
+
+pub(super) fn reads_only(expr: &Expr, columns: &ColumnSet) -> bool {
+    expr.columns().iter().all(|id| columns.contains(id))
+}
+
+/// The operands of an equality between two sets of columns, in the order of the sets.
+pub(super) fn equated<'a>(condition: &'a Expr, sides: [&ColumnSet; 2]) -> Option<[&'a Expr; 2]> {
+    let [a, b] = args_of("=", condition)? else { return None };
+    let is_of = |expr: &Expr, side| !expr.columns().is_empty() && reads_only(expr, side);
+    [[a, b], [b, a]].into_iter().find(|[a, b]| is_of(a, sides[0]) && is_of(b, sides[1]))
+}
+
+impl Relation {
+    pub fn join(
+        sides: [Relation; 2],
+        kind: Matching,
+        conditions: Vec<Expr>,
+        mark: Option<ColumnId>,
+    ) -> Relation {
+        let mut join = Join { sides, kind, conditions: Vec::new(), mark };
+        for condition in conditions {
+            let kept = join.push_into_side(condition, |side| !kind.preserves(side));
+            join.conditions.extend(kept);
+        }
+        Relation::Join(Box::new(join))
+    }
+
+    pub fn aggregate(self, keys: Vec<(ColumnId, Expr)>, calls: Vec<BoundCall>) -> Relation {
+        Relation::Aggregate(Box::new(Aggregate { input: self, keys, calls }))
+    }
+
+    pub fn columns(&self) -> ColumnSet {
+        match self {
+            Relation::Read { columns, .. } | Relation::Union(_, columns) => {
+                columns.iter().copied().collect()
+            }
+            Relation::Filter(input, _) => input.columns(),
+            Relation::Extend(input, added) => {
+                input.columns().into_iter().chain(added.iter().map(|it| it.0)).collect()
+            }
+            Relation::Join(join) => {
+                let right = join.mark.map_or_else(|| join.sides[1].columns(), |id| [id].into());
+                &join.sides[0].columns() | &right
+            }
+            Relation::Aggregate(it) => {
+                it.keys.iter().map(|key| key.0).chain(it.calls.iter().map(|it| it.id)).collect()
+            }
+            Relation::Top(top) => top.columns.iter().copied().chain(top.number).collect(),
+        }
+    }
+
+    /// How often the tree reads an input.
+    pub fn read_count(&self) -> usize {
+        match self {
+            Relation::Read { .. } => 1,
+            Relation::Filter(input, _) | Relation::Extend(input, _) => input.read_count(),
+            Relation::Union(branches, _) => branches.iter().map(|it| it.0.read_count()).sum(),
+            Relation::Join(join) => join.sides.iter().map(Relation::read_count).sum(),
+            Relation::Aggregate(aggregate) => aggregate.input.read_count(),
+            Relation::Top(top) => top.input.read_count(),
+        }
+    }
+
+    /// Keeps the rows that satisfy a condition, which it applies as early as possible.
+    pub fn filter(&mut self, condition: Expr) {
+        if let Some(condition) = self.push_down(condition) {
+            let empty = Relation::Read { input: 0, columns: Vec::new(), primary_key: None };
+            let input = std::mem::replace(self, empty);
+            *self = Relation::Filter(Box::new(input), vec![condition]);
+        }
+    }
+
+    /// Moves a condition into the tree, or returns it if it must be applied to the result.
+    fn push_down(&mut self, condition: Expr) -> Option<Expr> {
+        match self {
+            Relation::Filter(input, conditions) => conditions.extend(input.push_down(condition)),
+            Relation::Extend(input, _) if reads_only(&condition, &input.columns()) => {
+                input.filter(condition);
+            }
+            Relation::Join(join) => {
+                // A side can be padded with NULLs only if the other one is preserved.
+                let kind = join.kind;
+                let kept = join.push_into_side(condition, |side| !kind.preserves(1 - side));
+                if kind != INNER {
+                    return kept;
+                }
+                join.conditions.extend(kept);
+            }
+            Relation::Top(top) => {
+                let highest = top.number.and_then(|id| highest_value(id, &condition));
+                top.limit = top.limit.into_iter().chain(highest).min();
+                return Some(condition);
+            }
+            _ => return Some(condition),
+        }
+        None
+    }
+
+    /// Sets of columns in which no two rows are equal. An empty set means at most one row.
+    pub fn unique_keys(&self) -> Vec<ColumnSet> {
+        let mut keys = match self {
+            Relation::Read { primary_key, .. } => Vec::from_iter(primary_key.clone()),
+            Relation::Filter(input, _) | Relation::Extend(input, _) => input.unique_keys(),
+            Relation::Union(..) => Vec::new(),
+            Relation::Join(join) => join.unique_keys(),
+            Relation::Aggregate(it) => vec![it.keys.iter().map(|key| key.0).collect()],
+            Relation::Top(top) => {
+                let partition: Option<ColumnSet> =
+                    top.partition.iter().map(Expr::as_column).collect();
+                let own = partition.filter(|_| top.limit == Some(1));
+                own.into_iter().chain(top.input.unique_keys()).collect()
+            }
+        };
+        keys.truncate(MAX_UNIQUE_KEYS);
+        keys
+    }
+
+    pub fn has_at_most_one_row(&self) -> bool {
+        self.unique_keys().iter().any(ColumnSet::is_empty)
+    }
+}
+
+impl Join {
+    /// Filters a side that has all columns of a condition, or else returns the condition.
+    fn push_into_side(&mut self, condition: Expr, may: impl Fn(usize) -> bool) -> Option<Expr> {
+        match (0..2).find(|&it| may(it) && reads_only(&condition, &self.sides[it].columns())) {
+            Some(side) => self.sides[side].filter(condition),
+            None => return Some(condition),
+        }
+        None
+    }
+
+    /// The key expressions of both sides, and the other conditions.
+    pub fn split_conditions(&self) -> ([Vec<Expr>; 2], Vec<Expr>) {
+        let columns = self.sides.each_ref().map(Relation::columns);
+        let (mut keys, mut others) = ([Vec::new(), Vec::new()], Vec::new());
+        for condition in &self.conditions {
+            match equated(condition, columns.each_ref()) {
+                Some(operands) => (0..2).for_each(|it| keys[it].push(operands[it].clone())),
+                None => others.push(condition.clone()),
+            }
+        }
+        (keys, others)
+    }
+
+    fn unique_keys(&self) -> Vec<ColumnSet> {
+        match self.kind {
+            Matching::Mark => return self.sides[0].unique_keys(),
+            // An unmatched row of each side can be NULL in all key columns.
+            Matching::Pairs(JoinKind::Full) => return Vec::new(),
+            Matching::Pairs(_) => {}
+        }
+        let unique = self.sides.each_ref().map(Relation::unique_keys);
+        let (join_keys, _) = self.split_conditions();
+
+        // A side keeps its keys if each of its rows has at most one match.
+        let mut keys = Vec::new();
+        for (side, other) in [(0, 1), (1, 0)] {
+            let joined: ColumnSet = join_keys[other].iter().filter_map(Expr::as_column).collect();
+            if !self.kind.preserves(other) && unique[other].iter().any(|it| it.is_subset(&joined)) {
+                keys.extend(unique[side].iter().cloned());
+            }
+        }
+        keys.extend(unique[0].iter().flat_map(|left| unique[1].iter().map(move |it| left | it)));
+        keys
+    }
+}
+
+/// The highest value of a column that a condition such as `n <= 3` allows.
+fn highest_value(column: ColumnId, condition: &Expr) -> Option<u64> {
+    let Op::Postgres(operator) = &condition.op else { return None };
+    let bound = match (operator.as_str(), &condition.args[..]) {
+        ("=" | "<=" | "<", [value, bound]) if value.as_column() == Some(column) => bound,
+        ("=" | ">=" | ">", [bound, value]) if value.as_column() == Some(column) => bound,
+        _ => return None,
+    };
+
+    let Op::Literal(Literal::Integer(bound)) = args_of("CAST", bound)?[0].op else { return None };
+    let is_excluded = !operator.contains('=');
+    Some(u64::try_from(i64::from(bound) - i64::from(is_excluded)).unwrap_or(0))
+}

@@ -1,0 +1,73 @@
+//! The names that the expressions of one SELECT of a view can use.
+
+use super::relation::ColumnSet;
+use crate::error::{Error, Result, suggestion};
+use crate::expr::Expr;
+
+#[derive(Clone)]
+pub(super) struct Entry {
+    /// The alias of the column's relation; empty if it has none.
+    pub relation: String,
+    pub name: String,
+    pub expr: Expr,
+    /// Whether USING has merged the column, so that only its qualified name refers to it.
+    pub is_merged: bool,
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Scope {
+    pub entries: Vec<Entry>,
+    /// The primary key of each table, and the columns that it determines.
+    pub dependencies: Vec<(ColumnSet, ColumnSet)>,
+}
+
+impl Scope {
+    pub fn append(&mut self, other: Scope) -> Result<()> {
+        let mut aliases: Vec<&str> = other.entries.iter().map(|it| &*it.relation).collect();
+        aliases.dedup();
+        if let Some(alias) = aliases.iter().find(|it| !it.is_empty() && self.has_relation(it)) {
+            return Err(Error::new(format!("FROM has {alias} twice. Give one of them an alias.")));
+        }
+
+        self.entries.extend(other.entries);
+        self.dependencies.extend(other.dependencies);
+        Ok(())
+    }
+
+    fn has_relation(&self, alias: &str) -> bool {
+        self.entries.iter().any(|entry| entry.relation == alias)
+    }
+
+    /// The columns of `*` or `relation.*`.
+    pub fn visible(&self, relation: Option<&str>) -> Vec<&Entry> {
+        let is_visible = |it: &&Entry| relation.map_or(!it.is_merged, |alias| it.relation == alias);
+        self.entries.iter().filter(is_visible).collect()
+    }
+
+    /// Looks up a column. The result is `None` if an enclosing query may have it.
+    pub fn find(&self, relation: Option<&str>, name: &str) -> Result<Option<&Entry>> {
+        let mut found = self.visible(relation);
+        // A table with inferred columns has them in upper case, whatever the database calls them.
+        found.retain(|entry| entry.name.eq_ignore_ascii_case(name));
+        if found.iter().any(|entry| entry.name == name) {
+            found.retain(|entry| entry.name == name);
+        }
+
+        match found[..] {
+            [] if relation.is_some_and(|it| self.has_relation(it)) => {
+                Err(self.unknown(relation, name))
+            }
+            [] => Ok(None),
+            [entry] => Ok(Some(entry)),
+            _ => Err(Error::new(format!("The column {name} is ambiguous. Name its relation."))),
+        }
+    }
+
+    pub fn unknown(&self, relation: Option<&str>, name: &str) -> Error {
+        if let Some(alias) = relation.filter(|it| !self.has_relation(it)) {
+            return Error::new(format!("There is no relation {alias} in this part of the query."));
+        }
+        let hint = suggestion(name, self.visible(relation).iter().map(|it| it.name.as_str()));
+        Error::new(format!("There is no column {name}.{hint}"))
+    }
+}

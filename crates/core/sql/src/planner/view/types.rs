@@ -1,0 +1,213 @@
+//! PostgreSQL's rules for the types of expressions, and constructors of typed expressions.
+//!
+//! A string constant and NULL take their type from their context. A computed decimal has the
+//! highest precision, which stands for NUMERIC without one, and one scale for all its values.
+
+use crate::ast::Literal;
+use crate::ast::view::CastTarget;
+use crate::cast::{decimal_type, invalid, parse_decimal};
+use crate::error::{Error, Result};
+use crate::expr::postgres::cast::{convert, is_supported};
+use crate::expr::{Expr, Op};
+use crate::limits::MAX_PRECISION;
+use crate::types::Type;
+
+/// The scale of a double or text that is cast to NUMERIC without a precision.
+const CONVERTED_SCALE: u32 = 40;
+
+pub(super) fn unsupported(what: impl std::fmt::Display) -> Error {
+    Error::new(format!("A materialized view does not support {what}."))
+}
+
+pub(super) fn numeric(scale: u32) -> Type {
+    Type::decimal(MAX_PRECISION, scale)
+}
+
+pub(super) fn scale(ty: &Type) -> u32 {
+    ty.digits().map_or(0, |(_, scale)| scale)
+}
+
+pub(super) fn call(name: &str, ty: Type, args: Vec<Expr>) -> Expr {
+    Expr::new(Op::Postgres(name.to_owned()), ty, args)
+}
+
+/// The arguments, if the expression calls the function `name`.
+pub(super) fn args_of<'a>(name: &str, expr: &'a Expr) -> Option<&'a [Expr]> {
+    matches!(&expr.op, Op::Postgres(own) if own == name).then_some(&expr.args)
+}
+
+pub(super) fn predicate(op: Op, args: Vec<Expr>) -> Expr {
+    Expr::new(op, Type::Boolean, args)
+}
+
+pub(super) fn equality(left: Expr, right: Expr) -> Expr {
+    call("=", Type::Boolean, vec![left, right])
+}
+
+pub(super) fn is_null(value: Expr) -> Expr {
+    predicate(Op::IsNull, vec![value])
+}
+
+pub(super) fn all_of(mut conditions: Vec<Expr>) -> Option<Expr> {
+    if conditions.len() > 1 { Some(predicate(Op::And, conditions)) } else { conditions.pop() }
+}
+
+pub(super) fn boolean(value: bool) -> Expr {
+    Expr::literal(Literal::Boolean(value), Type::Boolean)
+}
+
+pub(super) fn bigint(number: i64) -> Expr {
+    Expr::literal(Literal::BigInt(number), Type::BigInt)
+}
+
+pub(super) fn null(ty: &Type) -> Expr {
+    Expr::literal(Literal::Null, ty.clone())
+}
+
+/// CASE over pairs of a condition and a result, which an ELSE may follow.
+pub(super) fn case(args: Vec<Expr>) -> Expr {
+    let ty = args.last().expect("CASE has a result").ty.clone();
+    Expr::new(Op::Case { has_operand: false }, ty, args)
+}
+
+/// COALESCE as a CASE, which does not evaluate the values after its result.
+pub(super) fn coalesce(values: Vec<Expr>) -> Result<Expr> {
+    let mut values = unify(values)?;
+    let last = values.pop();
+    let branch = |value: Expr| [predicate(Op::Not, vec![is_null(value.clone())]), value];
+    Ok(case(values.into_iter().flat_map(branch).chain(last).collect()))
+}
+
+pub(super) fn constant(literal: &Literal) -> Result<Expr> {
+    let ty = match literal {
+        Literal::Null => Type::Null,
+        Literal::Boolean(_) => Type::Boolean,
+        Literal::Integer(_) => Type::Integer,
+        Literal::BigInt(_) => Type::BigInt,
+        Literal::Double(_) => Type::Double,
+        Literal::String(_) => Type::String,
+        Literal::Decimal(text) => (parse_decimal(text).as_ref().map(decimal_type))
+            .filter(|ty| !is_unconstrained(ty))
+            .ok_or_else(|| invalid(text, &numeric(0)))?,
+    };
+    Ok(Expr::literal(literal.clone(), ty))
+}
+
+fn is_unconstrained(ty: &Type) -> bool {
+    matches!(ty, Type::Decimal { precision: MAX_PRECISION, .. })
+}
+
+pub(super) fn is_untyped(expr: &Expr) -> bool {
+    expr.ty == Type::Null || matches!(expr.op, Op::Literal(Literal::String(_)))
+}
+
+/// The text of a string constant, which may be cast to text.
+pub(super) fn constant_text(expr: &Expr) -> Option<&str> {
+    match &expr.op {
+        Op::Literal(Literal::String(text)) => Some(text),
+        _ => constant_text(&args_of("CAST", expr).filter(|_| expr.ty == Type::String)?[0]),
+    }
+}
+
+/// Makes a NULL whose context gives it no type a text.
+pub(super) fn typed(expr: Expr) -> Expr {
+    if expr.ty == Type::Null { null(&Type::String) } else { expr }
+}
+
+pub(super) fn cast(value: Expr, to: &Type) -> Result<Expr> {
+    let has_own_scale = ["ROUND", "TRUNC", "CEIL", "FLOOR", "EXTRACT"];
+    match &value.ty {
+        Type::Null => return Ok(null(to)),
+        from if from == to => return Ok(value),
+        from if !is_supported(from, to) => {
+            return Err(unsupported(format_args!("a cast from {from} to {to}")));
+        }
+        // PostgreSQL would show another number of trailing zeros for each value.
+        from if *to == Type::String
+            && is_unconstrained(from)
+            && scale(from) > 0
+            && has_own_scale.iter().all(|name| args_of(name, &value).is_none()) =>
+        {
+            return Err(Error::new("ROUND a computed decimal before it is converted to text."));
+        }
+        _ => {}
+    }
+
+    if let Some(text) = constant_text(&value) {
+        convert(&text.into(), to)?;
+    }
+    Ok(call("CAST", to.clone(), vec![value]))
+}
+
+pub(super) fn explicit_cast(value: Expr, target: &CastTarget) -> Result<Expr> {
+    match target {
+        CastTarget::Type(Type::String) if constant_text(&value).is_some() => {
+            Ok(call("CAST", Type::String, vec![value]))
+        }
+        CastTarget::Type(ty) => cast(value, ty),
+        CastTarget::Numeric => to_decimal(value),
+        CastTarget::Varchar(length) => {
+            let args = vec![cast(value, &Type::String)?, constant(&Literal::Integer(*length))?];
+            Ok(call("LEFT", Type::String, args))
+        }
+    }
+}
+
+/// Converts a value to a decimal without rounding it.
+pub(super) fn to_decimal(value: Expr) -> Result<Expr> {
+    if let Some(text) = constant_text(&value) {
+        return constant(&Literal::Decimal(text.trim().to_owned()));
+    }
+
+    let ty = match value.ty.digits() {
+        Some((precision, scale)) => Type::decimal(precision, scale),
+        None if value.ty == Type::Null => Type::decimal(1, 0),
+        None => numeric(CONVERTED_SCALE),
+    };
+    cast(value, &ty)
+}
+
+pub(super) fn condition(expr: Expr) -> Result<Expr> {
+    if expr.ty != Type::Boolean && !is_untyped(&expr) {
+        return Err(Error::new(format!("A condition must be a BOOLEAN, not {}.", expr.ty)));
+    }
+    cast(expr, &Type::Boolean)
+}
+
+/// The type to which all values are converted where they meet.
+pub(super) fn common_type(values: &[Expr]) -> Result<Type> {
+    let mut types = values.iter().filter(|it| !is_untyped(it)).map(|it| &it.ty);
+    let first = types.next().cloned().unwrap_or(Type::String);
+    let common = types.try_fold(first, |common, ty| wider(&common, ty))?;
+
+    if !matches!(common, Type::Decimal { .. }) {
+        return Ok(common);
+    }
+    let mut strings = values.iter().filter(|it| it.ty == Type::String);
+    strings.try_fold(common, |common, it| wider(&common, &to_decimal(it.clone())?.ty))
+}
+
+fn wider(a: &Type, b: &Type) -> Result<Type> {
+    match (a, b, a.common(b)) {
+        _ if a == b => Ok(a.clone()),
+        (Type::Date, Type::Timestamp, _) | (Type::Timestamp, Type::Date, _) => Ok(Type::Timestamp),
+        (.., Some(Type::Decimal { scale: larger, .. })) if scale(a) != scale(b) => {
+            Ok(numeric(larger))
+        }
+        (.., Some(common)) if common.is_numeric() => Ok(common),
+        _ => Err(Error::new(format!("The types {a} and {b} do not match. CAST one of them."))),
+    }
+}
+
+pub(super) fn unify(values: Vec<Expr>) -> Result<Vec<Expr>> {
+    let ty = common_type(&values)?;
+    values.into_iter().map(|value| cast(value, &ty)).collect()
+}
+
+/// Converts values to a common type in which they can be compared.
+pub(super) fn comparable(values: Vec<Expr>) -> Result<Vec<Expr>> {
+    match values.iter().find(|value| value.ty.is_nested()) {
+        Some(value) => Err(unsupported(format_args!("comparing {}", value.ty))),
+        None => unify(values),
+    }
+}

@@ -1,0 +1,170 @@
+//! The records that the operators of a view exchange: batches of rows with signed counts.
+//!
+//! A row that cannot be computed becomes a failure, which has a count too and passes through all
+//! later operators. Retracting the row fails in the same way, and so retracts the failure.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+
+use headwater_topology::{Error, Field, Format, FormatError, ProcessorContext, Record};
+
+use crate::format::internal::{Input, max_size, write_list};
+use crate::format::microseconds::written;
+use crate::limits::MAX_VIEW_ROW_BYTES;
+use crate::types::Type;
+use crate::value::{Row, Value, row_bytes};
+
+pub(super) type Outcome<T = ()> = Result<T, Error>;
+
+/// A record's key chooses its partition, and is meaningful only after an exchange.
+pub(super) type Context<'a, 'b> = ProcessorContext<'a, 'b, Vec<u8>, Changes>;
+
+/// The size at which a batch is passed on.
+const BATCH_BYTES: usize = 256 << 10;
+
+/// Changes that belong together, such as the old and the new row of an update. A positive count
+/// adds copies of a row, and a negative count retracts them.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct Changes {
+    pub rows: BTreeMap<Row, i64>,
+    /// A failure is a row of two texts: what failed, without any data, and the details.
+    pub failures: BTreeMap<Row, i64>,
+}
+
+/// Why a row cannot be computed.
+#[derive(Debug, PartialEq)]
+pub(super) struct Failure {
+    subject: String,
+    details: String,
+}
+
+impl Failure {
+    pub fn new(subject: &str, reason: impl std::fmt::Display, row: &[Value]) -> Failure {
+        const MAX_VALUES: usize = 20;
+        let shown = |value: &Value| match value {
+            Value::Array(_) | Value::Map(_) | Value::Struct(_) => "…".to_owned(),
+            // -0 equals 0, so a retraction can have the one for the other.
+            Value::Double(number) => (number + 0.0).to_string(),
+            _ => written(value).display(&Type::Null).to_string().chars().take(40).collect(),
+        };
+
+        let values: Vec<String> = row.iter().take(MAX_VALUES).map(shown).collect();
+        let details = format!("{reason} The row has ({}).", values.join(", "));
+        Failure { subject: subject.to_owned(), details }
+    }
+
+    pub fn too_large(what: &str, max_bytes: usize, row: &[Value]) -> Failure {
+        Failure::new(&format!("{what} of more than {max_bytes} bytes"), "It is too large.", row)
+    }
+}
+
+pub(super) fn overflow() -> Error {
+    Error::Processor("A row of the view has more copies than a BIGINT can count.".to_owned())
+}
+
+pub(super) fn sum(a: i64, b: i64) -> Outcome<i64> {
+    a.checked_add(b).ok_or_else(overflow)
+}
+
+fn add_count(counts: &mut BTreeMap<Row, i64>, row: Row, count: i64) -> Outcome {
+    match counts.entry(row) {
+        _ if count == 0 => {}
+        Entry::Vacant(entry) => _ = entry.insert(count),
+        Entry::Occupied(mut entry) => match sum(*entry.get(), count)? {
+            0 => _ = entry.remove(),
+            total => *entry.get_mut() = total,
+        },
+    }
+    Ok(())
+}
+
+impl Changes {
+    /// Adds a change. One that undoes an earlier change removes that.
+    pub fn add(&mut self, row: Result<Row, Failure>, count: i64) -> Outcome {
+        match row {
+            Ok(row) if max_size(&row) > MAX_VIEW_ROW_BYTES => {
+                self.add(Err(Failure::too_large("a row", MAX_VIEW_ROW_BYTES, &row)), count)
+            }
+            Ok(row) => add_count(&mut self.rows, row, count),
+            Err(Failure { subject, details }) => {
+                add_count(&mut self.failures, vec![subject.into(), details.into()], count)
+            }
+        }
+    }
+
+    pub fn forward(self, cx: &mut Context<'_, '_>, key: Vec<u8>) -> Outcome {
+        if self.rows.is_empty() && self.failures.is_empty() {
+            return Ok(());
+        }
+        let timestamp = cx.timestamp();
+        cx.forward(Record { key: Some(key), value: Some(self), timestamp, headers: Vec::new() })
+    }
+}
+
+/// Collects an operator's results, and passes them on in batches of a bounded size.
+#[derive(Default)]
+pub(super) struct Output {
+    batch: Changes,
+    batch_bytes: usize,
+    /// The estimated size of all results, including those that were passed on.
+    pub total_bytes: usize,
+}
+
+impl Output {
+    pub fn add(
+        &mut self,
+        cx: &mut Context<'_, '_>,
+        row: Result<Row, Failure>,
+        count: i64,
+    ) -> Outcome {
+        let bytes = match &row {
+            _ if count == 0 => return Ok(()),
+            Ok(row) => row_bytes(row).max(max_size(row)),
+            Err(failure) => failure.subject.len() + failure.details.len(),
+        };
+        self.batch.add(row, count)?;
+        self.batch_bytes += bytes;
+        self.total_bytes += bytes;
+
+        if self.batch_bytes >= BATCH_BYTES { self.flush(cx) } else { Ok(()) }
+    }
+
+    pub fn flush(&mut self, cx: &mut Context<'_, '_>) -> Outcome {
+        self.batch_bytes = 0;
+        std::mem::take(&mut self.batch).forward(cx, Vec::new())
+    }
+}
+
+/// The format of [`Changes`] in a repartition topic. For each change, it has a row of whether that
+/// is a failure and its count, and then the changed row.
+pub(super) struct ChangesFormat;
+
+impl Format<Changes> for ChangesFormat {
+    fn encode(
+        &self,
+        _: Field<'_>,
+        changes: &Changes,
+        out: &mut Vec<u8>,
+    ) -> Result<(), FormatError> {
+        for (is_failure, counts) in [(false, &changes.rows), (true, &changes.failures)] {
+            for (row, count) in counts {
+                write_list(&[is_failure.into(), (*count).into()], out);
+                write_list(row, out);
+            }
+        }
+        Ok(())
+    }
+
+    fn decode(&self, _: Field<'_>, bytes: &[u8]) -> Result<Changes, FormatError> {
+        let mut changes = Changes::default();
+        let mut input = Input(bytes);
+        while !input.0.is_empty() {
+            let [Value::Boolean(is_failure), Value::BigInt(count)] = input.list(0)?[..] else {
+                return Err(FormatError::Invalid("It is no change of a view.".to_owned()));
+            };
+            let counts = if is_failure { &mut changes.failures } else { &mut changes.rows };
+            counts.insert(input.list(0)?, count);
+        }
+        Ok(changes)
+    }
+}

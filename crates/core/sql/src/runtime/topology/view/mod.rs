@@ -1,0 +1,215 @@
+//! Builds the topology of a materialized view.
+//!
+//! Each operator turns changes of its inputs into changes of its result. That result depends only
+//! on the current rows of the inputs, so changes from different partitions can arrive in any order.
+//! Stores and repartition topics are named after the index of their operator in the plan.
+
+mod aggregate;
+mod changes;
+mod failures;
+mod join;
+mod multiset;
+mod operator;
+mod row_ids;
+mod top;
+
+use headwater_topology::graph::{AnyFormat, Flow, Formats};
+use headwater_topology::{Bytes, Data, Materialized, Part, Processor, StoreHandle};
+
+use super::{Builder, Rows, with_formats};
+use crate::error::Result;
+use crate::expr::eval::Program;
+use crate::format::internal::Internal;
+use crate::plan::view::{Join, Operator, View};
+use crate::plan::{KeyEncoding, Pipeline};
+use crate::runtime::source::TopicFormat;
+use crate::source::{Source, SourceKind};
+use aggregate::Grouping;
+use changes::{Changes, ChangesFormat};
+use failures::FailureLog;
+use join::JoinSide;
+use multiset::Store;
+use operator::{Exchange, Filter, InputReader, Project, Runner};
+use row_ids::RowIds;
+use top::FirstRows;
+
+pub use failures::ViewFailures;
+
+impl Builder {
+    pub(super) fn view(&mut self, pipeline: &Pipeline, view: &View) -> Result<Rows> {
+        // Timestamps have no effect on a view's rows, so none is a reason to skip a record.
+        self.stores_timestamps = false;
+
+        let inputs = pipeline.all().enumerate().map(|(index, input)| self.view_input(input, index));
+        let inputs = inputs.collect::<Result<Vec<_>>>()?;
+        let mut flows = Vec::new();
+        for operator in &view.operators {
+            flows.push(self.view_operator(operator, &inputs, &flows)?);
+        }
+        let result = flows.last().expect("a view has an operator");
+
+        self.keep_failures(result);
+
+        let identified = self.exchange(result, Exchange::Digest(view.unique_key.clone()), "ids");
+        let store = self.view_store(self.options("ids"));
+        let updates = self.run(&identified, Some(store), RowIds(store));
+        self.table(
+            &Rows::stream(with_formats(updates, Some(AnyFormat::new(Internal))), false),
+            None,
+        )
+    }
+
+    fn view_input(&mut self, input: &Pipeline, index: usize) -> Result<Flow> {
+        // A row whose TIMESTAMP column is NULL belongs to the view too.
+        let mut input = input.clone();
+        input.source.timestamp = None;
+
+        let mut rows = self.read(&input, self.precise_formats(&input)?)?;
+        if input.source.kind == SourceKind::Stream {
+            return Ok(self.run(&rows.flow, None, InputReader(None)));
+        }
+
+        let updates = if self.plan.unhashed_topics.contains(&input.source.topic) {
+            rows =
+                self.repartition(&rows, None, &KeyEncoding { format: None, window: None }, false)?;
+            self.order_updates(&rows, &input.source.topic, true)
+        } else {
+            self.storable(&rows.flow, false)
+        };
+        let store = self.view_store(self.options(&format!("input-{index}")));
+        Ok(self.run(&updates, Some(store), InputReader(Some(store))))
+    }
+
+    /// The formats of an input's keys and values, which keep the microseconds of timestamps.
+    fn precise_formats(&self, input: &Pipeline) -> Result<[TopicFormat; 2]> {
+        let Source { topic, key_format, .. } = &input.source;
+        let mut key = TopicFormat::key(key_format, input.source.fields(Part::Key), &self.host)?;
+        let mut value = TopicFormat::value(input, &self.host)?;
+
+        key.reader.count_truncated_times(topic, |_| true)?;
+        value.reader.count_truncated_times(topic, |path| input.used[path[0]])?;
+        key.reader.keeps_microseconds = true;
+        value.reader.keeps_microseconds = true;
+        Ok([key, value])
+    }
+
+    /// Adds the next operator. `flows` has the results of the earlier ones.
+    fn view_operator(
+        &mut self,
+        operator: &Operator,
+        inputs: &[Flow],
+        flows: &[Flow],
+    ) -> Result<Flow> {
+        let name = |kind: &str| format!("{kind}-{}", flows.len());
+        Ok(match operator {
+            Operator::Read(input) => inputs[*input].clone(),
+            Operator::Filter(input, condition) => {
+                let filter = Filter(Program::new(condition, &self.host)?);
+                self.run(&flows[*input], None, Runner::new(filter))
+            }
+            Operator::Project(input, columns) => {
+                let project = Project(Program::all(columns, &self.host)?);
+                self.run(&flows[*input], None, Runner::new(project))
+            }
+            Operator::Union(branches) => {
+                // Merging the branches directly would merge their subtopologies, which can have
+                // different partition counts, or feed each other.
+                let [left, right] = branches.map(|branch| match self.is_partitioned() {
+                    true => self.exchange(
+                        &flows[branch],
+                        Exchange::Digest(None),
+                        &format!("union-{branch}"),
+                    ),
+                    false => flows[branch].clone(),
+                });
+                self.graph.merge(&left, &right)
+            }
+            Operator::Join(sides, join) => {
+                self.view_join(sides.map(|side| &flows[side]), join, &name("join"))?
+            }
+            Operator::Aggregate(input, plan) => {
+                let name = name("aggregate");
+                let grouped =
+                    self.exchange(&flows[*input], Exchange::Prefix(plan.key_count), &name);
+                let store = self.view_store(self.options(&name));
+                self.run(&grouped, Some(store), Runner::new(Grouping { plan: plan.clone(), store }))
+            }
+            Operator::Top(input, plan) => {
+                let name = name("top");
+                let grouped =
+                    self.exchange(&flows[*input], Exchange::Prefix(plan.key_count), &name);
+                let store = self.view_store(self.options(&name).without_cache());
+                self.run(
+                    &grouped,
+                    Some(store),
+                    Runner::new(FirstRows { plan: plan.clone(), store }),
+                )
+            }
+        })
+    }
+
+    fn view_join(&mut self, sides: [&Flow; 2], plan: &Join, name: &str) -> Result<Flow> {
+        let store = self.view_store(self.options(name).without_cache());
+
+        let mut results = Vec::new();
+        for (side, label) in ["left", "right"].into_iter().enumerate() {
+            let key = Exchange::Prefix(plan.key_count);
+            let changes = self.exchange(sides[side], key, &format!("{name}-{label}"));
+            let condition = plan.condition.as_ref().map(|it| Program::new(it, &self.host));
+            let join =
+                JoinSide { side, plan: plan.clone(), condition: condition.transpose()?, store };
+            results.push(self.run(&changes, Some(store), Runner::new(join)));
+        }
+        Ok(self.graph.merge(&results[0], &results[1]))
+    }
+
+    fn keep_failures(&mut self, result: &Flow) {
+        let failures = self.graph.transform(result, false, |mut record, out| {
+            match record.value.as_mut().filter(|it| !it.get::<Changes>().failures.is_empty()) {
+                Some(changes) => changes.get_mut::<Changes>().rows.clear(),
+                None => return Ok(()),
+            }
+            out.emit(record)
+        });
+
+        let failures = self.exchange(&failures, Exchange::Prefix(0), failures::STORE_NAME);
+        let store = self.view_store(self.options(failures::STORE_NAME).without_cache());
+        self.run(
+            &failures,
+            Some(store),
+            FailureLog::new(store, self.sink_topic.clone(), &self.host),
+        );
+    }
+
+    fn is_partitioned(&self) -> bool {
+        self.plan.partitions != Some(1)
+    }
+
+    /// Gives changes their key, and brings those with equal keys to one task.
+    fn exchange(&mut self, changes: &Flow, exchange: Exchange, name: &str) -> Flow {
+        let partitions = matches!(exchange, Exchange::Prefix(0)).then_some(1);
+        let mut keyed = self.run(changes, None, Runner::new(exchange));
+        if !self.is_partitioned() {
+            return keyed;
+        }
+
+        keyed.key_format = Some(AnyFormat::new(Bytes));
+        keyed.value_format = Some(AnyFormat::new(ChangesFormat));
+        self.graph.repartition(&keyed, name, partitions)
+    }
+
+    fn view_store(&mut self, options: Materialized) -> Store {
+        let formats = Formats { key: AnyFormat::new(Bytes), value: AnyFormat::new(Internal) };
+        Store::new(self.graph.key_value_store(options, formats))
+    }
+
+    fn run<K: Data, V: Data>(
+        &mut self,
+        input: &Flow,
+        store: Option<Store>,
+        processor: impl Processor<K, V> + Clone + Sync,
+    ) -> Flow {
+        let store = store.map(|store| store.id());
+        self.graph.process(input, false, store.as_slice(), move || processor.clone())
+    }
+}

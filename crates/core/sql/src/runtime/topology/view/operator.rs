@@ -1,0 +1,191 @@
+//! What the operators of a view share, and those that need little or no state.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use headwater_topology::{Clock, Error, Processor, Record, Schedule, millis};
+
+use super::changes::{Changes, Context, Failure, Outcome, Output};
+use super::multiset::{Store, digest, sorted_key};
+use crate::expr::eval::Program;
+use crate::limits::MAX_FAN_OUT_BYTES;
+use crate::value::{Row, Value};
+
+pub(super) trait Operator: Send + Sync + 'static {
+    /// Applies changes of the input. After an [`Exchange`], all rows have the key `key`.
+    fn apply(
+        &self,
+        cx: &mut Context<'_, '_>,
+        key: &[u8],
+        rows: BTreeMap<Row, i64>,
+        out: &mut Output,
+    ) -> Outcome;
+
+    /// Whether the operator has a result without any input. It then gets an empty batch.
+    fn starts_itself(&self) -> bool {
+        false
+    }
+}
+
+/// Runs an [`Operator`] in a task, and passes failures by it.
+#[derive(Clone)]
+pub(super) struct Runner {
+    operator: Arc<dyn Operator>,
+    /// The offset and time of the current input record, and the size of its results so far.
+    fan_out: ((Option<i64>, i64), usize),
+}
+
+impl Runner {
+    pub fn new(operator: impl Operator) -> Runner {
+        Runner { operator: Arc::new(operator), fan_out: ((None, 0), 0) }
+    }
+
+    fn apply(&mut self, cx: &mut Context<'_, '_>, key: &[u8], rows: BTreeMap<Row, i64>) -> Outcome {
+        let record = (cx.source().map(|(_, offset)| offset), cx.timestamp());
+        let mut out = Output::default();
+        if self.fan_out.0 == record {
+            out.total_bytes = self.fan_out.1;
+        }
+
+        self.operator.apply(cx, key, rows, &mut out)?;
+        self.fan_out = (record, out.total_bytes);
+        out.flush(cx)
+    }
+}
+
+/// A task keeps what it writes for one input record in memory, so that must be bounded.
+pub(super) fn check_fan_out(bytes: usize) -> Outcome {
+    if bytes > MAX_FAN_OUT_BYTES {
+        return Err(Error::Processor(format!(
+            "One input record changes more than {MAX_FAN_OUT_BYTES} bytes of the view's rows. \
+             Aggregate the larger side of a join before the join."
+        )));
+    }
+    Ok(())
+}
+
+impl Processor<Vec<u8>, Changes> for Runner {
+    type Key = Vec<u8>;
+    type Value = Changes;
+
+    fn init(&mut self, cx: &mut Context<'_, '_>) -> Outcome {
+        if self.operator.starts_itself() {
+            cx.schedule(millis(1), Clock::WallClock);
+        }
+        Ok(())
+    }
+
+    fn punctuate(&mut self, cx: &mut Context<'_, '_>, schedule: Schedule) -> Outcome {
+        cx.cancel(schedule);
+        self.apply(cx, &[], BTreeMap::new())
+    }
+
+    fn process(&mut self, cx: &mut Context<'_, '_>, record: Record<Vec<u8>, Changes>) -> Outcome {
+        let Changes { rows, failures } = record.value.unwrap_or_default();
+        Changes { failures, ..Changes::default() }.forward(cx, Vec::new())?;
+        if rows.is_empty() { Ok(()) } else { self.apply(cx, &record.key.unwrap_or_default(), rows) }
+    }
+}
+
+pub(super) fn evaluate(program: &Program, row: &[Value]) -> Result<Value, Failure> {
+    program.try_eval(row).map_err(|error| Failure::new(program.text(), error, row))
+}
+
+pub(super) fn holds(condition: &Program, row: &[Value]) -> Result<bool, Failure> {
+    evaluate(condition, row).map(|value| value.as_bool() == Some(true))
+}
+
+pub(super) struct Filter(pub Program);
+
+impl Operator for Filter {
+    fn apply(
+        &self,
+        cx: &mut Context<'_, '_>,
+        _: &[u8],
+        rows: BTreeMap<Row, i64>,
+        out: &mut Output,
+    ) -> Outcome {
+        rows.into_iter().try_for_each(|(row, count)| match holds(&self.0, &row) {
+            Ok(false) => Ok(()),
+            outcome => out.add(cx, outcome.map(|_| row), count),
+        })
+    }
+}
+
+pub(super) struct Project(pub Vec<Program>);
+
+impl Operator for Project {
+    fn apply(
+        &self,
+        cx: &mut Context<'_, '_>,
+        _: &[u8],
+        rows: BTreeMap<Row, i64>,
+        out: &mut Output,
+    ) -> Outcome {
+        rows.into_iter().try_for_each(|(row, count)| {
+            out.add(cx, self.0.iter().map(|column| evaluate(column, &row)).collect(), count)
+        })
+    }
+}
+
+/// Splits each batch by the key that the next operator needs.
+pub(super) enum Exchange {
+    /// The key is the sortable encoding of this number of first columns.
+    Prefix(usize),
+    /// The key is a digest of these columns, or else of all.
+    Digest(Option<Vec<usize>>),
+}
+
+impl Operator for Exchange {
+    fn apply(
+        &self,
+        cx: &mut Context<'_, '_>,
+        _: &[u8],
+        rows: BTreeMap<Row, i64>,
+        out: &mut Output,
+    ) -> Outcome {
+        let mut batches: BTreeMap<Vec<u8>, Changes> = BTreeMap::new();
+        for (row, count) in rows {
+            let key = match self {
+                Exchange::Prefix(width) => sorted_key(&[], &row[..*width], &[]),
+                Exchange::Digest(None) => Ok(digest(&row).into()),
+                Exchange::Digest(Some(columns)) => {
+                    Ok(digest(&Row::from_iter(columns.iter().map(|it| row[*it].clone()))).into())
+                }
+            };
+            match key {
+                Ok(key) => _ = batches.entry(key).or_default().rows.insert(row, count),
+                Err(failure) => out.add(cx, Err(failure), count)?,
+            }
+        }
+        batches.into_iter().try_for_each(|(key, batch)| batch.forward(cx, key))
+    }
+}
+
+/// Turns the records of an input into changes. A table has a store with the last row of each key.
+#[derive(Clone)]
+pub(super) struct InputReader(pub Option<Store>);
+
+impl Processor<Row, Row> for InputReader {
+    type Key = Vec<u8>;
+    type Value = Changes;
+
+    fn process(&mut self, cx: &mut Context<'_, '_>, record: Record<Row, Row>) -> Outcome {
+        let mut old = None;
+        if let Some((store, key)) = self.0.zip(record.key) {
+            let key = crate::sortable::prefix(&key);
+            old = store.get(cx, &key)?;
+            match &record.value {
+                new if *new == old => return Ok(()),
+                Some(new) => store.put(cx, &key, new.clone())?,
+                None => store.delete(cx, &key)?,
+            }
+        }
+
+        let mut changes = Changes::default();
+        for (row, count) in [(old, -1), (record.value, 1)] {
+            row.map_or(Ok(()), |row| changes.add(Ok(row), count))?;
+        }
+        changes.forward(cx, Vec::new())
+    }
+}

@@ -1,0 +1,133 @@
+//! Tests the sizes that a view can reach, and what it stores.
+
+use std::path::Path;
+
+use headwater_testkit::script;
+
+use super::view::{View, record, world};
+
+const INPUTS: [&str; 2] =
+    ["a (id INT PRIMARY KEY, k INT, s VARCHAR)", "b (id INT PRIMARY KEY, k INT, s VARCHAR)"];
+
+fn view(query: &str) -> View {
+    View::create(&world(INPUTS, 1), query).expect(query)
+}
+
+fn with_text(bytes: usize) -> String {
+    format!(r#"{{"k":1,"s":"{}"}}"#, "x".repeat(bytes))
+}
+
+#[test]
+fn a_join_reaches_more_rows_than_a_page_or_a_batch_has() {
+    let mut view = view("SELECT count(b.s), sum(a.id) FROM a LEFT JOIN b USING (k)");
+    (1..=200).for_each(|id| view.send("a", id, Some(r#"{"k":1}"#)));
+
+    view.send("b", 1, Some(&with_text(4_000)));
+    assert_eq!(view.read().0, [r#"{"COUNT":200,"SUM":20100}"#]);
+    view.send("b", 1, None);
+    assert_eq!(view.read().0, [r#"{"COUNT":0,"SUM":20100}"#]);
+}
+
+#[test]
+fn a_fan_out_beyond_the_limit_stops_the_view() {
+    let mut view = view("SELECT count(*) FROM a JOIN b ON a.k = b.k AND (a.id > 0 OR b.s = '')");
+    (1..=300).for_each(|id| view.send("a", id, Some(r#"{"k":1}"#)));
+
+    let error = view.driver.send_raw("b", record(1, Some(&with_text(1_000_000)))).unwrap_err();
+    assert!(error.to_string().contains("One input record changes more than"), "{error}");
+}
+
+#[test]
+fn a_row_that_is_too_large_is_reported_until_it_changes() {
+    for (query, bytes) in [
+        ("SELECT s || s AS twice FROM a", 600_000),
+        ("SELECT DISTINCT s FROM a", 70_000),
+        ("SELECT max(s) FROM a", 70_000),
+        ("SELECT id FROM a ORDER BY s LIMIT 1", 70_000),
+    ] {
+        let mut view = view(query);
+        view.send("a", 1, Some(&with_text(bytes)));
+        assert_eq!(view.read().1, 1, "{query}");
+
+        view.send("a", 1, Some(&with_text(1)));
+        let (rows, failures) = view.read();
+        assert_eq!((rows.len(), failures), (1, 0), "{query}");
+    }
+}
+
+#[test]
+fn only_a_failure_that_lasts_is_logged() {
+    let world = world(INPUTS, 1);
+    let mut view = View::create(&world, "SELECT id, 1 / k AS q FROM a").unwrap();
+    (1..=2).for_each(|id| view.send("a", id, Some(r#"{"k":0}"#)));
+    assert_eq!(view.read().1, 2);
+
+    view.send("a", 1, None);
+    (0..3).for_each(|_| assert_eq!(view.read().1, 1));
+    assert_eq!(
+        *world.registry.log.lock().unwrap(),
+        ["Processing: The view cannot compute (1 / A.K): Division by zero. The row has (0, \
+             null, 2)."]
+    );
+}
+
+#[test]
+fn eight_joined_tables_with_one_partition_need_twenty_topics() {
+    let tables = Vec::from_iter((0..8).map(|it| format!("t{it} (id INT PRIMARY KEY, k INT)")));
+    let joins =
+        String::from_iter((1..8).map(|it| format!(" JOIN t{it} ON t{}.k = t{it}.id", it - 1)));
+    let query = format!("SELECT t7.k, 1 / (count(*) - 1) AS q FROM t0{joins} GROUP BY 1");
+    let mut view = View::create(&world(tables.iter().map(String::as_str), 1), &query).unwrap();
+
+    for id in 1..=2 {
+        (0..8).for_each(|table| view.send(&format!("t{table}"), id, Some(r#"{"k":1}"#)));
+    }
+    assert_eq!(view.read(), (vec![r#"{"K":1,"Q":1}"#.to_owned()], 0));
+    assert_eq!(view.driver.produced_topics().len(), 20);
+}
+
+/// A test's thread has a stack of 2 MiB.
+#[test]
+fn the_deepest_accepted_queries_run() {
+    let world = world(INPUTS, 1);
+    for (frame, step, innermost) in [
+        ("SELECT @ AS k FROM a", "abs(@)", "k"),
+        ("SELECT @ AS k FROM a", "coalesce(@, 1)", "k"),
+        ("SELECT @ AS k FROM a", "@ + 1", "k"),
+        ("SELECT @ AS k FROM a", "(SELECT max(@) FROM a)", "k"),
+        ("SELECT k FROM @", "(SELECT max(k + 1) AS k FROM @) x", "a"),
+        ("SELECT k FROM @", "(SELECT k FROM a JOIN @ USING (k)) x", "a x"),
+        ("@", "WITH w AS (@) SELECT k FROM w UNION SELECT k FROM w", "SELECT k FROM a"),
+    ] {
+        let nested =
+            std::iter::successors(Some(innermost.to_owned()), |it| Some(step.replace('@', it)));
+        let queries: Vec<_> = nested.take(200).map(|it| frame.replace('@', &it)).collect();
+        let accepted = queries.partition_point(|query| View::create(&world, query).is_ok());
+        assert!((4..200).contains(&accepted), "{step}: {accepted}");
+
+        let mut view = View::create(&world, &queries[accepted - 1]).unwrap();
+        view.send("a", 1, Some(r#"{"k":1}"#));
+        assert_eq!(view.read().0.len(), 1, "{step}");
+    }
+}
+
+/// A later release must run the stored command, and write the same bytes to the same topics.
+#[test]
+fn a_stored_view_keeps_its_topics_and_their_formats() {
+    let command = include_str!("../../../testdata/views/stored-command.json");
+    let mut view = View::load(&world([], 1), command.to_owned());
+    for (topic, id, k) in [("a", 1, 1), ("b", 1, 1), ("b", 2, 0)] {
+        view.send(topic, id, Some(&format!(r#"{{"k":{k},"s":"x"}}"#)));
+    }
+    view.driver.commit().unwrap();
+
+    let mut records = String::new();
+    for topic in view.driver.produced_topics() {
+        for record in view.driver.read_raw(&topic) {
+            let [key, value] = [record.key, record.value].map(Option::unwrap_or_default);
+            records += &format!("{topic} [{}] [{}]\n", key.escape_ascii(), value.escape_ascii());
+        }
+    }
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata/views/stored-records.txt");
+    script::compare(&path, &records);
+}

@@ -1,0 +1,13 @@
+//! Tests of materialized views, most of which compare them with PostgreSQL.
+
+mod expressions;
+mod generator;
+mod limits;
+mod oracle;
+mod queries;
+mod view;
+
+/// The lines of a file in `testdata/views`, without comments.
+fn lines(text: &str) -> impl Iterator<Item = &str> {
+    text.lines().filter(|line| !line.is_empty() && !line.starts_with("--"))
+}

@@ -1,0 +1,95 @@
+//! Compares views with PostgreSQL while their inputs change.
+
+use headwater_testkit::{Random, seeds};
+
+use super::oracle::{FAILED, Oracle, database};
+use super::view::{View, world};
+use super::{generator, lines};
+
+const TABLES: &str = include_str!("../../../testdata/views/tables.sql");
+
+fn oracle() -> Oracle {
+    let mut oracle = Oracle::default();
+    lines(TABLES).for_each(|table| oracle.create_table(table));
+    oracle
+}
+
+/// Only the first seeds are recorded.
+fn rounds(recorded: u64) -> std::ops::Range<u64> {
+    database().map_or(0..recorded, |_| seeds(recorded))
+}
+
+/// Compares a view before any change, and after each of several rounds of changes. A restart
+/// restores its state from the changelogs.
+fn compare(oracle: &mut Oracle, group: &str, query: &str, random: &mut Random) {
+    let world = world(lines(TABLES), *random.pick(&[1, 3]));
+    let mut view = View::create(&world, query).unwrap_or_else(|error| panic!("{query}: {error}"));
+    oracle.execute("TRUNCATE a, b, c, e");
+
+    for changes in [0, 30, 15, 15, 15] {
+        for _ in 0..changes {
+            let (input, id, row) = generator::change(random);
+            view.send(input, id, row.as_deref());
+            if input != "e" {
+                oracle.execute(&format!("DELETE FROM {input} WHERE id = {id}"));
+            }
+            row.iter().for_each(|row| oracle.insert(input, row));
+        }
+        if random.one_in(4) {
+            view.driver.restart().expect("the changelogs are valid");
+        }
+
+        let (rows, failures) = view.read();
+        let rows = if failures == 0 { rows } else { vec![FAILED.to_owned()] };
+        oracle.expect(group, query, &["true".to_owned()], &view.columns, &rows);
+    }
+    assert!(world.registry.warnings.lock().expect("not poisoned").is_empty(), "{query}");
+}
+
+#[test]
+fn listed_queries_equal_postgresql() {
+    let mut oracle = oracle();
+    for seed in rounds(1) {
+        let mut random = Random::new(seed);
+        for (query, number) in lines(include_str!("../../../testdata/views/queries.sql")).zip(1..) {
+            compare(&mut oracle, &format!("seed {seed}, query {number}"), query, &mut random);
+        }
+    }
+    oracle.check("queries.digests");
+}
+
+#[test]
+fn generated_queries_equal_postgresql() {
+    let mut oracle = oracle();
+    for seed in rounds(40) {
+        let mut random = Random::new(seed);
+        let query = generator::query(&mut random, 2);
+        compare(&mut oracle, &format!("seed {seed}"), &query, &mut random);
+    }
+    oracle.check("generated.digests");
+}
+
+#[test]
+fn a_damaged_query_is_refused_or_runs() {
+    let world = world(lines(TABLES), 1);
+    let listed =
+        include_str!("../../../testdata/views/queries.sql").replace('(', " ( ").replace(')', " ) ");
+    let queries: Vec<Vec<&str>> =
+        lines(&listed).map(|it| it.split_whitespace().collect()).collect();
+    let vocabulary = queries.concat();
+
+    for seed in seeds(1_000) {
+        let mut random = Random::new(seed);
+        let mut words = random.pick(&queries).clone();
+        let at = random.below(words.len());
+        let end = words.len().min(at + random.below(3));
+        words.splice(at..end, (!random.one_in(3)).then(|| *random.pick(&vocabulary)));
+
+        let Ok(mut view) = View::create(&world, &words.join(" ")) else { continue };
+        for _ in 0..20 {
+            let (input, id, row) = generator::change(&mut random);
+            view.send(input, id, row.as_deref());
+        }
+        assert!(view.read().1 >= 0, "seed {seed}");
+    }
+}

@@ -1,0 +1,87 @@
+//! Runs one view in a test driver, and keeps its topic as a consumer would see it.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use headwater_sql::{Command, Error, Field, Planned, ViewFailures, WriteLimits};
+use headwater_topology::{Part, RawRecord, TestDriver};
+
+use crate::world::World;
+
+pub struct View {
+    pub driver: TestDriver,
+    pub columns: Vec<Field>,
+    /// The stored command.
+    pub json: String,
+    inputs: Vec<String>,
+    rows: BTreeMap<Vec<u8>, String>,
+    failures: Option<ViewFailures>,
+}
+
+/// Declares inputs such as `t (id INT PRIMARY KEY)`. One without a primary key is a stream.
+pub fn world<'a>(inputs: impl IntoIterator<Item = &'a str>, partitions: u64) -> World {
+    let mut world = World::new();
+    for input in inputs {
+        let kind = if input.contains("PRIMARY KEY") { "TABLE" } else { "STREAM" };
+        let (name, _) = input.split_once(' ').expect("a name and columns");
+        let with = format!("kafka_topic='{name}', format='JSON', partitions={partitions}");
+        world.execute(&format!("CREATE {kind} {input} WITH ({with})")).expect(input);
+    }
+    world
+}
+
+impl View {
+    pub fn create(world: &World, query: &str) -> Result<View, Error> {
+        let Planned::Command(prepared) =
+            world.plan(&format!("CREATE MATERIALIZED VIEW v AS {query}"))?
+        else {
+            panic!("CREATE is a command")
+        };
+        Ok(View::load(world, serde_json::to_string(&prepared.command).expect("a command is JSON")))
+    }
+
+    pub fn load(world: &World, json: String) -> View {
+        let command: Command = serde_json::from_str(&json).expect("a stored command");
+        let plan = &command.query().expect("a view has a query").plan;
+        let built = plan.build("app", &world.host, WriteLimits::NONE).expect("a valid plan");
+        View {
+            driver: TestDriver::new(built.topology),
+            columns: plan.sink.as_ref().expect("a view has a table").fields(Part::Value),
+            json,
+            inputs: plan.sources().iter().map(|source| source.topic.clone()).collect(),
+            rows: BTreeMap::new(),
+            failures: None,
+        }
+    }
+
+    /// Sends a record, if the view reads its topic.
+    pub fn send(&mut self, topic: &str, key: impl ToString, value: Option<&str>) {
+        if self.inputs.iter().any(|input| input == topic) {
+            self.driver.send_raw(topic, record(key, value)).expect("a valid record");
+        }
+    }
+
+    /// The JSON of the current rows, and the number of those that cannot be computed.
+    pub fn read(&mut self) -> (Vec<String>, i64) {
+        self.driver.advance_clock(Duration::from_secs(2)).expect("punctuations succeed");
+        self.driver.commit().expect("a commit succeeds");
+        assert_eq!(self.driver.take_unusable(), []);
+
+        for RawRecord { key, value, .. } in self.driver.read_raw("V") {
+            let key = key.expect("a row has a key");
+            match value {
+                Some(value) => self.rows.insert(key, String::from_utf8(value).expect("JSON")),
+                None => self.rows.remove(&key),
+            };
+        }
+        if let Some(last) = self.driver.read_raw(&ViewFailures::topic("app")).pop() {
+            self.failures = ViewFailures::decode(&last.value.expect("a value")).expect("a summary");
+        }
+        (self.rows.values().cloned().collect(), self.failures.as_ref().map_or(0, |it| it.count))
+    }
+}
+
+pub fn record(key: impl ToString, value: Option<&str>) -> RawRecord {
+    let (key, value) = (Some(key.to_string().into()), value.map(Into::into));
+    RawRecord { key, value, timestamp: 0, headers: Vec::new() }
+}

@@ -1,0 +1,148 @@
+//! What a materialized view needs beyond other persistent queries: the checks before its creation,
+//! and the report of the rows that it cannot compute.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use axum::http::{Method, StatusCode};
+use headwater_client::ErrorCode;
+use headwater_sql::{Host, PersistentQuery, Prepared, ViewFailures, WarningCode};
+use tokio::time::timeout;
+
+use crate::catalog::State;
+use crate::failure::{Failure, Result};
+use crate::offsets::ranges;
+use crate::scan::newest_record;
+use crate::server::{Call, Server, address};
+use crate::topic_settings::TopicSettings;
+use crate::warnings::QueryWarning;
+
+/// The internal HTTP path at which a server gives the highest command version that it can apply.
+pub(crate) const VERSION_PATH: &str = "/ksql/command-version";
+const CHECK_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Refuses a view that would not equal its query. It runs before anything is created.
+pub(crate) async fn check_creation(
+    call: &Call,
+    state: &State,
+    prepared: &Prepared,
+    host: &dyn Host,
+) -> Result<()> {
+    let Some(query) = prepared.command.query().filter(|it| it.plan.is_view()) else {
+        return Ok(());
+    };
+    let admin = call.server.context.clients().admin()?;
+
+    for input in query.plan.sources().into_iter().filter(|_| query.plan.needs_complete_input()) {
+        if ranges(&admin, &input.topic).await?.iter().any(|range| range.start > 0) {
+            return Err(Failure::statement(format!(
+                "The topic {} has lost its first records, so the view could lack rows of {}. To \
+                 accept that, create the view WITH (ALLOW_INCOMPLETE_INPUT = TRUE).",
+                input.topic, input.name
+            )));
+        }
+    }
+
+    if let Some(sink) = query.plan.sink.as_ref().filter(|_| prepared.create_topic.is_none()) {
+        check_existing_topic(&call.server, &sink.topic).await?;
+    }
+    check_servers(call, state, prepared.command.version, host).await
+}
+
+async fn check_existing_topic(server: &Server, topic: &str) -> Result<()> {
+    if ranges(&server.context.clients().admin()?, topic).await?.iter().any(|it| it.end > 0) {
+        return Err(Failure::statement(format!(
+            "The topic {topic} already has records, which would become rows of the view. Set \
+             another KAFKA_TOPIC, or run: headwater topics delete {topic}"
+        )));
+    }
+
+    let settings = TopicSettings::read(server, topic).await?;
+    if settings.is_none_or(|it| it.get("cleanup.policy") != "compact") {
+        return Err(Failure::statement(format!(
+            "The topic {topic} exists, and may delete rows of the view. Set another KAFKA_TOPIC, \
+             or run: headwater topics config {topic} cleanup.policy=compact"
+        )));
+    }
+    Ok(())
+}
+
+/// Refuses a command that would block the catalog of a running server. Servers know each other
+/// only as members of their queries' groups.
+async fn check_servers(call: &Call, state: &State, version: u32, host: &dyn Host) -> Result<()> {
+    let context = &call.server.context;
+    let active = state.catalog.queries().filter(|query| !query.paused);
+    let groups: Vec<_> = active.map(|it| call.server.name(&state.application(&it.id))).collect();
+    let admin = context.clients().admin()?;
+    let groups = admin.run(async move |admin| admin.describe_streams_groups(&groups).await).await?;
+
+    let members = groups.into_iter().flat_map(|(_, group)| group).flat_map(|group| group.members);
+    let endpoints = members.filter_map(|member| member.user_endpoint);
+    let mut addresses: BTreeSet<_> = endpoints.map(|it| address(&it.host, it.port)).collect();
+    addresses.remove(&context.advertised_address().to_string());
+
+    for address in addresses {
+        let url = format!("{}://{address}{VERSION_PATH}", context.scheme());
+        match timeout(CHECK_TIMEOUT, call.send(Method::GET, &url, None)).await {
+            Ok(Ok((StatusCode::OK, known))) if known.as_u64() >= Some(version.into()) => {}
+            Ok(Ok((StatusCode::OK | StatusCode::NOT_FOUND, _))) => {
+                return Err(Failure::statement(format!(
+                    "The SQL server {address} is of an earlier release. Upgrade it before you \
+                     create a materialized view."
+                )));
+            }
+            _ => host.warn(format!(
+                "The SQL server {address} has not given its version. If it is of an earlier \
+                 release, it applies no further statement until it is upgraded."
+            )),
+        }
+    }
+    Ok(())
+}
+
+/// The warning about the rows that a view cannot compute now. It ends when those rows change.
+pub(crate) async fn failed_rows(
+    server: &Server,
+    state: &State,
+    query: &PersistentQuery,
+) -> Result<Option<QueryWarning>> {
+    let Some(view) = query.plan.sink.as_ref().filter(|sink| sink.is_view) else { return Ok(None) };
+    let clients = server.context.clients();
+    let topic = ViewFailures::topic(&server.name(&state.application(&query.id)));
+    match clients.admin()?.describe_topic(&topic).await {
+        // The view creates the topic before it reads its first record.
+        Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => return Ok(None),
+        described => drop(described?),
+    }
+
+    let Some(record) = newest_record(clients, &topic).await? else { return Ok(None) };
+    let failures = ViewFailures::decode(&record.value.unwrap_or_default());
+    Ok(failures.map_err(headwater_sql::Error::from)?.map(|ViewFailures { count, example }| {
+        let warning = WarningCode::RowNotComputed.with(format!(
+            "The view {} leaves out the rows that it cannot compute, now {count}. One fails at \
+             {example}. The processing log has the reason and the row's values.",
+            view.name
+        ));
+        QueryWarning { incident: record.timestamp, ..warning.into() }
+    }))
+}
+
+/// Warns the reader of a view that leaves out rows. The reader may not be allowed to see the view's
+/// expressions.
+pub(crate) async fn warn_reader(
+    server: &Server,
+    state: &State,
+    query: &PersistentQuery,
+    host: &dyn Host,
+) {
+    let name = query.owner.as_deref().unwrap_or_default();
+    match timeout(CHECK_TIMEOUT, failed_rows(server, state, query)).await {
+        Ok(Ok(None)) => {}
+        Ok(Ok(Some(_))) => {
+            host.warn(format!("{name} leaves out rows that it cannot compute. See SHOW QUERIES."));
+        }
+        _ => {
+            host.warn(format!("It could not be checked whether {name} has computed all its rows."))
+        }
+    }
+}

@@ -1,0 +1,112 @@
+//! Tests materialized views in a running server.
+
+use headwater_client::{PartitionIndex, Record, TopicPartition};
+use headwater_serdes::block_on;
+use serde_json::json;
+
+use crate::support::{Fixture, Server, admin, broker, eventually, options};
+
+/// A server whose settings would make another query skip old records, and repeat some.
+fn shop(partitions: [i32; 2]) -> Fixture {
+    let broker = broker().start().unwrap();
+    let options =
+        options(&broker).set("headwater.sql.streams.processing.guarantee", "at_least_once");
+    let fixture = Fixture { server: Server::open(&options), broker };
+
+    let [customers, orders] = partitions.map(|it| format!("value_format='JSON', partitions={it}"));
+    fixture.run(&format!(
+        "CREATE TABLE customers (id STRING PRIMARY KEY, name STRING) WITH (kafka_topic='c', \
+         {customers});
+         CREATE STREAM orders (customer STRING, total INT) WITH (kafka_topic='o', {orders});"
+    ));
+    fixture
+}
+
+fn customer(id: &str, name: Option<&str>) -> Record {
+    Record::new("c", json!({"name": name}).to_string()).with_key(id)
+}
+
+fn order(customer: &str, total: i32) -> Record {
+    Record::new("o", json!({"customer": customer, "total": total}).to_string())
+}
+
+#[test]
+fn views_read_from_the_beginning_and_follow_changes() {
+    for partitions in [[1, 1], [2, 3]] {
+        let fixture = shop(partitions);
+        fixture.produce([
+            customer("1", Some("Ann")),
+            customer("2", None),
+            order("1", 5),
+            order("1", 5),
+        ]);
+        let created = fixture.run(
+            "CREATE MATERIALIZED VIEW revenue AS SELECT name, SUM(total) AS total
+               FROM customers c LEFT JOIN orders o ON o.customer = c.id GROUP BY name;
+             CREATE MATERIALIZED VIEW large AS SELECT COUNT(*) FROM revenue WHERE total > 10;",
+        );
+        assert_eq!([&created[0]["warnings"], &created[1]["warnings"]], [&json!([]); 2]);
+        assert!(fixture.query("REVENUE").to_string().contains("exactly_once_v2"));
+        fixture.await_rows("SELECT * FROM revenue ORDER BY name;", r#"["Ann",10] [null,null]"#);
+        fixture.await_rows("SELECT * FROM large;", "[0]");
+
+        fixture.pause();
+        fixture.produce([customer("2", Some("Ann")), order("2", 1)]);
+        fixture.run("RESUME ALL;");
+        fixture.await_rows("SELECT * FROM revenue;", r#"["Ann",11]"#);
+        fixture.await_rows("SELECT * FROM large;", "[1]");
+
+        assert_eq!(fixture.warnings(), "[]");
+        assert_eq!(fixture.run("SHOW VIEWS;")[0]["tables"].as_array().unwrap().len(), 2);
+    }
+}
+
+#[test]
+fn a_row_that_cannot_be_computed_is_reported_until_it_changes() {
+    let fixture = shop([1, 1]);
+    fixture.run("CREATE MATERIALIZED VIEW v AS SELECT SUM(name::int) FROM customers;");
+    // Selecting an offset reads the topic, so this row was committed without any input.
+    fixture.await_rows("SELECT sum, ROWOFFSET >= 0 FROM v;", "[null,true]");
+
+    fixture.produce([customer("1", Some("4")), customer("2", Some("secret"))]);
+    fixture.await_warning("cannot compute, now 1. One fails at CAST(CUSTOMERS.NAME AS INTEGER).");
+    fixture.await_problem("query-inexact", "V");
+    assert!(!fixture.warnings().contains("secret"));
+    let log =
+        || fixture.server.client().post("/query", "SELECT * FROM KSQL_PROCESSING_LOG;").text();
+    eventually(|| log().contains("secret"), true);
+
+    fixture.produce([customer("2", Some("3"))]);
+    fixture.await_rows("SELECT * FROM v;", "[7]");
+    eventually(|| fixture.warnings(), "[]");
+
+    fixture.produce([Record::new("c", "no JSON").with_key("1")]);
+    fixture.await_error("V", "cannot be read");
+}
+
+#[test]
+fn a_view_needs_whole_inputs_and_an_empty_compacted_topic() {
+    let fixture = shop([1, 1]);
+    let create =
+        |with: &str| format!("CREATE MATERIALIZED VIEW v {with} AS SELECT total FROM orders;");
+    let refused =
+        |with: &str, part: &str| fixture.server.client().refused(&create(with), 40001, part);
+
+    fixture.run(
+        "CREATE STREAM s (n INT) WITH (kafka_topic='s', value_format='JSON', partitions=1);
+         DROP STREAM s;",
+    );
+    refused("WITH (KAFKA_TOPIC = 's')", "cleanup.policy=compact");
+
+    fixture.produce([order("1", 1), order("1", 2), order("1", 2)]);
+    let first = vec![(TopicPartition { topic: "o".to_owned(), partition: PartitionIndex(0) }, 1)];
+    block_on(admin(&fixture.broker).run(async move |admin| admin.delete_records(first).await))
+        .unwrap();
+    refused("", "The topic o has lost its first records");
+
+    let accepting = "WITH (ALLOW_INCOMPLETE_INPUT = TRUE)";
+    fixture.run(&create(accepting));
+    fixture.await_rows("SELECT total FROM v WHERE ROWOFFSET >= 0;", "[2] [2]");
+    fixture.run("DROP MATERIALIZED VIEW v;");
+    refused(accepting, "The topic V already has records");
+}
