@@ -326,6 +326,17 @@ pub(super) const AREAS: &[Area] = &[
                   headwater differential",
         },
     },
+    Area {
+        name: "sql-views",
+        what: "materialized views beside PostgreSQL while servers and the broker are killed",
+        build: &[RELEASE],
+        parts: Parts::Counted {
+            total: 200,
+            count: 20,
+            run: "FIRST_SEED=$((from + 1)) SEEDS=$count conformance/services/sql/run headwater \
+                  views",
+        },
+    },
     streams::SQL_PIPELINES,
     streams::SQL_PIPELINES_ON_NODES,
     streams::LIBRARY,
