@@ -21,6 +21,7 @@ use headwater_client::{Admin, ErrorCode, Runtime, TopicPartition};
 
 use super::Losses;
 use super::commit_pause::CommitPause;
+use crate::error::Error;
 use crate::groups::{self, Group, GroupOffsets};
 use crate::registry::SCHEMAS_TOPIC;
 
@@ -41,6 +42,8 @@ pub(super) struct Cut {
     pub end_offsets: BTreeMap<TopicPartition, i64>,
     /// Each group's committed offsets; `None` for a group that cannot be read.
     pub groups: BTreeMap<Group, Option<GroupOffsets>>,
+    /// Why each of the unreadable groups could not be read.
+    pub group_errors: BTreeMap<Group, Error>,
     /// False if the groups could not be listed.
     pub has_all_groups: bool,
 }
@@ -89,15 +92,17 @@ pub(super) async fn take(
         partitions,
         losses,
         stable_offsets: BTreeMap::new(),
-        unreadable_groups: BTreeSet::new(),
+        group_errors: BTreeMap::new(),
         has_all_groups: true,
         doubt: None,
     };
     let cut = search.run().await;
     if let Some(doubt) = search.doubt {
-        losses.insert(format!("The backup may have only a part of some transactions: {doubt}"));
+        search
+            .losses
+            .insert(format!("The backup may have only a part of some transactions: {doubt}"));
     }
-    cut
+    Cut { group_errors: search.group_errors, ..cut }
 }
 
 struct Search<'a> {
@@ -107,7 +112,7 @@ struct Search<'a> {
     partitions: Vec<TopicPartition>,
     stable_offsets: BTreeMap<TopicPartition, i64>,
     losses: &'a mut Losses,
-    unreadable_groups: BTreeSet<Group>,
+    group_errors: BTreeMap<Group, Error>,
     has_all_groups: bool,
     /// Why the backup's end offsets cannot be proven transactionally consistent.
     doubt: Option<String>,
@@ -236,23 +241,23 @@ impl Search<'_> {
     }
 
     async fn groups(&mut self, mut groups: Vec<Group>) -> BTreeMap<Group, Option<GroupOffsets>> {
-        groups.retain(|group| !self.unreadable_groups.contains(group));
+        groups.retain(|group| !self.group_errors.contains_key(group));
         let mut found =
-            BTreeMap::from_iter(self.unreadable_groups.iter().map(|group| (group.clone(), None)));
+            BTreeMap::from_iter(self.group_errors.keys().map(|group| (group.clone(), None)));
         for groups in groups.chunks(CONCURRENT_REQUESTS) {
             let results = join_all(
                 groups.iter().map(|group| group.offsets(self.admin, &self.stable_offsets)),
             )
             .await;
             for (group, offsets) in groups.iter().zip(results) {
-                if let Err(error) = &offsets {
-                    self.losses.insert(format!(
-                        "The offsets of group {} were not copied: {error}",
-                        group.id
-                    ));
-                    self.unreadable_groups.insert(group.clone());
-                }
-                found.insert(group.clone(), offsets.ok());
+                let offsets = match offsets {
+                    Ok(offsets) => Some(offsets),
+                    Err(error) => {
+                        self.group_errors.insert(group.clone(), error);
+                        None
+                    }
+                };
+                found.insert(group.clone(), offsets);
             }
         }
         found

@@ -37,6 +37,7 @@ mod scan;
 pub(crate) mod settings;
 mod topics;
 mod transfer;
+mod unread_groups;
 mod upload_backlog;
 mod uploads;
 mod verify;

@@ -226,6 +226,7 @@ impl Run<'_> {
         let has_all_partitions = self.list_topics().await?.has_same_partitions(listing);
 
         self.store_group_offsets(&cut);
+        self.report_unread_groups(&cut.group_errors);
         for name in cut.end_offsets.keys() {
             self.stored(name).share_deliveries = deliveries.remove(name).unwrap_or_default();
         }

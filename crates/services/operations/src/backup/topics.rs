@@ -22,7 +22,7 @@ use crate::registry::SCHEMAS_TOPIC;
 
 const PROTECTED_TOPICS: &str = "headwater.acl.protected.topics";
 /// The prefix of the default names of the state topics of Connect and SQL.
-const SERVICE_PREFIX: &str = "_headwater-";
+pub(super) const SERVICE_PREFIX: &str = "_headwater-";
 
 /// The topics that a backup run copies, and those that it must skip.
 #[derive(Default)]

@@ -296,6 +296,35 @@ fn protected_topics_that_do_not_exist_do_not_fail_a_backup() {
 }
 
 #[test]
+fn a_protected_group_fails_only_a_backup_that_is_known_to_need_it() {
+    const QUERY: &str = "_headwater-sql-default_query_1";
+    let user = User::with_own_address();
+    let settings = [
+        super::AUTHORIZER,
+        "allow.everyone.if.no.acl.found=true",
+        "headwater.acl.protected.groups=_headwater-sql-*",
+    ];
+    let source = Node::start(&user, 9092, &settings);
+    source.ok(&format!("kafka-acls --add --allow-principal User:* --group {QUERY}"));
+    for (group, topic) in [("billing", "orders"), (QUERY, "clicks")] {
+        source.fill(topic, 0..5);
+        source.commit(group, topic, 2);
+    }
+    source.ok("backup saved --topic clicks");
+    source.ok(&format!("kafka-acls --remove --force --group {QUERY}"));
+
+    says(&source.ok("backup saved --topic orders"), &["the offsets of 1 group", QUERY]);
+    user.ok("backup saved --verify");
+
+    let loss = format!("The offsets of group {QUERY} were not copied");
+    says(&source.exits(3, "backup saved --topic clicks"), &[&loss]);
+    says(&source.exits(3, "backup full"), &[&loss]);
+
+    source.ok("kafka-acls --add --allow-principal User:ann --group billing");
+    says(&source.exits(3, "backup new --topic orders"), &["group billing were not copied"]);
+}
+
+#[test]
 fn an_offline_partition_does_not_prevent_the_backup_of_others() {
     let user = User::with_own_address();
     user.ok("start --cluster 3 --listen HOST:9092 --background --services off");
