@@ -83,6 +83,19 @@ fn rebuild(batch: &BatchView<'_>, offsets: &Range<i64>) -> Result<Vec<u8>, Recor
     Ok(builder.build())
 }
 
+/// Makes the copy's own compaction decide when a batch's tombstones expire. A copy can still have
+/// the values that the source removed when it set the delete horizon. Past that horizon, one
+/// compaction would remove values and tombstones together, and a reader between them would keep the
+/// deleted keys.
+fn clear_delete_horizon(header: &BatchHeader, batch: &mut [u8]) {
+    if header.attributes.has_delete_horizon() {
+        // The base timestamp stays, because the records' timestamps are relative to it.
+        let attributes = header.attributes.with_delete_horizon(false);
+        batch[at::ATTRIBUTES..][..2].copy_from_slice(&attributes.0.to_be_bytes());
+        patch::set_crc(batch);
+    }
+}
+
 /// Consecutive batches that a broker appends in one write to an offset-preserving copy of a
 /// partition.
 #[derive(Clone, Debug)]
@@ -121,7 +134,7 @@ impl CopyBuffer {
     }
 
     /// Buffers the records of a committed data batch that have not been copied yet, up to
-    /// `end_offset`.
+    /// `end_offset`. Their tombstones get their whole lifetime in the copy.
     ///
     /// # Errors
     /// As [`write_without_producer`].
@@ -131,6 +144,7 @@ impl CopyBuffer {
         if let Some(header) =
             write_without_producer(batch, &(self.next_offset..end_offset), &mut bytes)?
         {
+            clear_delete_horizon(&header, &mut bytes);
             self.skip_to(header.base_offset.0);
             self.add(&bytes, header.next_offset().0);
         }

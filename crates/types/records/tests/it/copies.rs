@@ -67,6 +67,7 @@ fn check_copy(log: &[u8], random: &mut Random) {
         assert_eq!(validate(&mut chunk.bytes), Ok(()));
         for batch in batches(&chunk.bytes).map(Result::unwrap) {
             assert_eq!(batch.base_offset.0, next);
+            assert_eq!(batch.delete_horizon_ms(), None);
             next = batch.next_offset().0;
         }
         copied.extend(records(&chunk.bytes));

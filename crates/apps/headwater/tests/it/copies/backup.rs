@@ -185,6 +185,40 @@ fn a_key_stays_deleted_although_its_tombstone_expired_between_two_runs() {
 }
 
 #[test]
+fn a_restored_tombstone_outlives_the_value_that_it_deletes() {
+    let user = User::with_own_address();
+    let node = Node::start(&user, 9092, &["log.cleaner.backoff.ms=50"]);
+    node.create(
+        "users",
+        &["cleanup.policy=compact", "segment.ms=1", "min.cleanable.dirty.ratio=0"],
+    );
+    let record = |key: &str| Record::new("users", key).with_key(key);
+    let has = |value: &str| node.values("users").iter().any(|it| it == value);
+    node.send("lz4", [record("bob")]);
+    node.ok("backup saved");
+
+    // One compaction gives the tombstone a delete horizon that is already over.
+    node.ok("kafka-configs --alter --topic users --add-config \
+             delete.retention.ms=0,cleanup.policy=delete");
+    node.send("lz4", [Record { value: None, ..record("bob") }]);
+    let later = crate::client::now_ms() + 2;
+    wait_until("the tombstone's segment can roll", || crate::client::now_ms() > later);
+    node.send("lz4", [record("cem")]);
+    node.ok("topics config users cleanup.policy=compact");
+    wait_until("the original is compacted", || !has("bob"));
+    node.ok("kafka-configs --alter --topic users --delete-config delete.retention.ms");
+    says(&node.ok("backup saved"), &["has 3 records"]);
+
+    node.ok("topics delete users");
+    node.ok("restore saved --execute");
+    wait_until("the restored topic is compacted", || {
+        node.send("lz4", [record("cem")]);
+        !has("bob")
+    });
+    assert!(has("null"), "a reader that has seen the value would keep the key");
+}
+
+#[test]
 fn a_backup_follows_a_truncated_log_and_keeps_the_lost_records() {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &[]);
