@@ -1,8 +1,9 @@
 //! AlterConfigs, key 33 (`ConfigurationControlManager.legacyAlterConfigs`): the request replaces
-//! all settings of a resource.
+//! all settings of a resource. A topic keeps its state as an exact copy unless the request sets it.
 
 use std::collections::BTreeMap;
 
+use headwater_base::config::copy_state::is_copy_setting;
 use headwater_metadata::{ConfigResource, ResourceType};
 use headwater_protocol::metadata::MetadataRecord;
 
@@ -58,6 +59,8 @@ impl Controller {
         };
         let set: Vec<(&String, &String)> = configs.iter().filter(writes).collect();
         let forgotten = current.into_iter().flat_map(|configs| configs.keys());
+        let forgotten =
+            forgotten.filter(|key| resource.kind != ResourceType::TOPIC || !is_copy_setting(key));
         let forgotten: Vec<&String> = forgotten.filter(|key| !configs.contains_key(*key)).collect();
         let named = set.iter().map(|(key, value)| (*key, Some(*value)));
         let named = named.chain(forgotten.iter().map(|key| (*key, None)));

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use headwater_base::ErrorCode;
-use headwater_base::config::{Definition, Fallback, Kind, node, topic};
+use headwater_base::config::{Definition, Fallback, Kind, copy_state, node, topic};
 use headwater_metadata::{ConfigResource, ResourceType};
 use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::config_record::ConfigRecord;
@@ -198,6 +198,16 @@ fn apply_operation(
 ) -> Result<Option<String>, ApiError> {
     match operation {
         AlterConfigOp::Set => return Ok(operand.map(str::to_owned)),
+        AlterConfigOp::Delete
+            if resource.kind == ResourceType::TOPIC
+                && key == copy_state::ORIGIN
+                && before.is_some_and(|origins| !origins.is_empty()) =>
+        {
+            return Err(invalid_config(format!(
+                "{key} cannot be deleted, because consumers of the copied records need it. If the \
+                 topic no longer has any, first set it to an empty value."
+            )));
+        }
         AlterConfigOp::Delete => return Ok(None),
         AlterConfigOp::Append | AlterConfigOp::Subtract => {}
     }

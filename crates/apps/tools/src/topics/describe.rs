@@ -1,6 +1,7 @@
 //! `kafka-topics --describe`: prints topics with their partitions, settings and ongoing
 //! reassignments.
 
+use headwater_base::config::copy_state::stored_source;
 use headwater_client::Admin;
 use headwater_client::admin::{
     ConfigResource, PartitionDescription, ResourceType, TopicDescription,
@@ -126,7 +127,7 @@ async fn with_configs(
             .unwrap_or(1);
         let configs = entries
             .into_iter()
-            .filter(|entry| entry.config_source != DEFAULT_CONFIG)
+            .filter(|it| stored_source(&it.name, it.read_only, it.config_source) != DEFAULT_CONFIG)
             .map(|entry| (entry.name, value(entry.value)))
             .collect();
 

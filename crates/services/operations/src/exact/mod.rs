@@ -10,6 +10,7 @@ pub(crate) mod digest;
 
 use std::collections::BTreeMap;
 
+pub(crate) use headwater_base::config::copy_state::{MARK, is_copy_setting};
 use headwater_client::admin::{
     AlterConfig, AlterOperation, ConfigResource, NewPartitions, ResourceType, TopicOrigins,
 };
@@ -22,14 +23,6 @@ use crate::error::{Error, Result};
 use crate::inventory::{TOPICS_PER_REQUEST, TopicSettings, partition};
 pub use crate::partition_log::PartitionLog;
 use crate::partition_log::{RETRY_INTERVAL, RETRY_TIMEOUT};
-
-/// The topic setting that marks a topic as an offset-preserving copy that a restore or mirror is
-/// still writing.
-pub(crate) const MARK: &str = "headwater.copy";
-
-pub(crate) fn is_copy_setting(name: &str) -> bool {
-    name == MARK || name == TopicOrigins::SETTING
-}
 
 pub(crate) fn origins(settings: &BTreeMap<String, String>) -> TopicOrigins {
     TopicOrigins::parse(settings.get(TopicOrigins::SETTING).map_or("", String::as_str))

@@ -3,12 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use headwater_base::config::copy_state::{MARK, ORIGIN};
 use headwater_base::{Offset, PartitionIndex};
-
-/// The topic setting that marks a copy until its promotion.
-const MARK: &str = "headwater.copy";
-/// The topic setting that lists the origins of a copy as `TOPIC_ID:END,END,…;…`, the nearest first.
-const ORIGIN: &str = "headwater.copy.origin";
 
 /// The end offset of the copied records in each partition of a topic. `None` if it is not a copy.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

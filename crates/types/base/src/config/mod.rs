@@ -7,6 +7,7 @@
 
 mod check;
 pub mod client_metrics;
+pub mod copy_state;
 pub mod definition;
 pub mod group;
 pub mod host_port;

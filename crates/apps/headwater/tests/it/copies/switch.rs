@@ -2,6 +2,7 @@
 //! cluster.
 
 use headwater_client::Record;
+use headwater_client::admin::{ConfigResource, ResourceType};
 use headwater_testkit::wait_until;
 
 use super::{AUTHORIZER, Node, exits, numbers};
@@ -56,6 +57,50 @@ fn a_switch_over_keeps_offsets_groups_settings_and_acls() {
         &["promoted at offset 16, but the source now ends at 17"],
     );
     says(&mirror(&user, 1, "--switch --acls skip"), &["already promoted", "now ends at 17"]);
+}
+
+/// Removes the overrides of `orders` as tools that manage topics do: Strimzi's Topic Operator
+/// deletes those that DescribeConfigs reports, and others replace all with AlterConfigs.
+fn remove_overrides(node: Node<'_>) {
+    const DYNAMIC_TOPIC_CONFIG: i8 = 1;
+    let topic = || ConfigResource::new(ResourceType::Topic, "orders");
+
+    let entries = node.client(async |_, admin| {
+        admin.describe_configs(vec![(topic(), None)], false, false).await.remove(0).1
+    });
+    for entry in entries.iter().filter(|it| it.config_source == DYNAMIC_TOPIC_CONFIG) {
+        node.ok(&format!("topics config orders --unset {}", entry.name));
+    }
+    node.client(async |_, admin| {
+        admin.alter_configs(vec![(topic(), Vec::new())], false).await.remove(0).1
+    });
+    node.user.wait_for_metadata(node.port..=node.port);
+}
+
+#[test]
+fn a_tool_that_manages_topics_leaves_the_state_of_a_copy() {
+    let user = User::with_own_address();
+    let (source, target) = Node::pair(&user, &[]);
+    source.create("orders", &["retention.ms=86400000"]);
+    source.fill("orders", 0..3);
+    mirror(&user, 0, "--until-ready");
+
+    remove_overrides(target);
+    let unset = "topics config orders --unset headwater.copy --unset headwater.copy.origin";
+    says(&target.exits(1, unset), &["headwater.copy.origin cannot be deleted"]);
+    source.fill("orders", 3..5);
+    mirror(&user, 0, "--switch --execute");
+    assert_eq!(target.values("orders"), numbers(0..5));
+
+    remove_overrides(target);
+    let origin = format!("headwater.copy.origin={}:5", source.topic_id("orders"));
+    for tool in ["kafka-configs", "kafka-topics"] {
+        let described = target.ok(&format!("{tool} --describe --topic orders"));
+        assert!(described.contains(&origin) && !described.contains("retention.ms"), "{described}");
+    }
+
+    target.ok("topics config orders headwater.copy.origin=");
+    target.ok(unset);
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! The configuration of topics, groups and subscriptions to client metrics.
 
+use headwater_base::config::copy_state::is_copy_setting;
 use headwater_base::config::{Value, client_metrics as metrics, group as groups, topic as topics};
 use headwater_metadata::{ConfigResource, Configs, ResourceType};
 
@@ -31,7 +32,14 @@ pub(super) fn topic(server: &SharedServer, name: &str) -> Option<Entries> {
         let behind = topics::synonyms(row.name).first();
         synonyms.extend(behind.into_iter().flat_map(|behind| sources.synonyms(behind.name)));
         let value = set.unwrap_or_else(|| topics::default(row.name, &|key| node.value(key)));
-        entry(row, &value, synonyms)
+
+        let mut entry = entry(row, &value, synonyms);
+        if is_copy_setting(row.name) && overrides.contains_key(row.name) {
+            // Tools that manage topics would delete it as an override that they do not know.
+            entry.config_source = Source::Default as i8;
+            entry.read_only = true;
+        }
+        entry
     });
     Some(entries.collect())
 }
