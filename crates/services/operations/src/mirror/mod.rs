@@ -9,6 +9,7 @@
 //! | `groups.rs` | compares and sets group offsets |
 //! | `schemas.rs` | merges schemas into a target that has its own |
 //! | `verify.rs` | compares records by checksums |
+//! | `transactions.rs` | names the transactional ids that the target will not know |
 //! | `transfer.rs` | describes a switch-over to the planner |
 //! | `switch.rs` | the plan and the steps of a switch-over |
 //!
@@ -21,6 +22,7 @@ mod records;
 mod schemas;
 mod switch;
 mod topics;
+mod transactions;
 mod transfer;
 mod verify;
 

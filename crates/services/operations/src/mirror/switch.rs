@@ -93,6 +93,7 @@ impl Mirror<'_> {
         let status = self.status();
         plan.lag = status.lag;
         plan.notes = status.notes;
+        plan.notes.extend(self.transactions_note().await);
 
         for group in &groups {
             if let Some((name, _)) = self.share_backlog(group).first() {

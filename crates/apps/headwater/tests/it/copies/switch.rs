@@ -40,7 +40,7 @@ fn a_switch_over_keeps_offsets_groups_settings_and_acls() {
     });
     wait_until("the marker is written", || source.extent("orders") == [3, 16]);
     says(&mirror(&user, 1, "--verify"), &["3..16 in the source, and 3..14 in the target"]);
-    mirror(&user, 0, "--switch --execute");
+    says(&mirror(&user, 0, "--switch --execute"), &["ids are not copied: late, writer.", "Flink"]);
     assert_eq!(target.committed("billing", "orders"), 5.into());
     target.fill("orders", 16..17);
     assert_eq!(target.values_from("orders", 14), ["14", "16"]);
@@ -89,7 +89,7 @@ fn a_tool_that_manages_topics_leaves_the_state_of_a_copy() {
     let unset = "topics config orders --unset headwater.copy --unset headwater.copy.origin";
     says(&target.exits(1, unset), &["headwater.copy.origin cannot be deleted"]);
     source.fill("orders", 3..5);
-    mirror(&user, 0, "--switch --execute");
+    assert!(!mirror(&user, 0, "--switch --execute").contains("Transactional ids"));
     assert_eq!(target.values("orders"), numbers(0..5));
 
     remove_overrides(target);
