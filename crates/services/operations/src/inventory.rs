@@ -17,6 +17,8 @@ use crate::error::{Error, Result, all};
 pub(crate) const TOPICS_PER_REQUEST: usize = 500;
 /// The `config_source` of a setting that is set on the topic itself.
 const TOPIC_SOURCE: i8 = 1;
+/// The largest default of `headwater.log.dir.reserve.bytes`.
+const MAX_RESERVE_BYTES: u64 = 64 << 20;
 
 #[derive(Clone, Debug, Default)]
 pub struct Inventory {
@@ -66,6 +68,11 @@ impl From<DescribeLogDirsResult> for LogDirectory {
 impl LogDirectory {
     pub fn bytes(&self) -> u64 {
         self.replicas.values().sum()
+    }
+
+    /// The disk space that a broker keeps free by default.
+    pub(crate) fn default_reserve_bytes(&self) -> u64 {
+        MAX_RESERVE_BYTES.min(self.total_bytes.unwrap_or(0) / 20)
     }
 }
 

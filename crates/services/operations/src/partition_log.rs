@@ -54,6 +54,10 @@ pub(crate) struct FetchedBatch<'a> {
 }
 
 impl Fetched {
+    pub(crate) fn size(&self) -> u64 {
+        self.bytes.len() as u64
+    }
+
     /// Parses the complete batches in the fetched data and verifies their checksums. At least one
     /// of them ends after the fetch offset.
     pub(crate) fn batches(&self) -> Result<Vec<FetchedBatch<'_>>> {

@@ -2,9 +2,6 @@
 
 use crate::inventory::LogDirectory;
 
-/// The default of `headwater.log.dir.reserve.bytes`, the disk space that a broker keeps free. The
-/// actual reserve is this or 5% of the file system, whichever is smaller.
-const MAX_RESERVE_BYTES: u64 = 64 << 20;
 /// Two log directories may be on the same file system if their free space differs by at most the
 /// total size divided by this number.
 const READING_DIVISOR: u64 = 1_000;
@@ -12,8 +9,7 @@ const READING_DIVISOR: u64 = 1_000;
 /// The free bytes of a directory's file system above the reserve; `None` if the broker does not
 /// report them.
 pub(super) fn free_in(directory: &LogDirectory) -> Option<u64> {
-    let reserve = MAX_RESERVE_BYTES.min(directory.total_bytes.unwrap_or(0) / 20);
-    Some(directory.usable_bytes?.saturating_sub(reserve))
+    Some(directory.usable_bytes?.saturating_sub(directory.default_reserve_bytes()))
 }
 
 /// Sums the free bytes, minus reserved space, of a broker's log directories that accept new

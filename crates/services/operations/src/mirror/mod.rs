@@ -6,6 +6,7 @@
 //! | `topics.rs` | creates the copies, and copies topic settings |
 //! | `records.rs` | one pass over the partitions |
 //! | `checkpoint.rs` | what a restarted mirror must know about the source's log |
+//! | `disk_space.rs` | waits while a disk of the target is almost full |
 //! | `groups.rs` | compares and sets group offsets |
 //! | `schemas.rs` | merges schemas into a target that has its own |
 //! | `verify.rs` | compares records by checksums |
@@ -16,6 +17,7 @@
 //! The source is only read. A failure of one topic stops only that topic.
 
 mod checkpoint;
+mod disk_space;
 mod groups;
 mod log_start;
 mod records;
@@ -34,6 +36,7 @@ use headwater_client::config::Properties;
 use headwater_client::{Admin, Runtime, TopicPartition};
 use serde::Serialize;
 
+use self::disk_space::DiskSpace;
 use self::records::Mirrored;
 use self::schemas::SchemaMerge;
 pub use self::switch::SwitchPlan;
@@ -115,6 +118,7 @@ pub struct Mirror<'a> {
     options: MirrorOptions<'a>,
     topics: BTreeMap<String, MirroredTopic>,
     partitions: BTreeMap<TopicPartition, Mirrored>,
+    disk_space: DiskSpace,
     /// Merges the source's schemas into the target's registry, if the target already has its own
     /// `_schemas` topic. That topic is then not mirrored as one of `topics`.
     schemas: Option<SchemaMerge>,
@@ -144,6 +148,7 @@ impl<'a> Mirror<'a> {
             options,
             topics: BTreeMap::new(),
             partitions: BTreeMap::new(),
+            disk_space: DiskSpace::default(),
             schemas: None,
             omitted_topics: Vec::new(),
             hidden_topics: None,
@@ -171,7 +176,7 @@ impl<'a> Mirror<'a> {
                 if is_due {
                     self.update_topics().await?;
                 }
-                self.copy_records().await;
+                self.copy_records().await?;
 
                 let is_settled = self.status().is_settled;
                 if is_due || (is_settled && !has_settled) {
@@ -221,6 +226,7 @@ impl<'a> Mirror<'a> {
         status
             .notes
             .extend(self.topics.values().flat_map(|topic| &topic.refused_settings).cloned());
+        status.notes.extend(self.disk_space.note.clone());
         let unchecked =
             self.topics.iter().filter(|(_, it)| it.is_promoted && !it.has_promotion_offsets());
         status.notes.extend(unchecked.map(|(name, _)| {

@@ -14,6 +14,7 @@ use headwater_client::{ErrorCode, TopicPartition};
 use headwater_records::copy::CopyBuffer;
 
 use super::checkpoint::{self, Checkpoint};
+use super::disk_space::DiskSpace;
 use super::log_start::StartWait;
 use super::{COPY_AGAIN, Clusters, Mirror, PARTITIONS_AT_ONCE};
 use crate::error::{Error, Result};
@@ -152,10 +153,30 @@ impl Mirror<'_> {
         join_all(lookups).await.concat()
     }
 
-    pub(super) async fn copy_records(&mut self) {
+    /// Measures the target's free space if there are records to copy, and reports as an outage why
+    /// they have to wait.
+    async fn check_disk_space(&mut self) -> Result<()> {
+        let Self { clusters: Clusters { runtime, target, .. }, topics, partitions, .. } = self;
+        let behind = Vec::from_iter(partitions.iter().filter(|(name, it)| {
+            it.is_listed && it.copy.end < it.stable_offset && topics[&name.topic].is_copying()
+        }));
+
+        if !behind.is_empty() && self.disk_space.needs_measuring(runtime) {
+            let names = Vec::from_iter(partitions.keys().cloned());
+            self.disk_space.measure(runtime, target, &names).await?;
+        }
+        for (name, _) in behind {
+            self.outages.extend(self.disk_space.wait_causes(name));
+        }
+        Ok(())
+    }
+
+    pub(super) async fn copy_records(&mut self) -> Result<()> {
         let listed_ms = self.clusters.runtime.wall_clock_ms();
         self.list_offsets(LOOKUP_TIMEOUT).await;
-        let Self { clusters, topics, partitions, .. } = self;
+        self.check_disk_space().await?;
+
+        let Self { clusters, topics, partitions, disk_space, .. } = self;
         let copying = partitions
             .iter_mut()
             .filter(|(name, it)| it.is_listed && topics[&name.topic].is_copying());
@@ -166,6 +187,7 @@ impl Mirror<'_> {
                     clusters.logs(name, topic),
                     topic.saved.tombstone_lifetime_ms(),
                     listed_ms,
+                    disk_space,
                 )
                 .await;
             outcome.err().map(|error| (name.clone(), error))
@@ -174,6 +196,7 @@ impl Mirror<'_> {
         for (name, error) in errors.into_iter().flatten() {
             self.note_error(&name, &error);
         }
+        Ok(())
     }
 
     fn note_error(&mut self, name: &TopicPartition, error: &Error) {
@@ -213,6 +236,7 @@ impl Mirrored {
         [source, copy]: [PartitionLog<'_>; 2],
         tombstone_lifetime_ms: Option<i64>,
         listed_ms: i64,
+        disk_space: &DiskSpace,
     ) -> Result<()> {
         if self.copy.end > self.source.end {
             return Err(truncated(self.copy.end));
@@ -264,10 +288,14 @@ impl Mirrored {
         }
 
         for _ in 0..FETCHES_PER_PASS {
-            if self.copy.end >= self.stable_offset {
+            if self.copy.end >= self.stable_offset || !disk_space.has_room(copy.name) {
                 break;
             }
             let fetched = source.fetch(self.copy.end, checkpoint.epoch, ReadCommitted).await?;
+            // Other partitions may have taken the room during the fetch.
+            if !disk_space.try_take(copy.name, fetched.size()) {
+                break;
+            }
 
             // Mark the copy for verification if the mirror has lagged for longer than the tombstone
             // retention: the source may have removed a tombstone for a key that the target still

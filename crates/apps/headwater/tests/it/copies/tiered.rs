@@ -1,4 +1,4 @@
-//! Tests the restore of a tiered topic onto a broker with a small disk.
+//! Tests the restore and the mirror of a tiered topic onto a broker with a small disk.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Command, Stdio};
@@ -129,4 +129,41 @@ fn a_restore_does_not_wait_for_uploads_that_the_copy_lag_holds_back() {
     restore.kill().unwrap();
     restore.wait().unwrap();
     assert!(outcome.unwrap().contains("Restored 1 topic with 130 records"));
+}
+
+#[test]
+#[cfg(feature = "services")]
+#[ignore = "needs user namespaces"]
+fn a_mirror_waits_for_free_space_instead_of_filling_the_disk() {
+    let user = User::with_own_address();
+    user.ok("start --data source --listen HOST:9092 --background --services off --tiered-storage \
+             source-store --override remote.log.manager.task.interval.ms=3600000 \
+             --override rlmm.config.remote.log.metadata.topic.num.partitions=1");
+    let source = Node { user: &user, port: 9092 };
+    let settings = [
+        "remote.storage.enable=true",
+        "segment.bytes=2097152",
+        "local.retention.bytes=1",
+        "file.delete.delay.ms=0",
+    ];
+    source.create("events", &settings);
+    source.send("none", (0..RECORDS).map(|_| Record::new("events", vec![0; 100_000])));
+
+    let _process = OnSmallDisk::start(&user, 9093, "");
+    let target = Node { user: &user, port: 9093 };
+    user.until("kafka-cluster cluster-id --bootstrap-server HOST:9093", "Cluster ID");
+    let [store, away] = ["store", "away"].map(|name| user.folder.path().join(name));
+    std::fs::rename(&store, &away).unwrap();
+    std::fs::write(&store, "not a directory").unwrap();
+
+    let mut mirror = user.spawn("mirror --from HOST:9092 --to HOST:9093 --exact --until-ready");
+    let mut lines = BufReader::new(mirror.stdout.take().unwrap()).lines().map(Result::unwrap);
+    assert!(lines.any(|line| line.contains("The mirror waits for free disk space")));
+    target.send("none", [Record::new("other", vec![0; 500_000])]);
+
+    std::fs::remove_file(&store).unwrap();
+    std::fs::rename(&away, &store).unwrap();
+    assert!(lines.any(|line| line.contains("The target has caught up")));
+    assert!(mirror.wait().unwrap().success());
+    assert_eq!(target.values("events").len() as i64, RECORDS);
 }
