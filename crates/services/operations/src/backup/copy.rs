@@ -10,6 +10,7 @@ use headwater_client::{Consumer, ErrorCode, Runtime, TopicPartition};
 use headwater_streams_formats::is_repartition_topic;
 
 use super::cut::Cut;
+use super::outage::offline_partitions;
 use super::records::RecordWriter;
 use super::save::Run;
 use super::scan::Uncommitted;
@@ -154,6 +155,9 @@ impl Run<'_> {
                 Err(error) => {
                     self.fail(&job.name, &error);
                     job.offsets.end = job.offsets.start;
+                    if matches!(&error, Error::Client(it) if it.retriable()) {
+                        done += self.skip_offline(&mut waiting).await;
+                    }
                 }
             }
 
@@ -171,6 +175,23 @@ impl Run<'_> {
                 self.saved_at_ms = now_ms;
             }
         }
+    }
+
+    /// Fails the waiting jobs whose partitions have gone offline, so that each does not wait for a
+    /// timeout of its own. Returns their number of offsets.
+    async fn skip_offline(&mut self, waiting: &mut Vec<Job>) -> u64 {
+        if waiting.is_empty() {
+            return 0;
+        }
+
+        let topics = Vec::from_iter(self.current.keys().cloned());
+        let offline = offline_partitions(self.admin, &topics).await;
+        let mut offsets = 0;
+        for job in waiting.extract_if(.., |job| offline.contains(&job.name)) {
+            self.fail(&job.name, &"it is offline.");
+            offsets += job.remaining();
+        }
+        offsets
     }
 
     /// Resumes a partition's backup at the log start offset after its next records were deleted,

@@ -24,6 +24,7 @@ mod hashed_file;
 mod history;
 mod identity;
 pub(crate) mod manifest;
+mod outage;
 mod periods;
 mod plan;
 mod reconcile;

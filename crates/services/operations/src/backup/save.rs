@@ -19,7 +19,7 @@ use super::cut::{self, Cut};
 use super::directory::{BackupDirectory, check_length};
 use super::manifest::{Manifest, Partition, Topic};
 use super::topics::Listing;
-use super::{Losses, cluster_state, history};
+use super::{Losses, cluster_state, history, outage};
 use crate::Observer;
 use crate::error::{Error, Result};
 use crate::partition_log::PartitionLog;
@@ -98,46 +98,9 @@ pub async fn backup(
         saved_at_ms: runtime.now().as_millis(),
     };
 
-    let mut omissions = Vec::new();
     let mut earlier_files = BTreeSet::new();
-    for round in 1..=MAX_ROUNDS {
-        earlier_files.extend(directory.files(&run.manifest.topics)?.into_keys());
-        run.failures.clear();
-        let listing = run.list_topics().await?;
-        run.update_topics(&listing).await?;
-        if round == 1 {
-            omissions.extend(run.hidden_topics(&listing).await);
-            observer.say(&format!(
-                "Copying {} to {}.",
-                things(run.current.len() as u64, "topic"),
-                root.display()
-            ));
-        }
-
-        let doubts = run.run_round(&listing, &mut earlier_files, observer).await?;
-        if doubts.is_empty() {
-            break;
-        }
-        run.failures.extend(doubts);
-    }
-
-    run.note_omitted_state().await;
-    for omission in cluster_state::save(&admin, &mut run.manifest).await {
-        // Unreadable cluster state fails only a full backup. A user who backs up selected topics
-        // may lack cluster permissions.
-        if !only.is_empty() {
-            run.notes.insert(omission.message);
-        } else if omission.is_optional {
-            omissions.push(omission.message);
-        } else {
-            run.failures.insert(omission.message);
-        }
-    }
-
-    // A run for selected topics does not look for omissions, so it keeps the earlier ones.
-    if only.is_empty() {
-        run.manifest.omissions.clone_from(&omissions);
-    }
+    let reading = run.read_cluster(root, &mut earlier_files, observer);
+    let omissions = outage::while_reachable(runtime, &admin, reading).await?;
 
     admin.close();
     Ok(BackupReport { omissions, ..run.commit(earlier_files)? })
@@ -199,6 +162,56 @@ impl Run<'_> {
     pub(super) fn fail(&mut self, name: &TopicPartition, cause: &dyn Display) {
         self.partitions.remove(name);
         self.failures.insert(format!("{name} was not copied: {cause}"));
+    }
+
+    /// Copies the topics and the cluster's state, and returns what the user was not allowed to read.
+    async fn read_cluster(
+        &mut self,
+        root: &Path,
+        earlier_files: &mut BTreeSet<PathBuf>,
+        observer: &mut dyn Observer,
+    ) -> Result<Vec<String>> {
+        let mut omissions = Vec::new();
+        for round in 1..=MAX_ROUNDS {
+            earlier_files.extend(self.directory.files(&self.manifest.topics)?.into_keys());
+            self.failures.clear();
+            let listing = self.list_topics().await?;
+            self.update_topics(&listing).await?;
+            if round == 1 {
+                omissions.extend(self.hidden_topics(&listing).await);
+                observer.say(&format!(
+                    "Copying {} to {}.",
+                    things(self.current.len() as u64, "topic"),
+                    root.display()
+                ));
+            }
+
+            let doubts = self.run_round(&listing, earlier_files, observer).await?;
+            if doubts.is_empty() {
+                break;
+            }
+            self.failures.extend(doubts);
+        }
+
+        self.note_omitted_state().await;
+        for omission in cluster_state::save(self.admin, &mut self.manifest).await {
+            // Unreadable cluster state fails only a full backup. A user who backs up selected
+            // topics may lack cluster permissions.
+            if !self.only.is_empty() {
+                self.notes.insert(omission.message);
+            } else if omission.is_optional {
+                omissions.push(omission.message);
+            } else {
+                self.failures.insert(omission.message);
+            }
+        }
+
+        // A run for selected topics does not look for omissions, so it keeps the earlier ones.
+        if self.only.is_empty() {
+            self.manifest.omissions.clone_from(&omissions);
+        }
+
+        Ok(omissions)
     }
 
     /// Runs one backup pass: reads a consistent set of offsets, and copies the records up to them.

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::print_stdout)]
 
 mod accepted_losses;
+mod backup_outages;
 mod clock;
 mod clusters;
 mod combined_faults;
