@@ -6,7 +6,9 @@ use std::process::ExitCode;
 
 use headwater_health::words::{duration, number, size, things};
 use headwater_operations::Observer;
-use headwater_operations::backup::{self, OMITTED, RestoreOptions, RestorePlan};
+use headwater_operations::backup::{
+    self, Difference, OMITTED, RestoreOptions, RestorePlan, StateKind, StateOptions, StatePlan,
+};
 use headwater_operations::planner::{AclChoice, Choices, GroupStart};
 use headwater_tools::java::parse_date_time;
 use serde_json::json;
@@ -17,6 +19,16 @@ use crate::terminal::{OutputFormat, Reporter};
 
 /// The exit code for a backup that can be restored, but is incomplete or not proven consistent.
 const INCOMPLETE: u8 = 3;
+/// The options of `restore` that have no meaning with `--only`.
+const RECORD_OPTIONS: [&str; 7] = [
+    "until",
+    "set",
+    "skip_damaged",
+    "acls",
+    "allow_more_partitions",
+    "allow_stopped_brokers",
+    "ignore_schemas",
+];
 
 /// Arguments of `backup`.
 #[derive(Debug, clap::Args)]
@@ -52,6 +64,14 @@ pub struct RestoreArguments {
     /// Default: the time of --until, or the last run.
     #[arg(long, value_name = "TIME", value_parser = parse_time)]
     pub state_of: Option<i64>,
+    /// Restore no records, but only these kinds of state; separate them with commas.
+    #[arg(long, value_enum, value_name = "KINDS", value_delimiter = ',')]
+    #[arg(conflicts_with_all = RECORD_OPTIONS)]
+    pub only: Vec<StateOption>,
+    /// With --only, only this group; can be repeated.
+    #[arg(long = "group", value_name = "ID", requires = "only")]
+    #[arg(conflicts_with_all = RECORD_OPTIONS)]
+    pub groups: Vec<String>,
     /// Give the restored topics this setting instead of the saved one; can be repeated.
     #[arg(long, alias = "override", value_name = "SETTING=VALUE", value_parser = parse_setting)]
     pub set: Vec<(String, String)>,
@@ -82,6 +102,26 @@ pub struct RestoreArguments {
     /// The output format.
     #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
     pub format: OutputFormat,
+}
+
+/// The values of `--only`.
+#[derive(Clone, Copy, Debug, clap::ValueEnum)]
+pub enum StateOption {
+    Offsets,
+    Settings,
+    Quotas,
+    Acls,
+}
+
+impl From<StateOption> for StateKind {
+    fn from(option: StateOption) -> Self {
+        match option {
+            StateOption::Offsets => Self::Offsets,
+            StateOption::Settings => Self::Settings,
+            StateOption::Quotas => Self::Quotas,
+            StateOption::Acls => Self::Acls,
+        }
+    }
 }
 
 /// The values of `--acls`.
@@ -173,6 +213,10 @@ fn warn(losses: &[String]) -> ExitCode {
 
 pub fn run_restore(arguments: &RestoreArguments) -> Result<ExitCode, Failure> {
     let mut reporter = Reporter::new(arguments.format);
+    if !arguments.only.is_empty() {
+        return restore_state(arguments, &mut reporter);
+    }
+
     let options = RestoreOptions {
         topics: arguments.topics.clone(),
         until_ms: arguments.until,
@@ -231,6 +275,54 @@ fn show(plan: &RestorePlan, now_ms: i64, observer: &mut dyn Observer) {
         ));
     }
     plan.notes.iter().for_each(|note| observer.say(note));
+}
+
+fn restore_state(
+    arguments: &RestoreArguments,
+    reporter: &mut Reporter,
+) -> Result<ExitCode, Failure> {
+    if matches!(arguments.stateful_groups, Some(GroupStartOption::End)) {
+        return Err(Failure(
+            "With --only, --stateful-groups takes only the value saved.".to_owned(),
+        ));
+    }
+    let options = StateOptions {
+        kinds: arguments.only.iter().copied().map(Into::into).collect(),
+        topics: arguments.topics.clone(),
+        groups: arguments.groups.clone(),
+        state_ms: arguments.state_of,
+        allows_newer_state: arguments.stateful_groups.is_some(),
+        execute: arguments.execute,
+    };
+
+    let plan = ask(&arguments.server, async |runtime, given| {
+        let shown = |plan: &StatePlan| show_differences(plan, runtime.wall_clock_ms(), reporter);
+        Ok(backup::restore_state(&runtime, &given, &arguments.directory, &options, shown).await?)
+    })?;
+
+    plan.omissions.iter().for_each(|omission| reporter.say(omission));
+    if plan.differences.is_empty() {
+        reporter.say("There is nothing to restore. --state-of TIME selects an earlier run.");
+    } else if plan.executed {
+        reporter.say(&format!("Restored {}.", things(plan.differences.len() as u64, "value")));
+    } else {
+        reporter.say("Nothing was changed; add --execute to restore.");
+    }
+    if arguments.format == OutputFormat::Json {
+        reporter.json(&json!(plan));
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn show_differences(plan: &StatePlan, now_ms: i64, reporter: &mut Reporter) {
+    let age = duration((now_ms - plan.time_ms).max(0) as f64 / 1_000.0);
+    reporter.say(&format!("The saved state is {age} old: --state-of {}.", plan.time_ms));
+
+    for Difference { subject, current, restored, .. } in &plan.differences {
+        let [current, restored] = [current, restored].map(|it| it.as_deref().unwrap_or("not set"));
+        reporter.say(&format!("  {subject}: {current} -> {restored}"));
+    }
+    plan.notes.iter().for_each(|note| reporter.say(note));
 }
 
 fn records(count: u64) -> String {

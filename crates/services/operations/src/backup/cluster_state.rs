@@ -82,7 +82,7 @@ async fn acls(admin: &Admin) -> Result<Vec<Acl>> {
     }
 }
 
-async fn quotas(admin: &Admin) -> Result<Vec<Quota>> {
+pub(super) async fn quotas(admin: &Admin) -> Result<Vec<Quota>> {
     let quotas =
         admin.describe_client_quota_entries(&[], false).await?.into_iter().map(|entry| Quota {
             entity: entry
@@ -112,7 +112,10 @@ async fn all_group_settings(admin: &Admin) -> Result<BTreeMap<String, Settings>>
     group_settings(admin, &groups).await
 }
 
-async fn group_settings(admin: &Admin, groups: &[String]) -> Result<BTreeMap<String, Settings>> {
+pub(super) async fn group_settings(
+    admin: &Admin,
+    groups: &[String],
+) -> Result<BTreeMap<String, Settings>> {
     let mut found = BTreeMap::new();
     for groups in groups.chunks(ENTRIES_PER_REQUEST) {
         let resources =

@@ -31,17 +31,17 @@ pub(super) type TopicStates = BTreeMap<String, TopicState>;
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct TopicState {
-    settings: Settings,
-    inherited_settings: Settings,
-    partitions: Vec<PartitionState>,
+    pub settings: Settings,
+    pub inherited_settings: Settings,
+    pub partitions: Vec<PartitionState>,
 }
 
 #[derive(Clone, Default, Serialize, Deserialize)]
-struct PartitionState {
-    end_offset: i64,
-    commits: BTreeMap<String, Commit>,
-    share_starts: BTreeMap<String, Commit>,
-    share_deliveries: BTreeMap<String, Vec<Deliveries>>,
+pub(super) struct PartitionState {
+    pub end_offset: i64,
+    pub commits: BTreeMap<String, Commit>,
+    pub share_starts: BTreeMap<String, Commit>,
+    pub share_deliveries: BTreeMap<String, Vec<Deliveries>>,
 }
 
 impl ClusterState {
@@ -76,6 +76,13 @@ impl TopicState {
     pub(super) fn consumer_groups(&self) -> impl Iterator<Item = Group> {
         let ids = self.partitions.iter().flat_map(|it| it.commits.keys());
         ids.map(|id| Group { id: id.clone(), is_share: false })
+    }
+
+    pub(super) fn groups(&self) -> BTreeSet<Group> {
+        let ids = self.partitions.iter().flat_map(|it| it.share_starts.keys());
+        ids.map(|id| Group { id: id.clone(), is_share: true })
+            .chain(self.consumer_groups())
+            .collect()
     }
 
     /// The number of offsets after a consumer group's committed ones.
@@ -143,6 +150,14 @@ impl TopicState {
 pub(super) fn topic_states(manifest: &Manifest) -> TopicStates {
     let existing = manifest.topics.iter().filter(|it| it.missing_since_ms.is_none());
     existing.map(|it| (it.selector(), TopicState::of(it))).collect()
+}
+
+/// The error for a `--state-of` that precedes all runs.
+pub(super) fn no_earlier_run(manifest: &Manifest) -> Error {
+    let first_ms = manifest.runs.first().map_or(manifest.time_ms, |run| run.cut_ms);
+    Error::Refused(format!(
+        "The backup has no run before that time. The first is --state-of {first_ms}."
+    ))
 }
 
 /// The name and the id in a topic's [selector](Topic::selector).

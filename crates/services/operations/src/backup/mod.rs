@@ -36,6 +36,7 @@ mod save;
 mod saved_state;
 mod scan;
 pub(crate) mod settings;
+mod state;
 mod topics;
 mod transfer;
 mod unread_groups;
@@ -47,6 +48,7 @@ mod versions;
 pub use plan::{RestoreOptions, RestorePlan, TopicRestore};
 pub use restore::restore;
 pub use save::{BackupReport, backup};
+pub use state::{Difference, StateKind, StateOptions, StatePlan, restore_state};
 pub use verify::{Verification, verify};
 
 /// Describes the data that backups never include.

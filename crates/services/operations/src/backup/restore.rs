@@ -41,7 +41,8 @@ const REUSED_OFFSETS: &str = "Records keep their offsets, and later offsets will
     Lower those that are stored outside the cluster, before their consumers start, to the end \
     offsets in the topic setting headwater.copy.origin. `claim_offset` needs the end offset minus \
     1, and its rows with the topic NAME@id must be deleted.";
-const NOT_RESTORED: &str = "The restore is not possible yet. Nothing was changed.";
+pub(super) const NOT_RESTORED: &str = "The restore is not possible yet. Nothing was changed.";
+const WITHOUT_RECORDS: &str = "To restore offsets, settings or ACLs without records, add --only.";
 const NEEDS_ALL_BROKERS: &str = "A stopped broker gives the records new offsets, and can give the \
     topics fewer replicas. Start it, or add --allow-stopped-brokers.";
 
@@ -70,7 +71,7 @@ fn partitions_of(topic: &str, count: usize) -> impl Iterator<Item = TopicPartiti
 fn not_empty(topic: &str) -> Error {
     Error::Refused(format!(
         "The topic {topic} is not empty. Nothing was changed. Name the topics to restore with \
-         --topic; they must be missing or empty."
+         --topic; they must be missing or empty. {WITHOUT_RECORDS}"
     ))
 }
 
@@ -393,7 +394,7 @@ impl<'a> Restore<'a> {
             None if selection.topics.is_empty() => Err(Error::Refused(format!(
                 "The cluster still has all topics of the backup's last run. The topic {first} is \
                  not empty. Nothing was changed. To restore a topic that was deleted before that \
-                 run, name it with --topic."
+                 run, name it with --topic. {WITHOUT_RECORDS}"
             ))),
             None => Ok(existing),
         }

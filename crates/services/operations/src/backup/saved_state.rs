@@ -6,10 +6,10 @@ use headwater_client::admin::AclBinding;
 use headwater_health::words::some_of;
 
 use super::directory::BackupDirectory;
-use super::history::{ClusterState, TopicStates, name_and_id, topic_states};
+use super::history::{ClusterState, TopicStates, name_and_id, no_earlier_run, topic_states};
 use super::manifest::{Manifest, Partition, SavedRun, Topic};
 use super::plan::RestoreOptions;
-use crate::error::{Error, Result};
+use crate::error::Result;
 use crate::exact;
 use crate::groups::Group;
 use crate::planner::Original;
@@ -65,10 +65,7 @@ impl SavedState {
                 .and_then(|ms| manifest.runs.iter().rfind(|run| run.start_ms < ms)),
         };
         if run.is_none() && options.state_ms.is_some_and(|ms| ms < manifest.time_ms) {
-            let first_ms = manifest.runs.first().map_or(manifest.time_ms, |run| run.cut_ms);
-            return Err(Error::Refused(format!(
-                "The backup has no run before that time. The first is --state-of {first_ms}."
-            )));
+            return Err(no_earlier_run(manifest));
         }
 
         let mut states = TopicStates::new();

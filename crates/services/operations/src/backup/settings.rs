@@ -107,7 +107,7 @@ pub(crate) async fn restore(admin: &Admin, topics: &[Topic]) -> Result<Vec<Strin
 
 /// Finds the default topic settings with a validate-only CreateTopics request. The result is empty
 /// if the user may not create the topic that the request names.
-async fn defaults(admin: &Admin) -> Result<Settings> {
+pub(super) async fn defaults(admin: &Admin) -> Result<Settings> {
     let validated = admin
         .create_topics(vec![trial_topic()], true)
         .await?
@@ -255,9 +255,7 @@ pub(crate) async fn replace<'s>(
         }
     }
     if keeps_tiering {
-        changes.retain(|it| {
-            !it.name.starts_with("remote.") && !it.name.starts_with("local.retention.")
-        });
+        changes.retain(|it| !is_tiering_setting(&it.name));
     }
 
     let resource = ConfigResource::new(ResourceType::Topic, topic);
@@ -265,6 +263,10 @@ pub(crate) async fn replace<'s>(
         Some((_, Err(error))) => Err(Error::about(format!("the settings of {topic}"), &error)),
         _ => Ok(()),
     }
+}
+
+pub(super) fn is_tiering_setting(name: &str) -> bool {
+    name.starts_with("remote.") || name.starts_with("local.retention.")
 }
 
 pub(crate) fn set(name: &str, value: &str) -> AlterConfig {

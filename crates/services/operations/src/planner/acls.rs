@@ -140,7 +140,7 @@ pub(super) async fn plan(
     Ok(())
 }
 
-fn not_copied(acl: &AclBinding) -> String {
+pub(crate) fn not_copied(acl: &AclBinding) -> String {
     format!("Not copied, because it also covers other resources: {acl}")
 }
 

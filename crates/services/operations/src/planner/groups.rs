@@ -292,7 +292,7 @@ async fn check_kept_offsets(
 
 /// Finds the groups whose state or output may include records after their saved offsets, each with
 /// the evidence.
-async fn newer_state<'t>(
+pub(crate) async fn newer_state<'t>(
     target: &Admin,
     transfer: &'t Transfer<'_>,
     existing: &BTreeMap<String, TopicDescription>,

@@ -144,14 +144,9 @@ pub(crate) async fn plan(
     transfer: &Transfer<'_>,
     choices: Choices,
 ) -> Result<Change> {
-    let mut names = Vec::from_iter(target.list_topics(false).await?.into_iter().map(|it| it.name));
-    names.retain(|name| {
-        transfer.topics.contains_key(name.as_str()) || groups::depends_on(transfer, name)
-    });
-    let mut existing = BTreeMap::new();
-    if !names.is_empty() {
-        existing.extend(all(target.describe_topics(&names).await?)?);
-    }
+    let is_related =
+        |name: &str| transfer.topics.contains_key(name) || groups::depends_on(transfer, name);
+    let existing = existing_topics(target, is_related).await?;
 
     let mut change = Change::default();
     check_topics(transfer, &existing, choices, &mut change);
@@ -159,6 +154,18 @@ pub(crate) async fn plan(
     schemas::plan(runtime, target, transfer, choices, &mut change).await?;
     acls::plan(target, transfer, choices, &mut change).await?;
     Ok(change)
+}
+
+pub(crate) async fn existing_topics(
+    target: &Admin,
+    is_wanted: impl Fn(&str) -> bool,
+) -> Result<BTreeMap<String, TopicDescription>> {
+    let mut names = Vec::from_iter(target.list_topics(false).await?.into_iter().map(|it| it.name));
+    names.retain(|name| is_wanted(name));
+    if names.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+    Ok(BTreeMap::from_iter(all(target.describe_topics(&names).await?)?))
 }
 
 /// Fails with the heading and one line for each cause, if there is any.

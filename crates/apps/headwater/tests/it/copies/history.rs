@@ -11,7 +11,7 @@ use crate::membership::{User, says};
 const DAY_MS: i64 = 86_400_000;
 
 /// A time after everything that has happened, and before everything that follows.
-fn this_moment() -> i64 {
+pub(super) fn this_moment() -> i64 {
     let now = now_ms();
     headwater_testkit::wait_until("the clock advances", || now_ms() > now);
     now

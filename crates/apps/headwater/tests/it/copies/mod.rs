@@ -11,6 +11,7 @@ mod plans;
 #[cfg(feature = "services")]
 mod released;
 mod restore;
+mod state;
 #[cfg(feature = "services")]
 mod switch;
 mod tiered;
