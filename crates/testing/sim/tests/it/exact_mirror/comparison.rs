@@ -16,21 +16,21 @@ use super::RECOVERY_TIMEOUT;
 use super::workload::{ABORTED, COMPACTED, GROUP, Workload, partitions};
 
 #[derive(Debug, PartialEq, Eq)]
-struct Stored {
-    key: Vec<u8>,
-    value: Option<Vec<u8>>,
+pub struct Stored {
+    pub key: Vec<u8>,
+    pub value: Option<Vec<u8>>,
     timestamp: i64,
 }
 
 /// What the clients of one cluster see of a partition.
-struct View {
-    offsets: Range<i64>,
+pub struct View {
+    pub offsets: Range<i64>,
     group_offset: Option<i64>,
-    records: BTreeMap<i64, Stored>,
+    pub records: BTreeMap<i64, Stored>,
 }
 
 impl View {
-    async fn read(runtime: &Runtime, client: &Properties, name: &TopicPartition) -> Self {
+    pub async fn read(runtime: &Runtime, client: &Properties, name: &TopicPartition) -> Self {
         let admin = Admin::from_properties(runtime, client).unwrap();
         let list = async |spec| {
             let wanted = vec![(name.clone(), spec)];
@@ -72,13 +72,22 @@ impl View {
     }
 
     /// The last record of each key, with its offset. The clusters compact at different times, so
-    /// they need not have the same earlier ones.
-    fn latest(&self) -> BTreeMap<&[u8], (i64, &Stored)> {
-        self.records.iter().map(|(offset, it)| (&it.key[..], (*offset, it))).collect()
+    /// they need not have the same earlier ones, nor the same tombstones up to `expired_ms`.
+    pub fn latest(&self, expired_ms: i64) -> BTreeMap<&[u8], (i64, &Stored)> {
+        let mut latest = BTreeMap::from_iter(
+            self.records.iter().map(|(offset, it)| (&it.key[..], (*offset, it))),
+        );
+        latest.retain(|_, (_, it)| it.value.is_some() || it.timestamp > expired_ms);
+        latest
     }
 }
 
-pub async fn check(runtime: Runtime, [source, target]: [Properties; 2], workload: Rc<Workload>) {
+pub async fn check(
+    runtime: Runtime,
+    [source, target]: [Properties; 2],
+    workload: Rc<Workload>,
+    tombstone_lifetime_ms: i64,
+) {
     assert!(!workload.acknowledged.borrow().is_empty(), "the producers have written nothing");
 
     for name in partitions() {
@@ -89,7 +98,8 @@ pub async fn check(runtime: Runtime, [source, target]: [Properties; 2], workload
 
         let is_compacted = name.topic == COMPACTED;
         if is_compacted {
-            assert_eq!(copy.latest(), original.latest(), "the keys of {name}");
+            let expired_ms = runtime.wall_clock_ms() - tombstone_lifetime_ms;
+            assert_eq!(copy.latest(expired_ms), original.latest(expired_ms), "the keys of {name}");
         }
         for offset in copy.offsets.clone() {
             let [expected, found] = [&original, &copy].map(|it| it.records.get(&offset));

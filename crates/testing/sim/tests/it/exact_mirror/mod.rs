@@ -2,6 +2,7 @@
 //! itself fail, and then switches over. A consumer must find the source's committed records at the
 //! same offsets in the target. `HEADWATER_FIRST_SEED` and `HEADWATER_SEEDS` select the seeds.
 
+mod ages;
 mod comparison;
 mod workload;
 
@@ -13,9 +14,9 @@ use std::time::Duration;
 
 use headwater_client::config::{Properties, properties};
 use headwater_controller::features::ELIGIBLE_LEADER_REPLICAS;
-use headwater_operations::Observer;
 use headwater_operations::mirror::{Mirror, MirrorOptions};
 use headwater_operations::planner::Choices;
+use headwater_operations::{Observer, Result};
 use headwater_runtime::Runtime;
 use headwater_runtime::sim::{Node, Sim};
 use headwater_sim::server::{Phase, Roles, Server, Shape};
@@ -25,6 +26,7 @@ use self::workload::Workload;
 use crate::three::{POLL_INTERVAL, start};
 
 const FAULTS: usize = 8;
+const DEFAULT_TOMBSTONE_LIFETIME_MS: i64 = 86_400_000;
 /// The virtual time that the clusters get to recover from the last fault.
 const RECOVERY_TIMEOUT: Duration = Duration::from_secs(120);
 const NODE_SETTINGS: [(&str, &str); 5] = [
@@ -38,11 +40,16 @@ const NODE_SETTINGS: [(&str, &str); 5] = [
 struct Cluster(Vec<Server>);
 
 impl Cluster {
-    fn start(sim: &Sim, ids: [i32; 3], transaction_version: i16) -> Self {
+    fn start(
+        sim: &Sim,
+        ids: [i32; 3],
+        transaction_version: i16,
+        settings: &[(&str, &str)],
+    ) -> Self {
         let features = BTreeMap::from([(ELIGIBLE_LEADER_REPLICAS.to_owned(), 1)]);
         let roles =
             Roles { voters: ids.into(), brokers: ids.into(), static_voters: false, features };
-        let overrides = properties(NODE_SETTINGS);
+        let overrides = properties(NODE_SETTINGS.iter().chain(settings).copied());
         let shape = Shape { cores: 1, directories: 1, overrides, transaction_version };
 
         let nodes = Vec::from(ids.map(|id| Server::member(sim, &shape, &roles, id)));
@@ -81,10 +88,11 @@ fn new_mirror(runtime: &Runtime, [source, target]: &[Properties; 2]) -> Mirror<'
 }
 
 impl World {
-    fn new(seed: u64) -> Self {
+    fn new(seed: u64, settings: &[(&str, &str)]) -> Self {
         let sim = Sim::new(seed);
-        let source = Cluster::start(&sim, [1, 2, 3], if seed.is_multiple_of(2) { 2 } else { 0 });
-        let target = Cluster::start(&sim, [4, 5, 6], 0);
+        let transaction_version = if seed.is_multiple_of(2) { 2 } else { 0 };
+        let source = Cluster::start(&sim, [1, 2, 3], transaction_version, settings);
+        let target = Cluster::start(&sim, [4, 5, 6], 0, settings);
         let mirror_host = sim.add_node("mirror", 1);
         Self { sim, source, target, mirror_host, failures: Rc::default() }
     }
@@ -169,7 +177,7 @@ impl Observer for Silent {
 }
 
 /// Switches over as soon as the plan has no blockers.
-async fn switch_over(runtime: Runtime, clients: [Properties; 2]) {
+async fn switch_over(runtime: Runtime, clients: [Properties; 2]) -> Result<()> {
     let deadline = runtime.now() + RECOVERY_TIMEOUT;
     let mut mirror = new_mirror(&runtime, &clients);
     let plan = loop {
@@ -179,12 +187,12 @@ async fn switch_over(runtime: Runtime, clients: [Properties; 2]) {
         }
         assert!(runtime.now() < deadline, "{:?}", plan.blockers);
     };
-    mirror.switch(&plan, false, &mut Silent).await.unwrap();
+    mirror.switch(&plan, false, &mut Silent).await.map(drop)
 }
 
 fn run(seed: u64) {
     let mut random = Random::new(seed);
-    let world = World::new(seed);
+    let world = World::new(seed, &[]);
     let sim = &world.sim;
     world.until(|| world.source.serves() && world.target.serves());
 
@@ -202,17 +210,26 @@ fn run(seed: u64) {
     sim.kill(world.mirror_host);
     assert_eq!(*world.failures.borrow(), BTreeSet::new());
 
-    sim.run_until(switch_over(runtime.clone(), world.clients()));
-    sim.run_until(comparison::check(runtime, world.clients(), workload));
+    sim.run_until(switch_over(runtime.clone(), world.clients())).unwrap();
+    sim.run_until(comparison::check(
+        runtime,
+        world.clients(),
+        workload,
+        DEFAULT_TOMBSTONE_LIFETIME_MS,
+    ));
+}
+
+fn for_each_seed(default_count: u64, run: impl Fn(u64)) {
+    let first = std::env::var("HEADWATER_FIRST_SEED").map_or(0, |seed| seed.parse().unwrap());
+    for seed in first..first + seed_count(default_count) {
+        println!("seed {seed}");
+        run(seed);
+    }
 }
 
 #[test]
 fn the_target_has_the_sources_records_at_their_offsets() {
-    let first = std::env::var("HEADWATER_FIRST_SEED").map_or(0, |seed| seed.parse().unwrap());
-    for seed in first..first + seed_count(8) {
-        println!("seed {seed}");
-        run(seed);
-    }
+    for_each_seed(8, run);
 }
 
 /// The source's leader deletes records, and fails before its followers have deleted them.
