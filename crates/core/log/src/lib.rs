@@ -56,7 +56,7 @@ pub use index::exported::SegmentIndexes;
 pub use log::{
     Append, AppendContext, AppendError, Appended, BatchSearch, DeletableSegment, ExportedSegment,
     Found, Inspection, Log, LogPrefix, LogSlice, OpenContext, ReadPlan, Reason, RecoveryReport,
-    Removal, Repair, RepairError, Repaired, SyncPlan, TimeSearch, Uncopied,
+    Removal, Repair, RepairError, Repaired, SyncPlan, TimeSearch, Uncopied, recover_replaced_logs,
 };
 pub use producer::AbortedTransaction;
 pub use producer::check::{Origin, ProducerError};

@@ -1,6 +1,7 @@
 //! Kafka's names for the files and directories in a log directory.
 
 use headwater_base::{Offset, PartitionIndex, TopicPartition};
+use headwater_records::crc32c;
 
 /// The kind of data in a file that preserves bytes removed from a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -229,6 +230,14 @@ pub fn delete_folder_name(partition: &TopicPartition, unique: u128) -> String {
 #[must_use]
 pub fn stray_folder_name(partition: &TopicPartition, unique: u128) -> String {
     marked_folder_name(partition, unique, STRAY_FOLDER_SUFFIX)
+}
+
+/// The name of a partition's old directory while [its log is replaced](crate::Log::replace_with).
+/// It is a stray's name, so Apache Kafka and earlier releases keep the directory. The checksum
+/// distinguishes long topic names with the same beginning.
+pub(crate) fn replaced_folder_name(partition: &TopicPartition) -> String {
+    const PREFIX: u128 = u128::from_be_bytes(*b"replaced log\0\0\0\0");
+    stray_folder_name(partition, PREFIX | u128::from(crc32c(partition.topic.as_bytes())))
 }
 
 /// The directory name of a future replica; built like [`delete_folder_name`]. `None` if it is too

@@ -109,7 +109,7 @@ impl Leader {
     }
 
     /// The end offset that a replica needs to join the ISR.
-    fn join_offset(&self) -> Offset {
+    pub(crate) fn join_offset(&self) -> Offset {
         planted!(self.planted, JoinsBeforeEpochStart, return self.high_watermark);
         planted!(self.planted, JoinsBelowWatermark, return self.epoch_start);
         self.high_watermark.max(self.epoch_start)

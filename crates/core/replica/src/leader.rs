@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use headwater_base::{LeaderEpoch, NodeId, Offset, PlantedBug, planted};
 
 use crate::isr::{Pending, deferring_isr};
+use crate::tombstones::NeededTombstones;
 
 /// The last caught-up time of a replica that has never caught up. Subtracting it from a time does
 /// not overflow.
@@ -49,6 +50,8 @@ pub(crate) struct Follower {
     pub broker_epoch: i64,
     /// The last time at which the follower was caught up with the leader's log end.
     pub caught_up_ms: i64,
+    /// `None` if the follower was in sync at each of its fetches in this epoch.
+    pub needed_tombstones: Option<NeededTombstones>,
     /// The time of the last fetch, and the leader's log end offset at that time.
     last_fetch: (i64, Offset),
 }
@@ -167,6 +170,7 @@ impl Leader {
             return true;
         });
         follower.broker_epoch = broker_epoch;
+        self.note_needed_tombstones(node, end_offset, now_ms);
         true
     }
 

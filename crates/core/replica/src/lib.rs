@@ -24,6 +24,7 @@ mod leader;
 mod proof;
 mod quota;
 mod reads;
+mod tombstones;
 mod watermark;
 
 pub use fetch_session::{FetchSession, Position, SessionRequest};
@@ -34,3 +35,4 @@ pub use isr::{AlterPartitionResult, Proposal, Verdict, deferring_isr};
 pub use leader::{Leader, Progress, Registration, ReplicaCounts};
 pub use proof::{Evidence, Proof, Tail};
 pub use quota::{CopyRate, Quota};
+pub use tombstones::{CatchUp, tombstones_may_have_expired};

@@ -1,9 +1,9 @@
 //! The set of a node's log directories: their locks, identities and checkpoints.
 //!
 //! Opening a log directory reads `meta.properties`, the checkpoints and the subdirectory names; it
-//! opens no log and changes nothing. [`DataDirectories::begin`] then removes the clean shutdown
-//! marker and the leftovers of interrupted deletions. Directories of topics that are not in the
-//! metadata stay untouched until [`DataDirectories::take_unclaimed`].
+//! opens no log and changes only what an interrupted rebuild has left. [`DataDirectories::begin`]
+//! then removes the clean shutdown marker and the leftovers of interrupted deletions. Directories
+//! of topics that are not in the metadata stay untouched until [`DataDirectories::take_unclaimed`].
 //!
 //! A log directory whose disk fails at startup is offline, and the node continues with the others.
 //! Startup fails if that is the metadata log's directory, or if any directory belongs to another
@@ -19,7 +19,7 @@ use headwater_base::{NodeId, Offset, TopicIdPartition, TopicPartition, Uuid};
 use headwater_log::checkpoint::OffsetsByPartition;
 use headwater_log::dir::{self, Checkpoint, MetaProperties, MetaPropertiesError, Subdirectories};
 use headwater_log::disk::Disk;
-use headwater_log::{LogError, OpenContext};
+use headwater_log::{LogError, OpenContext, recover_replaced_logs};
 use headwater_metadata::directory::is_reserved;
 use headwater_runtime::sync::Notify;
 use headwater_runtime::{DirLock, Runtime};
@@ -428,6 +428,7 @@ impl Directory {
             boot::renew_names(&*disk).map_err(|source| DataError::Io(path.to_owned(), source))?;
         }
 
+        recover_replaced_logs(&*disk).map_err(failed)?;
         let folders = dir::scan(&*disk).map_err(failed)?;
         if !clean && was_used(&*disk, &folders).map_err(failed)? {
             tracing::info!(

@@ -253,6 +253,11 @@ impl LogDirectory {
         self.room.take(bytes, &*self.disk, &self.path)
     }
 
+    /// Whether background work can write `bytes` and still leave space for new records.
+    pub(crate) fn has_spare_room(&self, bytes: u64) -> bool {
+        self.room.has_margin_after(bytes, &*self.disk)
+    }
+
     /// The disk's size and the free space that records may use; `None` if the directory is offline
     /// or its disk does not report them.
     #[must_use]

@@ -107,7 +107,8 @@ impl DiskReserve {
         !self.has_margin_after(0, disk)
     }
 
-    fn has_margin_after(&self, bytes: u64, disk: &dyn Disk) -> bool {
+    /// Whether the disk would not be [low](Self::is_low) after a write of `bytes`.
+    pub fn has_margin_after(&self, bytes: u64, disk: &dyn Disk) -> bool {
         self.space_for_records(disk)
             .is_none_or(|space| space.free >= bytes + MARGIN_BYTES.min(space.total / MARGIN_SHARE))
     }

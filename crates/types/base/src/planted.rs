@@ -196,6 +196,9 @@ pub enum PlantedBug {
     /// Injected bug: a follower of a compacted topic keeps its uncommitted records unless the
     /// leader's high watermark is past its log end.
     UnprovenRecordsKept,
+    /// Injected bug: a follower keeps its log although the leader may have removed tombstones or
+    /// transaction markers that it has not fetched.
+    MissedTombstonesIgnored,
     /// Injected bug: a replica on a full disk keeps its leadership and stays in the ISR.
     FullDiskStaysInIsr,
     /// Injected bug: a follower sends its next fetch before the fetched records are synced to disk.

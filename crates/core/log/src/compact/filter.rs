@@ -27,6 +27,8 @@ pub(super) struct Rules<'a> {
     pub(super) map: &'a OffsetMap,
     pub(super) now_ms: i64,
     pub(super) delete_retention_ms: i64,
+    /// Tombstones and markers from this offset on are retained after their delete horizon too.
+    pub(super) keeps_tombstones_from: Offset,
     /// The exclusive end of the cleanable range.
     pub(super) first_uncleanable: Offset,
     pub(super) producers: &'a LastRecords,
@@ -59,6 +61,12 @@ impl Rules<'_> {
         })
     }
 
+    /// Whether the batch's tombstones or its marker may be dropped.
+    fn is_expired(&self, batch: &BatchView<'_>) -> bool {
+        batch.delete_horizon_ms().is_some_and(|horizon_ms| horizon_ms <= self.now_ms)
+            && batch.last_offset() < self.keeps_tombstones_from
+    }
+
     fn keeps(&self, batch: &BatchView<'_>, record: &Record<'_>, counts: &mut Counts) -> bool {
         if batch.is_control() || record.offset > self.map.latest_offset() {
             return true;
@@ -68,9 +76,7 @@ impl Rules<'_> {
             return false;
         };
         let is_last = self.map.get(key).is_none_or(|last| record.offset >= last);
-        is_last
-            && (record.value.is_some()
-                || batch.delete_horizon_ms().is_none_or(|horizon_ms| self.now_ms < horizon_ms))
+        is_last && (record.value.is_some() || !self.is_expired(batch))
     }
 
     /// Appends the retained part of the batch to `out`. `decided` means that the batch belongs to
@@ -82,8 +88,7 @@ impl Rules<'_> {
         workspace: &mut Workspace,
         out: &mut Vec<u8>,
     ) -> Result<Counts, RecordsError> {
-        let over = batch.delete_horizon_ms().is_some_and(|horizon_ms| horizon_ms <= self.now_ms);
-        let discard = if batch.is_control() { decided && over } else { decided };
+        let discard = if batch.is_control() { decided && self.is_expired(batch) } else { decided };
         let keep_empty =
             self.is_last_of_producer(batch) || batch.next_offset() == self.first_uncleanable;
 

@@ -114,6 +114,7 @@ pub struct Compaction {
     segment_index_bytes: u32,
     index_interval_bytes: u32,
     delete_retention_ms: i64,
+    keeps_tombstones_from: Offset,
     range: Cleanable,
     limits: CompactionLimits,
     now_ms: i64,
@@ -153,6 +154,7 @@ impl Compaction {
             segment_index_bytes: config.segment_index_bytes,
             index_interval_bytes: config.index_interval_bytes,
             delete_retention_ms: config.delete_retention_ms,
+            keeps_tombstones_from: Offset(i64::MAX),
             range,
             limits,
             now_ms,
@@ -164,6 +166,11 @@ impl Compaction {
             unfinished: None,
             phase: Phase::Keys(keys),
         })
+    }
+
+    /// Retains the tombstones and transaction markers from `offset` on, even if they have expired.
+    pub fn keep_tombstones_from(&mut self, offset: Offset) {
+        self.keeps_tombstones_from = self.keeps_tombstones_from.min(offset);
     }
 
     /// The byte and record counts of the compaction so far.
@@ -250,6 +257,7 @@ impl Compaction {
             map: &self.map,
             now_ms: self.now_ms,
             delete_retention_ms: self.delete_retention_ms,
+            keeps_tombstones_from: self.keeps_tombstones_from,
             first_uncleanable: self.range.first_uncleanable,
             producers: &copying.producers,
         };

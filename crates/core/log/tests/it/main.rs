@@ -14,6 +14,7 @@ mod old_formats;
 mod reads;
 mod reference;
 mod repair;
+mod replace;
 mod scripts;
 mod scrub;
 mod sequences;

@@ -49,6 +49,9 @@ impl PartitionChange {
                 let records = &answer.frame[answer.body..][records];
                 match purpose {
                     Some(Purpose::Repair) => partition.repair(epoch, from, records),
+                    Some(Purpose::Rebuild) => {
+                        partition.continue_rebuild(epoch, from, records, leader, now_ms)
+                    }
                     Some(Purpose::LogStart) => {
                         partition.follow_leader_log_start(epoch, leader.log_start_offset)
                     }

@@ -203,7 +203,9 @@ impl ReplicaFetcher {
                 let Some((_, partition)) = self.assigned.partitions.get(&id) else { continue };
                 match partition.following(epoch) {
                     // A throttled partition is skipped until the replication rate drops.
-                    Following::From(_) if self.is_held_back(partition) => {}
+                    Following::From(_)
+                    | Following::Below(Refetch { purpose: Purpose::Rebuild, .. })
+                        if self.is_held_back(partition) => {}
                     Following::From(position) => {
                         let position = Position {
                             leader_epoch: epoch,
@@ -491,9 +493,9 @@ impl ReplicaFetcher {
                     }
                     FollowError::Storage(_) => self.machine.fail(&id),
                     _ if self.purposes.get(&id) == Some(&Purpose::Repair) => {}
-                    FollowError::NotNow(_) | FollowError::Corrupt(_) => {
-                        self.machine.pause(&id, self.now_ms())
-                    }
+                    FollowError::NoSpaceToRebuild { .. }
+                    | FollowError::NotNow(_)
+                    | FollowError::Corrupt(_) => self.machine.pause(&id, self.now_ms()),
                 }
                 self.log_error(&name, offset, &error);
             }

@@ -123,6 +123,9 @@ async fn run_compaction(
                 let log = Arc::clone(partition);
                 let on_disk = Arc::clone(directory);
                 let write = move || {
+                    // The offset must not be stored for a log that has replaced the compacted one.
+                    let _reshaping = log.reshaping();
+                    log.check_terms(&terms)?;
                     let offset = Some(outcome.first_dirty);
                     on_disk.checkpoints.write_cleaner_offset(&*on_disk.disk, &*log, offset)
                 };

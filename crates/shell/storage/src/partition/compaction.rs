@@ -20,12 +20,14 @@ impl Partition {
     /// The current compaction settings.
     #[must_use]
     pub fn compaction_settings(&self) -> CompactionSettings {
-        self.settings.load().compaction_settings()
+        let mut settings = self.settings.load().compaction_settings();
+        settings.rebuilds = self.state().rebuilds.completed;
+        settings
     }
 
     /// Aborts a compaction if the partition is closed, its compaction settings have changed, or
     /// damage was found.
-    fn check_terms(&self, terms: &CompactionSettings) -> Result<(), LogError> {
+    pub(crate) fn check_terms(&self, terms: &CompactionSettings) -> Result<(), LogError> {
         let is_open = self.state().check_open(self).is_ok();
         if is_open && self.damage().is_empty() && self.compaction_settings() == *terms {
             Ok(())
@@ -90,7 +92,20 @@ impl Partition {
     ) -> Result<Compaction, LogError> {
         let _reshaping = self.reshaping();
         self.check_terms(terms)?;
-        Compaction::new(&self.state().log, range, limits, now_ms)
+
+        let state = self.state();
+        let mut compaction = Compaction::new(&state.log, range, limits, now_ms)?;
+        if !state.is_only_replica() {
+            // A replicated tombstone can expire before this log has dropped its key's values. A
+            // follower that starts during this compaction could still fetch those.
+            compaction.keep_tombstones_from(range.first_dirty);
+        }
+        if let Some(leading) = &state.leading
+            && let Some(offset) = leading.tombstones_needed_from(self.now_ms().cast_signed())
+        {
+            compaction.keep_tombstones_from(offset);
+        }
+        Ok(compaction)
     }
 
     /// Compacts about `bytes` more of the log, and swaps in a compacted segment once it is

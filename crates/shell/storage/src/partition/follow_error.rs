@@ -13,6 +13,12 @@ pub enum FollowError {
     /// The disk is full. The log directory has already logged the condition.
     #[error("the disk is full")]
     NoSpace,
+    /// The follower waits for disk space for a second copy of its log.
+    #[error(
+        "the replica may have missed tombstones and stays out of the ISR, because its disk has no \
+         room to rebuild the log; the new log needs {needed_bytes} bytes or more"
+    )]
+    NoSpaceToRebuild { needed_bytes: u64 },
     /// The log is temporarily unavailable. Retry later.
     #[error(transparent)]
     NotNow(Unavailable),
@@ -22,6 +28,16 @@ pub enum FollowError {
     /// The disk failed.
     #[error(transparent)]
     Storage(LogError),
+}
+
+impl FollowError {
+    pub(super) fn is_no_space(&self) -> bool {
+        match self {
+            Self::NoSpace | Self::NoSpaceToRebuild { .. } => true,
+            Self::NotNow(Unavailable::Exhausted(error)) => error.is_no_space(),
+            _ => false,
+        }
+    }
 }
 
 /// Why a follower's log is temporarily unavailable.

@@ -44,8 +44,8 @@ pub struct FollowerPosition {
 pub enum Following {
     /// The follower can fetch from this position.
     From(FollowerPosition),
-    /// The follower must first fetch below its log end offset, to verify or repair its log or to
-    /// learn the leader's log start offset.
+    /// The follower must first fetch below its log end offset, to verify, repair or rebuild its log
+    /// or to learn the leader's log start offset.
     Below(Refetch),
     /// The follower has unsynced records; the receiver signals the sync.
     Syncing(oneshot::Receiver<Committed>),
@@ -62,6 +62,10 @@ impl Partition {
         if state.check_follows(self, epoch).is_err() || state.is_being_cut() {
             return Following::Ended;
         }
+        if self.is_out_of_space() {
+            state.rebuilds.cancel();
+        }
+
         let log_end_offset = state.log.log_end_offset();
         let settings = self.settings.load();
         let last_epoch = state.log.latest_epoch().unwrap_or(LeaderEpoch::NONE);
@@ -101,7 +105,8 @@ impl Partition {
 
     /// Appends the records fetched at offset `from` in `epoch`. Omits a partial last batch, and
     /// everything from the first batch with a newer epoch: the former leader may have received
-    /// those after it built the response (KAFKA-18723).
+    /// those after it built the response (KAFKA-18723). Starts a rebuild of the log instead if the
+    /// leader may have removed tombstones before these records.
     ///
     /// # Errors
     /// See [`FollowError`].
@@ -116,18 +121,17 @@ impl Partition {
         let most = self.log_config().segment_bytes as usize;
         let pieces = split_into_appends(fetched, epoch, most).map_err(FollowError::Corrupt)?;
         let bytes: u64 = pieces.iter().map(|piece| piece.len() as u64).sum();
-        self.check_for_missed_tombstones(from, fetched, now_ms);
+
+        if self.may_miss_tombstones(epoch, from, fetched, leader, now_ms)? {
+            // Adopt only the leader's offsets, so that the new log begins at its log start offset.
+            self.append_as_follower(epoch, from, &[], leader, now_ms)?;
+            return self.start_rebuild(epoch, now_ms);
+        }
 
         let (outcome, wakes) = {
             self.check_not_moving()?;
             let mut state = self.state();
-            state.check_follows(self, epoch)?;
-            if state.is_being_cut() {
-                return Err(FollowError::NotNow(Unavailable::Truncating));
-            }
-            if state.log.log_end_offset() != from {
-                return Err(FollowError::Outdated);
-            }
+            state.check_appends_at(self, epoch, from)?;
             if bytes > 0 && !self.take_room(bytes) {
                 return Err(FollowError::NoSpace);
             }
@@ -140,9 +144,6 @@ impl Partition {
             };
             let outcome = pieces.into_iter().try_for_each(appended);
             state.leader = Some(leader);
-            if state.log.log_end_offset() >= leader.high_watermark {
-                state.complete_at_ms = Some(now_ms);
-            }
             planted!(
                 self.settings.load().planted,
                 FollowerCommitsAlone,
@@ -264,6 +265,7 @@ impl Partition {
             debug_assert!(!state.is_being_cut(), "truncations do not overlap");
             state.cuts += 1;
             state.reconciliation.forget_proof();
+            state.rebuilds.cancel();
             state.log.lend(offset)
         };
 
@@ -315,6 +317,20 @@ impl State {
         }
     }
 
+    /// Fails unless the records that were fetched at `from` in `epoch` continue the log.
+    pub(super) fn check_appends_at(
+        &self,
+        partition: &Partition,
+        epoch: LeaderEpoch,
+        from: Offset,
+    ) -> Result<(), FollowError> {
+        self.check_follows(partition, epoch)?;
+        if self.is_being_cut() {
+            return Err(FollowError::NotNow(Unavailable::Truncating));
+        }
+        if self.log.log_end_offset() == from { Ok(()) } else { Err(FollowError::Outdated) }
+    }
+
     /// Whether a truncation is running. It takes the log out of the partition's lock, so the `log`
     /// field holds a temporary substitute until it ends.
     pub(super) fn is_being_cut(&self) -> bool {
@@ -352,7 +368,7 @@ impl State {
 
 /// Splits the complete, valid fetched batches up to leader epoch `epoch` into chunks that fit into
 /// a segment of `most` bytes.
-fn split_into_appends(
+pub(super) fn split_into_appends(
     fetched: &[u8],
     epoch: LeaderEpoch,
     most: usize,

@@ -49,6 +49,10 @@ impl LeaderState {
         self.rules.high_watermark()
     }
 
+    pub(super) fn tombstones_needed_from(&self, now_ms: i64) -> Option<Offset> {
+        self.rules.tombstones_needed_from(now_ms)
+    }
+
     pub(super) fn isr(&self) -> &BTreeSet<NodeId> {
         self.rules.isr()
     }

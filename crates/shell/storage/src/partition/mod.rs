@@ -24,6 +24,7 @@ mod lifecycle;
 mod loss;
 mod moving;
 mod read;
+mod rebuild;
 mod refetch;
 mod rejoin;
 mod remote_end;
@@ -45,6 +46,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use arc_swap::ArcSwap;
 use headwater_base::{LeaderEpoch, Offset, TopicIdPartition, TopicPartition, planted};
 use headwater_log::Log;
+use headwater_replica::CatchUp;
 use headwater_runtime::sync::{Notify, lock};
 
 use crate::committer::SyncState;
@@ -75,6 +77,7 @@ use append::AppendQueue;
 use handover::Handover;
 use integrity::Stalls;
 use leader::LeaderState;
+use rebuild::Rebuilds;
 use refetch::Reconciliation;
 use rejoin::Rejoin;
 use transactions::Verifications;
@@ -135,8 +138,11 @@ struct State {
     sync: SyncState,
     /// The append time of the oldest unsynced record, in wall-clock milliseconds.
     unflushed_since_ms: Option<i64>,
-    /// When this follower last had all committed records, in wall-clock milliseconds.
-    complete_at_ms: Option<i64>,
+    /// Whether the metadata lists this replica in the ISR or as an eligible leader replica.
+    is_electable: bool,
+    /// Set if this follower has copied its log from the start since the broker started.
+    catch_up: Option<CatchUp>,
+    rebuilds: Rebuilds,
     waiters: Waiters,
     /// Transactions that may begin in this partition once the coordinator has verified them.
     verifications: Verifications,
@@ -213,7 +219,9 @@ impl Partition {
             is_stopping: false,
             sync: SyncState::Clean,
             unflushed_since_ms: None,
-            complete_at_ms: None,
+            is_electable: false,
+            catch_up: None,
+            rebuilds: Rebuilds::default(),
             waiters: Waiters::default(),
             verifications: Verifications::default(),
             reconciliation: Reconciliation::default(),

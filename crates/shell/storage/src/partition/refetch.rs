@@ -31,6 +31,9 @@ pub enum Purpose {
     Probe,
     /// The fetch replaces a damaged range of the follower's log.
     Repair,
+    /// The fetch extends a new log that will replace the follower's; see `rebuild.rs`. Its offset
+    /// can pass the end of the old log.
+    Rebuild,
     /// The fetch only obtains the leader's log start offset, because the follower's disk is full.
     /// The follower stays out of the ISR.
     LogStart,
@@ -112,6 +115,9 @@ impl Partition {
             let has_records = state.high_watermark > log_start_offset;
             let fetch = below(Purpose::LogStart, state.high_watermark + -1);
             return Some(if has_records && is_due() { fetch } else { Following::Ended });
+        }
+        if let Some(offset) = state.rebuilds.fetch_offset() {
+            return Some(below(Purpose::Rebuild, offset));
         }
         match state.reconciliation.proof(epoch)? {
             Proof::Probe => Some(below(Purpose::Probe, state.log.log_end_offset() + -1)),
@@ -205,6 +211,9 @@ impl Partition {
             leader.log_start_offset = offset;
         }
         state.follow_log_start();
+        if state.rebuilds.fetch_offset().is_some_and(|next| next < offset) {
+            state.rebuilds.cancel();
+        }
         if state.reconciliation.proof(epoch) == Some(Proof::Probe) {
             // Restart the check that this follower's log matches the leader's, because the leader
             // may have deleted the record that was to be compared.

@@ -73,6 +73,8 @@ impl Partition {
         state.handover.isr_changed(registration.isr.iter().filter(|id| **id != node).count());
         let min_isr = usize::try_from(settings.topic.min_insync_replicas).unwrap_or(1);
         state.rejoin.registered(node, registration, min_isr, now_ms.cast_unsigned());
+        state.is_electable = registration.isr.contains(&node)
+            || registration.eligible_leader_replicas.contains(&node);
 
         match state.role {
             // This node stays leader in the same epoch: apply the new replicas and ISR, and
@@ -149,6 +151,9 @@ impl State {
     /// Sets the replica's role to leader, follower or offline. This is the only place where
     /// leadership begins or ends. Returns the waiting requests that fail because of the change.
     fn assume(&mut self, role: Role) -> Wakes {
+        if self.role != role {
+            self.rebuilds.cancel();
+        }
         if !self.is_offline() {
             self.role = role;
         }

@@ -42,6 +42,8 @@ pub struct CompactionSettings {
     delete_retention_ms: i64,
     segment_bytes: i32,
     segment_index_bytes: i32,
+    /// How often a rebuild has replaced the log.
+    pub(super) rebuilds: u64,
 }
 
 impl PartitionSettings {
@@ -55,6 +57,7 @@ impl PartitionSettings {
             delete_retention_ms: topic.delete_retention_ms,
             segment_bytes: topic.segment_bytes,
             segment_index_bytes: topic.segment_index_bytes,
+            rebuilds: 0,
         }
     }
 

@@ -1,45 +1,74 @@
-//! Warns when a follower of a compacted topic may have missed tombstones.
-//!
-//! A leader keeps a tombstone for at least `delete.retention.ms`. A follower that was behind for
-//! longer, and then fetches a compacted range, may keep keys that the leader has deleted. It does
-//! not discard its log by itself, because it may be the replica that is elected next.
+//! Detects that a follower of a compacted topic may have missed tombstones or transaction markers.
+//! The rules are in `core/replica`, and `rebuild.rs` replaces the log of such a follower.
 
-use headwater_base::Offset;
-use headwater_records::batches;
+use headwater_base::config::TimestampType;
+use headwater_base::{LeaderEpoch, Offset, planted};
+use headwater_log::LogError;
+use headwater_records::{BatchHeader, batches};
+use headwater_replica::{CatchUp, tombstones_may_have_expired};
 
-use super::Partition;
+use super::{FollowError, LeaderOffsets, Partition};
 
 impl Partition {
-    /// Checks the records that a follower has fetched at `from`, before they are appended.
-    pub(super) fn check_for_missed_tombstones(&self, from: Offset, fetched: &[u8], now_ms: i64) {
+    /// Whether appending the records fetched at `from` could skip a tombstone or a marker that
+    /// applies to a record of this log.
+    pub(super) fn may_miss_tombstones(
+        &self,
+        epoch: LeaderEpoch,
+        from: Offset,
+        fetched: &[u8],
+        leader: LeaderOffsets,
+        now_ms: i64,
+    ) -> Result<bool, FollowError> {
         let settings = self.settings.load();
-        let is_old =
-            |time_ms: i64| now_ms.saturating_sub(time_ms) > settings.topic.delete_retention_ms;
-        if !settings.topic.cleanup_compact {
-            return;
+        let topic = &settings.topic;
+        planted!(settings.planted, MissedTombstonesIgnored, return Ok(false));
+        if !topic.cleanup_compact {
+            return Ok(false);
         }
+        let Ok(first) = BatchHeader::parse(fetched) else { return Ok(false) };
 
         let search = {
             let mut state = self.state();
-            if state.log.log_start_offset() >= from {
-                // An empty log has no keys.
-                state.complete_at_ms = Some(now_ms);
-            }
-            if !state.complete_at_ms.is_none_or(is_old) || !lacks_offsets(from, fetched) {
-                return;
-            }
-            // One absence is checked once.
-            state.complete_at_ms.replace(i64::MAX).is_none().then(|| state.log.plan_time_search())
-        };
+            state.check_appends_at(self, epoch, from)?;
 
-        // After a restart, the newest record shows since when the replica may have been behind.
-        let newest = search.and_then(|search| search.max_timestamp().ok().flatten());
-        if newest.is_none_or(|(newest, _)| is_old(newest.timestamp)) {
-            self.directory().counters.late_replicas.add_shared(1);
-            tracing::warn!(partition = %self.name, offset = %from,
-                "the replica may keep deleted keys, because it was behind its leader for longer \
-                 than delete.retention.ms");
+            // Only committed records are compacted; a gap in others comes from a restore or a
+            // mirror. A restarted leader may not know yet that its older records are committed.
+            let may_be_committed =
+                from < leader.high_watermark || (first.leader_epoch < epoch && !state.is_electable);
+            if !may_be_committed {
+                return Ok(false);
+            }
+
+            if state.log.log_start_offset() >= from
+                || state.catch_up.is_some_and(|it| it.is_uninterrupted(epoch, now_ms))
+            {
+                state.catch_up = Some(CatchUp { epoch, progress_ms: now_ms });
+                return Ok(false);
+            }
+            state.log.plan_time_search()
+        };
+        if !lacks_offsets(from, fetched) {
+            return Ok(false);
         }
+
+        let max_ahead_ms = match topic.message_timestamp_type {
+            TimestampType::CreateTime => topic.message_timestamp_after_max_ms,
+            TimestampType::LogAppendTime => 0,
+        };
+        let newest = match search.max_timestamp() {
+            Err(LogError::Replaced(_)) => return Err(FollowError::Outdated),
+            // A log whose timestamps cannot be read may have any age.
+            newest => newest.ok().flatten(),
+        };
+        Ok(newest.is_none_or(|(newest, _)| {
+            tombstones_may_have_expired(
+                newest.timestamp,
+                max_ahead_ms,
+                topic.delete_retention_ms,
+                now_ms,
+            )
+        }))
     }
 }
 

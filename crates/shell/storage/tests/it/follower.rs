@@ -475,34 +475,3 @@ fn d6_a_follower_on_a_full_disk_only_follows_deletions_until_there_is_space() {
         assert_eq!((position.log_start_offset, position.log_end_offset), (Offset(2), Offset(6)));
     });
 }
-
-#[test]
-fn a_follower_that_may_have_missed_tombstones_is_counted_once() {
-    for (policy, caught_up_ms, base, warnings) in [
-        ("compact", Some(1), 5, 1),
-        ("compact", None, 5, 1),
-        ("compact", Some(1_500), 5, 0),
-        ("compact", Some(1), 2, 0),
-        ("delete", Some(1), 5, 0),
-    ] {
-        with_one(
-            &[("cleanup.policy", policy), ("delete.retention.ms", "1000")],
-            |one| async move {
-                let append = |from, records: &[u8], high_watermark, now_ms| {
-                    let (from, leader) = (Offset(from), said(high_watermark, 0));
-                    one.partition.append_as_follower(LeaderEpoch(1), from, records, leader, now_ms)
-                };
-                follow(&one.partition, 1);
-                append(0, &fetched(0, &[1, 1]), 9, 1).expect("appended");
-                if let Some(now_ms) = caught_up_ms {
-                    append(2, &[], 2, now_ms).expect("appended");
-                }
-
-                append(2, &fetched(base, &[1]), 99, 2_000).expect("appended");
-                append(base + 1, &fetched(2 * base - 1, &[1]), 99, 2_001).expect("appended");
-                let counted = one.directory.counters.late_replicas.get();
-                assert_eq!(counted, warnings, "{policy}, {caught_up_ms:?}, {base}");
-            },
-        );
-    }
-}

@@ -5,13 +5,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset};
+use headwater_log::compact::{CompactionLimits, Step};
 use headwater_metadata::Partition as Registration;
+use headwater_records::{BatchBuilder, BatchOptions};
 use headwater_replica::{AlterPartitionResult, Progress, Verdict};
 use headwater_storage::partition::{
-    Acks, EligibleBrokers, FetchBound, ParkedFetch, Partition, ReadRequest, sample,
+    Acks, EligibleBrokers, FetchBound, ParkedFetch, Partition, ProduceOptions, ReadRequest, sample,
 };
 
-use crate::support::{TestPartition, batch, fetch, now, with_one};
+use crate::support::{TestPartition, batch, fetch, now, records, with_one};
 
 const OTHERS: [NodeId; 2] = [NodeId(2), NodeId(3)];
 
@@ -296,5 +298,45 @@ fn a_late_fetch_of_an_earlier_process_commits_nothing() {
             (late.err(), high_watermark(&one.partition)),
             (Some(ErrorCode::NotLeaderOrFollower), 0)
         );
+    });
+}
+
+/// Compacts the log from its first dirty offset, and returns the offset of its first record.
+fn compact(partition: &Arc<Partition>, first_dirty: i64, now_ms: i64) -> i64 {
+    let limits = CompactionLimits { slots: 100, load_factor: 0.9, io_bytes: 100, hash_key: [3, 4] };
+    partition.checkpoint().unwrap();
+    let terms = partition.compaction_settings();
+    let range = partition.cleanable(Some(Offset(first_dirty)), now_ms).unwrap().unwrap();
+
+    let mut compaction = partition.compaction(range, &terms, limits, now_ms).unwrap();
+    let mut step = || partition.compact(&mut compaction, &terms, 1 << 20, &mut Vec::new()).unwrap();
+    while !matches!(step(), Step::Over(_)) {}
+    records(&partition.read(&fetch(0), None))[0].0
+}
+
+#[test]
+fn an_expired_tombstone_waits_for_a_follower_that_is_catching_up() {
+    let settings = [
+        ("cleanup.policy", "compact"),
+        ("internal.segment.bytes", "100"),
+        ("delete.retention.ms", "0"),
+    ];
+    with_one(&settings, |one| async move {
+        lead(&one, 1, &[sample::NODE]);
+        for (key, value) in [(b"a", None), (b"b", Some(&b"1"[..])), (b"c", Some(&b"1"[..]))] {
+            let mut builder = BatchBuilder::new(BatchOptions::default());
+            builder.append(1, Some(key), value, &[]);
+            let options = ProduceOptions::default();
+            let append =
+                one.partition.append(&one.runtime, &mut builder.build(), Acks::All, 9, options);
+            append.made().await.expect("appended");
+        }
+        assert_eq!(compact(&one.partition, 0, 10), 0);
+        assert_eq!(compact(&one.partition, 0, 20), 0, "the tombstone is in the dirty range");
+
+        fetched(&one, OTHERS[0], 0);
+        assert_eq!(compact(&one.partition, 1, 30), 0);
+        fetched(&one, OTHERS[0], 1);
+        assert_eq!(compact(&one.partition, 1, 40), 1);
     });
 }

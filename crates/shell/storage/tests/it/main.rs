@@ -8,6 +8,7 @@ mod follower;
 mod leader;
 mod moves;
 mod reads;
+mod rebuild;
 mod replicas;
 mod roles;
 mod scrub;
