@@ -1,4 +1,4 @@
-//! `cargo run -p headwater-sim -- [--clusters [--tiered [--hazards]] | --shares] --seeds N
+//! `cargo run -p headwater-sim -- [--clusters [--tiered [--hazards]] | --shares | --aged] --seeds N
 //! --from S`: runs seeds and reports the failures.
 
 use std::io::Write as _;
@@ -23,6 +23,9 @@ struct Arguments {
     /// Clusters with a share group.
     #[arg(long, conflicts_with = "clusters")]
     shares: bool,
+    /// Clusters in which weeks pass while a broker is away.
+    #[arg(long, conflicts_with_all = ["clusters", "shares"])]
+    aged: bool,
     /// How many seeds.
     #[arg(long, default_value_t = 100)]
     seeds: u64,
@@ -32,12 +35,13 @@ struct Arguments {
 }
 
 fn main() -> ExitCode {
-    let Arguments { clusters, tiered, hazards, shares, seeds, from } = Arguments::parse();
+    let Arguments { clusters, tiered, hazards, shares, aged, seeds, from } = Arguments::parse();
     let (kind, play): (&str, fn(u64) -> Report) = match (clusters, shares) {
         (true, _) if hazards => (" --clusters --tiered --hazards", cluster::run_hazardous),
         (true, _) if tiered => (" --clusters --tiered", |seed| cluster::run_tiered(seed, |_| {})),
         (true, _) => (" --clusters", cluster::run),
         (_, true) => (" --shares", |seed| cluster::run_shares(seed, |_, _| {})),
+        _ if aged => (" --aged", |seed| cluster::run_aged(seed, |_| {})),
         _ => ("", |seed| run(seed, Planted::Nothing)),
     };
     let sums = run_many(from, seeds, play, |report| {

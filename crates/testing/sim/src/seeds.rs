@@ -45,14 +45,15 @@ impl Totals {
             0 => String::new(),
             all => format!(
                 ", {all} faults in all, {} replaced disks, {} failed directories, {} full disks, \
-                 {} flipped bits, {} lost segments, {} rollbacks, {} failovers, {} unclean \
-                 elections, {} reassignments, {} seeds ended early",
+                 {} flipped bits, {} lost segments, {} rollbacks, {} rebuilds, {} failovers, \
+                 {} unclean elections, {} reassignments, {} seeds ended early",
                 counts.replaced_disks,
                 counts.failed_directories,
                 counts.full_disks,
                 counts.flipped_bits,
                 counts.lost_segments,
                 counts.rollbacks,
+                counts.rebuilds,
                 counts.failovers,
                 counts.unclean_elections,
                 counts.reassignments,

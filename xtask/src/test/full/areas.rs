@@ -520,6 +520,7 @@ pub(super) const AREAS: &[Area] = &[
     simulation::CLUSTERS,
     simulation::TIERED_CLUSTERS,
     simulation::TIERED_HAZARDS,
+    simulation::AGED,
     simulation::SHARES,
     simulation::EXACT_MIRROR,
     Area {

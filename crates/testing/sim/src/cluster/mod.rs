@@ -20,9 +20,11 @@
 //! | `replicas.rs`, `markers.rs`, `quorum.rs` | the invariants of partitions, of their transactions, and of the metadata log |
 //! | `isr.rs`, `writable.rs`, `same_records.rs` | the invariants `joins_after_fetch`, `becomes_writable` and `in_sync_serve_same` |
 //! | `shares.rs` | separate seeds with a [share group](crate::shares) among the clients |
+//! | `aged/` | separate seeds in which weeks pass while a broker is away |
 //! | `tiered/` | the same seeds with tiered topics and a faulty [object store](crate::store) |
 //! | `convergence.rs` | the state to which a cluster must converge after the faults end |
 
+mod aged;
 mod clients;
 mod convergence;
 mod copies;
@@ -47,14 +49,17 @@ mod writable;
 use std::time::Duration;
 
 use headwater_runtime::Random;
+use headwater_storage::partition::FetchBound;
 
-use crate::invariants;
+use crate::history::History;
+use crate::invariants::{self, Violation};
 use crate::scenario::Report;
 use crate::server::Phase;
 use crate::story;
 use clients::Clients;
 use world::{Abort, World};
 
+pub use aged::run_aged;
 pub use fault::Fault;
 pub use plan::Plan;
 pub use shares::run_shares;
@@ -76,6 +81,17 @@ pub fn run_with(seed: u64, change: impl FnOnce(&mut Plan)) -> Report {
     let mut random = Random::new(seed ^ 0xC1_0575_5EED);
     let mut plan = Plan::roll(&mut random);
     change(&mut plan);
+    simulate(seed, plan, random, play, invariants::check_all)
+}
+
+/// Runs the scenario `play` in a new cluster, and then applies `check` to the clients' history.
+fn simulate(
+    seed: u64,
+    mut plan: Plan,
+    random: Random,
+    play: impl AsyncFnOnce(&mut World) -> Result<(), Abort> + 'static,
+    check: fn(&History) -> Vec<Violation>,
+) -> Report {
     plan.fit_to_faults();
     let mut world = World::new(seed, plan, random);
     let sim = world.sim.clone();
@@ -93,7 +109,7 @@ pub fn run_with(seed: u64, change: impl FnOnce(&mut Plan)) -> Report {
         history.counts.meetings = world.sim.meetings();
         history.counts.lost_rightly = invariants::lost::lost_rightly(&history);
         let violations = match outcome {
-            Ok(()) => invariants::check_all(&history),
+            Ok(()) => check(&history),
             Err(Abort::Violation(first)) => vec![first],
             Err(Abort::Unprotected(_)) => Vec::new(),
         };
@@ -136,7 +152,7 @@ async fn read(world: &mut World, clients: &Clients) -> Result<(), Abort> {
         .until(|_| (!reading.is_finished()).then(|| "the final reader does not finish".to_owned()))
         .await?;
     world.until(|world| convergence::differences(&world.servers)).await?;
-    Ok(same_records::compare(&world.servers)?)
+    Ok(same_records::compare(&world.servers, FetchBound::HighWatermark)?)
 }
 
 /// Stops the nodes that are only brokers, then the controllers.

@@ -243,8 +243,8 @@ fn topic(random: &mut Random, index: u64, swarm: &Swarm, loses_memory: bool) -> 
     NewTopic { name: format!("steady{index}"), partitions: random.between(1, 3) as i32, configs }
 }
 
-/// Resets `delete.retention.ms` to its default. As in Apache Kafka, a replica that is down for
-/// longer than that retention would miss tombstones and transaction markers.
+/// Resets `delete.retention.ms` to its default. Tombstones and transaction markers expire only in
+/// the seeds of `aged/`.
 pub(super) fn keep_tombstones(configs: &mut BTreeMap<String, String>) {
     configs.remove("delete.retention.ms");
 }

@@ -25,7 +25,7 @@ use headwater_log::disk::{Disk, MemDisk};
 use headwater_metadata::Image;
 use headwater_records::batches;
 use headwater_runtime::Random;
-use headwater_storage::partition::{FetchBound, Partition, ReadRequest, Role};
+use headwater_storage::partition::{FetchBound, Partition, PartitionRead, ReadRequest, Role};
 
 use super::convergence::{Replicas, newest_image, replicas};
 use super::copies::Damage;
@@ -293,20 +293,31 @@ pub(super) fn tiered_local_start(replica: &Partition) -> Option<Offset> {
 
 /// Reads as a consumer would; `None` while the log is being truncated or closed.
 pub(super) fn read(replica: &Arc<Partition>, from: Offset) -> Option<Vec<u8>> {
+    fetch(replica, from, FetchBound::HighWatermark)
+        .filter(|(read, _)| read.slice.is_some())
+        .map(|(_, bytes)| bytes)
+}
+
+/// A consumer's fetch up to `bound`, and the bytes of its batches; `None` after an error.
+pub(super) fn fetch(
+    replica: &Arc<Partition>,
+    from: Offset,
+    bound: FetchBound,
+) -> Option<(PartitionRead, Vec<u8>)> {
     let request = ReadRequest {
         from,
         max_bytes: 1 << 20,
         min_one_batch: true,
-        bound: FetchBound::HighWatermark,
+        bound,
         from_follower: true,
         current_leader_epoch: LeaderEpoch::NONE,
         last_fetched_epoch: LeaderEpoch::NONE,
     };
-    let read = replica.read(&request, None);
-    let slice = read.slice.filter(|_| read.error == ErrorCode::None)?;
+    let read = Some(replica.read(&request, None)).filter(|read| read.error == ErrorCode::None)?;
+    let Some(slice) = &read.slice else { return Some((read, Vec::new())) };
     let mut bytes = vec![0; slice.len as usize];
     slice.file.read_at(&mut bytes, slice.position).ok()?;
-    Some(bytes)
+    Some((read, bytes))
 }
 
 /// Lists the replicas that must have all records that `leader` has committed, each with the

@@ -2,18 +2,19 @@
 //! same records.
 //!
 //! Replicas compact and delete at different times. So records are compared from the highest local
-//! start offset on, and of a compacted topic only the last one of each key. Keys that transactions
-//! wrote are left out there: an aborted record may be gone on one replica.
+//! start offset on, and of a compacted topic only the last one of each key. With `read_uncommitted`,
+//! keys that transactions wrote are left out there: an aborted record may be gone on one replica.
+//! With `read_committed`, deleted keys are left out, because their tombstones may have expired.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use headwater_base::Offset;
+use headwater_base::{NodeId, Offset};
 use headwater_records::{BatchError, RecordsError, Scratch, batches, crc32c};
-use headwater_storage::partition::Partition;
+use headwater_storage::partition::{FetchBound, Partition};
 
 use super::convergence::replicas;
-use super::replicas::{read, tiered_local_start};
+use super::replicas::{fetch, tiered_local_start};
 use crate::invariants::{Violation, require};
 use crate::server::Server;
 
@@ -22,15 +23,15 @@ const MAX_BATCH: usize = 1 << 20;
 
 /// A record, with checksums for its key and value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct ServedRecord {
+pub(super) struct ServedRecord {
     offset: Offset,
-    key: Option<u32>,
+    pub key: Option<u32>,
     value: Option<u32>,
     is_transactional: bool,
 }
 
 /// Compares the replicas of each partition. They must have the same high watermark.
-pub(super) fn compare(servers: &[Server]) -> Result<(), Violation> {
+pub(super) fn compare(servers: &[Server], bound: FetchBound) -> Result<(), Violation> {
     for replicas in replicas(servers).values() {
         let start = replicas
             .values()
@@ -39,14 +40,15 @@ pub(super) fn compare(servers: &[Server]) -> Result<(), Violation> {
             .unwrap_or(Offset::ZERO);
         let mut logs = Vec::new();
         for (node, replica) in replicas {
-            let unreadable = |why| format!("{} on node {node}: {why}", replica.name);
-            let records = records(replica, start);
-            logs.push(
-                records.map_err(|why| Violation { invariant: INVARIANT, what: unreadable(why) })?,
-            );
+            logs.push(served(*node, replica, start, bound)?);
         }
         let Some((first_node, first)) = replicas.first_key_value() else { continue };
-        let views = views(logs, first.settings().topic.cleanup_compact);
+        let is_compacted = first.settings().topic.cleanup_compact;
+        let views = if is_compacted && bound == FetchBound::LastStable {
+            logs.into_iter().map(live).collect()
+        } else {
+            views(logs, is_compacted)
+        };
         for (node, view) in replicas.keys().zip(&views) {
             let difference = view.symmetric_difference(&views[0]).next();
             require(INVARIANT, difference.is_none(), || {
@@ -74,6 +76,25 @@ fn views(logs: Vec<Vec<ServedRecord>>, is_compacted: bool) -> Vec<BTreeSet<Serve
     logs.into_iter().map(last_of_each_key).collect()
 }
 
+/// The last record of each key that is not deleted.
+pub(super) fn live(log: Vec<ServedRecord>) -> BTreeSet<ServedRecord> {
+    let last: BTreeMap<_, _> = log.into_iter().map(|it| (it.key, it)).collect();
+    last.into_values().filter(|it| it.value.is_some()).collect()
+}
+
+/// The records that a consumer gets from the replica on `node`, from `start` up to `bound`.
+pub(super) fn served(
+    node: NodeId,
+    replica: &Arc<Partition>,
+    start: Offset,
+    bound: FetchBound,
+) -> Result<Vec<ServedRecord>, Violation> {
+    records(replica, start, bound).map_err(|why| Violation {
+        invariant: INVARIANT,
+        what: format!("{} on node {node}: {why}", replica.name),
+    })
+}
+
 /// Why a replica's committed records cannot be read.
 #[derive(Debug, thiserror::Error)]
 enum ReadError {
@@ -89,8 +110,12 @@ enum ReadError {
     Records(#[from] RecordsError),
 }
 
-/// The committed records from `start` on.
-fn records(replica: &Arc<Partition>, start: Offset) -> Result<Vec<ServedRecord>, ReadError> {
+/// Fails if an open transaction keeps a `read_committed` consumer below the high watermark.
+fn records(
+    replica: &Arc<Partition>,
+    start: Offset,
+    bound: FetchBound,
+) -> Result<Vec<ServedRecord>, ReadError> {
     let end = replica.standing().ok_or(ReadError::Offline)?.high_watermark;
 
     let mut served = Vec::new();
@@ -98,14 +123,18 @@ fn records(replica: &Arc<Partition>, start: Offset) -> Result<Vec<ServedRecord>,
     let mut scratch = Scratch::new();
     let mut space = Vec::new();
     while from < end {
-        let bytes = read(replica, from).ok_or(ReadError::Unreadable(from))?;
+        let (read, bytes) = fetch(replica, from, bound).ok_or(ReadError::Unreadable(from))?;
         let before = from;
         for batch in batches(&bytes).map_while(Result::ok) {
             batch
                 .verify_crc()
                 .map_err(|cause| ReadError::Checksum { offset: batch.base_offset, cause })?;
             from = batch.next_offset();
-            if batch.is_control() {
+            let is_aborted = read.aborted.iter().any(|it| {
+                it.producer_id == batch.producer_id
+                    && (it.first_offset..it.last_offset).contains(&batch.base_offset)
+            });
+            if batch.is_control() || is_aborted {
                 continue;
             }
 

@@ -266,6 +266,8 @@ pub struct Counts {
     pub lost_segments: u64,
     /// Log directories that were restored from an old copy.
     pub rollbacks: u64,
+    /// Rebuilds of logs that brokers started right after a long absence.
+    pub rebuilds: u64,
     /// The number of unclean leader elections that the simulated operator requested for a replica
     /// with an intact log.
     pub unclean_elections: u64,
@@ -313,6 +315,7 @@ impl Counts {
         self.flipped_bits += other.flipped_bits;
         self.lost_segments += other.lost_segments;
         self.rollbacks += other.rollbacks;
+        self.rebuilds += other.rebuilds;
         self.unclean_elections += other.unclean_elections;
         self.unprotected += other.unprotected;
         self.store_faults += other.store_faults;

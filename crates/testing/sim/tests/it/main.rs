@@ -21,6 +21,7 @@ mod isolation;
 mod late_registration;
 mod late_requests;
 mod limits;
+mod long_absences;
 mod lost_logs;
 mod moves;
 mod named_cases;

@@ -64,6 +64,17 @@ pub(super) const TIERED_HAZARDS: Area = Area {
     },
 };
 
+pub(super) const AGED: Area = Area {
+    name: "aged",
+    what: "seeds of a simulated cluster in which weeks pass while a broker is away",
+    build: &[SIMULATION],
+    parts: Parts::Counted {
+        total: 1_000,
+        count: 500,
+        run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --aged --from $from --seeds $count",
+    },
+};
+
 pub(super) const SHARES: Area = Area {
     name: "shares",
     what: "seeds of a share group in a simulated cluster",
