@@ -9,6 +9,7 @@ use headwater_tools::table::{Screen, Table};
 use serde_json::json;
 
 use super::outcomes;
+use super::tiered::disable;
 use crate::failure::Failure;
 use crate::remote::admin::about_topic;
 use crate::terminal::OutputFormat;
@@ -65,10 +66,21 @@ impl ConfigArguments {
 
         let changes = self.changes();
         if !changes.is_empty() {
+            let deleted =
+                if kind == ResourceType::Topic && changes.iter().any(disable::is_disabling) {
+                    disable::describe_deletion(admin, &self.name).await
+                } else {
+                    None
+                };
+
             let altered =
                 admin.incremental_alter_configs(vec![(resource, changes)], false).await.into_iter();
             let altered = altered.map(|(_, outcome)| (self.name.clone(), outcome.map_err(failure)));
-            return outcomes::report("Configured", noun, format, altered);
+            let code = outcomes::report("Configured", noun, format, altered)?;
+            if let Some(deleted) = deleted {
+                eprintln!("{deleted}");
+            }
+            return Ok(code);
         }
 
         let (_, described) =

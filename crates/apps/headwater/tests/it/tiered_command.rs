@@ -89,6 +89,14 @@ fn rebuild_restores_lost_metadata_and_a_missing_store_is_not_recreated() {
     says(&user.ok("consume orders"), &["first", "second", "third"]);
 }
 
+#[test]
+fn disabling_tiering_says_how_many_records_it_deletes() {
+    let (user, _) = with_two_remote_segments();
+    let disable =
+        "topics config orders remote.storage.enable=false remote.log.delete.on.disable=true";
+    says(&user.ok(disable), &["This deletes about 2 records"]);
+}
+
 fn copy_directory(user: &User, from: &str, to: &str) {
     let mut copy = std::process::Command::new("cp");
     assert!(

@@ -3,6 +3,7 @@
 
 mod adopt;
 mod cluster;
+pub mod disable;
 mod objects;
 mod repair;
 mod verify;
