@@ -154,6 +154,12 @@ fn checkpoint_exact_starts(storage: &Storage, directory: &Arc<LogDirectory>) {
         return;
     }
     let partitions = partitions_in(storage, directory);
+    // With the mark, a gap in a log without a manifest counts as a loss. Another broker may have
+    // left such a gap by compaction.
+    if partitions.iter().any(|partition| partition.awaits_manifest()) {
+        return;
+    }
+
     let written =
         directory.checkpoints.write_exact_starts(&*directory.disk, &partitions, storage.run());
     if let Err(error) = written {

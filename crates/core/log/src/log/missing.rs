@@ -47,6 +47,12 @@ impl Log {
         self.may_be_damaged && self.segments.iter().any(|segment| segment.missing().is_some())
     }
 
+    /// Whether the log has closed segments but no manifest yet, as after Apache Kafka.
+    #[must_use]
+    pub fn awaits_manifest(&self) -> bool {
+        self.segments.len() > 1 && self.manifest.is_outdated() && self.manifest.is_empty()
+    }
+
     pub(crate) fn manifest(&self) -> Arc<Manifest> {
         Arc::clone(&self.manifest)
     }
@@ -66,10 +72,12 @@ impl Log {
     ) -> Result<Inventory, LogError> {
         let listed = self.manifest.load()?;
         report.lost_manifest = listed.is_none();
-        let listed = match listed.filter(|listed| !listed.is_empty()) {
-            Some(listed) => listed,
-            None => self.list_gaps(found, context)?,
-        };
+        let mut listed = listed.unwrap_or_default();
+        let gaps = self.find_unlisted_gaps(found, &listed, context);
+        if !gaps.is_empty() {
+            listed.extend(gaps.into_iter().map(|base| (base, Entry::new(Size::Incomplete))));
+            self.manifest.update(|entries| entries.clone_from(&listed))?;
+        }
         let mut inventory = Inventory { listed, changed: BTreeMap::new() };
 
         let bases: BTreeSet<Offset> =
@@ -126,38 +134,51 @@ impl Log {
         self.segments.last().is_some_and(|it| it.next_offset().is_ok_and(|end| end > offset))
     }
 
-    /// Starts a new manifest for a log without one, with the segments that the checkpoints prove to
-    /// be incomplete. Returns its entries.
-    fn list_gaps(&self, found: &[Offset], context: &OpenContext) -> Result<Entries, LogError> {
-        let mut gaps = Entries::new();
-        if !context.is_start_exact || !self.config.has_manifest {
-            return Ok(gaps);
+    /// The base offsets of the segments that are incomplete, although the manifest cannot show it.
+    fn find_unlisted_gaps(
+        &self,
+        found: &[Offset],
+        listed: &Entries,
+        context: &OpenContext,
+    ) -> Vec<Offset> {
+        let mut gaps = Vec::new();
+        if !self.config.has_manifest {
+            return gaps;
         }
 
-        // A clean shutdown writes the manifest of every log with several segments.
-        let is_lost = context.clean_shutdown && found.len() > 1;
-        let may_have_prefix = self.is_tiered() || (context.was_tiered && !is_lost);
+        // A run with exact starts has listed all segments below the recovery point.
+        let lacks_manifest = context.is_start_exact && listed.is_empty();
+        let had_manifest = context.clean_shutdown && found.len() > 1;
+        let may_have_prefix = self.is_tiered() || (context.was_tiered && !had_manifest);
         let start = context.log_start_offset;
-        if !may_have_prefix
+        if lacks_manifest
+            && !may_have_prefix
             && found.first().is_some_and(|first| start < context.recovery_point.min(*first))
         {
-            gaps.insert(base_for_missing(start), Entry::new(Size::Incomplete));
+            gaps.push(base_for_missing(start));
+        }
+        if context.is_compacted {
+            return gaps;
         }
 
-        if is_lost && !context.is_compacted {
-            for (base, next) in found.iter().zip(&found[1..]) {
-                // Other damage is found when the segment is read.
-                let end = self.new_segment(*base).next_offset();
-                if *next > self.compacted_to && end.is_ok_and(|end| end < *next) {
-                    gaps.insert(*base, Entry::new(Size::Incomplete));
-                }
+        let last_listed = listed.keys().next_back();
+        for (base, next) in found.iter().zip(found.iter().skip(1)) {
+            let must_adjoin = if context.clean_shutdown || *next <= context.recovery_point {
+                lacks_manifest
+            } else {
+                // After a power loss, a gap here is an unsynced write, which recovery handles.
+                context.gapless && !context.power_lost && Some(base) >= last_listed
+            };
+
+            // Other damage is found when the segment is read.
+            if must_adjoin
+                && *next > self.compacted_to.max(start)
+                && self.new_segment(*base).next_offset().is_ok_and(|end| end < *next)
+            {
+                gaps.push(*base);
             }
         }
-
-        if !gaps.is_empty() {
-            self.manifest.update(|entries| entries.clone_from(&gaps))?;
-        }
-        Ok(gaps)
+        gaps
     }
 
     fn new_segment(&self, base: Offset) -> Segment {

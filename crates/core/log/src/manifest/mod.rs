@@ -97,6 +97,10 @@ impl Manifest {
         self.version.fetch_add(1, Ordering::AcqRel);
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        lock(&self.stored, self.disk.as_ref()).entries.is_empty()
+    }
+
     pub(crate) fn is_outdated(&self) -> bool {
         self.is_enabled
             && self.version.load(Ordering::Acquire) != self.listed_version.load(Ordering::Acquire)

@@ -117,6 +117,45 @@ fn a_deleted_or_truncated_segment_is_damage_until_it_is_repaired() {
 }
 
 #[test]
+fn an_unlisted_segment_that_is_lost_after_a_crash_is_damage() {
+    for (is_checkpointed, power_lost) in [(true, true), (true, false), (false, false)] {
+        let (disk, healthy, crashed) = stopped(is_checkpointed);
+        let recovery_point = healthy.recovery_point();
+        let unclean = OpenContext::unclean(recovery_point, power_lost, NOW);
+        let context =
+            OpenContext { gapless: crashed.gapless, is_start_exact: is_checkpointed, ..unclean };
+        disk.remove_file(&format!("{DIR}/{MANIFEST}")).unwrap();
+        assert_eq!(open(&disk.fork(), config(), context).0.damage(), []);
+
+        let offsets = offsets_of(&healthy, 1);
+        lose(&disk, offsets.start, None);
+        let of_kafka = open(&disk.fork(), config(), unclean).0;
+        assert!(of_kafka.damage().is_empty() && of_kafka.awaits_manifest());
+
+        let (mut log, _) = open(&disk, config(), context);
+        assert_eq!(log.damage()[0].offsets, offsets);
+        repair(&mut log, &healthy).unwrap();
+        assert_same(&log, &healthy);
+    }
+}
+
+#[test]
+fn a_segment_that_is_lost_before_the_manifest_lists_it_is_damage() {
+    let original = MemDisk::new();
+    let mut healthy = filled(&original);
+    (0..4).for_each(|_| {
+        let context = AppendContext::client(LeaderEpoch(9), NOW);
+        healthy.append_as_leader(&mut records(1).long(900).bytes(), &context).unwrap();
+    });
+
+    let disk = original.fork();
+    let offsets = offsets_of(&healthy, healthy.segment_count() - 2);
+    lose(&disk, offsets.start, None);
+    let killed = OpenContext { gapless: true, ..OpenContext::unclean(Offset(0), false, NOW) };
+    assert_eq!(open(&disk, config(), killed).0.damage()[0].offsets, offsets);
+}
+
+#[test]
 fn a_repair_continues_after_every_crash_point() {
     let (original, healthy, context) = stopped(false);
     lose(&original, offsets_of(&healthy, 1).start, None);

@@ -67,6 +67,11 @@ impl Partition {
         })
     }
 
+    /// Whether the next checkpoint writes the log's first manifest.
+    pub(crate) fn awaits_manifest(&self) -> bool {
+        self.state().log.awaits_manifest()
+    }
+
     /// Expires producers that have been idle for `producer.id.expiration.ms`.
     pub fn expire_producers(&self, now_ms: i64) {
         self.state().log.expire_producers(now_ms);
