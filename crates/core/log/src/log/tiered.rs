@@ -147,20 +147,18 @@ impl Log {
     }
 
     /// The local start offset that local retention allows, if all records below `tiered_end` are in
-    /// remote storage. A damaged segment expires at once, so that its remote copy is read instead.
+    /// remote storage.
     ///
     /// # Errors
     /// I/O errors.
     pub fn retained_from(&self, tiered_end: Offset, now_ms: i64) -> Result<Offset, LogError> {
         let Some(limits) = self.config.local_retention else { return Ok(self.log_start_offset) };
         let copied = self.segment_for(tiered_end);
-        let damaged = self.segments[..copied].iter().rposition(|it| !it.damage().is_empty());
         let mut start = self.local_start_offset();
         let mut bytes_left = self.size_bytes()?;
         for (index, segment) in self.segments[..copied].iter().enumerate() {
             bytes_left -= segment.size()?;
-            let is_expired = Some(index) <= damaged
-                || u64::try_from(limits.bytes).is_ok_and(|limit| bytes_left >= limit)
+            let is_expired = u64::try_from(limits.bytes).is_ok_and(|limit| bytes_left >= limit)
                 || (limits.ms >= 0 && segment.local_age_ms(now_ms)? > limits.ms);
             if !is_expired {
                 break;
@@ -168,6 +166,15 @@ impl Log {
             start = start.max(self.segments[index + 1].base());
         }
         Ok(start)
+    }
+
+    /// The end of the last damaged segment whose records are all below `tiered_end`. If the local
+    /// log starts there, the segment's remote copy is read instead.
+    #[must_use]
+    pub fn copied_damage_end(&self, tiered_end: Offset) -> Option<Offset> {
+        let copied = &self.segments[..self.segment_for(tiered_end)];
+        let index = copied.iter().rposition(|segment| !segment.damage().is_empty())?;
+        Some(self.segments[index + 1].base())
     }
 
     /// Removes the local segments that end at or below `offset`, whose records must be in remote

@@ -303,7 +303,7 @@ fn a_missing_segment_is_damage_except_for_its_copied_offsets() {
         let (mut log, _) = open(&disk, config(), OpenContext::clean(NOW));
         assert_eq!(bounds(&log), [0, 20, 40]);
         log.split_missing(Offset(tiered_end)).unwrap();
-        let start = log.retained_from(Offset(tiered_end), NOW).unwrap();
+        let start = log.copied_damage_end(Offset(tiered_end)).unwrap_or_default();
         log.delete_copied_segments(start, NOW).unwrap().run(&disk).unwrap();
         log.close().unwrap();
         let (log, _) = open(&disk, config(), OpenContext::clean(NOW));

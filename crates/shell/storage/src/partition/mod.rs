@@ -124,6 +124,8 @@ struct State {
     /// All local records below this offset are also in remote storage; `None` until the remote log
     /// metadata has been read.
     tiered_end: Option<Offset>,
+    /// The monotonic time since which the repair of a tiered log has made no progress.
+    unrepaired_since_ms: Option<u64>,
     /// Whether the partition serves nothing until its log was compared with its remote log; see
     /// `remote_end.rs`.
     awaits_remote_log: bool,
@@ -211,6 +213,7 @@ impl Partition {
             cuts: 0,
             truncated_to: None,
             tiered_end: None,
+            unrepaired_since_ms: None,
             awaits_remote_log: false,
             high_watermark,
             leader,

@@ -268,6 +268,7 @@ impl Partition {
             }
         }
 
+        self.state().unrepaired_since_ms = None;
         self.state().rejoin.progressed(self.now_ms());
         // The repair made progress, so undo the backoff and the failure count that
         // `postpone_refetch` applies before every attempt.

@@ -7,7 +7,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use headwater_base::{LeaderEpoch, Offset};
+use headwater_base::{LeaderEpoch, NodeId, Offset};
 use headwater_log::checkpoint::EpochEntry;
 use headwater_log::epochs::LeaderEpochs;
 use headwater_log::{
@@ -17,6 +17,10 @@ use headwater_records::BatchHeader;
 
 use super::leader::LeaderState;
 use super::{FetchBound, FollowError, Partition, Retired, Role, State, Wakes};
+
+/// How long the repair of a copied segment may make no progress before the segment is deleted. That
+/// is enough for a damaged leader to hand over, and for the new follower to retry.
+const REPAIR_TIMEOUT_MS: u64 = 15_000;
 
 /// The offsets and leader epochs of a replica's log at one moment.
 #[derive(Clone, Debug)]
@@ -76,10 +80,24 @@ impl State {
         self.advance_to(self.log.durable_offset())
     }
 
+    /// Whether another replica may still repair this log's damage. A repair is better than the
+    /// deletion of a copied segment, which takes all earlier local segments with it.
+    fn awaits_repair(&mut self, monotonic_ms: u64) -> bool {
+        if self.is_only_replica() || self.log.damage().is_empty() {
+            self.unrepaired_since_ms = None;
+            return false;
+        }
+        if matches!(self.role, Role::Follower { leader: NodeId::NONE, .. }) {
+            self.unrepaired_since_ms = None;
+        }
+        monotonic_ms < *self.unrepaired_since_ms.get_or_insert(monotonic_ms) + REPAIR_TIMEOUT_MS
+    }
+
     fn retained_from(
         &mut self,
         view: &LogView,
         tiered_end: Offset,
+        awaits_repair: bool,
         now_ms: i64,
     ) -> Result<Option<Offset>, LogError> {
         // The copied part of a missing range can be deleted, so that it is read from its copy.
@@ -89,7 +107,9 @@ impl State {
         let start = if view.is_disk_full {
             self.log.local_start_without(tiered_end.min(self.high_watermark))
         } else {
-            self.log.retained_from(tiered_end.min(view.last_stable), now_ms)?
+            let deletable_end = tiered_end.min(view.last_stable);
+            let damage_end = self.log.copied_damage_end(deletable_end).filter(|_| !awaits_repair);
+            self.log.retained_from(deletable_end, now_ms)?.max(damage_end.unwrap_or_default())
         };
         Ok(Some(start).filter(|start| *start > self.log.local_start_offset()))
     }
@@ -265,10 +285,11 @@ impl Partition {
             () if view.is_disk_full => state.log.roll_if_open_for(intervals.task_ms, now_ms),
             () => state.roll_if_expired(intervals, settings.tier.local_retention.ms, now_ms),
         };
+        let awaits_repair = state.awaits_repair(self.now_ms());
         // A disk that has no space for a new segment must still delete the old ones.
         let start = rolled
             .or_else(|error| if error.is_passing() { Ok(()) } else { Err(error) })
-            .and_then(|()| state.retained_from(view, tiered_end, now_ms));
+            .and_then(|()| state.retained_from(view, tiered_end, awaits_repair, now_ms));
         drop(state);
         wakes.wake();
         self.inspected(start)

@@ -3,7 +3,7 @@
 use headwater_base::Offset;
 use headwater_sim::store::StoreFault;
 
-use super::fixture::{FILLED, Tiered};
+use super::fixture::{FILLED, TASK_INTERVAL, Tiered};
 use crate::three::TOPIC;
 
 const DISABLE: [(&str, &str); 2] =
@@ -60,4 +60,38 @@ fn records_that_disabling_deleted_do_not_return_after_a_kill() {
     tiered.start(&[3]);
     assert_eq!(tiered.replica(3, TOPIC).extent().0, Offset(50));
     tiered.assert_reads(TOPIC, FILLED.skip(50));
+}
+
+#[test]
+fn a_repaired_replica_keeps_the_segments_that_local_retention_wants() {
+    let tiered = Tiered::in_both_tiers(&[2, 3]);
+    tiered.stop(3);
+    tiered.delete_segment(3, TOPIC, 2);
+
+    // Local retention runs several times before the repair can begin.
+    let link =
+        |is_up| tiered.three.sim.set_link(tiered.node(2).node(), tiered.node(3).node(), is_up);
+    link(false);
+    tiered.start(&[3]);
+    tiered.three.sim.run_for(10 * TASK_INTERVAL);
+    assert_eq!(tiered.replica(3, TOPIC).damage().len(), 1);
+    link(true);
+    tiered.three.until(|_| tiered.stored_records(3, TOPIC) == 55);
+    tiered.records_with(TOPIC, &[2, 3]);
+
+    tiered.stop(2);
+    tiered.set(&DISABLE);
+    tiered.assert_reads(TOPIC, FILLED);
+}
+
+#[test]
+fn a_copied_segment_that_no_replica_can_repair_is_deleted() {
+    let tiered = Tiered::in_both_tiers(&[2, 3]);
+    for node in [2, 3] {
+        tiered.stop(node);
+        tiered.delete_segment(node, TOPIC, 2);
+    }
+    tiered.start(&[2, 3]);
+    tiered.await_local_start(&[2, 3], 30);
+    tiered.assert_reads(TOPIC, FILLED);
 }
