@@ -9,10 +9,16 @@ mod verification;
 mod warnings;
 
 use headwater_connector_api::{Context, FileAccess, Properties};
+use headwater_database::Dialect;
 use headwater_database::testing::TestDatabase;
 
 async fn databases(table: &str) -> Vec<TestDatabase> {
     TestDatabase::all(env!("CARGO_TARGET_TMPDIR"), table).await
+}
+
+async fn server(dialect: Dialect, table: &str) -> TestDatabase {
+    let found = databases(table).await.into_iter().find(|it| it.dialect == dialect);
+    found.expect("HEADWATER_TEST_DATABASES has a server of this dialect")
 }
 
 fn context() -> Context {

@@ -3,11 +3,12 @@
 use headwater_connect_data::{SchemaBuilder, Value};
 use headwater_database::Dialect;
 
-use super::databases;
 use super::evolution::{event, start, wide_values};
+use super::server;
 use super::sink::{DEBEZIUM, put};
 
 #[tokio::test]
+#[ignore = "needs the servers of conformance/services/jdbc"]
 async fn an_array_column_is_widened_or_its_rounded_elements_are_a_gap() {
     for (index, (column, schema, value, text)) in wide_values().into_iter().enumerate() {
         let schema = SchemaBuilder::array(schema.to_builder().optional().build()).build();
@@ -16,11 +17,7 @@ async fn an_array_column_is_widened_or_its_rounded_elements_are_a_gap() {
         // The database rejects the later values of the list, unless their column is widened.
         let fixed = (index < 4).then_some("primary.key.mode=record_key");
         for settings in fixed.into_iter().chain([DEBEZIUM]) {
-            let all = databases("arrays").await;
-            let Some(mut database) = all.into_iter().find(|it| it.dialect == Dialect::Postgres)
-            else {
-                return;
-            };
+            let mut database = server(Dialect::Postgres, "arrays").await;
             database
                 .run(&format!("CREATE TABLE arrays (id BIGINT PRIMARY KEY, v {column}[])"))
                 .await;

@@ -10,16 +10,14 @@ use tokio::time::{sleep, timeout};
 
 use super::evolution::{event, gap_kinds, required, start};
 use super::sink::{DEBEZIUM, put, typed};
-use super::{context, databases, properties};
+use super::{context, databases, properties, server};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
 #[tokio::test]
+#[ignore = "needs the servers of conformance/services/jdbc"]
 async fn the_source_counts_zero_dates_and_times_that_it_cuts() {
-    let all = databases("zeros").await;
-    let Some(mut database) = all.into_iter().find(|it| it.dialect == Dialect::MySql) else {
-        return;
-    };
+    let mut database = server(Dialect::MySql, "zeros").await;
     database
         .run(
             "SET sql_mode = ''; CREATE TABLE zeros (a DATE, b DATE NOT NULL, c DATE, d TIME(6)); \
@@ -42,11 +40,9 @@ async fn the_source_counts_zero_dates_and_times_that_it_cuts() {
 }
 
 #[tokio::test]
+#[ignore = "needs the servers of conformance/services/jdbc"]
 async fn a_batch_that_waits_for_a_lock_is_shown_until_it_is_written() {
-    let all = databases("locked").await;
-    let Some(mut database) = all.into_iter().find(|it| it.dialect == Dialect::Postgres) else {
-        return;
-    };
+    let mut database = server(Dialect::Postgres, "locked").await;
     let (mut task, context) = start(&database, DEBEZIUM).await;
     let write = |text| vec![event("locked", "u", 1, vec![required("t", text)])];
     put(&mut *task, write("old")).await;
