@@ -104,7 +104,7 @@ impl Tables {
             if is_filled_at_source && default_literal(&field.schema, settings).is_none() {
                 self.context.warn(format!(
                     "The new column {:?} of {name} is NULL in existing rows, because its field has \
-                     no constant default. Snapshot the source table again.",
+                     no constant default, until a repair or a snapshot of the source writes them.",
                     field.name
                 ));
             } else if field.schema.default_value().is_some_and(may_be_computed) {
