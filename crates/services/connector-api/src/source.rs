@@ -104,6 +104,12 @@ pub trait SourceTask: Send {
         Ok(false)
     }
 
+    /// Whether the task has started at the end of the source database's change log, and so never
+    /// reads earlier deletes. The worker then reports a gap if its tables' topics have had records.
+    fn has_started_at_end_of_log(&self) -> bool {
+        false
+    }
+
     /// The task's signal topic, once the task can accept signals. The worker calls this before each
     /// poll until it returns `Some`.
     fn signal_topic(&self) -> Option<SignalTopic> {

@@ -28,6 +28,16 @@ pub const RENAMED: &str = "renamed";
 /// The field of a [`RENAMED`] gap's [details](crate::gaps::Gap::details) that names the new topic.
 pub const NEW_TOPIC: &str = "new_topic";
 
+/// The [kind](crate::gaps::Gap::kind) of the gap of a table whose rows have other values after DDL.
+pub const ALTERED: &str = "altered";
+
+/// The [kind](crate::gaps::Gap::kind) of the gap of a table that had rows before it was captured.
+pub const UNREAD_ROWS: &str = "unread-rows";
+
+/// The [kind](crate::gaps::Gap::kind) of the gap of a connector that has skipped a part of its
+/// database's log.
+pub const LOST_LOG: &str = "lost-log";
+
 /// Lists and scans the database tables of a source connector that writes Debezium change events,
 /// for verification. The connector's task must implement
 /// [`SourceTask::has_reached`](crate::SourceTask::has_reached).
@@ -69,6 +79,28 @@ pub trait SourceTables: Sync {
         task_position: &Fields,
         events: Sender<Vec<Record>>,
     ) -> Result<()>;
+
+    /// Like [`Self::scan`], for the repair of a gap, which may run unattended. It should lock one
+    /// table for one chunk of rows at a time, and give way to other sessions. The chunks need no
+    /// common snapshot, but must have each row that does not change meanwhile. After DDL it fails
+    /// with a retriable error.
+    async fn scan_in_chunks(
+        &self,
+        properties: &Properties,
+        context: &Context,
+        tables: &[String],
+        task_position: &Fields,
+        events: Sender<Vec<Record>>,
+    ) -> Result<()> {
+        self.check_repair(properties, context, task_position).await?;
+        self.scan(properties, context, tables, task_position, events).await
+    }
+
+    /// Whether the topics should have the rows that existed before their tables were captured. If
+    /// not, only a forced repair writes a row that has no record.
+    fn captures_existing_rows(&self, _properties: &Properties, _context: &Context) -> bool {
+        true
+    }
 }
 
 /// The result of [`SourceTables::list_at`].

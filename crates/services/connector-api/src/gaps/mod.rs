@@ -84,9 +84,9 @@ pub enum Repair {
     /// The task does, for example by a snapshot. It receives the request from
     /// [`Context::take_repair_requests`](crate::Context::take_repair_requests).
     Task,
-    /// The worker does, with the connector's [tables](crate::tables). For a source it writes the
-    /// differing rows and deletes as `headwater connectors verify --repair` does. The gap ends when
-    /// a verification finds no difference.
+    /// The worker does, with the connector's [tables](crate::tables). For a source it compares the
+    /// gap's subject, and writes the differing rows and deletes. A sink's gap ends when a
+    /// verification finds no difference.
     Verification,
 }
 
