@@ -19,6 +19,7 @@ from harness.paths import CONFORMANCE
 from harness.results import Checks, Failed
 
 HOST_RULES = """host all postgres 127.0.0.1/32 trust
+host all root_reader 127.0.0.1/32 trust
 hostssl all by_scram 127.0.0.1/32 scram-sha-256
 hostssl all by_md5 127.0.0.1/32 md5
 hostssl all by_password 127.0.0.1/32 password

@@ -5,7 +5,7 @@ use std::fmt::{self, Display};
 
 use headwater_connector_api::Fields;
 use headwater_connector_api::gaps::{Gap, GapSubject, Repair};
-use headwater_connector_api::tables::{KEYS_MOVED, NEW_TOPIC, RENAMED};
+use headwater_connector_api::tables::{ALTERED, KEYS_MOVED, NEW_TOPIC, RENAMED, UNREAD_ROWS};
 
 use crate::warnings::list;
 
@@ -15,8 +15,6 @@ const MISSED_CHANGES: &str = "missed-changes";
 
 /// The kind of the gap of a new table whose changes did not arrive from its creation on.
 pub const LATE_TABLE: &str = "late-table";
-
-pub(crate) const UNREAD_ROWS: &str = "unread-rows";
 
 const FORCE: &str = "If most of the table's rows are gone, its repair needs --force.";
 
@@ -60,11 +58,12 @@ fn gap(table: &impl Display, kind: &str, cause: String, repair: Repair) -> Gap {
     Gap::new(GapSubject::Table(table.to_string()), kind, cause).repaired_by(repair)
 }
 
-/// DDL has changed values without events. An incremental snapshot repairs that.
+/// DDL has changed values without events. An incremental snapshot repairs that, unless the worker
+/// can write updates instead.
 pub fn altered(table: &impl Display, changes: &[ColumnChange]) -> Gap {
     let changes = list(&Vec::from_iter(changes.iter().map(ToString::to_string)));
     let cause = format!("Existing rows of {table} may have values that no event has: {changes}.");
-    gap(table, "altered", cause, Repair::Task)
+    gap(table, ALTERED, cause, Repair::Task)
 }
 
 /// The schema of the table's key has changed.

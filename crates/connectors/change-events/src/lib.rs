@@ -16,6 +16,7 @@
 //! that they add to an event's `source` block.
 
 mod batch;
+mod chunk_backoff;
 mod column_rules;
 pub mod definitions;
 mod envelope;
@@ -33,6 +34,7 @@ pub mod verification;
 mod warnings;
 
 pub use batch::{Batch, POLL_WAIT, Timer};
+pub use chunk_backoff::{CHUNK_TIMEOUT, ChunkBackoff};
 pub use column_rules::ColumnRules;
 pub use envelope::{
     Change, DEBEZIUM_VERSION, Envelopes, KeyedRow, Operation, SnapshotMarker, Topic,

@@ -1,10 +1,13 @@
 //! Code shared by the change data capture connectors for verifying their source tables against the
 //! Kafka topics.
 
+use std::fmt::Display;
+
 use headwater_connect_data::{
     BigDecimal, ConnectError, Logical, Properties, Record, Result, Schema, SchemaType, Struct,
     Value,
 };
+use headwater_connector_api::Context;
 use headwater_connector_api::tables::CapturedTable;
 
 use crate::envelope::{Change, Envelopes, KeyedRow, Operation};
@@ -27,6 +30,21 @@ pub fn require_same_server(of_task: Option<&str>, reached: &str) -> Result<()> {
              the server has restarted. database.hostname must always lead to the same server.",
         )
     })
+}
+
+/// The error of a scan in chunks that has met DDL.
+pub fn altered_during_scan(table: &impl Display) -> ConnectError {
+    ConnectError::retriable(format!("{table} was altered while the repair read it."))
+}
+
+/// The error of a table that only one long transaction can read.
+pub fn needs_long_lock(table: &impl Display, reason: &str, context: &Context) -> ConnectError {
+    ConnectError::config(format!(
+        "{table} cannot be read in chunks, because {reason}. When the captured tables may be locked \
+         for a whole scan, run headwater connectors verify {} --repair, and then acknowledge this \
+         gap.",
+        context.connector_name()
+    ))
 }
 
 /// Builds connector settings that snapshot only `tables`, without blocking writes to the database.

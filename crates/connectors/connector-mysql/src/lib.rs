@@ -22,6 +22,7 @@
 
 mod binlog;
 mod catalog;
+mod chunks;
 mod class;
 mod connector;
 mod ddl;
@@ -29,6 +30,7 @@ mod events;
 mod gtid;
 mod history;
 mod inspection;
+mod key_range;
 mod log_filter;
 mod offset;
 mod reader;

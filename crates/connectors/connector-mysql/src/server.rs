@@ -230,6 +230,11 @@ impl Server {
         self.variable(if self.is_mariadb { "server_id" } else { "server_uuid" })
     }
 
+    /// Whether a locking read can have MySQL's clause `FOR SHARE NOWAIT`.
+    pub fn has_nowait(&self) -> bool {
+        !self.is_mariadb && self.version >= (8, 0)
+    }
+
     pub fn table_id(&self, database: &str, name: &str) -> TableId {
         TableId::new(database, name, self.folds_names)
     }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use headwater_change_events::gaps;
 use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::tables::LOST_LOG;
 use mysql_async::prelude::Queryable as _;
 
 use crate::binlog::{self, ChangedTables};
@@ -124,17 +125,26 @@ async fn resumable(
                 "The stream cannot continue, so a new snapshot is taken. Deletes in the gap have \
                  no events. {reason}"
             );
-            let Position { file, offset, .. } = &offset.position;
-            let gap = gaps::of_all_tables("lost-log", cause).at(format_args!("{file}:{offset}"));
-            session.context.report_gap(gap);
+            report_lost_log(cause, &offset.position, session);
             Ok(None)
         }
-        Some(reason) => Err(ConnectError::fatal(format!(
-            "The server's binary log does not continue from {}:{}, so changes would be lost. Reset \
-             the offsets, or set snapshot.mode=when_needed. {reason}",
-            offset.position.file, offset.position.offset
-        ))),
+        Some(reason) => {
+            // The gap is stored now, because a reset of the offsets erases its evidence.
+            let cause =
+                format!("The stream cannot continue, so deletes may have no events. {reason}");
+            report_lost_log(cause, &offset.position, session);
+            Err(ConnectError::fatal(format!(
+                "The server's binary log does not continue from {}:{}, so changes would be lost. \
+                 Reset the offsets, or set snapshot.mode=when_needed. {reason}",
+                offset.position.file, offset.position.offset
+            )))
+        }
     }
+}
+
+fn report_lost_log(cause: String, Position { file, offset, .. }: &Position, session: &Session) {
+    let gap = gaps::of_all_tables(LOST_LOG, cause).at(format_args!("{file}:{offset}"));
+    session.context.report_gap(gap);
 }
 
 async fn missing(

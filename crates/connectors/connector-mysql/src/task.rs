@@ -47,6 +47,7 @@ pub struct Task {
     /// The same for [`representation::FIELD`].
     representation: String,
     log_filter: LogFilter,
+    had_offset: bool,
 }
 
 impl Task {
@@ -100,6 +101,7 @@ impl Task {
             phase,
             selection,
             log_filter,
+            had_offset: fields.is_some(),
             ready: VecDeque::new(),
             reported: None,
             next_poll: None,
@@ -213,6 +215,10 @@ impl SourceTask for Task {
     async fn has_reached(&mut self, position: &Fields) -> Result<bool> {
         let Phase::Stream(stream) = &mut self.phase else { return Ok(false) };
         Ok(self.ready.is_empty() && stream.has_reached(&Offset::parse(position)?.position).await?)
+    }
+
+    fn has_started_at_end_of_log(&self) -> bool {
+        !self.had_offset && self.session.settings.streams()
     }
 
     fn signal_topic(&self) -> Option<SignalTopic> {

@@ -4,18 +4,22 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use headwater_change_events::verification::{
-    absent_columns, absent_tables, captured_table, require_same_server, require_stream,
-    scan_properties,
+    absent_columns, absent_tables, altered_during_scan, captured_table, needs_long_lock,
+    require_same_server, require_stream, scan_properties,
 };
+use headwater_change_events::{Change, ChunkBackoff, Operation, SnapshotMarker};
 use headwater_connect_data::{ConnectError, ErrorKind, Properties, Record, Result, Value};
 use headwater_connector_api::tables::{CapturedTable, Listing, SourceTables};
 use headwater_connector_api::{Context, Fields, async_trait, now_us};
 use tokio::sync::mpsc::Sender;
 
+use crate::catalog::Catalog;
+use crate::chunks::{self, ChunkQuery, Visibility, visibility};
 use crate::class::BinlogConnector;
 use crate::events::{Events, Source};
 use crate::history::Schemas;
-use crate::offset::Offset;
+use crate::key_range::KeyRange;
+use crate::offset::{Offset, Position};
 use crate::schema::{Definition, TableId};
 use crate::server::{Connection, Server};
 use crate::session::Session;
@@ -144,6 +148,103 @@ impl SourceTables for BinlogConnector {
             {
                 return Ok(());
             }
+        }
+    }
+
+    async fn scan_in_chunks(
+        &self,
+        properties: &Properties,
+        context: &Context,
+        tables: &[String],
+        task_position: &Fields,
+        sender: Sender<Vec<Record>>,
+    ) -> Result<()> {
+        let (mut connection, session) =
+            connect(Settings::parse(*self, properties, context)?, context).await?;
+        let start = Offset::parse(task_position)?;
+        require_same_server(start.server.as_deref(), session.server.identity())?;
+
+        let streamed = StreamedDefinitions::parse(task_position)?;
+        let entries = connection.tables(&session.server).await?;
+        let mut scanned = Vec::new();
+        for name in tables {
+            let entry = entries.iter().find(|(id, _)| id.to_string() == *name);
+            let (id, _) = entry.ok_or_else(|| altered_during_scan(name))?;
+            let definition = streamed.or_catalog(id, connection.definition(id).await?.1);
+            scanned.push(Table::new(id.clone(), definition, &session)?);
+        }
+
+        chunks::prepare_for_repair(&mut connection, &session.server).await?;
+        let read = async {
+            for table in &scanned {
+                read_chunks(&mut connection, table, &start.position, &session, &sender).await?;
+            }
+            Ok(())
+        };
+        let outcome = read.await;
+
+        // DDL can also be the cause of an error.
+        let changed = Catalog::changed_since(&mut connection, &session, &start.position).await?;
+        match scanned.iter().find(|table| changed.contains(&table.id)) {
+            Some(table) => Err(altered_during_scan(&table.id)),
+            None => outcome,
+        }
+    }
+
+    fn captures_existing_rows(&self, properties: &Properties, context: &Context) -> bool {
+        Settings::parse(*self, properties, context).is_ok_and(|settings| settings.reads_rows())
+    }
+}
+
+/// Sends the read events of a table, after the task has reached `start`.
+async fn read_chunks(
+    connection: &mut Connection,
+    table: &Table,
+    start: &Position,
+    session: &Session,
+    sender: &Sender<Vec<Record>>,
+) -> Result<()> {
+    // Where the server can tell, the task has waited until its transactions were visible.
+    let locks_rows = visibility(connection, start, session).await? == Visibility::Unknown;
+    let source = Source {
+        time_us: now_us(),
+        snapshot: Some(SnapshotMarker::Incremental),
+        file: start.file.as_str().into(),
+        offset: start.offset,
+        ..Source::default()
+    };
+
+    let range = KeyRange::new(&table.definition, None).ok();
+    let max_rows = session.settings.common.incremental.chunk_rows;
+    let mut backoff = ChunkBackoff::new(max_rows);
+    let mut last_key: Option<Vec<String>> = None;
+
+    loop {
+        backoff.until_due().await;
+        let query = ChunkQuery {
+            table,
+            range: range.as_ref(),
+            after: last_key.as_deref(),
+            condition: None,
+            size: if range.is_some() { backoff.rows() } else { max_rows },
+            locks_rows,
+        };
+        let Some(rows) = query.try_read(connection, &mut backoff, session).await? else { continue };
+
+        last_key = query.last_key(&rows)?;
+        if last_key.is_some() && range.is_none() {
+            let reason = "it has no unique key that is NOT NULL and not floating-point";
+            return Err(needs_long_lock(&table.id, reason, &session.context));
+        }
+
+        let mut events = Vec::new();
+        for row in &rows {
+            let (key, after) = table.convert(&chunks::cells(row))?;
+            let change = Change::new(Operation::Read, key, Value::Null, after);
+            table.push_event(&session.events, change, &source, Value::Null, &mut events);
+        }
+        if sender.send(events).await.is_err() || last_key.is_none() {
+            return Ok(());
         }
     }
 }

@@ -2,10 +2,12 @@
 
 use std::collections::HashMap;
 use std::fmt;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::{Context, Progress};
 
 use crate::types::PgType;
 use crate::wire::pgoutput::Relation;
@@ -17,6 +19,8 @@ const END_OF_LOG: &str = "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_
     pg_current_wal_flush_lsn() END";
 const VISIBILITY_ATTEMPTS: u32 = 100;
 const VISIBILITY_PAUSE: Duration = Duration::from_millis(10);
+/// How long the stream may wait for a table's definition before the task's status shows that.
+const SILENT_WAIT: Duration = Duration::from_secs(1);
 
 /// Displayed as Debezium names a table: `SCHEMA.TABLE`, without quotes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -392,6 +396,21 @@ impl Catalog {
         sees_all(snapshot.text(0), xids)
             .ok_or_else(|| ConnectError::fatal("PostgreSQL sent a malformed snapshot."))
     }
+}
+
+/// Awaits a query for a table's definition, and shows a long wait in the task's status. PostgreSQL
+/// locks a table to print its defaults, and a later change cannot be sent before this one.
+pub async fn showing_wait<T>(query: impl Future<Output = T>, id: &TableId, context: &Context) -> T {
+    let mut query = pin!(query);
+    if let Ok(outcome) = tokio::time::timeout(SILENT_WAIT, &mut query).await {
+        return outcome;
+    }
+
+    let description = format!("waiting for a lock on {id}, which delays the changes of all tables");
+    context.set_progress(Some(Progress { description, done: 0, total: None }));
+    let outcome = query.await;
+    context.set_progress(None);
+    outcome
 }
 
 /// Whether all transactions in `xids` are visible in a PostgreSQL snapshot of the form

@@ -10,18 +10,20 @@
 use std::collections::HashMap;
 
 use headwater_change_events::{
-    Batch, Change, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest, kafka_signals,
+    Batch, Change, ChunkBackoff, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest,
+    kafka_signals,
 };
 use headwater_connect_data::{ConnectError, Result, Value};
 use headwater_connector_api::{Progress, Signal, now_us};
 
-use crate::catalog::TableId;
+use crate::catalog::{TableId, showing_wait};
+use crate::chunks::{ChunkQuery, has_ranges, key_of};
 use crate::migrations::writers;
 use crate::publication::published_part;
 use crate::session::Session;
 use crate::source::Source;
 use crate::table::{ColumnValues, Columns, Table};
-use crate::wire::{Cell, Lsn, Row, literal};
+use crate::wire::{Cell, Lsn, Row};
 
 /// The table that the incremental snapshot is reading.
 struct TableScan {
@@ -36,6 +38,7 @@ struct TableScan {
     defined_at: Lsn,
     /// The transactions that must end before the first chunk is read.
     writers: Vec<u32>,
+    backoff: ChunkBackoff,
 }
 
 impl TableScan {
@@ -139,39 +142,28 @@ impl Incremental {
             return Ok(None);
         }
 
-        let size = session.settings.common.incremental.chunk_rows;
-        let order = table.quoted_columns(current.order.iter().copied());
-        let after = self.queue.last_key().map(|key| {
-            format!(
-                "({order}) > ({})",
-                key.iter().map(|text| literal(text)).collect::<Vec<_>>().join(", ")
-            )
-        });
-        let sql = format!(
-            "SET TRANSACTION READ ONLY; SELECT {} FROM {} WHERE ({}) AND {} AND ({}) ORDER BY \
-             {order} LIMIT {size}",
-            table.quoted_columns(0..table.columns.len()),
-            table.id.quoted(),
-            current.row_filter,
-            after.as_deref().unwrap_or("true"),
-            request
-                .condition
-                .as_deref()
-                .filter(|condition| !condition.is_empty())
-                .unwrap_or("true"),
-        );
+        let size = current.backoff.rows();
+        let condition = request.condition.as_deref().filter(|condition| !condition.is_empty());
+        let condition = format!("({}) AND ({})", current.row_filter, condition.unwrap_or("true"));
+        let after = self.queue.last_key();
+        let query = ChunkQuery { table, order: &current.order, after, condition: &condition, size };
 
-        let rows = session.catalog.connection.query(&sql).await?;
-        let texts = |row: &Row, columns: &[usize]| {
-            columns.iter().map(|index| row.text(*index).to_owned()).collect::<Vec<_>>()
+        // A signal's surrogate key or condition may need a long query, so only a repair has limits.
+        let connection = &mut session.catalog.connection;
+        let rows = match request.gap {
+            None => Some(query.read(connection).await?),
+            Some(_) if !current.backoff.is_due() => None,
+            Some(_) => query.try_read(connection, &mut current.backoff).await?,
         };
+        let Some(rows) = rows else { return Ok(None) };
+
         Ok(Some(Chunk {
             high_watermark: session.catalog.end_of_log().await?,
-            last_key: rows.get(size - 1).map(|last| texts(last, &current.order)),
+            last_key: rows.get(size - 1).map(|last| key_of(last, &current.order)),
             by_key: rows
                 .iter()
                 .enumerate()
-                .map(|(index, row)| (texts(row, current.identity()), index))
+                .map(|(index, row)| (key_of(row, current.identity()), index))
                 .collect(),
             rows: rows.into_iter().map(Some).collect(),
         }))
@@ -281,8 +273,8 @@ async fn open(request: &SnapshotRequest, session: &mut Session) -> Result<TableS
         |id: &TableId| id.to_string() == request.table && session.settings.captures(id);
     let entry = session.catalog.tables().await?.into_iter().find(|entry| is_requested(&entry.id));
     let entry = entry.ok_or_else(|| ConnectError::data("It is not a captured table."))?;
-    let (definition, row_filter) =
-        published_part(&mut session.catalog, &session.settings, &entry.id).await?;
+    let query = published_part(&mut session.catalog, &session.settings, &entry.id);
+    let (definition, row_filter) = showing_wait(query, &entry.id, &session.context).await?;
     let table = Table::new(definition, Columns::Needed, &session.settings, &session.context)?;
     let order: Vec<usize> = match request.surrogate_key.as_deref().filter(|name| !name.is_empty()) {
         // Sort by the surrogate key and then by the table's unique columns, because the surrogate
@@ -293,7 +285,7 @@ async fn open(request: &SnapshotRequest, session: &mut Session) -> Result<TableS
             .unwrap_or_default(),
         None => table.unique_columns.clone(),
     };
-    if order.is_empty() || order.iter().any(|index| !table.columns[*index].is_required) {
+    if !has_ranges(&table, &order) {
         return Err(ConnectError::data(
             "It needs a primary key, or a surrogate-key that is unique and NOT NULL.",
         ));
@@ -308,5 +300,15 @@ async fn open(request: &SnapshotRequest, session: &mut Session) -> Result<TableS
 
     let defined_at = session.catalog.end_of_inserts().await?;
     let estimated_rows = entry.estimated_rows;
-    Ok(TableScan { table, order, row_filter, estimated_rows, rows: 0, defined_at, writers })
+    let backoff = ChunkBackoff::new(session.settings.common.incremental.chunk_rows);
+    Ok(TableScan {
+        table,
+        order,
+        row_filter,
+        estimated_rows,
+        rows: 0,
+        defined_at,
+        writers,
+        backoff,
+    })
 }

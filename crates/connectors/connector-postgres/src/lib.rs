@@ -20,6 +20,7 @@
 //! reconnect; the worker starts a new task.
 
 mod catalog;
+mod chunks;
 mod connector;
 mod coverage;
 mod end_position;

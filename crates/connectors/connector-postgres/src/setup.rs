@@ -106,11 +106,15 @@ impl<'a> Setup<'a> {
             .map(|table| table.id.to_string())
             .collect();
         if !blocked.is_empty() {
+            let setting = match plan.publication.has_all_tables {
+                true => "publication.autocreate.mode=filtered",
+                false => "the include and exclude lists",
+            };
             return Err(ConnectError::fatal(format!(
                 "The publication {} would make UPDATE and DELETE fail on tables without a usable \
                  replica identity: {}. Give them a primary key or an identity \
                  (replica.identity.autoset.values) whose columns are all published, leave them out \
-                 with publication.autocreate.mode=filtered, or create the publication yourself.",
+                 with {setting}, or create the publication yourself.",
                 self.settings.publication,
                 list(&blocked)
             )));

@@ -4,6 +4,7 @@
 use headwater_change_events::gaps;
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::Context;
+use headwater_connector_api::tables::LOST_LOG;
 
 use crate::catalog::Slot;
 use crate::offset::{Offset, Position, SnapshotCursor};
@@ -73,16 +74,15 @@ pub fn decide(
         });
     };
 
+    // The gap is also stored if the task fails, because a reset of the offsets erases its evidence.
+    let cause = format!(
+        "{gap}. The task does not continue from its offset {end}, so its topics may keep rows that \
+         no longer exist or lack changes."
+    );
+    context.report_gap(gaps::of_all_tables(LOST_LOG, cause).at(format_args!("LSN {end}")));
+
     let accepts_loss =
         if usable.is_some() { settings.trusts_slot() } else { settings.config.drops_slot_on_stop };
-    if accepts_loss || matches!(mode, SnapshotMode::Always | SnapshotMode::WhenNeeded) {
-        let cause = format!(
-            "{gap}. The task does not continue from its offset {end}, so its topics may keep rows \
-             that no longer exist or lack changes."
-        );
-        context.report_gap(gaps::of_all_tables("lost-log", cause).at(format_args!("LSN {end}")));
-    }
-
     match mode {
         SnapshotMode::Always => Ok(from_slot(true)),
         _ if accepts_loss => Ok(from_slot(false)),

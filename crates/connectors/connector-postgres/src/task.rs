@@ -56,6 +56,7 @@ pub struct Task {
     /// Whether the task has failed. If so, `slot.drop.on.stop` is ignored, because the replication
     /// slot must survive when the worker stops the task after an outage.
     has_failed: bool,
+    has_new_slot: bool,
 }
 
 impl Task {
@@ -121,7 +122,8 @@ impl Task {
         inspect(&mut session).await?;
 
         let Session { settings, catalog, .. } = &mut session;
-        if slot.is_some() && matches!(start, Start::NewSlot { .. }) {
+        let has_new_slot = matches!(start, Start::NewSlot { .. });
+        if slot.is_some() && has_new_slot {
             catalog.drop_slot(&settings.config.slot).await?;
         }
 
@@ -140,6 +142,7 @@ impl Task {
             standby,
             next_poll: None,
             has_failed: false,
+            has_new_slot,
         })
     }
 
@@ -358,6 +361,10 @@ impl SourceTask for Task {
         let Phase::Stream(stream) = &mut self.phase else { return Ok(false) };
         let outcome = stream.has_reached(position, &mut self.session).await;
         self.note(outcome)
+    }
+
+    fn has_started_at_end_of_log(&self) -> bool {
+        self.has_new_slot
     }
 
     fn signal_topic(&self) -> Option<SignalTopic> {

@@ -3,26 +3,28 @@
 use std::sync::Arc;
 
 use headwater_change_events::verification::{
-    absent_columns, absent_tables, captured_table, fill_required, require_same_server,
-    require_stream, scan_properties,
+    absent_columns, absent_tables, altered_during_scan, captured_table, fill_required,
+    needs_long_lock, require_same_server, require_stream, scan_properties,
 };
-use headwater_change_events::{Batch, Change, Envelopes, Operation};
+use headwater_change_events::{Batch, Change, ChunkBackoff, Envelopes, Operation, SnapshotMarker};
 use headwater_connect_data::{Properties, Record, Result, Value};
 use headwater_connector_api::tables::{CapturedTable, Listing, SourceTables};
 use headwater_connector_api::{Context, Fields, async_trait, now_us};
 use tokio::sync::mpsc::Sender;
 
-use crate::catalog::Catalog;
+use crate::catalog::{Catalog, TableId};
+use crate::chunks::{ChunkQuery, has_ranges, key_of};
 use crate::connector::PostgresConnector;
 use crate::end_position::{SERVER, server_identity};
 use crate::events::Events;
+use crate::migrations::versions;
 use crate::publication::{Publication, published_part};
-use crate::settings::Settings;
+use crate::settings::{Settings, SnapshotMode};
 use crate::snapshot::Snapshot;
 use crate::source::Source;
 use crate::startup::begin_snapshot;
 use crate::table::{Columns, Table};
-use crate::wire::Cell;
+use crate::wire::{Cell, Row};
 
 #[async_trait]
 impl SourceTables for PostgresConnector {
@@ -107,10 +109,7 @@ impl SourceTables for PostgresConnector {
         sender: Sender<Vec<Record>>,
     ) -> Result<()> {
         let settings = Arc::new(Settings::parse(&scan_properties(properties, tables), context)?);
-        let mut catalog = Catalog::new(settings.connect(false).await?);
-        // Make queries fail if row-level security would filter them: hidden rows would count as
-        // extra records in the topic, and a repair would delete those.
-        catalog.connection.query("SET row_security = off").await?;
+        let mut catalog = connect_for_scan(&settings).await?;
         begin_snapshot(&mut catalog.connection).await?;
         require_same_server(task_position.text(SERVER), &server_identity(&mut catalog).await?)?;
         let lsn = catalog.end_of_log().await?;
@@ -126,5 +125,117 @@ impl SourceTables for PostgresConnector {
         }
         snapshot.finish().0.close().await;
         Ok(())
+    }
+
+    async fn scan_in_chunks(
+        &self,
+        properties: &Properties,
+        context: &Context,
+        tables: &[String],
+        task_position: &Fields,
+        sender: Sender<Vec<Record>>,
+    ) -> Result<()> {
+        let settings = Settings::parse(properties, context)?;
+        let mut catalog = connect_for_scan(&settings).await?;
+        let entries = catalog.tables().await?;
+
+        let events = Events::new(&settings, context);
+        let mut scan = ChunkedScan { catalog, settings, context, task_position, events, sender };
+        for name in tables {
+            let entry = entries.iter().find(|entry| entry.id.to_string() == *name);
+            scan.read(&entry.ok_or_else(|| altered_during_scan(name))?.id).await?;
+        }
+
+        scan.catalog.connection.close().await;
+        Ok(())
+    }
+
+    fn captures_existing_rows(&self, properties: &Properties, context: &Context) -> bool {
+        Settings::parse(properties, context)
+            .is_ok_and(|settings| settings.config.snapshot_mode != SnapshotMode::NoData)
+    }
+}
+
+async fn connect_for_scan(settings: &Settings) -> Result<Catalog> {
+    let mut catalog = Catalog::new(settings.connect(false).await?);
+    // Make queries fail if row-level security would filter them: hidden rows would count as extra
+    // records in the topic, and a repair would delete those.
+    catalog.connection.query("SET row_security = off").await?;
+    Ok(catalog)
+}
+
+struct ChunkedScan<'a> {
+    catalog: Catalog,
+    settings: Settings,
+    context: &'a Context,
+    task_position: &'a Fields,
+    events: Events,
+    sender: Sender<Vec<Record>>,
+}
+
+impl ChunkedScan<'_> {
+    async fn read(&mut self, id: &TableId) -> Result<()> {
+        let version = self.version(id).await?;
+        let (definition, filter) = published_part(&mut self.catalog, &self.settings, id).await?;
+        let table = Table::new(definition, Columns::Needed, &self.settings, self.context)?;
+
+        let max_rows = self.settings.common.incremental.chunk_rows;
+        let is_ordered = has_ranges(&table, &table.unique_columns);
+        let order = if is_ordered { &table.unique_columns[..] } else { &[] };
+        let mut backoff = ChunkBackoff::new(max_rows);
+        let mut last_key: Option<Vec<String>> = None;
+
+        loop {
+            backoff.until_due().await;
+            let size = if is_ordered { backoff.rows() } else { max_rows };
+            let after = last_key.as_deref();
+            let query = ChunkQuery { table: &table, order, after, condition: &filter, size };
+            let outcome = query.try_read(&mut self.catalog.connection, &mut backoff).await;
+
+            // DDL can also be the cause of an error.
+            if self.version(id).await? != version {
+                return Err(altered_during_scan(id));
+            }
+            let Some(rows) = outcome? else { continue };
+
+            last_key = rows.get(size - 1).map(|last| key_of(last, order));
+            if last_key.is_some() && !is_ordered {
+                let reason = "it has no unique key that is NOT NULL";
+                return Err(needs_long_lock(id, reason, self.context));
+            }
+
+            let events = self.events(&table, &rows).await?;
+            if self.sender.send(events).await.is_err() || last_key.is_none() {
+                return Ok(());
+            }
+        }
+    }
+
+    /// A hash that changes with each DDL statement for the table on the task's server.
+    async fn version(&mut self, id: &TableId) -> Result<String> {
+        let server = server_identity(&mut self.catalog).await?;
+        require_same_server(self.task_position.text(SERVER), &server)?;
+
+        let mut tables = versions(&mut self.catalog, &[id.oid].into()).await?.tables;
+        let version = tables.remove(&id.oid).filter(|version| version.id == *id);
+        version.map(|version| version.hash).ok_or_else(|| altered_during_scan(id))
+    }
+
+    async fn events(&mut self, table: &Table, rows: &[Row]) -> Result<Vec<Record>> {
+        let source = Source {
+            time_us: now_us(),
+            lsn: Some(self.catalog.end_of_log().await?),
+            snapshot: Some(SnapshotMarker::Incremental),
+            ..Source::default()
+        };
+        let source = self.events.source(Some(&table.id), &source);
+
+        let event = |row: &Row| {
+            let cells = row.cells();
+            let change =
+                Change::new(Operation::Read, table.key(&cells)?, Value::Null, table.value(&cells)?);
+            Ok(self.events.change(table, change, source.clone(), Value::Null))
+        };
+        rows.iter().map(event).collect()
     }
 }

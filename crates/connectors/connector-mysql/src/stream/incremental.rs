@@ -10,22 +10,21 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use headwater_change_events::{
-    Batch, Change, KeyedRow, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest,
-    kafka_signals,
+    Batch, Change, ChunkBackoff, KeyedRow, Operation, SnapshotMarker, SnapshotQueue,
+    SnapshotRequest, kafka_signals,
 };
 use headwater_connect_data::{ConnectError, Result, Value};
 use headwater_connector_api::{Progress, Signal, now_us};
-use mysql_async::prelude::Queryable as _;
 
-use super::key_range::KeyRange;
 use super::tables::Tables;
+use crate::chunks::{self, ChunkQuery, Visibility, visibility};
 use crate::events::Source;
 use crate::history::Schemas;
+use crate::key_range::KeyRange;
 use crate::offset::Position;
-use crate::schema::{TableId, quoted};
-use crate::server::{Connection, driver_error};
+use crate::schema::TableId;
+use crate::server::Connection;
 use crate::session::Session;
-use crate::snapshot::cell;
 use crate::table::Table;
 use crate::types::Cell;
 
@@ -35,6 +34,7 @@ struct TableScan {
     table: Arc<Table>,
     estimated_rows: u64,
     sent_rows: u64,
+    backoff: ChunkBackoff,
     /// The snapshot chunk that was read but not yet emitted, and the binlog's end position after
     /// the read. A read error is also held back until streaming reaches that position, because a
     /// preceding DDL statement may have caused it.
@@ -113,11 +113,16 @@ impl Incremental {
                 opened => empty.insert(opened?),
             },
         };
-        if current.chunk.is_none()
-            && let Some(locking) =
-                locking_clause(&mut current.connection, streamed, session).await?
-        {
-            let chunk = current.query(request, self.queue.last_key(), locking, session).await;
+        if current.chunk.is_some() || !current.backoff.is_due() {
+            return Ok(());
+        }
+
+        let locks_rows = match visibility(&mut current.connection, streamed, session).await? {
+            Visibility::Pending => return Ok(()),
+            other => other == Visibility::Unknown,
+        };
+        let outcome = current.query(request, self.queue.last_key(), locks_rows, session).await;
+        if let Some(chunk) = outcome.transpose() {
             current.chunk = Some((chunk, current.connection.position(&session.server).await?));
         }
         Ok(())
@@ -207,30 +212,6 @@ impl Incremental {
     }
 }
 
-/// Returns the locking clause, possibly empty, that a snapshot query needs in order to see all
-/// transactions already read from the binlog. Returns `None` if they are not visible yet, which can
-/// happen because a transaction is written to the binlog before queries see it.
-pub async fn locking_clause(
-    connection: &mut Connection,
-    streamed: &Position,
-    session: &Session,
-) -> Result<Option<&'static str>> {
-    let is_visible = if session.server.is_mariadb {
-        // Outside a transaction, `committed_offset` returns the binlog position of the last commit
-        // that queries can see.
-        let (file, offset) = connection.committed_offset().await?;
-        streamed.is_reached_at(&file, offset)
-    } else if let Some(gtids) = session.server.usable_gtids(&session.settings, streamed) {
-        connection
-            .row::<1>(&format!("SELECT GTID_SUBSET('{gtids}', @@global.gtid_executed)"))
-            .await?
-            == ["1"]
-    } else {
-        return Ok(Some("LOCK IN SHARE MODE"));
-    };
-    Ok(is_visible.then_some(""))
-}
-
 impl TableScan {
     async fn open(
         request: &SnapshotRequest,
@@ -248,77 +229,48 @@ impl TableScan {
             Some(definition) => definition.clone(),
             None => connection.definition(&id).await?.1,
         };
-        // Disable result conversion, so that text arrives in its column's character set, as it does
-        // in the binlog.
-        connection.run("SET character_set_results = binary").await?;
-        connection.run("SET SESSION TRANSACTION READ ONLY").await?;
+
+        // A signal's surrogate key or condition may need a long query, so only a repair has limits.
+        match request.gap {
+            Some(_) => chunks::prepare_for_repair(&mut connection, &session.server).await?,
+            None => chunks::prepare(&mut connection).await?,
+        }
         Ok(Self {
             connection,
             table: tables.table(&id, &definition, session)?,
             estimated_rows,
             sent_rows: 0,
+            backoff: ChunkBackoff::new(session.settings.common.incremental.chunk_rows),
             chunk: None,
         })
     }
 
+    /// Returns `None` if a repair gives way to another session.
     async fn query(
         &mut self,
         request: &SnapshotRequest,
-        last_key: Option<&[String]>,
-        locking: &str,
+        after: Option<&[String]>,
+        locks_rows: bool,
         session: &Session,
-    ) -> Result<Chunk> {
+    ) -> Result<Option<Chunk>> {
         let table = &self.table;
-        let definition = &table.definition;
-        let range = KeyRange::new(definition, request.surrogate_key.as_deref())?;
-        let size = session.settings.common.incremental.chunk_rows;
+        let range = KeyRange::new(&table.definition, request.surrogate_key.as_deref())?;
+        let condition = request.condition.as_deref();
+        let size = self.backoff.rows();
+        let query = ChunkQuery { table, range: Some(&range), after, condition, size, locks_rows };
 
-        // Select only the needed columns, because the user may lack the privilege to read the
-        // others.
-        let columns = definition.columns.iter().enumerate().map(|(index, column)| {
-            if table.uses(index) || definition.key.contains(&column.name) {
-                quoted(&column.name)
-            } else {
-                "NULL".to_owned()
-            }
-        });
-        let sql = format!(
-            "SELECT {} FROM {} WHERE ({}) AND ({}\n) ORDER BY {} LIMIT {size} {locking}",
-            columns.chain(range.key_texts()).collect::<Vec<_>>().join(", "),
-            table.id.quoted(),
-            last_key.and_then(|key| range.after(key)).as_deref().unwrap_or("true"),
-            request
-                .condition
-                .as_deref()
-                .filter(|condition| !condition.is_empty())
-                .unwrap_or("true"),
-            range.order(),
-        );
+        let rows = match request.gap {
+            Some(_) => query.try_read(&mut self.connection, &mut self.backoff, session).await?,
+            None => Some(query.read(&mut self.connection).await?),
+        };
+        let Some(rows) = rows else { return Ok(None) };
 
-        // Use a prepared statement, because the text protocol rounds FLOAT and would allow a second
-        // SQL statement in the snapshot's condition.
-        let rows: Vec<mysql_async::Row> =
-            self.connection.0.exec(sql, ()).await.map_err(driver_error)?;
-
-        let mut chunk = Chunk::default();
+        let mut chunk = Chunk { last_key: query.last_key(&rows)?, ..Chunk::default() };
         for (place, row) in rows.iter().enumerate() {
-            let cells: Vec<_> = row
-                .columns_ref()
-                .iter()
-                .enumerate()
-                .map(|(index, column)| cell(&row[index], column.column_type()))
-                .collect();
+            let cells = chunks::cells(row);
             chunk.by_identity.insert(table.identity(&cells)?, place);
             chunk.rows.push(Some(table.convert(&cells)?));
         }
-
-        if let Some(last) = rows.get(size - 1) {
-            let key: Option<_> = (definition.columns.len()..last.len())
-                .map(|index| last.get_opt::<String, _>(index)?.ok())
-                .collect();
-            chunk.last_key =
-                Some(key.ok_or_else(|| ConnectError::data("A row has NULL in its key."))?);
-        }
-        Ok(chunk)
+        Ok(Some(chunk))
     }
 }

@@ -2,7 +2,6 @@
 
 mod changes;
 mod incremental;
-mod key_range;
 mod migrations;
 mod tables;
 mod transactions;
@@ -18,6 +17,7 @@ use headwater_connector_api::{Signal, SignalTopic, now_us};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::binlog::{Binlog, Message, malformed};
+use crate::chunks::{Visibility, visibility};
 use crate::history::Schemas;
 use crate::inspection;
 use crate::offset::{Offset, Position};
@@ -171,13 +171,9 @@ impl Stream {
         }
         let mut connection = Connection::open(&self.session.settings).await?;
         for _ in 0..VISIBILITY_ATTEMPTS {
-            if incremental::locking_clause(
-                &mut connection,
-                self.changes.transactions.position(),
-                &self.session,
-            )
-            .await?
-            .is_some()
+            if visibility(&mut connection, self.changes.transactions.position(), &self.session)
+                .await?
+                != Visibility::Pending
             {
                 return Ok(true);
             }

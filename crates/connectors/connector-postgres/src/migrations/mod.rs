@@ -23,7 +23,7 @@ use crate::origins::is_shadow_table;
 use crate::session::Session;
 use crate::setup::Setup;
 use queries::Version;
-pub use queries::{is_empty, writers};
+pub use queries::{is_empty, versions, writers};
 use renames::{report_absence, report_reused_topic};
 pub use state::StreamedColumns;
 use state::TableState;
@@ -227,7 +227,7 @@ async fn compare(
     let id = new.id();
     let mut refilled = None;
     for oid in new.new_files(old) {
-        if !queries::has_older_row(&mut session.catalog, oid, horizon).await? {
+        if !queries::has_older_row(&mut session.catalog, &id, oid, horizon).await? {
             refilled = Some(oid);
             break;
         }

@@ -10,10 +10,8 @@ use crate::catalog::{Catalog, TableId};
 use crate::publication::published_part;
 use crate::session::Session;
 use crate::table::{Columns, Table};
-use crate::wire::{Row, identifier};
+use crate::wire::{NO_WAIT, Row, identifier};
 
-/// Keeps a check from waiting for the lock of a long migration, which would stall the stream.
-const NO_WAIT: &str = "SET LOCAL lock_timeout = '100ms'";
 /// The oldest running transaction.
 const HORIZON: &str = "SELECT txid_snapshot_xmin(txid_current_snapshot())";
 /// The maximum number of partitions of one table whose files are stored, at 14 bytes each.
@@ -190,12 +188,28 @@ pub async fn has_no_null(catalog: &mut Catalog, id: &TableId, column: &str) -> R
 /// Whether a table is known to have a row that was written before the transaction `horizon`.
 /// VACUUM FULL, CLUSTER and SET TABLESPACE keep the `xmin` of each row when they make a new file,
 /// whereas no such row survives TRUNCATE or a rewrite that converts values.
-pub async fn has_older_row(catalog: &mut Catalog, oid: u32, horizon: u64) -> Result<bool> {
-    let name = catalog.connection.query_one(&format!("SELECT {oid}::regclass")).await?;
+pub async fn has_older_row(
+    catalog: &mut Catalog,
+    root: &TableId,
+    oid: u32,
+    horizon: u64,
+) -> Result<bool> {
+    let sql = format!("SELECT {oid}::regclass, has_table_privilege({oid}::oid, 'SELECT')");
+    let table = catalog.connection.query_one(&sql).await?;
+    let mut rows = format!("ONLY {}", table.text(0));
+
+    // A privilege on the root does not apply to a partition's own name. The partition's bounds let
+    // the server prune the others.
+    if oid != root.oid && !table.flag(1) {
+        let sql = format!("{NO_WAIT}; SELECT pg_get_partition_constraintdef({oid})");
+        let bounds = catalog.connection.query_one(&sql).await.ok();
+        let bounds = bounds.as_ref().and_then(|row| row.optional(0)).unwrap_or("true");
+        rows = format!("{} WHERE tableoid = {oid} AND ({bounds})", root.quoted());
+    }
+
     let sql = format!(
-        "SELECT txid_snapshot_xmax(txid_current_snapshot()) - {horizon} BETWEEN 0 AND 2 ^ 30
-           AND EXISTS (SELECT FROM (SELECT xmin FROM ONLY {} LIMIT {SAMPLE_ROWS}) sample WHERE age(xmin) > age('{}'::xid))",
-        name.text(0),
+        "SET LOCAL statement_timeout = '5s'; SELECT txid_snapshot_xmax(txid_current_snapshot()) - {horizon} BETWEEN 0 AND 2 ^ 30
+           AND EXISTS (SELECT FROM (SELECT xmin FROM {rows} LIMIT {SAMPLE_ROWS}) sample WHERE age(xmin) > age('{}'::xid))",
         horizon as u32
     );
     is_true(catalog, &sql).await

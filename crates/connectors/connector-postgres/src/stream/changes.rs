@@ -10,7 +10,7 @@ use headwater_connect_data::{ConnectError, Result, SchemaAndValue, StructTemplat
 use headwater_connector_api::now_us;
 
 use super::rows::{complete_from_old, reread_unchanged};
-use crate::catalog::{Relatives, TableDefinition, TableId};
+use crate::catalog::{Relatives, TableDefinition, TableId, showing_wait};
 use crate::events::transaction_block;
 use crate::incremental::Incremental;
 use crate::inspection::TOAST_WARNING;
@@ -231,7 +231,8 @@ impl Changes {
             // may have created the table.
             session.catalog.await_visible(self.recent_xids.back().copied().as_slice()).await?;
             let relatives = Relatives::read(&mut session.catalog, &session.settings, &id).await?;
-            let definition = session.catalog.define_relation(id, relation).await?;
+            let query = session.catalog.define_relation(id.clone(), relation);
+            let definition = showing_wait(query, &id, &session.context).await?;
             let definition = TableDefinition { relatives, ..definition };
             let table =
                 Table::new(definition.clone(), Columns::All, &session.settings, &session.context)?;

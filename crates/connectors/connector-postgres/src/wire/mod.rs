@@ -17,6 +17,10 @@ use reader::Reader;
 pub use reader::malformed;
 pub use replication::{Replication, ReplicationMessage};
 
+/// Keeps a transaction from waiting for the lock of a migration. The timeout is far below the default
+/// `deadlock_timeout`, so the migration is not aborted as the victim of a deadlock.
+pub const NO_WAIT: &str = "SET LOCAL lock_timeout = '100ms'";
+
 /// PostgreSQL's timestamp epoch, 2000-01-01, in microseconds since 1970.
 const EPOCH_US: i64 = 946_684_800_000_000;
 

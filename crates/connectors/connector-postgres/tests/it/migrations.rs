@@ -55,6 +55,16 @@ const CASES: [(&str, &str); 30] = [
     ("ALTER TABLE $ ALTER secret TYPE int USING secret + 1", ""),
 ];
 
+/// Another test's open transaction could make the rows look as new as a rewrite.
+async fn await_open_transactions(database: &Database) {
+    let inserted = database.text("txid_current()").await;
+    while database.text(&format!("txid_snapshot_xmin(txid_current_snapshot()) > {inserted}")).await
+        != "true"
+    {
+        database.sql("SELECT pg_sleep(0.05)").await;
+    }
+}
+
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
 async fn a_migration_is_a_gap_exactly_if_it_can_change_rows_or_keys() {
@@ -67,13 +77,7 @@ async fn a_migration_is_a_gap_exactly_if_it_can_change_rows_or_keys() {
     let mut database = Database::create("migrations", &schema, &settings).await;
     database.sql("CREATE SCHEMA other").await;
 
-    // Another test's open transaction could make the rows look as new as a rewrite.
-    let inserted = database.text("txid_current()").await;
-    while database.text(&format!("txid_snapshot_xmin(txid_current_snapshot()) > {inserted}")).await
-        != "true"
-    {
-        database.sql("SELECT pg_sleep(0.05)").await;
-    }
+    await_open_transactions(&database).await;
     database.start().await.catch_up(&mut database).await;
 
     let mut expected = BTreeSet::new();
@@ -347,4 +351,47 @@ async fn each_table_that_takes_the_name_of_a_renamed_one_is_a_gap() {
             task.poll(&mut database).await;
         }
     }
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_vacuumed_partition_is_no_gap_for_a_user_who_may_read_only_its_root() {
+    let schema = "CREATE TABLE events (id int PRIMARY KEY) PARTITION BY RANGE (id);
+        CREATE TABLE low PARTITION OF events FOR VALUES FROM (0) TO (9);
+        CREATE TABLE high PARTITION OF events DEFAULT;
+        INSERT INTO events VALUES (1), (11);
+        CREATE USER root_reader REPLICATION;
+        GRANT SELECT ON events TO root_reader;
+        CREATE PUBLICATION dbz_publication FOR TABLE events WITH (publish_via_partition_root)";
+    let settings = [("table.include.list", "public.events"), ("database.user", "root_reader")];
+    let mut database = Database::create("vacuumed", schema, &settings).await;
+    await_open_transactions(&database).await;
+    database.start().await.catch_up(&mut database).await;
+
+    for (sql, gaps) in [("VACUUM FULL low", 0), ("TRUNCATE low", 1)] {
+        database.sql(sql).await;
+        let mut task = database.start().await;
+        task.catch_up(&mut database).await;
+        assert_eq!(task.gaps().len(), gaps, "{sql}");
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn the_snapshot_of_a_repair_lets_other_tables_stream_while_its_table_is_locked() {
+    let schema = "CREATE TABLE locked (id int PRIMARY KEY, n int); INSERT INTO locked VALUES (1);
+        CREATE TABLE other (id int PRIMARY KEY)";
+    let mut database = Database::create("yielding", schema, &[]).await;
+    database.start().await.catch_up(&mut database).await;
+    database.sql("ALTER TABLE locked RENAME n TO m").await;
+    let mut task = database.start().await;
+
+    let migration = connect("yielding").await;
+    migration.batch_execute("BEGIN; LOCK locked").await.expect("a lock");
+    task.context.gap_ledger().request_repair(&task.context.gaps()[0].id);
+    database.sql("INSERT INTO other VALUES (1)").await;
+    assert_eq!(&*task.read(&mut database, 1).await[0].topic, "p.public.other");
+
+    migration.batch_execute("COMMIT").await.expect("a commit");
+    assert_eq!(&*task.read(&mut database, 1).await[0].topic, "p.public.locked");
 }
