@@ -1,6 +1,6 @@
-//! Repairs gaps by verification. For a source, each verification also writes the differences that
-//! it finds. A gap ends only when a verification that began after its latest occurrence has
-//! compared its table or topic and found no difference.
+//! Schedules the repairs of gaps that need a comparison. A source's gap ends when a pass that began
+//! after its latest occurrence has written all differences. A sink's gap ends when such a
+//! verification has compared its table and found none.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -8,9 +8,9 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Properties, Result};
-use headwater_connector_api::Plugin;
 use headwater_connector_api::gaps::{GapState, GapSubject, Repair, RepairOutcome, StoredGap};
-use headwater_connector_api::tables::{CapturedTable, KEYS_MOVED, NEW_TOPIC, RENAMED};
+use headwater_connector_api::tables::{KEYS_MOVED, NEW_TOPIC, RENAMED};
+use headwater_connector_api::{Plugin, now_us};
 use headwater_host::HttpError;
 use headwater_host::platform::verification::{Counts, Report, State};
 use tokio::task::{AbortHandle, JoinSet};
@@ -20,22 +20,24 @@ use tracing::Instrument as _;
 use crate::config::ConnectorConfig;
 use crate::former_topic::require_consumers_moved;
 use crate::java::JavaWorker;
-use crate::partial_keys::key_fields;
-use crate::pipeline::Pipeline;
 use crate::status::LiveStatus;
 use crate::store::configs::Configs;
 use crate::store::statuses::{RunState, Subject};
-use crate::task::verification::{self, OldRecords, shares_prefix, unless_invalid};
+use crate::task::verification::{self, OldRecords, Pass, Written, run_pass, shares_prefix};
 use crate::worker::Worker;
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 const SINK_CHECK_INTERVAL: Duration = Duration::from_millis(500);
-/// The most verifications of one repair. Each writes a limited number of bytes.
-const MAX_ROUNDS: usize = 32;
-/// How often a verification may end with an error, as it does if the task reconnects meanwhile,
-/// before the repair has failed.
-const MAX_ERRORS: usize = 3;
-const ERROR_PAUSE: Duration = Duration::from_secs(1);
+/// The most complete passes of one repair. Only keys that change during a pass need another one.
+const MAX_PASSES: usize = 3;
+/// How often a pass or a verification may be interrupted, as by DDL or by a reconnecting task, before
+/// the repair has failed.
+const MAX_ERRORS: u32 = 8;
+/// The same for an error that is not known to be temporary. A table that is dropped or swapped can
+/// cause one.
+const MAX_OTHER_ERRORS: u32 = 3;
+/// The pause after the first error, which doubles with each further one.
+const ERROR_PAUSE: Duration = Duration::from_millis(500);
 /// The most notes of a verification that the reason of a failed repair repeats.
 const MAX_NOTES: usize = 5;
 
@@ -141,44 +143,125 @@ impl Job {
     }
 
     async fn repair(&self) -> Result<()> {
-        let mut errors = 0;
         let mut old_records = OldRecordsByGap::new();
-        for round in 1..=MAX_ROUNDS {
+        loop {
             let passed = self.await_due_gap(&mut old_records).await?;
+            let mut gaps = self.requested();
+            gaps.retain(|gap| !depends_on_consumers(gap) || passed.contains(&revision(gap)));
+            let Some(connector) = self.connector().filter(|_| !gaps.is_empty()) else {
+                return Ok(());
+            };
+
+            if matches!(connector.plugin, Plugin::Sink(_)) {
+                return self.verify_sink(&gaps).await;
+            }
+            for gap in &gaps {
+                self.repair_source(gap, &connector).await?;
+            }
+        }
+    }
+
+    async fn repair_source(&self, gap: &StoredGap, connector: &ConnectorConfig) -> Result<()> {
+        if !self.requested().iter().any(|it| revision(it) == revision(gap)) {
+            return Ok(());
+        }
+
+        let is_forced = self.worker.gaps.details(&self.name, &gap.id).is_forced;
+        let began_ms = now_us() / 1000;
+        let mut written = Written::default();
+        let outcome = tokio::select! {
+            outcome = self.run_passes(gap, is_forced, &mut written) => outcome,
+            () = self.until_obsolete(gap, is_forced) => None,
+        };
+
+        let summary = written.summary();
+        tracing::info!(gap = gap.id, summary, "the passes of a repair have ended");
+        if let Some(task) = self.task.upgrade() {
+            written.warnings().for_each(|warning| task.context.warn(warning));
+        }
+
+        let Some(mut outcome) = outcome else { return Ok(()) };
+        if let RepairOutcome::Failed(reason) = &mut outcome {
+            *reason = connector.secrets.scrub(reason);
+        }
+
+        let stored =
+            self.worker.gaps.update(&self.name, (&gap.id, gap.revision), |gap, details| {
+                (details.summary, details.began_ms) = (Some(summary), Some(began_ms));
+                match &outcome {
+                    // An operator has requested another kind of repair meanwhile.
+                    RepairOutcome::Failed(_) if details.is_forced != is_forced => {}
+                    RepairOutcome::Failed(reason) if details.may_snapshot => {
+                        tracing::info!(gap = gap.id, reason, "a snapshot continues the repair");
+                        (gap.gap.repair, details.may_snapshot) = (Repair::Task, false);
+                    }
+                    outcome => gap.finish_repair(outcome),
+                }
+            });
+        stored.await
+    }
+
+    /// Returns `None` if the task is not ready any more.
+    async fn run_passes(
+        &self,
+        gap: &StoredGap,
+        is_forced: bool,
+        written: &mut Written,
+    ) -> Option<RepairOutcome> {
+        if let Some(other) = &self.other_writer {
+            return Some(RepairOutcome::Failed(format!(
+                "Connector {other} has the same topic.prefix, so a repair could delete or \
+                 overwrite its keys."
+            )));
+        }
+
+        let (mut passes, mut errors) = (1, 0);
+        loop {
+            let (worker, task) = (Arc::clone(&self.worker), Weak::clone(&self.task));
+            match run_pass(worker, self.connector()?, task, gap, is_forced, written).await {
+                Ok(pass) if pass.unsettled_keys > 0 && passes < MAX_PASSES => passes += 1,
+                Ok(pass) => return Some(outcome_of_pass(pass)),
+                Err(error) if !back_off(&error, &mut errors).await => {
+                    return self
+                        .connector()
+                        .map(|_| RepairOutcome::Failed(error.message().to_owned()));
+                }
+                Err(_) => {}
+            }
+        }
+    }
+
+    /// Returns when the task has ended, or when the gap's repair is no longer requested in this form.
+    /// So a forced repair does not delete the rows of a later occurrence.
+    async fn until_obsolete(&self, gap: &StoredGap, is_forced: bool) {
+        while self.task.strong_count() > 0
+            && self.requested().iter().any(|it| it.id == gap.id)
+            && self.worker.gaps.details(&self.name, &gap.id).is_forced == is_forced
+        {
+            sleep(CHECK_INTERVAL).await;
+        }
+    }
+
+    async fn verify_sink(&self, gaps: &[StoredGap]) -> Result<()> {
+        let mut errors = 0;
+        let verified = loop {
             // A verification that is already running may have begun before the gaps did.
             self.last_report().await;
-            let (gaps, is_forced) =
-                self.requested(|gap| !depends_on_consumers(gap) || passed.contains(&revision(gap)));
-            let Some(connector) = self.connector().filter(|_| !gaps.is_empty()) else { break };
+            let Some(connector) = self.connector() else { return Ok(()) };
 
-            let secrets = connector.secrets.clone();
-            let verified = self.verify(connector, is_forced).await;
-            if verified.is_err() {
-                if !self.task.upgrade().is_some_and(|task| is_ready(&task)) {
-                    break;
-                }
-                errors += 1;
-                if errors < MAX_ERRORS {
-                    sleep(ERROR_PAUSE).await;
-                    continue;
-                }
+            match self.verify(connector).await {
+                Err(_) if self.connector().is_none() => return Ok(()),
+                Err(error) if back_off(&error, &mut errors).await => {}
+                verified => break verified,
             }
+        };
 
-            for gap in gaps {
-                let new_topic = new_topic(&gap).map(|name| GapSubject::Topic(name.to_owned()));
-                let subject = new_topic.as_ref().unwrap_or(&gap.gap.subject);
-                let outcome = match &verified {
-                    Ok(verified) if gap.gap.kind == KEYS_MOVED && !is_forced => {
-                        verified.outcome_of_moved_keys(subject, round < MAX_ROUNDS)
-                    }
-                    Ok(verified) => verified.outcome(subject, round < MAX_ROUNDS),
-                    Err(error) => Some(RepairOutcome::Failed(secrets.scrub(error.message()))),
-                };
-                if let Some(outcome) = outcome {
-                    let revision = (gap.id.as_str(), gap.revision);
-                    self.worker.gaps.finish_repair(&self.name, revision, &outcome).await?;
-                }
-            }
+        for gap in gaps {
+            let outcome = match &verified {
+                Ok(report) => outcome_of_sink(report, &gap.gap.subject),
+                Err(error) => RepairOutcome::Failed(error.message().to_owned()),
+            };
+            self.worker.gaps.finish_repair(&self.name, (&gap.id, gap.revision), &outcome).await?;
         }
         Ok(())
     }
@@ -187,10 +270,9 @@ impl Job {
     /// passed. Returns the gaps that depend on consumers and can be verified now.
     async fn await_due_gap(&self, known: &mut OldRecordsByGap) -> Result<Vec<Revision>> {
         loop {
-            let mut gaps = self.worker.gaps.of(&self.name).unwrap_or_default();
-            gaps.retain(awaits_verification);
+            let gaps = self.requested();
             let is_running = || self.task.upgrade().is_some_and(|task| is_ready(&task));
-            let Some(source) = self.connector().filter(|_| is_running()) else {
+            let Some(source) = self.connector() else {
                 return Ok(Vec::new());
             };
 
@@ -235,71 +317,31 @@ impl Job {
         records.are_consumed(&self.worker).await
     }
 
-    /// The gaps to repair next, and whether that repair is forced. Forced ones are repaired apart,
-    /// so that their outcome does not depend on the guards.
-    fn requested(&self, is_due: impl Fn(&StoredGap) -> bool) -> (Vec<StoredGap>, bool) {
-        let stored = self.worker.gaps.of(&self.name).unwrap_or_default();
-        let (forced, guarded): (Vec<_>, Vec<_>) = stored
-            .into_iter()
-            .filter(|gap| awaits_verification(gap) && is_due(gap))
-            .partition(|gap| self.worker.gaps.is_forced(&self.name, &gap.id));
-        if forced.is_empty() { (guarded, false) } else { (forced, true) }
+    fn requested(&self) -> Vec<StoredGap> {
+        let mut gaps = self.worker.gaps.of(&self.name).unwrap_or_default();
+        gaps.retain(awaits_verification);
+        gaps
     }
 
-    /// The connector's settings, unless its tasks still run with earlier ones.
+    /// The connector's settings, if its task is ready and runs with them.
     fn connector(&self) -> Option<ConnectorConfig> {
+        self.task.upgrade().filter(|task| is_ready(task))?;
         let stored = self.worker.configs.table.read(|it| it.connectors.get(&self.name).cloned())?;
         let config = Some(&stored.config).filter(|config| **config == stored.applied_config)?;
         ConnectorConfig::read(&self.worker.config, config).ok()
     }
 
-    async fn verify(&self, connector: ConnectorConfig, is_forced: bool) -> Result<Verified> {
-        let is_source = matches!(connector.plugin, Plugin::Source(_));
-        if let Some(other) = self.other_writer.as_ref().filter(|_| is_source) {
-            return Err(ConnectError::config(format!(
-                "Connector {other} has the same topic.prefix, so a repair could delete or \
-                 overwrite its keys."
-            )));
-        }
-
-        let mut tables = None;
-        if let Plugin::Source(source) = connector.plugin
-            && let Some(source_tables) = source.tables()
-        {
-            let context = connector.context(&self.worker.config);
-            tables = Some(source_tables.list(connector.properties(), &context).await?);
-        }
-        let partial_keys = self
-            .tables_with_partial_keys(&connector, tables.as_deref().unwrap_or_default())
-            .await?;
-
-        let cancelled = || ConnectError::retriable("The verification was cancelled.");
+    async fn verify(&self, sink: ConnectorConfig) -> Result<Report> {
+        let cancelled = || ConnectError::data("The verification was cancelled.");
         let task = self.task.upgrade().ok_or_else(cancelled)?;
-        verification::start(Arc::clone(&self.worker), connector, &task, is_source, is_forced);
+        verification::start(Arc::clone(&self.worker), sink, &task, false, false);
         drop(task);
 
         let report = self.last_report().await.ok_or_else(cancelled)?;
         match &report.error {
             Some(error) => Err(ConnectError::data(error.clone())),
-            None => Ok(Verified { report, tables, partial_keys }),
+            None => Ok(report),
         }
-    }
-
-    /// The tables whose records have fewer fields in their key after the transforms.
-    async fn tables_with_partial_keys(
-        &self,
-        connector: &ConnectorConfig,
-        tables: &[CapturedTable],
-    ) -> Result<Vec<String>> {
-        let mut pipeline = Pipeline::new(&self.worker.config, connector)?;
-        let mut names = Vec::new();
-        for table in tables.iter().filter(|table| key_fields(&table.blank) > 1) {
-            let read = unless_invalid(pipeline.read_back(table.blank.clone()).await)?.flatten();
-            if read.is_some_and(|it| key_fields(&it.sent) < key_fields(&table.blank)) {
-                names.push(table.name.clone());
-            }
-        }
-        Ok(names)
     }
 
     /// Waits until the task has no running verification, and returns the report of its last one.
@@ -314,130 +356,82 @@ impl Job {
     }
 }
 
-/// A completed verification.
-struct Verified {
-    report: Report,
-    /// The tables of a source.
-    tables: Option<Vec<CapturedTable>>,
-    /// The tables whose key a transform shortens.
-    partial_keys: Vec<String>,
+/// Counts an error, and pauses before the next attempt. Returns false if there is to be none.
+async fn back_off(error: &ConnectError, errors: &mut u32) -> bool {
+    *errors += 1;
+    let may_retry = *errors < if error.is_retriable() { MAX_ERRORS } else { MAX_OTHER_ERRORS };
+    if may_retry {
+        sleep(ERROR_PAUSE * (1 << (*errors - 1))).await;
+    }
+    may_retry
 }
 
-impl Verified {
-    /// Like [`Verified::outcome`], but an equal topic does not suffice if a transform shortens the
-    /// key. Right after a column has joined a primary key, the former one is still unique.
-    fn outcome_of_moved_keys(
-        &self,
-        subject: &GapSubject,
-        may_repeat: bool,
-    ) -> Option<RepairOutcome> {
-        let outcome = self.outcome(subject, may_repeat)?;
-        match subject {
-            GapSubject::Table(name) if self.partial_keys.contains(name) => {
-                Some(RepairOutcome::Failed(format!(
-                    "A transform omits a column of the primary key of {name} from the records' \
-                     key, so rows can replace each other. Change the transform, or force the repair \
-                     if the shorter key stays unique."
-                )))
-            }
-            _ => Some(outcome),
-        }
+fn outcome_of_pass(pass: Pass) -> RepairOutcome {
+    let mut reasons = Vec::from_iter(pass.obstacles.into_iter().take(MAX_NOTES));
+    if pass.unsettled_keys > 0 {
+        reasons.push(format!(
+            "{} keys have changed during the last of {MAX_PASSES} passes and may still differ, as \
+             in a large value that their events lack. Take an incremental snapshot, and repeat the \
+             repair.",
+            pass.unsettled_keys
+        ));
     }
-
-    /// What the verification means for a gap. `None` if it has written repairs, which another
-    /// verification must confirm.
-    fn outcome(&self, subject: &GapSubject, may_repeat: bool) -> Option<RepairOutcome> {
-        let counts = self.counts_of(subject);
-        let total = |count: fn(&Counts) -> u64| counts.iter().copied().map(count).sum::<u64>();
-        let differences = total(|it| it.missing + it.extra + it.different);
-        let is_compared = !counts.is_empty()
-            && counts.iter().all(|it| it.not_compared == it.changing)
-            && counts.iter().all(|it| it.equal > 0 || it.not_compared == 0);
-
-        let verdict = match differences {
-            0 if is_compared => return Some(RepairOutcome::Repaired),
-            0 => "The verification could not compare the data.".to_owned(),
-            _ if may_repeat && total(|it| it.repaired) > 0 => return None,
-            _ => format!("Differences remain: {differences}."),
-        };
-        let notes = self.report.notes.iter().take(MAX_NOTES);
-        Some(RepairOutcome::Failed(notes.fold(verdict, |text, note| format!("{text} {note}"))))
+    if reasons.is_empty() {
+        RepairOutcome::Repaired
+    } else {
+        failure(reasons.join(" "), &pass.notes)
     }
+}
 
-    /// The counts of the destinations that hold a subject's data; none if it was not compared.
-    fn counts_of(&self, subject: &GapSubject) -> Vec<&Counts> {
-        let destinations = &self.report.destinations;
-        let only = |name: &str| destinations.get(name).map(|counts| vec![counts]);
-        let all = || Vec::from_iter(destinations.values());
+fn outcome_of_sink(report: &Report, subject: &GapSubject) -> RepairOutcome {
+    let counts: Vec<&Counts> = match subject {
+        GapSubject::Table(name) => Vec::from_iter(report.destinations.get(name)),
+        _ => Vec::from_iter(report.destinations.values()),
+    };
+    let is_compared = !counts.is_empty()
+        && counts.iter().all(|it| it.not_compared == it.changing)
+        && counts.iter().all(|it| it.equal > 0 || it.not_compared == 0);
 
-        match (subject, &self.tables) {
-            // The table's topic is missing from the report if a transform renames it.
-            (GapSubject::Table(name), Some(tables)) => tables
-                .iter()
-                .find(|table| table.name == *name && table.obstacle.is_none())
-                .map(|table| only(&table.blank.topic).unwrap_or_else(all))
-                .unwrap_or_default(),
-            (GapSubject::Topic(name), Some(_)) | (GapSubject::Table(name), None) => {
-                only(name).unwrap_or_default()
-            }
-            (_, Some(tables)) if tables.iter().any(|it| it.obstacle.is_some()) => Vec::new(),
-            _ => all(),
-        }
-    }
+    let verdict = match counts.iter().map(|it| it.missing + it.extra + it.different).sum::<u64>() {
+        0 if is_compared => return RepairOutcome::Repaired,
+        0 => "The verification could not compare the data.".to_owned(),
+        differences => format!("Differences remain: {differences}."),
+    };
+    failure(verdict, &report.notes)
+}
+
+fn failure(verdict: String, notes: &[String]) -> RepairOutcome {
+    let notes = notes.iter().take(MAX_NOTES);
+    RepairOutcome::Failed(notes.fold(verdict, |text, note| format!("{text} {note}")))
 }
 
 #[cfg(test)]
 mod tests {
-    use headwater_connect_data::{Record, SchemaAndValue};
-
     use super::*;
 
     #[test]
-    fn a_gap_ends_only_if_its_own_data_was_compared_and_is_equal() {
-        let table = |name: &str, obstacle| CapturedTable {
-            name: name.to_owned(),
-            obstacle,
-            blank: Record::new(name, SchemaAndValue::NULL, SchemaAndValue::NULL),
-            placeholders: None,
-            deletion: Vec::new(),
-        };
+    fn a_sinks_gap_ends_only_if_its_own_data_was_compared_and_is_equal() {
         let mut report = Report::default();
         for (name, counts) in [
             ("equal", Counts { equal: 2, not_compared: 1, changing: 1, ..Counts::default() }),
             ("omitted", Counts { equal: 2, not_compared: 1, ..Counts::default() }),
             ("unread", Counts { not_compared: 1, ..Counts::default() }),
-            ("written", Counts { extra: 1, repaired: 1, ..Counts::default() }),
-            ("guarded", Counts { extra: 3, ..Counts::default() }),
+            ("extra", Counts { extra: 3, ..Counts::default() }),
         ] {
             report.destinations.insert(name.to_owned(), counts);
         }
-        let mut tables = Vec::from_iter(report.destinations.keys().map(|name| table(name, None)));
-        tables.push(table("keyless", Some("it has no key")));
-        let verified =
-            Verified { report, tables: Some(tables), partial_keys: vec!["equal".to_owned()] };
 
-        let failed = |reason: &str| Some(RepairOutcome::Failed(reason.to_owned()));
+        let failed = |reason: &str| RepairOutcome::Failed(reason.to_owned());
         let uncompared = failed("The verification could not compare the data.");
-        for (name, may_repeat, expected) in [
-            ("equal", true, Some(RepairOutcome::Repaired)),
-            ("written", true, None),
-            ("written", false, failed("Differences remain: 1.")),
-            ("guarded", true, failed("Differences remain: 3.")),
-            ("unread", true, uncompared.clone()),
-            ("omitted", true, uncompared.clone()),
-            ("keyless", true, uncompared.clone()),
-            ("dropped", true, uncompared.clone()),
+        for (name, expected) in [
+            ("equal", RepairOutcome::Repaired),
+            ("extra", failed("Differences remain: 3.")),
+            ("unread", uncompared.clone()),
+            ("omitted", uncompared.clone()),
+            ("dropped", uncompared),
         ] {
             let subject = GapSubject::Table(name.to_owned());
-            assert_eq!(verified.outcome(&subject, may_repeat), expected, "{name}");
+            assert_eq!(outcome_of_sink(&report, &subject), expected, "{name}");
         }
-        assert_eq!(verified.outcome(&GapSubject::Connector, true), uncompared);
-
-        let moved =
-            |name: &str| verified.outcome_of_moved_keys(&GapSubject::Table(name.into()), true);
-        assert!(
-            matches!(moved("equal"), Some(RepairOutcome::Failed(why)) if why.contains("omits"))
-        );
-        assert_eq!(moved("guarded"), failed("Differences remain: 3."));
     }
 }

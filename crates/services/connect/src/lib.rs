@@ -11,7 +11,7 @@
 //! | `herder.rs` | starts and stops tasks until they match the configurations and the assignment |
 //! | `leader.rs` | task configurations, and fencing earlier tasks |
 //! | `task/` | a running source or sink: offsets, transactions, errors |
-//! | `gap_repair.rs` | repairs the gaps that need a verification; `former_topic.rs` finds the consumers that a table's rename leaves behind |
+//! | `gap_repair.rs` | repairs the gaps that need a verification, within the limits of `gap_kinds.rs`; `former_topic.rs` finds the consumers that a table's rename leaves behind |
 //! | `pipeline.rs`, `converters.rs` | a task's transforms and converters; `substitutions.rs` counts the values that their defaults change |
 //! | `java/` | Kafka's own worker as a child process, for Java plugins |
 //! | `status/`, `status_publisher.rs` | the statuses of local connectors and tasks, and their records in the status topic |
@@ -32,6 +32,7 @@
 //! Connectors are accessed only through `headwater-connector-api`, and the broker only through the
 //! Kafka client.
 
+mod capture;
 mod clients;
 mod config;
 mod connector_file;
@@ -40,6 +41,7 @@ mod embedded;
 mod encoded;
 mod features;
 mod former_topic;
+mod gap_kinds;
 mod gap_repair;
 mod group;
 mod herder;

@@ -238,6 +238,12 @@ impl Pipeline {
         Ok(Some(ReadBack { sent: record, received }))
     }
 
+    /// The topic to which the transforms route a source record; its own if they drop or reject it.
+    pub(crate) fn topic_of(&mut self, record: &Record) -> Arc<str> {
+        let routed = self.transforms.apply(record.clone()).ok().flatten();
+        routed.map_or_else(|| Arc::clone(&record.topic), |routed| routed.topic)
+    }
+
     fn transform(&mut self, record: Record) -> StageResult<Option<Record>> {
         let exact = self.substitutions.as_mut().and_then(|it| it.exactly_transformed(&record));
         let truncate = self.substitutions.as_ref().and_then(|it| it.gap_if_dropped(&record));

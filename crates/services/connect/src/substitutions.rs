@@ -12,6 +12,9 @@ use headwater_connect_data::{ConfigDef, Field, Properties, Record, Result, Schem
 use headwater_connector_api::Context;
 use headwater_connector_api::gaps::{Gap, GapSubject, Repair};
 
+use crate::capture::truncated_table;
+use crate::gap_kinds::TRUNCATED;
+
 const REPLACES_NULL: &str = "replace.null.with.default";
 const IGNORES_DEFAULT: &str = "ignore.default.for.nullables";
 const LABELS_OPTIONAL: &str = "optional.for.nullables";
@@ -92,12 +95,8 @@ impl Substitutions {
 
     /// The gap to [report](Self::report) if the transforms drop `record`, and it is a truncate event.
     pub(crate) fn gap_if_dropped(&self, record: &Record) -> Option<Gap> {
-        let event = Some(&record.value.value).filter(|_| self.drops_truncates)?;
-        event.get("op").filter(|op| op.as_str() == Some("t"))?;
-
-        let source = event.get("source")?;
-        let text = |name| source.get(name)?.as_str();
-        let table = format!("{}.{}", text("schema").or_else(|| text("db"))?, text("table")?);
+        let table = Some(record).filter(|_| self.drops_truncates).and_then(truncated_table)?;
+        let source = record.value.value.get("source")?;
         let cause = format!(
             "The table {table} was truncated, and ExtractNewRecordState has dropped the event, so \
              the destination keeps the rows."
@@ -106,13 +105,13 @@ impl Substitutions {
         // Only a sink's records have an offset, and only a source can write deletes.
         Some(match record.offset.zip(record.partition) {
             Some((offset, partition)) => {
-                Gap::new(GapSubject::Topic(record.topic.to_string()), "truncated", cause)
+                Gap::new(GapSubject::Topic(record.topic.to_string()), TRUNCATED, cause)
                     .at(format_args!("offset {offset} of {}-{partition}", record.topic))
                     .with_remedy("Delete the truncated rows from the destination.")
             }
             None => {
                 let time = source.get("ts_us").or_else(|| source.get("ts_ms"));
-                Gap::new(GapSubject::Table(table), "truncated", cause)
+                Gap::new(GapSubject::Table(table), TRUNCATED, cause)
                     .at(format_args!("source time {}", time.unwrap_or(&Value::Null)))
                     .with_remedy("If most of the table's rows are gone, its repair needs --force.")
                     .repaired_by(Repair::Verification)

@@ -40,6 +40,10 @@ pub struct ConnectorGap {
     pub is_repairable: bool,
     /// Why the last repair has failed.
     pub repair_error: Option<String>,
+    /// What the last repair has written.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(skip))]
+    pub repair_summary: Option<String>,
 }
 
 impl ConnectorGap {

@@ -76,7 +76,7 @@ settings! {
         logs_record_locations: bool = boolean("errors.log.include.messages").default(false)
             .display_name("Log Error Details");
         /// Whether each gap that the connector can repair is repaired without a request. A repair
-        /// reads tables again, which loads the database and repeats events.
+        /// reads tables again, which loads the database and can repeat events.
         repairs_gaps: bool = boolean("gaps.auto.repair").default(false)
             .display_name("Repair gaps automatically");
     }

@@ -12,12 +12,15 @@ use headwater_host::HttpError;
 use headwater_host::platform::gaps::{ConnectorGap, GapList, GapState};
 
 use super::{Parameters, Result, State, bad_request, connector_not_found, find, not_found};
+use crate::capture::Capture;
+use crate::config::ConnectorConfig;
 use crate::instance::Instance;
 use crate::worker::Worker;
 
 pub(super) async fn list(instance: State, Path(name): Path<String>) -> Result<Json<GapList>> {
     let (worker, _) = find(&instance, &name, connector_not_found).await?;
-    let gaps = current(&worker, &name).await?.into_iter().map(shown).collect();
+    let stored = current(&worker, &name).await?;
+    let gaps = stored.into_iter().map(|gap| shown(&worker, &name, gap)).collect();
     Ok(Json(GapList { gaps }))
 }
 
@@ -36,8 +39,13 @@ pub(super) async fn repair(
         )));
     }
 
+    // A request is also stored for a connector whose settings cannot be resolved at present.
+    let (_, stored) = find(&instance, &name, connector_not_found).await?;
+    let connector = ConnectorConfig::read(&worker.config, &stored.config);
+    let capture = connector.map(|it| Capture::of(&worker.config, &it)).unwrap_or_default();
+
     let is_forced = parameters.flag("force") == Some(true);
-    worker.gaps.request_repair(&name, gap, is_forced).await.map_err(unavailable)?;
+    worker.gaps.request_repair(&name, gap, capture, is_forced).await.map_err(unavailable)?;
     worker.load_local_gaps();
     Ok(StatusCode::ACCEPTED)
 }
@@ -83,12 +91,13 @@ async fn current(worker: &Worker, name: &str) -> Result<Vec<StoredGap>> {
 /// The open gaps for a connector's status; `None` until the worker has read the offsets topic.
 pub(super) fn open(worker: &Worker, name: &str) -> Option<Vec<ConnectorGap>> {
     let gaps = worker.gaps.of(name)?.into_iter();
-    Some(gaps.filter(|gap| gap.state.is_open()).map(shown).collect())
+    Some(gaps.filter(|gap| gap.state.is_open()).map(|gap| shown(worker, name, gap)).collect())
 }
 
-fn shown(stored: StoredGap) -> ConnectorGap {
+fn shown(worker: &Worker, connector: &str, stored: StoredGap) -> ConnectorGap {
     let gap = stored.gap;
     ConnectorGap {
+        repair_summary: worker.gaps.details(connector, &stored.id).summary,
         id: stored.id,
         state: match stored.state {
             gaps::GapState::Repairing => GapState::Repairing,

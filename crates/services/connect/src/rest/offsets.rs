@@ -132,9 +132,11 @@ async fn modify(
             .map(|()| true),
     };
 
-    // After a reset the connector starts over, so it may find its topics recreated.
+    // After a reset the connector starts over, so it may find its topics recreated, or read
+    // another database.
     if changes.is_none() && outcome.is_ok() {
         worker.offsets.forget_known_topics(name).await.map_err(server_error)?;
+        worker.offsets.forget_run_ids(name).await.map_err(server_error)?;
     }
 
     let verb = if changes.is_some() { "altered" } else { "reset" };

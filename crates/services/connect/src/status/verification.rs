@@ -1,6 +1,8 @@
 //! The state that a table verification shares with the connector task and the REST API: its report,
 //! and its request to pause the task.
 
+use std::collections::VecDeque;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use headwater_host::platform::verification::{Report, State};
@@ -13,7 +15,9 @@ use super::barrier::BarrierRequest;
 #[derive(Default)]
 pub(crate) struct VerificationSlot {
     report: Mutex<Option<watch::Receiver<Report>>>,
-    barrier: Mutex<Option<BarrierRequest>>,
+    /// A verification and the repair of a gap each wait for at most one barrier.
+    barriers: Mutex<VecDeque<BarrierRequest>>,
+    starts: AtomicU64,
 }
 
 impl VerificationSlot {
@@ -36,11 +40,22 @@ impl VerificationSlot {
     }
 
     pub(super) fn request_barrier(&self, request: BarrierRequest) {
-        *lock(&self.barrier) = Some(request);
+        let mut requests = lock(&self.barriers);
+        requests.retain(|earlier| !earlier.is_cancelled());
+        requests.push_back(request);
     }
 
     pub(crate) fn take_barrier_request(&self) -> Option<BarrierRequest> {
-        lock(&self.barrier).take()
+        lock(&self.barriers).pop_front()
+    }
+
+    pub(crate) fn note_start(&self) {
+        self.starts.fetch_add(1, Ordering::SeqCst);
+    }
+
+    /// How often the task has connected to its source system.
+    pub(crate) fn starts(&self) -> u64 {
+        self.starts.load(Ordering::SeqCst)
     }
 }
 

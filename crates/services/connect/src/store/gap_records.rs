@@ -10,6 +10,7 @@
 //! | `["",{"type":"gap-state","connector":NAME,"id":ID}]` | what was done about one revision | any worker |
 
 use std::collections::BTreeMap;
+use std::ops::Not;
 
 use headwater_client::shared::LogEntry;
 use headwater_connector_api::Fields;
@@ -50,7 +51,28 @@ struct Resolution {
     state: String,
     repair: String,
     repair_error: Option<String>,
-    is_forced: bool,
+    #[serde(flatten)]
+    details: RepairDetails,
+}
+
+/// What the worker stores about a gap's repair, beside what its task sees.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RepairDetails {
+    /// Whether the repair was requested with `force`.
+    pub is_forced: bool,
+    /// Whether the task's snapshot follows if the worker cannot repair the gap.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub may_snapshot: bool,
+    /// Whether any occurrence was acknowledged since the last successful repair. This field alone
+    /// also applies to later revisions.
+    #[serde(default, skip_serializing_if = "Not::not")]
+    pub was_acknowledged: bool,
+    /// When the worker's last pass began. The sinks had then passed the old records of moved keys.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub began_ms: Option<i64>,
+    /// What the repair has written.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub summary: Option<String>,
 }
 
 #[derive(Default)]
@@ -99,14 +121,24 @@ impl GapRecords {
         gaps
     }
 
-    /// Whether the gap's repair was requested with `force`.
-    pub(super) fn is_forced(&self, connector: &str, id: &str) -> bool {
+    pub(super) fn details(&self, connector: &str, id: &str) -> RepairDetails {
         let records = self.by_connector.get(connector).and_then(|gaps| gaps.get(id));
-        records.and_then(Records::current_resolution).is_some_and(|it| it.is_forced)
+        records.map(Records::details).unwrap_or_default()
     }
 }
 
 impl Records {
+    fn details(&self) -> RepairDetails {
+        let was_acknowledged =
+            self.resolution.as_ref().is_some_and(|it| match parse(&STATES, &it.state) {
+                GapState::Acknowledged => true,
+                GapState::Repaired => false,
+                _ => it.details.was_acknowledged,
+            });
+        let current = self.current_resolution().map(|it| it.details.clone());
+        RepairDetails { was_acknowledged, ..current.unwrap_or_default() }
+    }
+
     fn current_resolution(&self) -> Option<&Resolution> {
         let revision = self.occurrence.as_ref()?.revision;
         self.resolution.as_ref().filter(|it| it.revision == revision)
@@ -160,7 +192,7 @@ fn name<T: PartialEq>(table: &[(T, &str)], value: &T) -> String {
     table.iter().find(|row| row.0 == *value).unwrap_or(&table[0]).1.to_owned()
 }
 
-fn key(kind: &str, connector: &str, id: &str) -> String {
+pub(super) fn key(kind: &str, connector: &str, id: &str) -> String {
     let fields = Fields::new().with("type", kind).with("connector", connector).with("id", id);
     format!("[{},{fields}]", Value::from(NO_CONNECTOR))
 }
@@ -185,13 +217,17 @@ pub(super) fn occurrence_entry(connector: &str, stored: &StoredGap) -> LogEntry 
     json_entry(key(OCCURRENCE, connector, &stored.id), &json!(occurrence))
 }
 
-pub(super) fn resolution_entry(connector: &str, stored: &StoredGap, is_forced: bool) -> LogEntry {
+pub(super) fn resolution_entry(
+    connector: &str,
+    stored: &StoredGap,
+    details: RepairDetails,
+) -> LogEntry {
     let resolution = Resolution {
         revision: stored.revision,
         state: name(&STATES, &stored.state),
         repair: name(&REPAIRS, &stored.gap.repair),
         repair_error: stored.repair_error.clone(),
-        is_forced,
+        details,
     };
     json_entry(key(RESOLUTION, connector, &stored.id), &json!(resolution))
 }
@@ -228,15 +264,33 @@ mod tests {
         assert_eq!(stored.gap.subject, GapSubject::Table("orders".into()));
         assert_eq!((stored.state, stored.gap.repair), (GapState::Repairing, Repair::Task));
         assert_eq!((stored.gap.details.integer("oid"), &stored.id), (Some(7), &stored.gap.id()));
-        assert!(records.is_forced("shop", &stored.id));
+        let details = records.details("shop", &stored.id);
+        assert_eq!(details, RepairDetails { is_forced: true, ..RepairDetails::default() });
 
         let value = |entry: &LogEntry| {
             serde_json::from_slice::<Value>(entry.value.as_deref().expect("a value")).ok()
         };
-        let written = [occurrence_entry("shop", stored), resolution_entry("shop", stored, true)];
+        let written = [occurrence_entry("shop", stored), resolution_entry("shop", stored, details)];
         for (written, expected) in written.iter().zip(&entries) {
             assert_eq!((&written.key, value(written)), (&expected.key, value(expected)));
         }
+    }
+
+    #[test]
+    fn the_details_of_a_repair_are_read() {
+        let (_, mut records) = fixture();
+        let line = include_str!("../../testdata/gap-repair-details.tsv");
+        let (key, value) = line.split_once('\t').expect("a key and a value");
+        apply(&mut records, &LogEntry::put(key, value));
+
+        let expected = RepairDetails {
+            is_forced: false,
+            may_snapshot: true,
+            was_acknowledged: true,
+            began_ms: Some(1_798_000_070_000),
+            summary: Some("The repair wrote no event.".to_owned()),
+        };
+        assert_eq!(records.details("shop", "7ab994552831"), expected);
     }
 
     #[test]
@@ -248,8 +302,9 @@ mod tests {
         earlier.state = GapState::Acknowledged;
 
         apply(&mut records, &occurrence_entry("shop", &newer));
-        apply(&mut records, &resolution_entry("shop", &earlier, false));
+        apply(&mut records, &resolution_entry("shop", &earlier, RepairDetails::default()));
         assert_eq!(records.of("shop")[0].state, GapState::Open);
+        assert!(records.details("shop", &newer.id).was_acknowledged);
 
         deletions("shop", &newer.id).iter().for_each(|entry| apply(&mut records, entry));
         assert!(records.of("shop").is_empty());

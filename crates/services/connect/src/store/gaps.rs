@@ -6,9 +6,11 @@ use std::time::Duration;
 
 use headwater_connect_data::Result;
 use headwater_connector_api::gaps::{GapState, MAX_GAPS, Repair, RepairOutcome, StoredGap};
+use headwater_connector_api::tables::{ALTERED, UNREAD_ROWS};
 
-use super::gap_records::{deletions, occurrence_entry, resolution_entry};
+use super::gap_records::{RepairDetails, deletions, occurrence_entry, resolution_entry};
 use super::offsets::OffsetStore;
+use crate::capture::Capture;
 use crate::clients::connect_error;
 
 const OPEN_RETRY_INTERVAL: Duration = Duration::from_secs(2);
@@ -35,9 +37,9 @@ impl GapStore {
         self.read(connector, |gaps| gaps)
     }
 
-    pub(crate) fn is_forced(&self, connector: &str, id: &str) -> bool {
+    pub(crate) fn details(&self, connector: &str, id: &str) -> RepairDetails {
         let table = self.0.table_if_open();
-        table.is_some_and(|table| table.read(|state| state.gaps.is_forced(connector, id)))
+        table.map(|table| table.read(|state| state.gaps.details(connector, id))).unwrap_or_default()
     }
 
     /// Waits until the gaps of any connector differ from those of version `known`, and returns the
@@ -71,38 +73,80 @@ impl GapStore {
         &self,
         connector: &str,
         mut gap: StoredGap,
+        capture: Capture,
         is_forced: bool,
     ) -> Result<()> {
-        (gap.state, gap.repair_error) = (GapState::Repairing, None);
-        self.resolve(connector, &gap, is_forced).await
+        let details = self.begin_repair(connector, &mut gap, capture);
+        self.resolve(connector, &gap, RepairDetails { is_forced, ..details }).await
     }
 
-    /// Requests the repair of each open gap that can be repaired, unless a repair of its latest
-    /// occurrence has already failed.
-    pub(crate) async fn request_untried_repairs(&self, connector: &str) -> Result<()> {
+    /// The open gaps that can be repaired, unless a repair of their latest occurrence has failed.
+    pub(crate) fn untried(&self, connector: &str) -> Vec<StoredGap> {
         let mut gaps = self.of(connector).unwrap_or_default();
         gaps.retain(|it| {
             it.state == GapState::Open
                 && it.gap.repair != Repair::Manual
                 && it.repair_error.is_none()
         });
-        gaps.iter_mut().for_each(|gap| gap.state = GapState::Repairing);
+        gaps
+    }
 
-        let entries = gaps.iter().map(|gap| resolution_entry(connector, gap, false));
-        self.0.write_entries(entries.collect()).await
+    pub(crate) async fn request_automatic_repairs(
+        &self,
+        connector: &str,
+        mut gaps: Vec<StoredGap>,
+        capture: Capture,
+    ) -> Result<()> {
+        gaps.retain(|it| !(capture.omits_existing_rows && it.gap.kind == UNREAD_ROWS));
+
+        let entries = gaps.iter_mut().map(|gap| {
+            let details = self.begin_repair(connector, gap, capture);
+            resolution_entry(connector, gap, details)
+        });
+        let entries = Vec::from_iter(entries);
+        self.0.write_entries(entries).await
+    }
+
+    /// Marks a gap as requested, and chooses what repairs it. The worker takes an altered table over
+    /// from the task if a snapshot would repeat rows needlessly, or would publish omitted ones.
+    fn begin_repair(
+        &self,
+        connector: &str,
+        gap: &mut StoredGap,
+        capture: Capture,
+    ) -> RepairDetails {
+        (gap.state, gap.repair_error) = (GapState::Repairing, None);
+        let was_acknowledged = self.details(connector, &gap.id).was_acknowledged;
+        let mut details = RepairDetails { was_acknowledged, ..RepairDetails::default() };
+
+        if gap.gap.kind == ALTERED && (capture.has_update_events || capture.omits_existing_rows) {
+            gap.gap.repair = Repair::Verification;
+            details.may_snapshot = !capture.omits_existing_rows;
+        }
+        details
     }
 
     pub(crate) async fn acknowledge(&self, connector: &str, mut gap: StoredGap) -> Result<()> {
         gap.state = GapState::Acknowledged;
-        self.resolve(connector, &gap, false).await
+        self.resolve(connector, &gap, self.details(connector, &gap.id)).await
     }
 
     /// Stores the outcome of a repair, unless the gap has occurred again since `revision`.
     pub(crate) async fn finish_repair(
         &self,
         connector: &str,
-        (id, revision): (&str, i64),
+        revision: (&str, i64),
         outcome: &RepairOutcome,
+    ) -> Result<()> {
+        self.update(connector, revision, |gap, _| gap.finish_repair(outcome)).await
+    }
+
+    /// Changes what was done about a gap, unless it has occurred again since `revision`.
+    pub(crate) async fn update(
+        &self,
+        connector: &str,
+        (id, revision): (&str, i64),
+        change: impl FnOnce(&mut StoredGap, &mut RepairDetails),
     ) -> Result<()> {
         self.refresh().await?;
         let mut gaps = self.of(connector).unwrap_or_default().into_iter();
@@ -110,12 +154,18 @@ impl GapStore {
             return Ok(());
         };
 
-        gap.finish_repair(outcome);
-        self.resolve(connector, &gap, self.is_forced(connector, id)).await
+        let mut details = self.details(connector, id);
+        change(&mut gap, &mut details);
+        self.resolve(connector, &gap, details).await
     }
 
-    async fn resolve(&self, connector: &str, gap: &StoredGap, is_forced: bool) -> Result<()> {
-        self.0.write_entries(vec![resolution_entry(connector, gap, is_forced)]).await?;
+    async fn resolve(
+        &self,
+        connector: &str,
+        gap: &StoredGap,
+        details: RepairDetails,
+    ) -> Result<()> {
+        self.0.write_entries(vec![resolution_entry(connector, gap, details)]).await?;
         tracing::info!(
             connector, gap = gap.id, state = ?gap.state, error = gap.repair_error,
             "the state of a gap has changed"

@@ -6,6 +6,7 @@ mod gap_records;
 pub(crate) mod gaps;
 mod offset_file;
 pub(crate) mod offsets;
+mod run_ids;
 pub(crate) mod startup;
 pub(crate) mod statuses;
 pub(crate) mod topic_ids;

@@ -1,7 +1,7 @@
 //! Stores the offsets of source connectors. Each key is the JSON array `["CONNECTOR",PARTITION]`,
 //! and its value is that source partition's offset.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -12,6 +12,7 @@ use serde_json::Value;
 use tokio::sync::{Mutex, OnceCell};
 
 use super::gap_records::{GapRecords, NO_CONNECTOR};
+use super::run_ids::{self, RunIds};
 use super::topic_ids::{self, KnownTopic, TopicIds};
 use super::{State, Table, offset_file};
 use crate::clients::connect_error;
@@ -30,6 +31,7 @@ pub(crate) struct Offsets {
     sources: BTreeMap<String, BTreeMap<String, StoredOffset>>,
     pub(super) gaps: GapRecords,
     topic_ids: TopicIds,
+    run_ids: RunIds,
 }
 
 impl State for Offsets {
@@ -39,6 +41,7 @@ impl State for Offsets {
         if connector == NO_CONNECTOR {
             return match partition.text("type") {
                 Some(topic_ids::RECORD_TYPE) => self.topic_ids.apply(&partition, value),
+                Some(run_ids::RECORD_TYPE) => self.run_ids.apply(&partition, value),
                 _ => self.gaps.apply(&partition, value),
             };
         }
@@ -158,6 +161,21 @@ impl OffsetStore {
         let known = self.known_topics(connector).await?;
         let entries = known.keys().map(|name| topic_ids::entry(connector, name, None));
         self.write_entries(entries.collect()).await
+    }
+
+    /// The run ids of a connector's change events since its offsets were last reset.
+    pub(crate) async fn run_ids(&self, connector: &str) -> Result<BTreeSet<String>> {
+        Ok(self.table().await?.read(|state| state.run_ids.of(connector)))
+    }
+
+    pub(crate) async fn add_run_id(&self, connector: &str, id: &str) -> Result<()> {
+        let entries = self.table().await?.read(|state| state.run_ids.additions(connector, id));
+        self.write_entries(entries).await
+    }
+
+    pub(crate) async fn forget_run_ids(&self, connector: &str) -> Result<()> {
+        let entries = self.table().await?.read(|state| state.run_ids.deletions(connector, 0));
+        self.write_entries(entries).await
     }
 
     /// Writes records, and waits until they are durable and applied.

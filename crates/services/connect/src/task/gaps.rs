@@ -4,13 +4,20 @@
 use headwater_client::ConsumedRecord;
 use headwater_connect_data::Result;
 use headwater_connector_api::gaps::{FinishedRepair, Gap, GapLedger, GapSubject, RepairOutcome};
+use headwater_connector_api::tables::ALTERED;
 use headwater_connector_api::{Plugin, now_us};
 
 use super::Attempt;
+use crate::capture::Capture;
 
 impl Attempt<'_> {
     fn ledger(&self) -> &GapLedger {
         self.task.status.context.gap_ledger()
+    }
+
+    /// Whether the connector is a source that captures tables.
+    pub(super) fn has_tables(&self) -> bool {
+        matches!(self.connector.plugin, Plugin::Source(source) if source.tables().is_some())
     }
 
     /// Gives the task the stored gaps and repair requests, before its connector starts.
@@ -41,7 +48,7 @@ impl Attempt<'_> {
     /// topic has that record, and its count ends with the task. The repair is not automatic, because
     /// it would fail for the same cause as the record.
     pub(super) fn report_skipped_change(&self) {
-        if !matches!(self.connector.plugin, Plugin::Source(source) if source.tables().is_some()) {
+        if !self.has_tables() {
             return;
         }
 
@@ -106,7 +113,22 @@ impl Attempt<'_> {
                 (outcome, None) => outcome.clone(),
             };
             let gaps = &self.task.worker.gaps;
-            gaps.finish_repair(self.connector.name(), (id, *revision), &outcome).await?;
+            let stored = gaps.update(self.connector.name(), (id, *revision), |gap, details| {
+                gap.finish_repair(&outcome);
+                if outcome == RepairOutcome::Repaired
+                    && gap.gap.kind == ALTERED
+                    && self.has_tables()
+                {
+                    let summary = format!(
+                        "A repair has repeated the rows of {} as read events, which a consumer \
+                         that adds and subtracts counts twice.",
+                        gap.gap.subject.name()
+                    );
+                    self.task.status.context.warn(summary.as_str());
+                    details.summary = Some(summary);
+                }
+            });
+            stored.await?;
         }
 
         self.ledger().forget_finished(repairs);
@@ -118,6 +140,13 @@ impl Attempt<'_> {
         if !self.connector.common.repairs_gaps {
             return Ok(());
         }
-        self.task.worker.gaps.request_untried_repairs(self.connector.name()).await
+
+        let (worker, name) = (&self.task.worker, self.connector.name());
+        let gaps = worker.gaps.untried(name);
+        if gaps.is_empty() {
+            return Ok(());
+        }
+        let capture = Capture::of(&worker.config, self.connector);
+        worker.gaps.request_automatic_repairs(name, gaps, capture).await
     }
 }

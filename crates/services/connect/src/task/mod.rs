@@ -7,6 +7,7 @@
 //! | `sink/` | consumes for a sink, commits what is durable, and writes dead letters |
 //! | `gaps.rs` | stores the task's gaps and the outcomes of their repairs |
 //! | `recreated_topics.rs` | reports a gap if a topic of the task gets a new id |
+//! | `table_topics.rs` | the gaps that the topics of captured tables cause by their earlier records or their compaction |
 //! | `signals.rs` | reads a source's signal topic |
 //! | `verification/` | compares a connector's tables with its topics, and repairs a source's topics |
 //! | `topic_creation.rs` | `topic.creation.*` |
@@ -17,6 +18,7 @@ mod recreated_topics;
 mod signals;
 mod sink;
 mod source;
+mod table_topics;
 mod topic_creation;
 pub(crate) mod verification;
 mod writer;
@@ -24,6 +26,7 @@ mod writer;
 use std::sync::Arc;
 use std::time::Duration;
 
+use headwater_client::shared::SharedAdmin;
 use headwater_connect_data::transforms::TransformChain;
 use headwater_connect_data::{ConnectError, ErrorTolerance, Properties, Result};
 use headwater_connector_api::Plugin;
@@ -31,6 +34,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 use tracing::Instrument as _;
 
+use crate::clients::{ClientSettings, connect_error};
 use crate::config::ConnectorConfig;
 use crate::pipeline::StageError;
 use crate::retry::Backoff;
@@ -239,6 +243,23 @@ impl Attempt<'_> {
             Command::Stop => {}
         }
         command
+    }
+
+    /// An admin client with the brokers and credentials by which the task reaches its topics.
+    fn topic_admin(&self) -> Result<SharedAdmin> {
+        let worker = &self.task.worker;
+        let is_source = matches!(self.connector.plugin, Plugin::Source(_));
+        let role = if is_source { "producer" } else { "consumer" };
+        let ClientSettings { base, overrides } =
+            ClientSettings::new(&worker.base, &worker.config, self.connector, role)?
+                .connection_only();
+
+        base.admin()
+            .thread(&worker.task_thread)
+            .client_id(&format!("connector-topics-{}", self.task.id))
+            .set_all(&overrides)
+            .build()
+            .map_err(connect_error)
     }
 
     fn is_tolerant(&self) -> bool {

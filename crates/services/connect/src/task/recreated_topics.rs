@@ -23,8 +23,9 @@ use tokio::time::{sleep, timeout};
 use tracing::Instrument as _;
 
 use super::Attempt;
-use crate::clients::{ClientSettings, connect_error};
+use crate::clients::connect_error;
 use crate::converters::{self, Part};
+use crate::gap_kinds::TOPIC_RECREATED;
 use crate::settings::Mode;
 use crate::store::topic_ids::KnownTopic;
 use crate::worker::Worker;
@@ -66,21 +67,11 @@ impl TopicWatch {
         }
 
         let plugin = attempt.connector.plugin;
-        let role = if matches!(plugin, Plugin::Source(_)) { "producer" } else { "consumer" };
-        let ClientSettings { base, overrides } =
-            ClientSettings::new(&worker.base, &worker.config, attempt.connector, role)?
-                .connection_only();
-        let admin = base
-            .admin()
-            .thread(&worker.task_thread)
-            .client_id(&format!("connector-topics-{}", attempt.task.id))
-            .set_all(&overrides);
-
         let keys = converters::create(&worker.config, attempt.connector.properties(), Part::Key)?;
         let checker = Checker {
             key_format: keys.format(),
             worker: Arc::clone(worker),
-            admin: admin.build().map_err(connect_error)?,
+            admin: attempt.topic_admin()?,
             context: attempt.task.status.context.clone(),
             plugin,
             used: BTreeMap::new(),
@@ -141,7 +132,7 @@ pub(super) fn report(context: &Context, plugin: Plugin, topic: &str, new_id: Uui
     };
 
     let cause = format!("The topic {topic} was recreated. {consequence}");
-    let gap = Gap::new(GapSubject::Topic(topic.to_owned()), "topic-recreated", cause)
+    let gap = Gap::new(GapSubject::Topic(topic.to_owned()), TOPIC_RECREATED, cause)
         .at(format_args!("topic id {new_id}"))
         .with_remedy(remedy)
         .repaired_by(repair);

@@ -15,7 +15,8 @@ use super::recreated_topics::TopicWatch;
 use super::signals::Signals;
 use super::topic_creation::TopicCreation;
 use super::writer::{Batch, Event, Writer};
-use super::{Attempt, Command, stop_in_time, stop_requested};
+use super::{Attempt, Command, stop_in_time, stop_requested, table_topics};
+use crate::capture::{run_id, truncated_table};
 use crate::clients::connect_error;
 use crate::encoded::{EncodedRecord, EncodedRecords};
 use crate::pipeline::{Pipeline, StageError};
@@ -55,14 +56,24 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
         // Offsets are read after fencing, so that no earlier task can still commit any.
         let stored = offsets.read().await?;
         attempt.load_gaps().await?;
+        let is_first_start = stored.iter().all(|(_, offset)| offset.is_none());
+        let earlier_records = match connector.tables().filter(|_| is_first_start) {
+            Some(tables) => table_topics::earlier_records(attempt, tables).await?,
+            None => None,
+        };
+
         let source =
             connector.start(&attempt.properties, &stored, task.status.context.clone()).await?;
+        if let Some(gap) = earlier_records.filter(|_| source.has_started_at_end_of_log()) {
+            task.status.context.report_gap(gap);
+        }
         Ok::<_, ConnectError>((offsets, writer, source))
     };
 
     let Some(started) = task.unless_stopped(start).await else { return Ok(()) };
     let (offsets, mut writer, mut source) = started?;
     writer.set_observer(source.write_observer());
+    task.status.verification.note_start();
     attempt.note_start();
 
     let topic_watch = TopicWatch::start(attempt)?;
@@ -76,6 +87,7 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
         writer,
         offsets,
         has_records: false,
+        has_stored_run_id: false,
         record_bytes: 0,
         signals: None,
         barrier: None,
@@ -153,6 +165,7 @@ struct Running<'a, 'b> {
     offsets: Arc<ConnectorOffsets>,
     /// Whether the source task has polled any record since it was last started or retried.
     has_records: bool,
+    has_stored_run_id: bool,
     /// The average encoded size of the last batch's records.
     record_bytes: usize,
     signals: Option<Signals>,
@@ -199,6 +212,7 @@ impl Running<'_, '_> {
                 self.attempt.note_idle();
             }
 
+            self.store_run_id(&batch).await?;
             self.process(batch).await?;
             match is_idle && started.elapsed() < MIN_IDLE {
                 true => sleep(MIN_IDLE).await,
@@ -223,7 +237,9 @@ impl Running<'_, '_> {
     /// writes any records that the verification supplies to repair differences.
     async fn serve_barrier(&mut self) -> Result<()> {
         let task = self.attempt.task;
-        if let Some(request) = task.status.verification.take_barrier_request() {
+        if self.barrier.is_none()
+            && let Some(request) = task.status.verification.take_barrier_request()
+        {
             let position = self.source.task.end_position().await;
             self.barrier = self.source.note(position)?.map(|position| (request, position));
         }
@@ -254,6 +270,19 @@ impl Running<'_, '_> {
         Ok(())
     }
 
+    /// Stores the run id of the task's change events before the first of them is written.
+    async fn store_run_id(&mut self, batch: &SourceBatch) -> Result<()> {
+        if !self.has_stored_run_id
+            && self.attempt.has_tables()
+            && let Some(id) = batch.records.iter().find_map(run_id)
+        {
+            let task = self.attempt.task;
+            self.source.wait(task.worker.offsets.add_run_id(&task.id.connector, id)).await??;
+            self.has_stored_run_id = true;
+        }
+        Ok(())
+    }
+
     async fn process(&mut self, batch: SourceBatch) -> Result<()> {
         let SourceBatch { records, offsets, boundary, confirm } = batch;
         // Take the repairs first, so that the gaps of all of them are stored.
@@ -268,10 +297,17 @@ impl Running<'_, '_> {
         encoded.bytes.reserve(expected_bytes.min(MAX_RESERVED_BYTES));
 
         let is_idle = records.is_empty() && offsets.is_empty() && !confirm;
+        let has_tables = self.attempt.has_tables();
         for (index, record) in records.into_iter().enumerate() {
             let topic = Arc::clone(&record.topic);
+            let may_truncate = has_tables && record.key.value.is_null();
+            let truncated = may_truncate.then(|| truncated_table(&record)).flatten();
             match self.pipeline.encode(index, record, &mut encoded).await {
-                Ok(()) => {}
+                Ok(()) => {
+                    if let Some(table) = truncated {
+                        self.withdraw_refused_truncate(table, index, &mut encoded).await?;
+                    }
+                }
                 Err(failure) if !failure.is_fault_of_record() => return Err(failure.error),
                 Err(failure) if confirm => {
                     failures.push(RecordFailure { index, message: failure.error.to_string() })
@@ -299,6 +335,27 @@ impl Running<'_, '_> {
         let Some(failure) = failures.first() else { return Ok(()) };
         self.source.wait(self.attempt.store_repairs(&repairs, Some(&failure.message))).await??;
         self.source.rejected(&failures).await
+    }
+
+    /// Replaces the truncate event that was encoded last with a gap if its topic is compacted,
+    /// because the brokers would refuse a record without a key.
+    async fn withdraw_refused_truncate(
+        &mut self,
+        table: String,
+        index: usize,
+        encoded: &mut EncodedRecords,
+    ) -> Result<()> {
+        let event = encoded.records.last().filter(|it| it.index == index && it.key.is_none());
+        let Some(EncodedRecord { topic, .. }) = event else { return Ok(()) };
+
+        let stored = self.source.wait(table_topics::cleanup_policy(self.attempt, topic)).await??;
+        let policy = stored.or_else(|| self.topics.setting(topic, table_topics::CLEANUP_POLICY));
+        if policy.is_some_and(|policy| policy.contains("compact")) {
+            let gap = table_topics::unsent_truncate(table, topic);
+            self.attempt.task.status.context.report_gap(gap);
+            encoded.records.pop();
+        }
+        Ok(())
     }
 
     /// Passes a batch to the producer. If `confirm` is set, waits for the outcome and returns the

@@ -30,6 +30,12 @@ impl TopicCreation {
         self.admin.is_some() && !self.existing.contains(topic)
     }
 
+    /// The value of a setting with which the task creates this topic.
+    pub(super) fn setting(&self, topic: &str, name: &str) -> Option<String> {
+        let (default, groups) = self.groups.split_last().filter(|_| self.admin.is_some())?;
+        new_topic(groups, default, topic).configs.into_iter().find(|(key, _)| key == name)?.1
+    }
+
     pub(super) async fn create(&mut self, topic: &str) -> Result<()> {
         if let Some(admin) = &self.admin
             && let Some((default, groups)) = self.groups.split_last()

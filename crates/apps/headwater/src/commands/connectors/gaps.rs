@@ -43,6 +43,11 @@ pub(super) fn repair(
     if !is_running && gaps.iter().any(|gap| gap.state == GapState::Repairing) {
         lines += "The connector is not running. The repair continues when it runs again.\n";
     }
+
+    // The summaries go to stderr, so that piped output keeps one line for each repaired gap.
+    for summary in gaps.iter().filter_map(|gap| gap.repair_summary.as_deref()) {
+        eprintln!("{}", printable(summary));
+    }
     worker.format.print(&lines, &json!({"name": name, "gaps": gaps}))?;
     Ok(gaps.iter().all(|gap| !gap.is_open() || !waits && gap.state == GapState::Repairing))
 }

@@ -12,12 +12,9 @@ use tokio::sync::watch;
 
 use super::digest::digest;
 use super::results::{Findings, Results};
-use super::sorter::Runs;
-use super::verdict::{Columns, Destination, KeyState, Omission, RecordPosition};
-
-/// The maximum size of an in-memory buffer of the external sort. A full buffer is sorted and written
-/// to disk as one run.
-const RUN_BYTES: usize = 8 << 20;
+use super::sorter::{Sorter, on_disk};
+use super::spool::Spooled;
+use super::verdict::{Columns, Destination, KeyState, Omission, RecordPosition, Verdict};
 
 /// The digests of a table row or a topic record. Destination and column names are indexes into
 /// [`Comparison::names`].
@@ -31,41 +28,48 @@ struct Entry {
     columns: Option<Columns>,
     /// For a record with a former key, the present key of its row.
     successor: Option<String>,
+    /// See [`KeyState::spooled`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    spooled: Option<Spooled>,
+}
+
+/// Sees the verdict of each key. It runs on a thread that may block.
+pub(super) trait KeyVisitor: Send + 'static {
+    fn visit(
+        &mut self,
+        destination: &str,
+        key: &str,
+        state: &KeyState,
+        verdict: &Verdict,
+    ) -> io::Result<()>;
+}
+
+impl KeyVisitor for () {
+    fn visit(&mut self, _: &str, _: &str, _: &KeyState, _: &Verdict) -> io::Result<()> {
+        Ok(())
+    }
 }
 
 #[derive(Default)]
-struct Entries {
-    buffer: Vec<Entry>,
-    bytes: usize,
-    runs: Runs,
-}
+struct Entries(Sorter<Entry>);
 
 impl Entries {
     /// Adds an entry, and returns whether the buffer is full.
     fn push(&mut self, entry: Entry) -> bool {
         let columns = entry.columns.as_deref().map_or(0, size_of_val);
         let keys = entry.key.capacity() + entry.successor.as_ref().map_or(0, String::capacity);
-        self.bytes += size_of::<Entry>() + keys + columns;
-        self.buffer.push(entry);
-        self.bytes >= RUN_BYTES
-    }
-
-    fn spill(&mut self) -> io::Result<()> {
-        self.bytes = 0;
-        self.runs.add(mem::take(&mut self.buffer))
+        self.0.push(entry, keys + columns)
     }
 
     /// Calls `visit` with the last entry and the state of each key. Records that a truncate event
     /// has removed are left out.
     fn for_each_key(
-        mut self,
+        self,
         truncations: &HashMap<usize, RecordPosition>,
         report: &watch::Sender<Report>,
         mut visit: impl FnMut(Entry, KeyState) -> io::Result<()>,
     ) -> io::Result<()> {
-        self.spill()?;
-        let mut entries =
-            self.runs.merge::<Entry>()?.take_while(|_| !report.is_closed()).peekable();
+        let mut entries = self.0.sorted()?.take_while(|_| !report.is_closed()).peekable();
         let mut state = KeyState::default();
 
         while let Some(mut entry) = entries.next().transpose()? {
@@ -74,6 +78,7 @@ impl Entries {
                 .is_some_and(|(it, truncation)| !it.is_recent && it.is_before(*truncation))
             {
                 state.add(entry.position, entry.columns.take());
+                state.spooled = state.spooled.or(entry.spooled);
             }
 
             let is_same =
@@ -109,7 +114,15 @@ impl Comparison {
     }
 
     pub(super) async fn add_row(&mut self, row: TableRow) -> Result<()> {
-        let entry = self.entry(row, None, true);
+        self.add_spooled_row(row, None).await
+    }
+
+    pub(super) async fn add_spooled_row(
+        &mut self,
+        row: TableRow,
+        spooled: Option<Spooled>,
+    ) -> Result<()> {
+        let entry = Entry { spooled, ..self.entry(row, None, true) };
         push(&mut self.entries, entry).await
     }
 
@@ -149,13 +162,22 @@ impl Comparison {
         destination: Destination,
         report: &watch::Sender<Report>,
     ) -> Result<Findings> {
+        Ok(self.finish_with(destination, report, ()).await?.0)
+    }
+
+    pub(super) async fn finish_with<V: KeyVisitor>(
+        self,
+        destination: Destination,
+        report: &watch::Sender<Report>,
+        mut visitor: V,
+    ) -> Result<(Findings, V)> {
         report.send_modify(|report| report.step = "comparing".to_owned());
         let report = report.clone();
         let Self { names, mut entries, former_entries, truncations, absences, .. } = self;
         let (invalid_records, passed_ms) = (self.invalid_records, self.passed_ms);
 
         on_disk(move || {
-            let mut results = Results::new(names);
+            let mut results = Results::new(names.clone());
 
             // A row that its former key still has counts as a record of its present key.
             former_entries.for_each_key(&truncations, &report, |last, mut state| {
@@ -167,7 +189,7 @@ impl Comparison {
                     (Some((position, row)), Some(key)) => {
                         let (position, columns) = (Some(position), Some(Vec::from_iter(row)));
                         if entries.push(Entry { key, position, columns, successor: None, ..last }) {
-                            entries.spill()?;
+                            entries.0.spill()?;
                         }
                     }
                 }
@@ -178,6 +200,7 @@ impl Comparison {
                 state.passed_ms = passed_ms;
                 let absence = |column| absences.get(&(last.destination, column)).copied();
                 let verdict = state.verdict(destination, |it| absence(it).unwrap_or(Absence::Null));
+                visitor.visit(&names[last.destination], &last.key, &state, &verdict)?;
                 results.add(last.destination, last.key, state, verdict);
                 Ok(())
             })?;
@@ -192,7 +215,7 @@ impl Comparison {
                 }
                 findings = results.publish(report);
             });
-            Ok(findings)
+            Ok((findings, visitor))
         })
         .await
     }
@@ -219,7 +242,7 @@ impl Comparison {
         let columns = row.columns.iter().map(|(name, value)| (self.index(name), digest(value)));
         let columns = exists.then(|| columns.collect());
         let destination = self.index(&row.table);
-        Entry { destination, key: row.key, position, columns, successor: None }
+        Entry { destination, key: row.key, position, columns, successor: None, spooled: None }
     }
 
     fn index(&mut self, name: &Arc<str>) -> usize {
@@ -233,26 +256,13 @@ impl Comparison {
 async fn push(entries: &mut Entries, entry: Entry) -> Result<()> {
     if entries.push(entry) {
         let mut full = mem::take(entries);
-        *entries = on_disk(move || full.spill().map(|()| full)).await?;
+        *entries = on_disk(move || full.0.spill().map(|()| full)).await?;
     }
     Ok(())
 }
 
 pub(super) fn truncated(name: &str) -> ConnectError {
     ConnectError::retriable(format!("{name} was truncated during the verification. Try again."))
-}
-
-async fn on_disk<T: Send + 'static>(
-    work: impl FnOnce() -> io::Result<T> + Send + 'static,
-) -> Result<T> {
-    let outcome = tokio::task::spawn_blocking(work).await.unwrap_or_else(|error| Err(error.into()));
-    outcome.map_err(|error| {
-        ConnectError::fatal(format!(
-            "Cannot sort in {} (see TMPDIR): {error}",
-            std::env::temp_dir().display()
-        ))
-        .with_source(error)
-    })
 }
 
 #[cfg(test)]

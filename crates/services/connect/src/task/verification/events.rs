@@ -16,6 +16,7 @@ use super::Job;
 use super::digest::{bytes_digest, is_preserved};
 use super::keys::{has_other_columns, key_text, present_key};
 use super::verdict::Writer;
+use crate::capture::RUN_HEADER;
 use crate::pipeline::{Pipeline, ReadBack};
 
 /// The field paths at which a change event has the table row: in a CloudEvent, in a Debezium
@@ -23,7 +24,6 @@ use crate::pipeline::{Pipeline, ReadBack};
 const ROW_PATHS: [&[&str]; 3] = [&["data", "after"], &["after"], &[]];
 
 const PREFIX_HEADER: &str = "__debezium.context.connectorLogicalName";
-const RUN_HEADER: &str = "__debezium.context.runId";
 
 #[derive(Default)]
 pub(super) struct Topic {
@@ -100,6 +100,8 @@ pub(super) struct Consumed {
     pub effect: Effect,
     pub writer: Writer,
     pub key_form: KeyForm,
+    /// The row of a write, as the converter has read it; otherwise null.
+    pub received: Value,
 }
 
 pub(super) enum KeyForm {
@@ -116,12 +118,16 @@ pub(super) struct Scanned {
     pub row: TableRow,
     /// Whether the row's event arrives with these values.
     pub is_writable: bool,
+    /// The row of the event, as the converter reads it back.
+    pub received: Value,
 }
+
+pub(super) type Topics = BTreeMap<Arc<str>, Topic>;
 
 pub(super) struct Events {
     pub pipeline: Pipeline,
     /// The topics that can be compared with their tables.
-    pub topics: BTreeMap<Arc<str>, Topic>,
+    pub topics: Topics,
     prefix: String,
 }
 
@@ -226,6 +232,7 @@ impl Events {
             effect: Effect::Invalid,
             writer: Writer::Unknown,
             key_form: KeyForm::Present,
+            received: Value::Null,
         };
         let Some(record) = unless_invalid(self.pipeline.read(consumed).await)? else {
             return Ok(invalid);
@@ -241,14 +248,31 @@ impl Events {
             }
             _ => KeyForm::Present,
         };
-        Ok(Consumed { effect, writer: topic.writer(&record, consumed, &self.prefix), key_form })
+        let writer = topic.writer(&record, consumed, &self.prefix);
+        Ok(Consumed { effect, writer, key_form, received: row.cloned().unwrap_or_default() })
     }
 
     /// Passes a connector's change event through the transforms and converters, and returns its
     /// effect on the database table's row.
-    pub(super) async fn of_event(&mut self, event: Record) -> Result<Effect> {
+    async fn of_event(&mut self, event: Record) -> Result<Effect> {
         let read = self.pipeline.read_back(event).await?;
         read.map_or(Ok(Effect::None), |it| self.effect(&it.received))
+    }
+
+    /// Whether these change events, after the connector's transforms and converters, delete the row
+    /// with `key` and have no other effect.
+    pub(super) async fn deletes(&mut self, events: &[Record], key: &str) -> Result<bool> {
+        let mut is_deleted = false;
+        for event in events {
+            match unless_invalid(self.of_event(event.clone()).await)? {
+                Some(Effect::Delete(row)) if row.key == key && row.table == event.topic => {
+                    is_deleted = true
+                }
+                Some(Effect::None) => {}
+                _ => return Ok(false),
+            }
+        }
+        Ok(is_deleted)
     }
 
     /// Converts the change event of a scanned table row into a row for comparison. Fails if the
@@ -283,7 +307,9 @@ impl Events {
                 topic.changed_columns.insert(Arc::clone(name));
             }
         }
-        Ok(Scanned { row, is_writable })
+
+        let received = row_at(&received, topic.path).cloned().unwrap_or_default();
+        Ok(Scanned { row, is_writable, received })
     }
 
     fn effect(&self, record: &Record) -> Result<Effect> {
@@ -364,7 +390,7 @@ fn key_name(record: &Record) -> Option<&str> {
 }
 
 /// Converts an error caused by a record's data to `Ok(None)`, and passes other errors on.
-pub(crate) fn unless_invalid<T>(outcome: Result<T>) -> Result<Option<T>> {
+pub(super) fn unless_invalid<T>(outcome: Result<T>) -> Result<Option<T>> {
     match outcome {
         Err(error) if error.kind() == ErrorKind::Data => Ok(None),
         other => other.map(Some),

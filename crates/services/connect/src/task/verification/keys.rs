@@ -31,7 +31,7 @@ pub(super) fn present_key(fields: &Value, present: &Schema) -> Option<String> {
 }
 
 /// Converts between integers, decimals and text, as ALTER TABLE does.
-fn converted(value: &Value, schema: &Schema) -> Option<Value> {
+pub(super) fn converted(value: &Value, schema: &Schema) -> Option<Value> {
     let text = |value: &Value| match value {
         Value::String(text) => Some(text.to_string()),
         Value::Decimal(number) => Some(number.normalized().to_plain_string()),

@@ -10,7 +10,8 @@
 //! | `commits.rs` | waits for the offset commits of sinks |
 //! | `comparison.rs` | groups rows and records by key, with `sorter.rs` ordering them on disk |
 //! | `verdict.rs`, `results.rs` | the verdict for each key, and the report |
-//! | `repair.rs` | writes the differing rows through the task |
+//! | `repair.rs` | `verify --repair`: writes the differing rows through the task |
+//! | `gap_pass/` | the repair of one gap, with `spool.rs` keeping rows on disk |
 //! | `old_records.rs` | tells when the gap of moved keys can be verified |
 //! | `writers.rs` | keeps a repair away from the keys of other writers |
 //!
@@ -22,6 +23,7 @@ mod commits;
 mod comparison;
 mod digest;
 mod events;
+mod gap_pass;
 mod keys;
 mod old_records;
 mod repair;
@@ -29,6 +31,7 @@ mod results;
 mod sink;
 mod sorter;
 mod source;
+mod spool;
 mod topics;
 mod verdict;
 mod writers;
@@ -46,8 +49,9 @@ use crate::config::ConnectorConfig;
 use crate::status::LiveStatus;
 use crate::status::barrier::Barrier;
 use crate::worker::Worker;
-pub(crate) use events::unless_invalid;
+pub(crate) use gap_pass::{Pass, Written, run_pass};
 pub(crate) use old_records::OldRecords;
+pub(crate) use topics::{list_offsets, partitions_of};
 pub(crate) use writers::shares_prefix;
 
 /// Limits the number of concurrent verifications in the process, to bound their memory.
@@ -99,12 +103,6 @@ impl Job {
 
     async fn verify(&self, repair: bool) -> Result<()> {
         let _permit = CONCURRENT.acquire().await;
-        let unsupported = || {
-            ConnectError::config(
-                "Only change capture from PostgreSQL, MySQL and MariaDB, and the JDBC sink, can be \
-                 verified.",
-            )
-        };
         // Use a separate context, so that the scan's progress does not appear in the task's status.
         let context = self.connector.context(&self.worker.config);
         match self.connector.plugin {
@@ -149,4 +147,10 @@ impl Job {
     fn omit(&self, text: &str) {
         self.report.send_modify(|report| report.omit(self.connector.secrets.scrub(text)));
     }
+}
+
+fn unsupported() -> ConnectError {
+    ConnectError::config(
+        "Only change capture from PostgreSQL, MySQL and MariaDB, and the JDBC sink, can be verified.",
+    )
 }

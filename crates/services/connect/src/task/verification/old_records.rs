@@ -6,12 +6,11 @@
 use std::sync::Weak;
 
 use headwater_client::admin::OffsetSpec;
-use headwater_client::{ErrorCode, PartitionIndex, TopicPartition};
 use headwater_connect_data::Result;
 use headwater_connector_api::Plugin;
 
 use super::commits;
-use super::topics::{Offsets, list_offsets};
+use super::topics::{Offsets, list_offsets, partitions_of};
 use crate::clients::{ClientSettings, connect_error};
 use crate::config::ConnectorConfig;
 use crate::status::LiveStatus;
@@ -34,15 +33,11 @@ impl OldRecords {
         let admin = worker.connector_admin(source)?;
         let mut partitions = Vec::new();
         for topic in topics(worker, source, table).await? {
-            let count = match admin.describe_topic(&topic).await {
-                Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => 0,
-                described => described.map_err(connect_error)?.partitions.len() as i32,
-            };
             // The records of a single partition stay in order.
-            let indexes = (0..count).filter(|_| count > 1).map(PartitionIndex);
-            partitions.extend(
-                indexes.map(|partition| TopicPartition { topic: topic.clone(), partition }),
-            );
+            let own = partitions_of(&admin, &topic).await?;
+            if own.len() > 1 {
+                partitions.extend(own);
+            }
         }
 
         let starts = list_offsets(&admin, &partitions, OffsetSpec::Earliest).await?;

@@ -9,14 +9,14 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use headwater_client::ConsumedRecord;
-use headwater_connect_data::{ConnectError, Record, Result, Struct, Value, json};
+use headwater_connect_data::{ConnectError, Record, Result, Schema, Struct, Value, json};
 use headwater_connector_api::tables::{CapturedTable, Effect, SourceTables, TableRow};
 use headwater_connector_api::{Context, Fields};
 use tokio::sync::mpsc;
 
 use super::comparison::truncated;
 use super::digest::bytes_digest;
-use super::events::{Consumed, Events, KeyForm, unless_invalid};
+use super::events::{Consumed, Events, KeyForm};
 use super::keys::{KEY_FORMAT, folded};
 use super::results::{Finding, Findings, Key};
 use super::topics::{SUPERSEDES, TopicReader};
@@ -26,6 +26,16 @@ use crate::encoded::EncodedRecords;
 
 /// The size limit for the records of one repair.
 const MAX_BYTES: usize = 32 << 20;
+
+// The reasons for which an extra key is not deleted.
+pub(super) const ROUTED: &str =
+    "a transform routes records to it, so the keys may belong to other tables or connectors";
+pub(super) const UNPROVEN: &str = "their records do not prove that they come from this table. If \
+    the topic has no other writer, repeat with --force";
+pub(super) const SIMILAR: &str = "they differ from keys of existing rows only in case, accents or \
+    trailing spaces. If every consumer distinguishes such keys, repeat with --force";
+pub(super) const UNDELETABLE: &str =
+    "with its settings, the connector cannot make a delete for these keys";
 
 pub(super) struct Repair<'a> {
     job: &'a Job,
@@ -144,25 +154,22 @@ impl<'a> Repair<'a> {
 
         for ((topic, key), finding) in findings.keys {
             let reason = match tables.get(&topic) {
-                None => {
-                    "a transform routes records to it, so the keys may belong to other tables or \
-                     connectors"
-                }
-                Some(_) if !is_forced && !is_own_key(&finding, &findings.writers_of_rows) => {
-                    "their records do not prove that they come from this table. If the topic has no \
-                     other writer, repeat with --force"
+                None => ROUTED,
+                Some(_)
+                    if !is_forced && !is_own_key(&finding.writers, &findings.writers_of_rows) =>
+                {
+                    UNPROVEN
                 }
                 Some(_) if !self.deletable.contains_key(&(Arc::clone(&topic), folded(&key))) => {
-                    "they differ from keys of existing rows only in case, accents or trailing \
-                     spaces. If every consumer distinguishes such keys, repeat with --force"
+                    SIMILAR
                 }
                 Some(table) => {
                     let events = deletion(table, &key).unwrap_or_default();
-                    if self.deletes(&events, &key).await? {
+                    if self.events.deletes(&events, &key).await? {
                         self.plan((topic, key), &finding, events).await?;
                         continue;
                     }
-                    "with its settings, the connector cannot make a delete for these keys"
+                    UNDELETABLE
                 }
             };
             refusals.insert((topic, reason));
@@ -172,22 +179,6 @@ impl<'a> Repair<'a> {
             self.job.note(&format!("Extra keys of {topic} were not deleted: {reason}."));
         }
         Ok(())
-    }
-
-    /// Whether these change events, after the connector's transforms and converters, delete the row
-    /// with `key` and have no other effect.
-    async fn deletes(&mut self, events: &[Record], key: &str) -> Result<bool> {
-        let mut is_deleted = false;
-        for event in events {
-            match unless_invalid(self.events.of_event(event.clone()).await)? {
-                Some(Effect::Delete(row)) if row.key == key && row.table == event.topic => {
-                    is_deleted = true
-                }
-                Some(Effect::None) => {}
-                _ => return Ok(false),
-            }
-        }
-        Ok(is_deleted)
     }
 
     /// Waits until the sinks have passed the old records of moved keys, which they could otherwise
@@ -285,7 +276,7 @@ pub(super) fn unreadable(record: &ConsumedRecord<'_>) -> ConnectError {
 
 /// Builds the table's delete event and tombstone for a key given as JSON. As with PostgreSQL's
 /// default replica identity, the event's `before` field has only the key columns' values.
-fn deletion(table: &CapturedTable, key: &str) -> Option<Vec<Record>> {
+pub(super) fn deletion(table: &CapturedTable, key: &str) -> Option<Vec<Record>> {
     let schema = table.blank.key.schema.as_ref()?;
     let key = match (json::read(key, Some(schema), KEY_FORMAT), schema.fields()) {
         (Ok(Value::Struct(key)), _) => key,
@@ -298,11 +289,7 @@ fn deletion(table: &CapturedTable, key: &str) -> Option<Vec<Record>> {
         _ => return None,
     };
     let row = table.blank.value.value.get("after")?.as_struct()?.schema();
-    let is_hidden = |name: &str| {
-        row.field(name).is_some_and(|field| {
-            field.schema.parameter("masked").or(field.schema.parameter("truncateLength")).is_some()
-        })
-    };
+    let is_hidden = |name: &str| row.field(name).is_some_and(|field| is_masked(&field.schema));
     let mut events = table.deletion.clone();
     for event in &mut events {
         event.key = key.clone().into();
@@ -313,9 +300,14 @@ fn deletion(table: &CapturedTable, key: &str) -> Option<Vec<Record>> {
     Some(events)
 }
 
+/// Whether the settings mask or truncate the values of the column with this schema.
+pub(super) fn is_masked(schema: &Schema) -> bool {
+    schema.parameter("masked").or(schema.parameter("truncateLength")).is_some()
+}
+
 /// Sets `field` in the struct `block`, such as `source`, of a Debezium change event. Does nothing
 /// if either is missing.
-fn set(event: &mut Record, block: &str, field: &str, value: Value) {
+pub(super) fn set(event: &mut Record, block: &str, field: &str, value: Value) {
     if let Value::Struct(envelope) = &mut event.value.value
         && let Some(index) = envelope.schema().field_index(block)
         && let Value::Struct(block) = &mut envelope.values_mut()[index]

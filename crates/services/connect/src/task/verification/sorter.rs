@@ -5,9 +5,13 @@ use std::collections::BinaryHeap;
 use std::fs::File;
 use std::io::{BufRead as _, BufReader, BufWriter, Lines, Result, Seek as _, Write as _};
 
+use headwater_connect_data::ConnectError;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+/// The maximum size of an in-memory buffer of the external sort. A full buffer is sorted and written
+/// to disk as one run.
+const RUN_BYTES: usize = 8 << 20;
 /// The number of sorted runs of one level that are merged into one run of the next. It bounds the
 /// number of open files.
 const FAN_IN: usize = 32;
@@ -85,6 +89,57 @@ impl<T: Ord + DeserializeOwned> Iterator for Merge<T> {
         let Reverse((item, run)) = self.heads.pop()?;
         Some(self.advance(run).map(|()| item))
     }
+}
+
+/// Sorts items of which only one buffer is in memory.
+pub(super) struct Sorter<T> {
+    buffer: Vec<T>,
+    bytes: usize,
+    runs: Runs,
+}
+
+impl<T> Default for Sorter<T> {
+    fn default() -> Self {
+        Self { buffer: Vec::new(), bytes: 0, runs: Runs::default() }
+    }
+}
+
+impl<T: Ord + Serialize + DeserializeOwned> Sorter<T> {
+    /// Adds an item that owns `heap_bytes`, and returns whether to [spill](Self::spill) now.
+    pub(super) fn push(&mut self, item: T, heap_bytes: usize) -> bool {
+        self.bytes += size_of::<T>() + heap_bytes;
+        self.buffer.push(item);
+        self.bytes >= RUN_BYTES
+    }
+
+    /// Like [`Self::push`], for a caller that may block.
+    pub(super) fn add(&mut self, item: T, heap_bytes: usize) -> Result<()> {
+        if self.push(item, heap_bytes) { self.spill() } else { Ok(()) }
+    }
+
+    pub(super) fn spill(&mut self) -> Result<()> {
+        self.bytes = 0;
+        self.runs.add(std::mem::take(&mut self.buffer))
+    }
+
+    pub(super) fn sorted(mut self) -> Result<impl Iterator<Item = Result<T>>> {
+        self.spill()?;
+        self.runs.merge()
+    }
+}
+
+/// Runs blocking I/O on temporary files.
+pub(super) async fn on_disk<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T> + Send + 'static,
+) -> headwater_connect_data::Result<T> {
+    let outcome = tokio::task::spawn_blocking(work).await.unwrap_or_else(|error| Err(error.into()));
+    outcome.map_err(|error| {
+        ConnectError::fatal(format!(
+            "Cannot sort in {} (see TMPDIR): {error}",
+            std::env::temp_dir().display()
+        ))
+        .with_source(error)
+    })
 }
 
 #[cfg(test)]

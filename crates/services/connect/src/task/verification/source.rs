@@ -4,6 +4,7 @@
 //! change produced before the first pause, and every change that it sees is produced before the
 //! second. So a key without a record after the first pause must match the scanned row.
 
+use headwater_client::ConsumedRecord;
 use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::gaps::GapState;
 use headwater_connector_api::tables::{Absence, Effect, KEYS_MOVED, SourceTables};
@@ -17,7 +18,7 @@ use super::events::{Consumed, Events, KeyForm};
 use super::repair::{Repair, rekeyed, unreadable};
 use super::topics::TopicReader;
 use super::verdict::{Destination, RecordPosition};
-use super::writers::{exclude_shared_topics, exclude_suspect_topics};
+use super::writers::suspect_topics;
 use crate::config::ROLES;
 use crate::encoded::EncodedRecords;
 
@@ -63,17 +64,13 @@ pub(super) async fn verify(
     drop(job.reach_barrier().await?);
     read_topics(job, &mut reader, &mut events, &mut comparison).await?;
 
-    for (name, topic) in &events.topics {
-        topic.note_changed_columns(name, job);
-        for column in &topic.defaulted_columns {
-            comparison.set_absence(name, column, Absence::Unknown);
-        }
-    }
+    describe_columns(job, &events, &mut comparison);
     let mut findings = comparison.finish(Destination::Topic, &job.report).await?;
 
     if repairs {
-        exclude_shared_topics(job, &mut findings).await?;
-        exclude_suspect_topics(job, &events, &mut findings);
+        let suspects = suspect_topics(job, &events.topics, |_| true).await?;
+        suspects.values().for_each(|note| job.note(note));
+        findings.keys.retain(|(topic, _), _| !suspects.contains_key(&**topic));
     }
     if repairs && !findings.keys.is_empty() {
         Repair::new(job, events, reader).run(findings, tables, context, &task_position).await?;
@@ -81,14 +78,15 @@ pub(super) async fn verify(
     Ok(())
 }
 
-/// When keys last moved, if each such gap was repaired. That repair has waited for the sinks, so a
+/// A time after keys last moved, if each such gap was repaired. That repair has waited for the sinks, so a
 /// row's later change cannot be overtaken by its records from before the move.
 fn last_repaired_move_ms(job: &Job) -> Option<i64> {
     let mut moves = job.worker.gaps.of(job.connector.name())?;
     moves.retain(|it| it.gap.kind == KEYS_MOVED);
 
     let are_repaired = moves.iter().all(|it| it.state == GapState::Repaired);
-    moves.iter().map(|it| it.revision).max().filter(|_| are_repaired)
+    let passed_ms = |id| job.worker.gaps.details(job.connector.name(), id).began_ms;
+    moves.iter().map(|it| passed_ms(&it.id).unwrap_or(it.revision)).max().filter(|_| are_repaired)
 }
 
 async fn read_tables(
@@ -130,25 +128,42 @@ async fn read_topics(
         reader.extend().await?;
         while let Some(batch) = reader.next().await? {
             for record in Vec::from_iter(batch.records()) {
-                let Consumed { effect, writer, key_form } = events.of_consumed(&record).await?;
-                let position = RecordPosition { writer, ..reader.position(&record) };
-                match (effect, key_form) {
-                    (Effect::Invalid, _) if position.is_recent => return Err(unreadable(&record)),
-                    (effect, KeyForm::Present) => comparison.add_record(effect, position).await?,
-                    (_, KeyForm::Other { .. }) if position.is_recent => {
-                        return Err(rekeyed(record.topic));
-                    }
-                    (effect, KeyForm::Other { successor }) => {
-                        comparison.add_former_record(effect, position, successor).await?
-                    }
-                }
+                let consumed = events.of_consumed(&record).await?;
+                add_consumed(comparison, &record, consumed, reader.position(&record)).await?;
             }
         }
     }
     Ok(())
 }
 
-fn require_one_cluster(properties: &Properties) -> Result<()> {
+pub(super) async fn add_consumed(
+    comparison: &mut Comparison,
+    record: &ConsumedRecord<'_>,
+    consumed: Consumed,
+    position: RecordPosition,
+) -> Result<()> {
+    let position = RecordPosition { writer: consumed.writer, ..position };
+    match (consumed.effect, consumed.key_form) {
+        (Effect::Invalid, _) if position.is_recent => Err(unreadable(record)),
+        (effect, KeyForm::Present) => comparison.add_record(effect, position).await,
+        (_, KeyForm::Other { .. }) if position.is_recent => Err(rekeyed(record.topic)),
+        (effect, KeyForm::Other { successor }) => {
+            comparison.add_former_record(effect, position, successor).await
+        }
+    }
+}
+
+/// Applies what the rows and records have shown about their columns.
+pub(super) fn describe_columns(job: &Job, events: &Events, comparison: &mut Comparison) {
+    for (name, topic) in &events.topics {
+        topic.note_changed_columns(name, job);
+        for column in &topic.defaulted_columns {
+            comparison.set_absence(name, column, Absence::Unknown);
+        }
+    }
+}
+
+pub(super) fn require_one_cluster(properties: &Properties) -> Result<()> {
     let clusters = ROLES.map(|role| properties.get(&format!("{role}.override.bootstrap.servers")));
     if clusters.iter().any(|cluster| *cluster != clusters[0]) {
         return Err(ConnectError::config(

@@ -30,6 +30,8 @@ pub(super) struct TopicReader<'a> {
     topics: BTreeSet<String>,
     /// The topics from which no record has been read.
     pub unread_topics: BTreeSet<String>,
+    /// The topics whose first records were deleted.
+    pub expired_topics: BTreeSet<String>,
     /// Maps each assigned topic partition to an index, counted from 0 in the order of assignment.
     numbers: BTreeMap<TopicPartition, usize>,
     /// The offset up to which each partition is read. It is the high watermark instead of the last
@@ -69,6 +71,7 @@ impl<'a> TopicReader<'a> {
             consumer: consumer.build().map_err(connect_error)?,
             unread_topics: topics.iter().cloned().collect(),
             topics: topics.into_iter().collect(),
+            expired_topics: BTreeSet::new(),
             numbers: BTreeMap::new(),
             ends: Offsets::new(),
             recent: Offsets::new(),
@@ -79,14 +82,7 @@ impl<'a> TopicReader<'a> {
     pub(super) async fn extend(&mut self) -> Result<()> {
         let mut partitions = Vec::new();
         for topic in &self.topics {
-            let count = match self.admin.describe_topic(topic).await {
-                Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => 0,
-                described => described.map_err(connect_error)?.partitions.len() as i32,
-            };
-            partitions.extend((0..count).map(|index| TopicPartition {
-                topic: topic.clone(),
-                partition: PartitionIndex(index),
-            }));
+            partitions.extend(partitions_of(&self.admin, topic).await?);
         }
 
         self.ends = list_offsets(&self.admin, &partitions, OffsetSpec::Latest).await?;
@@ -97,6 +93,7 @@ impl<'a> TopicReader<'a> {
 
         let mut positions = list_offsets(&self.admin, &partitions, OffsetSpec::Earliest).await?;
         for (partition, start) in positions.iter().filter(|(_, start)| **start > 0) {
+            self.expired_topics.insert(partition.topic.clone());
             self.job.note(&format!(
                 "{partition} starts at offset {start}, so rows whose records were deleted are only \
                  in the table."
@@ -148,11 +145,22 @@ impl<'a> TopicReader<'a> {
             key_digest: bytes_digest(record.key()),
             supersedes: record.headers().any(|(name, _)| name == SUPERSEDES.as_bytes()),
             writer: Writer::Unknown,
+            spooled: None,
         }
     }
 }
 
-pub(super) async fn list_offsets(
+/// The partitions of a topic; none if it does not exist.
+pub(crate) async fn partitions_of(admin: &SharedAdmin, topic: &str) -> Result<Vec<TopicPartition>> {
+    let count = match admin.describe_topic(topic).await {
+        Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => 0,
+        described => described.map_err(connect_error)?.partitions.len() as i32,
+    };
+    let indexes = (0..count).map(PartitionIndex);
+    Ok(indexes.map(|partition| TopicPartition { topic: topic.to_owned(), partition }).collect())
+}
+
+pub(crate) async fn list_offsets(
     admin: &SharedAdmin,
     partitions: &[TopicPartition],
     spec: OffsetSpec,

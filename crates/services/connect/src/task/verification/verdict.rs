@@ -7,6 +7,7 @@ use headwater_host::platform::verification::Kind;
 use serde::{Deserialize, Serialize};
 
 use super::digest::{NULL, UNAVAILABLE};
+use super::spool::Spooled;
 
 /// The digests of a row's values, each with the index of its column's name.
 pub(super) type Columns = Vec<(usize, u64)>;
@@ -42,6 +43,9 @@ pub(super) struct RecordPosition {
     /// partitions.
     pub supersedes: bool,
     pub writer: Writer,
+    /// The record's row, if the repair of a gap has kept it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub spooled: Option<Spooled>,
 }
 
 impl RecordPosition {
@@ -104,13 +108,17 @@ pub(super) enum Verdict {
 #[derive(Default)]
 pub(super) struct KeyState {
     pub row: Option<Columns>,
+    /// The row's event, if the repair of a gap has kept it.
+    pub spooled: Option<Spooled>,
     has_several_rows: bool,
     pub histories: Vec<History>,
     /// The writers of the records.
     pub writers: Vec<Writer>,
     /// The time up to which the sinks have passed the records from before keys moved.
     pub passed_ms: Option<i64>,
-    is_recent: bool,
+    pub is_recent: bool,
+    /// The columns for which each recent record has only the marker of an unchanged value.
+    unchanged_columns: Option<Vec<usize>>,
 }
 
 impl KeyState {
@@ -123,7 +131,15 @@ impl KeyState {
             return;
         };
 
-        self.is_recent |= position.is_recent;
+        if position.is_recent {
+            self.is_recent = true;
+            let markers = columns.iter().flatten().filter(|(_, digest)| *digest == UNAVAILABLE);
+            let mut markers = Vec::from_iter(markers.map(|(column, _)| *column));
+            if let Some(earlier) = &self.unchanged_columns {
+                markers.retain(|column| earlier.contains(column));
+            }
+            self.unchanged_columns = Some(markers);
+        }
         if columns.is_some() && !self.writers.contains(&position.writer) {
             self.writers.push(position.writer);
         }
@@ -137,6 +153,20 @@ impl KeyState {
         if position.supersedes {
             history.superseding_ms = Some(position.timestamp_ms);
         }
+    }
+
+    /// Whether the recent records leave a value in place that is not the row's. Call it after
+    /// [`Self::verdict`].
+    pub(super) fn keeps_stale_value(&self) -> bool {
+        let replayed = self.histories.last().and_then(|history| history.row.as_ref());
+        let Some((replayed, unchanged)) = replayed.zip(self.unchanged_columns.as_ref()) else {
+            return false;
+        };
+        self.row.iter().flatten().any(|(column, digest)| {
+            *digest != UNAVAILABLE
+                && unchanged.contains(column)
+                && replayed.get(column) != Some(digest)
+        })
     }
 
     /// `absence` says what it means that no record has a value for a column.
@@ -293,6 +323,24 @@ mod tests {
 
             let verdict = state.verdict(Topic, |_| Absence::Null);
             assert_eq!(verdict == Verdict::Equal, is_equal, "{passed_ms} {row}");
+        }
+    }
+
+    #[test]
+    fn a_recent_record_corrects_only_the_values_that_it_has() {
+        for (digests, is_stale) in [
+            ([OLD, UNAVAILABLE, UNAVAILABLE], true),
+            ([NEW, UNAVAILABLE, UNAVAILABLE], false),
+            ([OLD, OLD, UNAVAILABLE], false),
+        ] {
+            let mut state = KeyState::default();
+            state.add(None, Some(vec![(0, NEW)]));
+            for (offset, digest) in (0..).zip(digests) {
+                let position =
+                    RecordPosition { offset, is_recent: offset > 0, ..Default::default() };
+                state.add(Some(position), Some(vec![(0, digest)]));
+            }
+            assert_eq!(state.keeps_stale_value(), is_stale, "{digests:?}");
         }
     }
 

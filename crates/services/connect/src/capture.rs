@@ -1,0 +1,49 @@
+//! What the worker needs to know of a source that captures tables.
+
+use headwater_connect_data::Record;
+use headwater_connect_data::transforms::TransformChain;
+use headwater_connector_api::Plugin;
+
+use crate::config::ConnectorConfig;
+use crate::settings::WorkerConfig;
+
+/// The header of a change event that identifies one start of its task.
+pub(crate) const RUN_HEADER: &str = "__debezium.context.runId";
+
+/// The settings that decide how a gap is repaired. All are false for other connectors.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Capture {
+    /// Whether the topics get update events, and no transform changes their envelopes.
+    pub has_update_events: bool,
+    /// Whether the topics should lack the rows from before their tables were captured.
+    pub omits_existing_rows: bool,
+}
+
+impl Capture {
+    pub(crate) fn of(worker: &WorkerConfig, connector: &ConnectorConfig) -> Self {
+        let Plugin::Source(source) = connector.plugin else { return Self::default() };
+        let Some(tables) = source.tables() else { return Self::default() };
+
+        let (properties, context) = (connector.properties(), connector.context(worker));
+        let skipped = properties.get("skipped.operations").map_or("", String::as_str);
+        let skips_updates = skipped.split(',').any(|code| code.trim().eq_ignore_ascii_case("u"));
+        Self {
+            has_update_events: !skips_updates
+                && TransformChain::new(properties).is_ok_and(|chain| chain.is_empty()),
+            omits_existing_rows: !tables.captures_existing_rows(properties, &context),
+        }
+    }
+}
+
+pub(crate) fn run_id(event: &Record) -> Option<&str> {
+    event.header(RUN_HEADER)?.value.as_str()
+}
+
+/// The qualified name of the table, if the record is a truncate event.
+pub(crate) fn truncated_table(record: &Record) -> Option<String> {
+    let event = &record.value.value;
+    event.get("op").filter(|op| op.as_str() == Some("t"))?;
+
+    let text = |name| event.get("source")?.get(name)?.as_str();
+    Some(format!("{}.{}", text("schema").or_else(|| text("db"))?, text("table")?))
+}

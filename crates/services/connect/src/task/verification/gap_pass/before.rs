@@ -1,0 +1,84 @@
+//! Builds an event's `before` from the last row of its key in the topic, so that a consumer subtracts
+//! what it has added.
+
+use headwater_connect_data::{Logical, Schema, Struct, Value, json};
+
+use crate::task::verification::keys::{KEY_FORMAT, converted};
+use crate::task::verification::repair::is_masked;
+
+pub(super) struct Before {
+    pub row: Struct,
+    /// Whether each value of the last row that the present schema has a field for fits that field.
+    pub is_exact: bool,
+}
+
+/// Converts `last` to the schema of `blank`, which has the value for each column that it lacks.
+/// A masked column gets its value from `masked`, because `last` may be older than the mask.
+pub(super) fn before(last: &Value, blank: &Struct, masked: &Struct) -> Before {
+    let mut is_exact = true;
+    let values = blank.iter().map(|(field, blank)| {
+        if is_masked(&field.schema) {
+            return masked.get(&field.name).unwrap_or(blank).clone();
+        }
+        let Some(value) = last.get(&field.name) else { return blank.clone() };
+
+        let former = last.as_struct().and_then(|row| row.schema().field(&field.name));
+        let value = retyped(value, former.map(|it| &it.schema), &field.schema);
+        is_exact &= value.is_some();
+        value.unwrap_or_else(|| blank.clone())
+    });
+
+    let row = Struct::from_values(blank.schema().clone(), values.collect());
+    Before { row, is_exact }
+}
+
+/// A migration or a converter can have given the value another type than its column has now.
+fn retyped(value: &Value, former: Option<&Schema>, present: &Schema) -> Option<Value> {
+    if fits(value, present) {
+        return Some(value.clone());
+    }
+
+    let mut text = Vec::new();
+    json::write(&mut text, former, value, KEY_FORMAT).ok()?;
+    let read = json::read(str::from_utf8(&text).ok()?, Some(present), KEY_FORMAT).ok();
+    read.or_else(|| converted(value, present)).filter(|value| fits(value, present))
+}
+
+fn fits(value: &Value, schema: &Schema) -> bool {
+    match (value, schema.logical(), schema.value_schema()) {
+        (Value::Decimal(number), Some(Logical::Decimal { scale }), _) => {
+            number.fractional_digit_count() == i64::from(scale)
+        }
+        (Value::Array(items), _, Some(item)) if !items.iter().all(|it| fits(it, item)) => false,
+        _ => value.validate(schema).is_ok(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_connect_data::{SchemaBuilder, SchemaType};
+
+    use super::*;
+
+    #[test]
+    fn the_last_row_gets_the_present_types_masks_and_columns() {
+        let masked = Schema::string().to_builder().optional().parameter("masked", "true");
+        let schema = SchemaBuilder::structure()
+            .field("n", SchemaBuilder::decimal(1).optional().build())
+            .field("card", masked.build())
+            .field("added", Schema::optional(SchemaType::Int32))
+            .build();
+        let read = |text: &str, schema| json::read(text, schema, KEY_FORMAT).expect("JSON");
+        let after = read(r#"{"n":9,"card":"***","added":1}"#, Some(&schema));
+        let blank = Struct::new(schema.clone());
+
+        for (last, expected, is_exact) in [
+            (r#"{"n":7,"card":"4111","excluded":2}"#, r#"{"n":7.0,"card":"***"}"#, true),
+            (r#"{"n":7.25}"#, r#"{"card":"***"}"#, false),
+        ] {
+            let found = before(&read(last, None), &blank, after.as_struct().expect("a row"));
+            assert_eq!(Value::from(found.row), read(expected, Some(&schema)));
+            assert_eq!(found.is_exact, is_exact);
+        }
+    }
+}

@@ -1,0 +1,104 @@
+//! What the passes of a gap's repair have written, and what they have left.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_connector_api::gaps::Gap;
+use headwater_connector_api::tables::KEYS_MOVED;
+
+use super::plan::Tally;
+use super::scope::Limits;
+use crate::gap_kinds::Losses;
+
+/// The most topics that a summary names.
+const MAX_TOPICS: usize = 10;
+
+/// The result of a complete pass. The gap is repaired if it has no obstacle and no unsettled key.
+#[derive(Default)]
+pub(crate) struct Pass {
+    /// Full sentences on what another pass would not change.
+    pub obstacles: BTreeSet<String>,
+    /// The number of keys that changed during the pass and may still differ.
+    pub unsettled_keys: u64,
+    /// The comparison's notes, which explain some obstacles.
+    pub notes: Vec<String>,
+}
+
+impl Pass {
+    /// Adds what the comparison of one topic leaves open.
+    pub(super) fn add(&mut self, gap: &Gap, topic: &str, limits: &Limits, tally: &Tally) {
+        let Tally { archived, unpublished, unwritable, .. } = tally;
+        self.unsettled_keys += tally.stale;
+
+        // The keys that the topic still has show whether DDL has kept the values of all keys.
+        let mut losses = Losses::of(gap);
+        if gap.kind == KEYS_MOVED {
+            losses.inserts = losses.deletes && tally.vanished > 0;
+            losses.deletes &= tally.vanished > 0 || tally.common == 0;
+        }
+
+        if let Some(id) = limits.archive.as_ref().filter(|_| *archived > 0) {
+            self.obstacles.insert(format!(
+                "{topic} keeps {archived} rows that its table lacks, because gap {id} was \
+                 acknowledged. Acknowledge this gap to keep them. Only --force with a gap of that \
+                 table deletes them."
+            ));
+        }
+        if *unpublished > 0 && (losses.inserts || (losses.updates && limits.has_lost_records)) {
+            self.obstacles.insert(format!(
+                "{topic} has no record of {unpublished} rows, which snapshot.mode or an \
+                 acknowledgement leaves out. Acknowledge this gap, or publish them with --force."
+            ));
+        }
+        if *unwritable > 0 {
+            self.obstacles.insert(format!("{unwritable} rows of {topic} still differ."));
+        }
+        if losses.deletes && limits.has_lost_records {
+            self.obstacles.insert(format!(
+                "{topic} has lost records, so a destination may keep deleted rows for which no \
+                 delete can be written. Remove the rows that the source table lacks, which \
+                 headwater connectors verify lists as extra for a JDBC sink, and acknowledge this \
+                 gap. A compacted topic avoids this."
+            ));
+        }
+    }
+}
+
+#[derive(Clone, Copy, Default)]
+pub(super) struct EventCounts {
+    pub reads: u64,
+    pub updates: u64,
+    pub deletes: u64,
+    /// The events that repeat a row, or whose `before` is not the key's last row.
+    pub inexact: u64,
+}
+
+/// The events that Kafka has acknowledged, by topic.
+#[derive(Default)]
+pub(crate) struct Written(pub(super) BTreeMap<String, EventCounts>);
+
+impl Written {
+    pub(crate) fn summary(&self) -> String {
+        if self.0.is_empty() {
+            return "The repair wrote no event.".to_owned();
+        }
+
+        let mut parts = Vec::from_iter(self.0.iter().take(MAX_TOPICS).map(|(topic, counts)| {
+            let EventCounts { reads, updates, deletes, .. } = counts;
+            format!("{reads} reads, {updates} updates and {deletes} deletes to {topic}")
+        }));
+        if self.0.len() > MAX_TOPICS {
+            parts.push(format!("events to {} other topics", self.0.len() - MAX_TOPICS));
+        }
+        format!("The repair wrote {}.", parts.join("; "))
+    }
+
+    pub(crate) fn warnings(&self) -> impl Iterator<Item = String> {
+        self.0.iter().filter(|(_, counts)| counts.inexact > 0).map(|(topic, counts)| {
+            format!(
+                "A repair has repeated or deleted {} rows of {topic} without their last values as \
+                 before, so a consumer that adds and subtracts may have wrong results.",
+                counts.inexact
+            )
+        })
+    }
+}

@@ -1,0 +1,164 @@
+//! Turns the verdicts of a comparison into the changes that a gap's repair writes, in their order.
+
+use std::collections::BTreeMap;
+use std::io;
+
+use headwater_host::platform::verification::Kind;
+use serde::{Deserialize, Serialize};
+
+use super::scope::LimitsByTopic;
+use crate::gap_kinds::Losses;
+use crate::task::verification::comparison::KeyVisitor;
+use crate::task::verification::keys::folded;
+use crate::task::verification::sorter::Sorter;
+use crate::task::verification::spool::Spooled;
+use crate::task::verification::verdict::{KeyState, Verdict, Writer};
+
+/// The correction of one key. Writes sort in the order of the scan.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) struct Change {
+    /// The table's row; `None` for a delete.
+    pub row: Option<Spooled>,
+    /// The row of the key's last record, if an event can have it as `before`.
+    pub last_row: Option<Spooled>,
+    /// Whether the key's last record has a row.
+    pub is_in_topic: bool,
+    pub topic: String,
+    pub key: String,
+    pub writers: Vec<Writer>,
+    /// Whether a collation may take the key of this delete for that of an existing row.
+    pub resembles_row: bool,
+}
+
+/// The keys of a topic that differ and get no change, by reason.
+#[derive(Default)]
+pub(super) struct Tally {
+    pub archived: u64,
+    pub unpublished: u64,
+    pub unwritable: u64,
+    pub stale: u64,
+    /// How many keys are in the table and in the topic, and how many only in the topic.
+    pub common: u64,
+    pub vanished: u64,
+}
+
+pub(super) struct Plan {
+    losses: Losses,
+    limits: LimitsByTopic,
+    pub tallies: BTreeMap<String, Tally>,
+    writes: Sorter<Change>,
+    /// Each topic and [`folded`] key with its delete, which sorts after the `None` of a row.
+    deletes: Sorter<((String, String), Option<Change>)>,
+}
+
+pub(super) type Changes = Box<dyn Iterator<Item = io::Result<Change>> + Send>;
+
+impl Plan {
+    pub(super) fn new(losses: Losses, limits: LimitsByTopic) -> Self {
+        let (tallies, writes, deletes) = Default::default();
+        Self { losses, limits, tallies, writes, deletes }
+    }
+
+    /// The deletes come first, because a stale row could violate a sink's unique constraint. Both
+    /// this method and its result do blocking I/O.
+    pub(super) fn into_changes(self) -> io::Result<Changes> {
+        let mut last_row = None;
+        let deletes = self.deletes.sorted()?.filter_map(move |entry| match entry {
+            Ok((key, None)) => {
+                last_row = Some(key);
+                None
+            }
+            Ok((key, Some(delete))) => {
+                Some(Ok(Change { resembles_row: last_row == Some(key), ..delete }))
+            }
+            Err(error) => Some(Err(error)),
+        });
+        Ok(Box::new(deletes.chain(self.writes.sorted()?)))
+    }
+}
+
+impl KeyVisitor for Plan {
+    fn visit(
+        &mut self,
+        topic: &str,
+        key: &str,
+        state: &KeyState,
+        verdict: &Verdict,
+    ) -> io::Result<()> {
+        let limits = &self.limits[topic];
+        let tally = self.tallies.entry(topic.to_owned()).or_default();
+        let last = state.histories.last().filter(|history| history.row.is_some());
+        let bytes = 2 * (topic.len() + key.len());
+        let folded_key = || (topic.to_owned(), folded(key));
+
+        if state.row.is_some() || (state.is_recent && last.is_some()) {
+            self.deletes.add((folded_key(), None), bytes)?;
+        }
+        tally.common += u64::from(state.row.is_some() && last.is_some());
+        tally.stale += u64::from(self.losses.updates && state.keeps_stale_value());
+
+        let Verdict::Differs(kind, _) = verdict else { return Ok(()) };
+        let change = Change {
+            row: state.spooled,
+            last_row: last.and_then(|history| history.last.spooled),
+            is_in_topic: last.is_some(),
+            topic: topic.to_owned(),
+            key: key.to_owned(),
+            writers: state.writers.clone(),
+            resembles_row: false,
+        };
+
+        // An extra key whose last record is a delete has moved, and that delete is only repeated.
+        let has_vanished = *kind == Kind::Extra && last.is_some();
+        tally.vanished += u64::from(has_vanished);
+        match kind {
+            Kind::Extra if has_vanished && !self.losses.deletes => {}
+            Kind::Extra if has_vanished && limits.archive.is_some() => tally.archived += 1,
+            Kind::Extra => self.deletes.add((folded_key(), Some(change)), bytes)?,
+            _ if state.histories.is_empty() && limits.omits_rows => tally.unpublished += 1,
+            _ if state.spooled.is_none() => tally.unwritable += 1,
+            _ => self.writes.add(change, bytes)?,
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::scope::Limits;
+    use super::*;
+    use crate::task::verification::verdict::{Destination, RecordPosition};
+    use headwater_connector_api::tables::Absence;
+
+    #[test]
+    fn a_delete_needs_a_gap_that_loses_deletes_and_knows_of_similar_rows() -> io::Result<()> {
+        let both = [("Ann".to_owned(), true), ("bob".to_owned(), false)];
+        for (deletes, archive, expected) in
+            [(true, None, &both[..]), (false, None, &[]), (true, Some("1f".to_owned()), &[])]
+        {
+            let limits = [("t".into(), Limits { archive, ..Limits::default() })];
+            let mut plan =
+                Plan::new(Losses { inserts: true, updates: true, deletes }, limits.into());
+
+            for (key, has_row, is_recent) in [
+                ("Ann", false, false),
+                ("ann", true, false),
+                ("bob", false, false),
+                ("new", false, true),
+            ] {
+                let mut state = KeyState::default();
+                state.add(None, has_row.then(Vec::new));
+                state.add(
+                    Some(RecordPosition { is_recent, ..Default::default() }),
+                    Some(Vec::new()),
+                );
+                let verdict = state.verdict(Destination::Topic, |_| Absence::Null);
+                plan.visit("t", key, &state, &verdict)?;
+            }
+
+            let changes = plan.into_changes()?.map(|it| it.map(|it| (it.key, it.resembles_row)));
+            assert_eq!(changes.collect::<io::Result<Vec<_>>>()?, expected);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,203 @@
+//! Reads the tables and topics of one pass, and checks that the pass is still valid.
+
+use std::collections::BTreeSet;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::sync::Arc;
+
+use headwater_connect_data::{ConnectError, Record, Result, Value};
+use headwater_connector_api::gaps::StoredGap;
+use headwater_connector_api::tables::{ALTERED, CapturedTable, Effect, SourceTables, TableRow};
+use headwater_connector_api::{Context, Fields};
+use tokio::sync::mpsc;
+
+use crate::capture::{Capture, run_id};
+use crate::status::barrier::Barrier;
+use crate::task::verification::Job;
+use crate::task::verification::comparison::Comparison;
+use crate::task::verification::events::{Events, Scanned, Topics};
+use crate::task::verification::source::add_consumed;
+use crate::task::verification::spool::Spool;
+use crate::task::verification::topics::TopicReader;
+
+/// What stays the same during a pass.
+pub(super) struct Source<'a> {
+    pub job: &'a Job,
+    pub gap: &'a StoredGap,
+    pub capture: Capture,
+    pub tables: &'a dyn SourceTables,
+    pub context: Context,
+    /// How often the task had started when the pass began.
+    pub starts: Option<u64>,
+}
+
+pub(super) fn starts(job: &Job) -> Option<u64> {
+    Some(job.task.upgrade()?.verification.starts())
+}
+
+impl Source<'_> {
+    pub(super) async fn reach_barrier(&self) -> Result<Barrier> {
+        let barrier = self.job.reach_barrier().await?;
+        if starts(self.job) != self.starts {
+            return Err(ConnectError::retriable("The task has restarted during the repair."));
+        }
+        Ok(barrier)
+    }
+
+    pub(super) async fn list(&self, position: &Fields) -> Result<Vec<CapturedTable>> {
+        let properties = self.job.connector.properties();
+        Ok(self.tables.list_at(properties, &self.context, position).await?.tables)
+    }
+
+    /// Lists the tables again, and fails if one of those of `topics` has another definition.
+    pub(super) async fn list_unchanged(
+        &self,
+        topics: &Topics,
+        position: &Fields,
+    ) -> Result<Vec<CapturedTable>> {
+        let present = self.list(position).await?;
+        for table in topics.values().flat_map(|topic| &topic.tables) {
+            let is_same = |it: &CapturedTable| {
+                it.name == table.name
+                    && it.blank.key.schema == table.blank.key.schema
+                    && it.blank.value.schema == table.blank.value.schema
+            };
+            if !present.iter().any(is_same) {
+                let message = format!("{} was altered during the repair.", table.name);
+                return Err(ConnectError::retriable(message));
+            }
+        }
+        Ok(present)
+    }
+}
+
+/// The rows of the tables and the topics.
+pub(super) struct Rows {
+    pub spool: Spool,
+    /// The first scanned event of each table. The spool has only each event's key and row.
+    templates: Vec<Record>,
+}
+
+impl Rows {
+    pub(super) async fn new() -> Result<Self> {
+        Ok(Self { spool: Spool::create().await?, templates: Vec::new() })
+    }
+
+    pub(super) async fn read_tables(
+        &mut self,
+        source: &Source<'_>,
+        position: &Fields,
+        events: &mut Events,
+        comparison: &mut Comparison,
+    ) -> Result<()> {
+        let tables = events.topics.values().flat_map(|topic| &topic.tables);
+        let names = Vec::from_iter(tables.map(|table| table.name.clone()));
+        let properties = source.job.connector.properties();
+
+        let (sender, mut batches) = mpsc::channel(1);
+        let scan =
+            source.tables.scan_in_chunks(properties, &source.context, &names, position, sender);
+        tokio::try_join!(scan, async {
+            while let Some(batch) = batches.recv().await {
+                for event in batch {
+                    let packed = self.pack(&event);
+                    let Scanned { mut row, is_writable, received } =
+                        events.of_scanned(event).await?;
+                    if source.gap.gap.kind == ALTERED {
+                        add_schema(&mut row, &received);
+                    }
+
+                    let spooled = self.spool.add(&packed).await?;
+                    comparison.add_spooled_row(row, is_writable.then_some(spooled)).await?;
+                }
+            }
+            Ok(())
+        })
+        .map(drop)
+    }
+
+    pub(super) async fn read_topics(
+        &mut self,
+        source: &Source<'_>,
+        reader: &mut TopicReader<'_>,
+        events: &mut Events,
+        comparison: &mut Comparison,
+    ) -> Result<()> {
+        // The second round has the records in favor of which compaction has removed unread ones.
+        for _ in 0..2 {
+            reader.extend().await?;
+            while let Some(batch) = reader.next().await? {
+                for record in Vec::from_iter(batch.records()) {
+                    let mut consumed = events.of_consumed(&record).await?;
+                    let mut position = reader.position(&record);
+
+                    // A transform can hide a column from the comparison. Its records get no schema,
+                    // so that all rows of an altered table differ.
+                    if let Effect::Write(row) = &mut consumed.effect
+                        && source.capture.has_update_events
+                    {
+                        add_schema(row, &consumed.received);
+                        position.spooled = Some(self.spool.add(&consumed.received).await?);
+                    }
+                    add_consumed(comparison, &record, consumed, position).await?;
+                }
+            }
+        }
+        self.spool.flush().await
+    }
+
+    /// The run id of the scanned events.
+    pub(super) fn run_id(&self) -> Option<&str> {
+        run_id(self.templates.first()?)
+    }
+
+    fn pack(&mut self, event: &Record) -> Value {
+        let is_same =
+            |it: &Record| it.topic == event.topic && it.value.schema == event.value.schema;
+        if !self.templates.last().is_some_and(is_same) {
+            self.templates.push(event.clone());
+        }
+
+        let template = Value::Int64(self.templates.len() as i64 - 1);
+        let row = event.value.value.get("after").cloned().unwrap_or_default();
+        Value::Array(vec![template, event.key.value.clone(), row])
+    }
+
+    /// Rebuilds the read event of a scanned row from its value in the spool.
+    pub(super) fn unpack(&self, packed: &Value) -> Record {
+        let Value::Array(parts) = packed else { unreachable!("a scanned row is packed") };
+        let template = parts[0].as_i64().expect("the first part is an index");
+
+        let mut event = self.templates[template as usize].clone();
+        event.key.value = parts[1].clone();
+        set_field(&mut event, "after", parts[2].clone());
+        event
+    }
+}
+
+/// Sets a field of a change event's envelope.
+pub(super) fn set_field(event: &mut Record, name: &str, value: Value) {
+    if let Value::Struct(envelope) = &mut event.value.value
+        && let Some(index) = envelope.schema().field_index(name)
+    {
+        envelope.values_mut()[index] = value;
+    }
+}
+
+/// Adds the names and types of a row's fields as a column without a name. Equal values then differ
+/// if they have another schema, in which the same number can mean something else.
+fn add_schema(row: &mut TableRow, received: &Value) {
+    let mut hasher = DefaultHasher::new();
+    match received {
+        Value::Struct(fields) => {
+            for field in fields.schema().fields() {
+                let schema = &field.schema;
+                (&field.name, schema.schema_type().name(), schema.name()).hash(&mut hasher);
+            }
+        }
+        Value::Map(entries) => {
+            BTreeSet::from_iter(entries.iter().map(|(name, _)| name.as_str())).hash(&mut hasher)
+        }
+        _ => {}
+    }
+    row.columns.push((Arc::default(), Value::Int64(hasher.finish().cast_signed())));
+}

@@ -1,0 +1,95 @@
+//! Decides which tables the repair of a gap reads, and what it may write to their topics.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use headwater_connect_data::Result;
+use headwater_connector_api::gaps::{GapState, GapSubject, StoredGap};
+use headwater_connector_api::tables::{CapturedTable, KEYS_MOVED, NEW_TOPIC, RENAMED, UNREAD_ROWS};
+
+use crate::capture::Capture;
+use crate::gap_kinds::{Losses, TOPIC_RECREATED, TRUNCATED, UNSENT_TRUNCATE};
+use crate::pipeline::Pipeline;
+use crate::task::verification::Job;
+use crate::task::verification::events::Events;
+
+/// Keeps the tables of the gap's subject, and those that share a topic with them.
+pub(super) fn tables_of(
+    job: &Job,
+    gap: &StoredGap,
+    tables: Vec<CapturedTable>,
+) -> Result<Vec<CapturedTable>> {
+    let mut pipeline = Pipeline::new(&job.worker.config, &job.connector)?;
+    let routed = Vec::from_iter(tables.into_iter().map(|it| (pipeline.topic_of(&it.blank), it)));
+
+    let gap = &gap.gap;
+    let new_topic = gap.details.text(NEW_TOPIC).filter(|_| gap.kind == RENAMED);
+    let subjects = routed.iter().filter(|(topic, table)| match &gap.subject {
+        GapSubject::Table(name) => table.name == *name,
+        GapSubject::Topic(name) => **topic == *new_topic.unwrap_or(name),
+        _ => true,
+    });
+
+    let topics = BTreeSet::from_iter(subjects.map(|(topic, _)| Arc::clone(topic)));
+    Ok(routed.into_iter().filter(|(topic, _)| topics.contains(topic)).map(|(_, it)| it).collect())
+}
+
+/// The limits of a repair in one topic.
+#[derive(Clone, Default)]
+pub(super) struct Limits {
+    /// The acknowledged gap because of which the topic keeps the rows that its table has lost.
+    pub archive: Option<String>,
+    /// Whether a row that has no record stays unpublished.
+    pub omits_rows: bool,
+    /// Whether consumers may have rows of which the topic has no record any more.
+    pub has_lost_records: bool,
+}
+
+pub(super) type LimitsByTopic = BTreeMap<Arc<str>, Limits>;
+
+pub(super) fn limits(
+    job: &Job,
+    gap: &StoredGap,
+    capture: Capture,
+    events: &Events,
+    expired_topics: &BTreeSet<String>,
+) -> LimitsByTopic {
+    let (store, connector) = (&job.worker.gaps, job.connector.name());
+    let gaps = store.of(connector).unwrap_or_default();
+    let kind = gap.gap.kind.as_str();
+
+    // Force overrides an operator's decision about a table only through a gap of that table.
+    let overrides = job.is_forced && gap.gap.subject != GapSubject::Connector;
+    let is_truncation = [TRUNCATED, UNSENT_TRUNCATE].contains(&kind);
+    let wants_all_rows = kind == UNREAD_ROWS || (job.is_forced && !is_truncation);
+
+    let limits_of = |name: &str, tables: &[CapturedTable]| {
+        let subjects = Vec::from_iter(tables.iter().map(|it| GapSubject::Table(it.name.clone())));
+        let acknowledged = Vec::from_iter(gaps.iter().filter(|it| {
+            subjects.contains(&it.gap.subject) && store.details(connector, &it.id).was_acknowledged
+        }));
+        let is_unread = acknowledged.iter().any(|it| it.gap.kind == UNREAD_ROWS);
+        let archive = acknowledged.iter().find(|it| {
+            Losses::of(&it.gap).deletes && ![KEYS_MOVED, UNREAD_ROWS].contains(&&*it.gap.kind)
+        });
+
+        // A recreated topic has all keys again only if it was repaired before this gap began.
+        let is_recreated = gaps.iter().any(|it| {
+            it.gap.kind == TOPIC_RECREATED
+                && it.gap.subject.name() == name
+                && (it.state != GapState::Repaired
+                    || store.details(connector, &it.id).began_ms.unwrap_or(it.revision)
+                        >= gap.opened_ms)
+        });
+
+        Limits {
+            // A truncate event would have emptied the archive too.
+            archive: archive
+                .filter(|_| !overrides && kind != UNSENT_TRUNCATE)
+                .map(|it| it.id.clone()),
+            omits_rows: (capture.omits_existing_rows || is_unread) && !wants_all_rows,
+            has_lost_records: expired_topics.contains(name) || is_recreated,
+        }
+    };
+    events.topics.iter().map(|(name, it)| (Arc::clone(name), limits_of(name, &it.tables))).collect()
+}

@@ -1,0 +1,294 @@
+//! Has the task write the planned changes in batches, each at a barrier.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::hash::{BuildHasher as _, RandomState};
+use std::io;
+use std::sync::Arc;
+
+use headwater_connect_data::{ConnectError, Record, Result, Struct, Value};
+use headwater_connector_api::Fields;
+use headwater_connector_api::tables::{CapturedTable, Effect, KEYS_MOVED, is_unavailable};
+
+use super::before::before;
+use super::outcome::{Pass, Written};
+use super::plan::{Change, Changes};
+use super::reading::{Rows, Source, set_field};
+use super::scope::LimitsByTopic;
+use crate::encoded::EncodedRecords;
+use crate::gap_kinds::Losses;
+use crate::task::verification::comparison::truncated;
+use crate::task::verification::events::{Consumed, Events, KeyForm};
+use crate::task::verification::keys::folded;
+use crate::task::verification::repair::{
+    ROUTED, SIMILAR, UNDELETABLE, UNPROVEN, deletion, rekeyed, set, unreadable,
+};
+use crate::task::verification::sorter::on_disk;
+use crate::task::verification::topics::{SUPERSEDES, TopicReader};
+use crate::task::verification::verdict::Writer;
+use crate::task::verification::writers::is_own_key;
+
+/// The size of the records that the task writes at one barrier.
+const BATCH_BYTES: usize = 16 << 20;
+/// The size of the rows that are read from the spool at once.
+const LOAD_BYTES: usize = 1 << 20;
+/// The most keys that may change while a pass writes. Each takes about 40 bytes.
+const MAX_CHANGED_KEYS: usize = 2_000_000;
+
+/// A change with its rows.
+struct Loaded {
+    change: Change,
+    /// The read event of the table's row; `None` for a delete.
+    event: Option<Record>,
+    last_row: Option<Value>,
+}
+
+#[derive(Default)]
+struct Batch {
+    encoded: EncodedRecords,
+    /// The change of each record's index, and whether its event has the right `before`.
+    changes: Vec<(Change, bool)>,
+}
+
+/// The hashes of the keys that have had a record since the comparison.
+#[derive(Default)]
+pub(super) struct ChangedKeys {
+    hasher: RandomState,
+    /// Whether a record of the key has had all its values.
+    exact: HashMap<u64, bool>,
+    /// The [`folded`] keys of the records with a row.
+    similar: HashSet<u64>,
+    /// The keys of the last batch, whose next records are the repair's own. A key has only one
+    /// change in a pass, so they need not be remembered.
+    own: HashSet<u64>,
+}
+
+impl ChangedKeys {
+    fn hash(&self, topic: &str, key: &str) -> u64 {
+        self.hasher.hash_one((topic, key))
+    }
+}
+
+pub(super) struct Writing<'a> {
+    pub source: &'a Source<'a>,
+    pub events: Events,
+    pub reader: TopicReader<'a>,
+    pub limits: LimitsByTopic,
+    /// The topics that get no change, each with the reason.
+    pub suspects: BTreeMap<String, String>,
+    /// The connector's stored runs, and those that have written a key that the tables have.
+    pub own_writers: HashSet<Writer>,
+    /// The task's position at the last barrier.
+    pub position: Fields,
+    pub changed: ChangedKeys,
+    pub pass: Pass,
+    pub written: &'a mut Written,
+}
+
+impl Writing<'_> {
+    pub(super) async fn run(mut self, mut changes: Changes, mut rows: Rows) -> Result<Pass> {
+        // The deletes of a new listing have a log position after that of each compared record.
+        let tables = self.source.list_unchanged(&self.events.topics, &self.position).await?;
+        let tables: HashMap<_, _> =
+            tables.into_iter().map(|table| (Arc::clone(&table.blank.topic), table)).collect();
+
+        let mut batch = Batch::default();
+        loop {
+            let loaded;
+            (loaded, changes, rows) =
+                on_disk(move || Ok((load(&mut changes, &rows)?, changes, rows))).await?;
+            if loaded.is_empty() {
+                self.write(batch).await?;
+                return Ok(self.pass);
+            }
+
+            for change in loaded {
+                let table = tables.get(change.change.topic.as_str());
+                self.encode(change, table, &mut batch).await?;
+                if batch.encoded.bytes.len() >= BATCH_BYTES {
+                    self.write(std::mem::take(&mut batch)).await?;
+                }
+            }
+        }
+    }
+
+    async fn encode(
+        &mut self,
+        loaded: Loaded,
+        table: Option<&CapturedTable>,
+        batch: &mut Batch,
+    ) -> Result<()> {
+        let Loaded { change, event, last_row } = loaded;
+        if let Some(reason) = self.suspects.get(&change.topic) {
+            self.pass.obstacles.insert(reason.clone());
+            return Ok(());
+        }
+
+        let mut events = match event {
+            Some(event) => vec![event],
+            None => self.deletion(&change, table).await?,
+        };
+        let Some(first) = events.first_mut() else { return Ok(()) };
+
+        let blank = table.and_then(|table| table.blank.value.value.get("after")?.as_struct());
+        let is_exact = match last_row.zip(blank) {
+            Some((last_row, blank)) => set_before(first, &last_row, blank),
+            // With such settings, no consumer can subtract rows.
+            None if change.row.is_none() => !self.source.capture.has_update_events,
+            None => !change.is_in_topic && !self.limits[change.topic.as_str()].has_lost_records,
+        };
+
+        for event in events {
+            let encoded =
+                self.events.pipeline.encode(batch.changes.len(), event, &mut batch.encoded);
+            encoded.await.map_err(|failure| failure.error)?;
+        }
+        batch.changes.push((change, is_exact));
+        Ok(())
+    }
+
+    /// The delete event and the tombstone of an extra key; nothing if a guard keeps the key.
+    async fn deletion(
+        &mut self,
+        change: &Change,
+        table: Option<&CapturedTable>,
+    ) -> Result<Vec<Record>> {
+        let is_forced = self.source.job.is_forced;
+        // Repeating the delete of a moved key takes no row from another writer.
+        let is_own = !change.is_in_topic || is_own_key(&change.writers, &self.own_writers);
+
+        let reason = match table {
+            None => ROUTED,
+            Some(_) if !is_forced && !is_own => UNPROVEN,
+            Some(_) if !is_forced && change.resembles_row => SIMILAR,
+            Some(table) => {
+                let events = deletion(table, &change.key).unwrap_or_default();
+                if self.events.deletes(&events, &change.key).await? {
+                    return Ok(events);
+                }
+                UNDELETABLE
+            }
+        };
+        let topic = &change.topic;
+        self.pass.obstacles.insert(format!("Extra keys of {topic} were not deleted: {reason}."));
+        Ok(Vec::new())
+    }
+
+    async fn write(&mut self, Batch { mut encoded, changes }: Batch) -> Result<()> {
+        if changes.is_empty() {
+            return Ok(());
+        }
+
+        // Most new records are read before the barrier, which keeps the task's pause short.
+        self.source.list_unchanged(&self.events.topics, &self.position).await?;
+        self.read_changed_keys().await?;
+        let barrier = self.source.reach_barrier().await?;
+        self.read_changed_keys().await?;
+
+        let is_due = Vec::from_iter(changes.iter().map(|(change, _)| self.is_due(change)));
+        encoded.records.retain(|record| is_due[record.index]);
+        // The repair of moved keys begins when the sinks have passed their old records.
+        encoded.add_header(SUPERSEDES, |_| self.source.gap.gap.kind == KEYS_MOVED);
+        self.position = barrier.position.clone();
+        barrier.release(encoded).await?;
+
+        self.changed.own.clear();
+        for ((change, is_exact), _) in changes.into_iter().zip(is_due).filter(|(_, it)| *it) {
+            let key = self.changed.hash(&change.topic, &change.key);
+            self.changed.own.insert(key);
+
+            let counts = self.written.0.entry(change.topic).or_default();
+            counts.inexact += u64::from(!is_exact);
+            match (change.row, change.last_row) {
+                (None, _) => counts.deletes += 1,
+                (Some(_), Some(_)) => counts.updates += 1,
+                (Some(_), None) => counts.reads += 1,
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether no newer record has replaced the change. Counts it if another pass must decide.
+    fn is_due(&mut self, Change { topic, key, row, .. }: &Change) -> bool {
+        let changed = &self.changed;
+        if let Some(is_whole) = changed.exact.get(&changed.hash(topic, key)) {
+            let may_differ = !is_whole && Losses::of(&self.source.gap.gap).updates;
+            self.pass.unsettled_keys += u64::from(may_differ);
+            return false;
+        }
+
+        let resembles_row = row.is_none()
+            && !self.source.job.is_forced
+            && changed.similar.contains(&changed.hash(topic, &folded(key)));
+        self.pass.unsettled_keys += u64::from(resembles_row);
+        !resembles_row
+    }
+
+    async fn read_changed_keys(&mut self) -> Result<()> {
+        self.reader.extend().await?;
+        while let Some(batch) = self.reader.next().await? {
+            for record in Vec::from_iter(batch.records()) {
+                let Consumed { effect, key_form, .. } = self.events.of_consumed(&record).await?;
+                let (row, exists) = match effect {
+                    _ if !matches!(key_form, KeyForm::Present) => {
+                        return Err(rekeyed(record.topic));
+                    }
+                    Effect::Write(row) => (row, true),
+                    Effect::Delete(row) => (row, false),
+                    Effect::Truncate(topic) => return Err(truncated(&topic)),
+                    Effect::Invalid => return Err(unreadable(&record)),
+                    Effect::None => continue,
+                };
+
+                let changed = &mut self.changed;
+                let key = changed.hash(&row.table, &row.key);
+                if changed.own.contains(&key) {
+                    continue;
+                }
+
+                let is_whole = !row.columns.iter().any(|(_, value)| is_unavailable(value));
+                *changed.exact.entry(key).or_default() |= is_whole;
+                if exists {
+                    changed.similar.insert(changed.hash(&row.table, &folded(&row.key)));
+                }
+            }
+
+            if self.changed.exact.len() > MAX_CHANGED_KEYS {
+                return Err(ConnectError::retriable(format!(
+                    "More than {MAX_CHANGED_KEYS} keys have changed while the repair was written."
+                )));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Reads the next changes with blocking I/O; none after the last.
+fn load(changes: &mut Changes, rows: &Rows) -> io::Result<Vec<Loaded>> {
+    let mut loaded = Vec::new();
+    let mut bytes = 0;
+    while bytes < LOAD_BYTES
+        && let Some(change) = changes.next().transpose()?
+    {
+        let places = [change.row, change.last_row];
+        bytes += size_of::<Loaded>() + change.key.len();
+        bytes += places.iter().flatten().map(|place| place.bytes).sum::<usize>();
+
+        let [row, last_row] = places.map(|it| it.map(|place| rows.spool.read(place)).transpose());
+        let event = row?.map(|packed| rows.unpack(&packed));
+        loaded.push(Loaded { change, event, last_row: last_row? });
+    }
+    Ok(loaded)
+}
+
+/// Gives a delete its `before`, or turns a read event into an update. Returns whether it is exact.
+fn set_before(event: &mut Record, last_row: &Value, blank: &Struct) -> bool {
+    let after = event.value.value.get("after").and_then(Value::as_struct);
+    let before = before(last_row, blank, after.unwrap_or(blank));
+
+    if after.is_some() {
+        set_field(event, "op", "u".into());
+        set(event, "source", "snapshot", "false".into());
+    }
+    set_field(event, "before", before.row.into());
+    before.is_exact
+}
