@@ -115,6 +115,11 @@ const ALLOWED: &[Allowed] = &[
         reason: "one of the words is Debezium's term for what stands for an unchanged TOAST value",
     },
     Allowed {
+        path: "crates/connectors/connector-search/src/config.rs",
+        rule: "unfinished",
+        reason: "one of the words is part of the name of a Debezium setting",
+    },
+    Allowed {
         path: "crates/connectors/connector-redis/",
         rule: "unfinished",
         reason: "one of the words is Debezium's term for what stands for an unchanged TOAST value",

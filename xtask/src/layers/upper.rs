@@ -293,7 +293,7 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         folder: "crates/connectors/connector-search",
-        ours: &["connect-data", "connector-api", "http-client"],
+        ours: &["connect-data", "connector-api", "change-events", "http-client"],
         others: &["serde_json", "tracing"],
     },
     Row {

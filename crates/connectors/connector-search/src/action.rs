@@ -9,6 +9,7 @@ use headwater_connector_api::{Partition, SinkRecord};
 use crate::config::{IdSource, OnNull};
 use crate::document::{self, write_document};
 use crate::indexes::Epoch;
+use crate::markers::{has_marker, without_markers};
 use crate::settings::{DataStream, Settings, is_index_name};
 
 /// The maximum size of a document id. A longer one makes the server reject the whole bulk request.
@@ -44,6 +45,8 @@ pub(crate) struct Action {
     pub index: Arc<str>,
     pub id: Option<String>,
     pub version: Option<Version>,
+    /// Whether the document stands for a row, and the record lacks an unchanged value of that row.
+    pub has_marker: bool,
     /// This action's lines in the bulk request body: the action line and the document line.
     pub lines: Vec<u8>,
 }
@@ -123,8 +126,11 @@ impl Action {
         }
         lines.extend_from_slice(b"}}\n");
 
+        let has_marker = operation != Operation::Create
+            && settings.id_source(&record.topic) == IdSource::Key
+            && has_marker(record, &settings.unavailable);
         if operation != Operation::Delete {
-            write_source(&mut lines, settings, record)?;
+            write_source(&mut lines, settings, record, has_marker)?;
             lines.push(b'\n');
         }
 
@@ -133,6 +139,7 @@ impl Action {
         Ok(Self {
             record: position,
             version,
+            has_marker,
             operation,
             index: Arc::clone(&target.index),
             id,
@@ -178,12 +185,21 @@ fn header_version(record: &Record, header: &str) -> Result<i64> {
     version.filter(|version| *version >= 0).ok_or_else(invalid)
 }
 
-fn write_source(out: &mut Vec<u8>, settings: &Settings, record: &Record) -> Result<()> {
+fn write_source(
+    out: &mut Vec<u8>,
+    settings: &Settings,
+    record: &Record,
+    has_marker: bool,
+) -> Result<()> {
     if settings.is_upsert {
         out.extend_from_slice(b"{\"doc_as_upsert\":true,\"doc\":");
     }
+
+    let value = &record.value.value;
+    let partial =
+        (has_marker && settings.is_upsert).then(|| without_markers(value, &settings.unavailable));
     let start = out.len();
-    write_document(out, &record.value.value, settings.compacts_maps)?;
+    write_document(out, partial.as_ref().unwrap_or(value), settings.compacts_maps)?;
     if let Some(stream) = &settings.data_stream {
         let document = out.split_off(start);
         write_with_timestamp(out, &String::from_utf8_lossy(&document), stream, record)?;

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use headwater_change_events::UnavailableValue;
 use headwater_connect_data::{ErrorTolerance, Named, Secret, choices, settings};
 use headwater_http_client::{ProxyConfig, TlsConfig};
 
@@ -93,6 +94,10 @@ settings! {
         /// The record header that supplies the document's version. By default, the record's offset
         /// is the version.
         version_header: Option<String> = string("external.version.header").low();
+        /// The marker that a change event carries in place of an unchanged value. With upsert, a
+        /// document keeps its field.
+        unavailable: UnavailableValue = string("unavailable.value.placeholder")
+            .default("__debezium_unavailable_value").non_empty().low();
         .group("Tombstones and errors");
         /// Whether a tombstone is skipped, deletes its document, or is a bad record.
         on_null: OnNull = string("behavior.on.null.values").default(default_on_null);

@@ -19,6 +19,7 @@ mod cluster;
 mod config;
 mod document;
 mod indexes;
+mod markers;
 mod origins;
 mod outcome;
 mod settings;

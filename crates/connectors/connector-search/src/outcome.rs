@@ -30,7 +30,9 @@ const INDEX_REASONS: [&str; 3] =
 
 /// The result of one document operation in an Elasticsearch or OpenSearch bulk request.
 pub(crate) enum Outcome {
-    Done,
+    Done {
+        is_created: bool,
+    },
     /// The search server rejected the write with a version conflict: the document already exists,
     /// or has the same or a later version.
     Conflict {
@@ -68,7 +70,7 @@ pub(crate) fn outcome(action: &Action, item: &Value) -> Outcome {
     let status =
         item["status"].as_u64().and_then(|status| u16::try_from(status).ok()).unwrap_or_default();
     if matches!((status, action.operation), (200..300, _) | (404, Operation::Delete)) {
-        return Outcome::Done;
+        return Outcome::Done { is_created: status == 201 };
     }
 
     let error = &item["error"];

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use headwater_change_events::UnavailableValue;
 use headwater_connect_data::{ConfigProblem, ErrorTolerance, Named};
 use headwater_connector_api::Problem;
 use headwater_http_client::Retries;
@@ -25,6 +26,7 @@ pub(crate) struct Settings {
     pub index_names: BTreeMap<String, String>,
     pub compacts_maps: bool,
     pub is_upsert: bool,
+    pub unavailable: UnavailableValue,
     pub version_header: Option<String>,
     pub data_stream: Option<DataStream>,
     pub on_null: OnNull,
@@ -59,6 +61,7 @@ impl Settings {
             compacts_maps: config.compacts_maps,
             is_upsert: config.aiven_write_method.unwrap_or(config.write_method)
                 == WriteMethod::Upsert,
+            unavailable: config.unavailable,
             version_header: config.version_header,
             on_null: config.on_null,
             on_invalid: unless_tolerant(if config.drops_invalid {

@@ -14,6 +14,7 @@ use crate::action::{Action, Operation, Version, is_skipped};
 use crate::cluster::{Cluster, json};
 use crate::config::{OnError, OnNull};
 use crate::indexes::Indexes;
+use crate::markers::{overwritten_value, partial_document};
 use crate::origins::Origins;
 use crate::outcome::{Outcome, is_refused, outcome};
 use crate::settings::Settings;
@@ -265,6 +266,16 @@ impl Task {
             .map(|()| false)
     }
 
+    fn report_marker(&self, records: &[SinkRecord], action: &Action, is_created: bool) {
+        let gap = match action.operation {
+            _ if !action.has_marker => return,
+            Operation::Update if !is_created => return,
+            Operation::Update => partial_document(&action.index, &records[action.record]),
+            _ => overwritten_value(&action.index),
+        };
+        self.context.report_gap(gap);
+    }
+
     fn malformed(
         &self,
         records: &[SinkRecord],
@@ -323,7 +334,7 @@ impl Task {
 
             self.origins.confirm(action, records[action.record].offset, &self.context);
             match outcome(action, item) {
-                Outcome::Done => {}
+                Outcome::Done { is_created } => self.report_marker(records, action, is_created),
                 Outcome::Conflict { why, stored_version } => {
                     if self.resolve_conflict(records, action, &why, stored_version, put).await? {
                         return Ok(Remainder::NewEpoch(repeated.first().unwrap_or(&action).record));

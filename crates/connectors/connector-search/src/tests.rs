@@ -493,3 +493,23 @@ async fn a_conflict_with_the_version_of_another_tasks_partition_is_a_gap() -> Re
     }
     Ok(())
 }
+
+#[tokio::test]
+async fn the_marker_of_an_unchanged_value_is_not_merged_or_is_a_gap() {
+    const MARKER: &str = "__debezium_unavailable_value";
+    let schema = SchemaBuilder::structure().field("body", Schema::string()).build();
+    let row = |body: &&str| record("a", Struct::from_values(schema.clone(), vec![(*body).into()]));
+
+    for (method, bodies, expected) in [
+        ("upsert", &["text", MARKER][..], None),
+        ("upsert", &[MARKER], Some("unavailable-value")),
+        ("insert", &["text", MARKER], Some("overwritten-value")),
+    ] {
+        let fixture = Fixture::new().await;
+        let mut task = fixture.task(&[("write.method", method)]).await;
+        put(&mut task, 0, bodies.iter().map(row)).await.expect("the call succeeds");
+
+        assert_eq!(fixture.server.state().bulks.concat().contains(MARKER), method == "insert");
+        assert_eq!(fixture.context.open_gaps().first().map(|it| &*it.gap.kind), expected);
+    }
+}
