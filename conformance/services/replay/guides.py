@@ -1,16 +1,6 @@
 """The connectors' settings. They are read from the guides, so that the replay tests what users are told."""
-import json
-import re
-
 from harness.connect import JSON_CONVERTER
-from harness.paths import CONFORMANCE
-
-
-def example(page: str, connector_class: str) -> dict[str, str]:
-    text = (CONFORMANCE.parent / "docs/connectors" / page).read_text()
-    configs = [json.loads(block)["config"] for block in re.findall(r"```json\n(.*?)```", text, re.DOTALL)]
-    [config] = [it for it in configs if it["connector.class"] == connector_class]
-    return dict(config)
+from harness.guides import example
 
 
 def source_settings(port: int) -> dict[str, str]:

@@ -5,6 +5,7 @@ import signal
 import sys
 from pathlib import Path
 
+import repairs
 import verification
 from harness import binlog
 from harness.results import Checks, Failed
@@ -35,6 +36,7 @@ def main() -> int:
     parser.add_argument("--only", nargs="*", type=Feature, choices=list(Feature))
     parser.add_argument("--patience", type=float, default=verification.PATIENCE_S)
     parser.add_argument("--planted", action="store_true")
+    parser.add_argument("--repairs", nargs="*", choices=list(repairs.CASES))
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))
 
@@ -49,6 +51,10 @@ def main() -> int:
             if is_planted_due:
                 is_planted_due = False
                 verification.run(checks, servers.database, servers.bootstrap, servers.registry, servers.work)
+
+    if options.repairs is not None:
+        with running(options.server, options.programs, options.work) as servers:
+            repairs.run(checks, servers, options.repairs, options.patience)
     return min(checks.failed, 1)
 
 

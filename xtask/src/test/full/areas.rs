@@ -245,7 +245,7 @@ pub(super) const AREAS: &[Area] = &[
         build: &[RELEASE],
         parts: Parts::Named {
             names: &["postgresql", "postgresql-18", "mariadb", "mysql"],
-            run: "conformance/services/round-trip/run $part --seeds 50 --planted",
+            run: "conformance/services/round-trip/run $part --seeds 50 --planted --repairs",
         },
     },
     Area {
