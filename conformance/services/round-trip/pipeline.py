@@ -145,6 +145,11 @@ class Pipeline:
             gaps = self.open_gaps(name)
             requests: dict[bool, list[str]] = {}
             for gap in (gap for gap in gaps if gap["state"] == "OPEN"):
+                # With routers the sink's key is only `id`. It is unique in each table, so the remedy is an acknowledgement.
+                if gap["kind"] == "partial-key" and name == self.sink and Feature.ROUTERS in self.plan.features:
+                    self.command("acknowledge", name, gap["id"])
+                    continue
+
                 # The truncated table has lost most of its rows, so its remedy is a forced repair. An automatic one is never forced.
                 is_forced = gap["kind"] == "truncated"
                 request = name, gap["id"], gap["revision"]

@@ -127,7 +127,8 @@ class RoundTrip:
     def check_reported_gaps(self) -> None:
         """Each migration that changes rows or keys has a gap, and no other has one."""
         pipeline = self.pipeline
-        reported = {gap["subject"] for name in (pipeline.source, pipeline.sink) for gap in pipeline.gaps(name)}
+        reported = {gap["subject"] for name in (pipeline.source, pipeline.sink) for gap in pipeline.gaps(name)
+                    if (gap["kind"], gap["state"]) != ("partial-key", "ACKNOWLEDGED")}
         must(not self.grows_topic or pipeline.topic(GROWN) in reported, "no gap after partitions were added")
 
         # With the guides' settings TRUNCATE has an event, which ExtractNewRecordState drops.
