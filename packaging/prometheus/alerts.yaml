@@ -36,6 +36,10 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.directory }} on {{ $labels.instance }} is nearly full"}
+      - alert: HeadwaterRetentionSuspended
+        expr: headwater_ignored_retention_settings > 0
+        labels: {severity: critical}
+        annotations: {summary: "an invalid setting suspends retention or compaction on {{ $labels.instance }}; run headwater doctor"}
       - alert: HeadwaterLogDamaged
         expr: headwater_damaged_partitions > 0
         for: 5m

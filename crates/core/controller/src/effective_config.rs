@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use headwater_base::config::{Definition, Fallback, Scope, Value, node, topic};
-use headwater_metadata::{ConfigResource, ConfigsImage};
+use headwater_metadata::ConfigResource;
 
 use crate::state::Controller;
 
@@ -43,14 +43,13 @@ impl Controller {
             return (Some(value.clone()), ConfigSource::Topic);
         }
 
-        let configs: &ConfigsImage = &self.state.image.configs;
         let own = ConfigResource::broker(self.config.node_id);
         let all = ConfigResource::cluster();
         let dynamic =
             [(own, ConfigSource::DynamicBroker), (all, ConfigSource::DynamicDefaultBroker)];
         for (resource, source) in dynamic {
             for synonym in topic::synonyms(row.name) {
-                if let Some(value) = configs.value(&resource, synonym.name) {
+                if let Some(value) = self.dynamic_text(&resource, synonym.name) {
                     return (Some(scaled(value, synonym.factor)), source);
                 }
             }
@@ -108,8 +107,14 @@ impl Controller {
         parsed.unwrap_or_else(|| self.config.node_value(key))
     }
 
+    /// A stored broker setting, unless its value is invalid. Brokers ignore such a value too.
+    fn dynamic_text(&self, resource: &ConfigResource, key: &str) -> Option<&str> {
+        let text = self.state.image.configs.value(resource, key)?;
+        node::definition(key)?.parse(text).is_ok().then_some(text)
+    }
+
     fn cluster_number(&self, key: &str, fallback: i64) -> i64 {
-        let dynamic = self.state.image.configs.value(&ConfigResource::cluster(), key);
+        let dynamic = self.dynamic_text(&ConfigResource::cluster(), key);
         self.config.number_or(key, dynamic, fallback)
     }
 

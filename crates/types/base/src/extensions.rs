@@ -8,6 +8,11 @@ use crate::Offset;
 /// `duration_filter` milliseconds.
 pub const PAUSE_COMMITS_FILTER: &str = "HeadwaterPauseCommits";
 
+/// A special DescribeConfigs key, with which a broker lists the stored dynamic settings that it
+/// ignores. An entry's value is the reason, and its source is the level that stores it. If it
+/// suspends a deletion, its synonym is the topic setting that governs that deletion.
+pub const IGNORED_SETTINGS_KEY: &str = "headwater:ignored";
+
 /// A Headwater extension of DescribeLogDirs that reports damaged and truncated logs. Each section
 /// of the report appears in the response as if it were a log directory, named by a constant in this
 /// module.

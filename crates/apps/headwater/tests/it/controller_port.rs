@@ -7,7 +7,7 @@ use std::net::{SocketAddr, TcpListener, TcpStream};
 use crate::node::{Node, TestDir, log_of};
 
 /// The controller address in the log of the latest start, once it accepts connections.
-fn controller(folder: &TestDir) -> SocketAddr {
+pub fn controller(folder: &TestDir) -> SocketAddr {
     for _ in 0..500 {
         let log = log_of(folder);
         let found = log

@@ -27,6 +27,7 @@ mod fetches;
 mod groups;
 mod hostile_frames;
 mod identities;
+mod ignored_settings;
 mod limits;
 mod living;
 mod log_directories;

@@ -129,7 +129,9 @@ impl NodeProtection {
         let scopes = self.node_id.map(ConfigResource::broker).into_iter();
         let dynamic = scopes
             .chain([ConfigResource::cluster()])
-            .find_map(|scope| configs.value(&scope, PROTECT_SHARED_NAMES));
+            .filter_map(|scope| configs.value(&scope, PROTECT_SHARED_NAMES))
+            // An invalid stored value must not turn the protection off.
+            .find(|text| is_true(text) || text.trim().eq_ignore_ascii_case("false"));
         if dynamic.map_or(self.static_value, is_true) {
             &self.with_shared_names
         } else {

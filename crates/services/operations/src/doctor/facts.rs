@@ -25,6 +25,7 @@ pub struct Facts {
     pub(super) unread_groups: Vec<String>,
     pub(super) integrity: IntegrityReport,
     pub(super) tiers: TierReport,
+    pub(super) ignored_settings: IgnoredSettings,
     pub(super) settings: BTreeMap<String, TopicSettings>,
     /// The logs of the partitions that have a leader.
     pub(super) logs: BTreeMap<TopicPartition, Log>,
@@ -126,6 +127,23 @@ pub(super) struct OpenTransaction {
     pub transactional_id: Option<String>,
 }
 
+/// The stored settings that brokers ignore. Apache Kafka and releases before 0.4.0 report none.
+#[derive(Clone, Debug, Default)]
+pub(super) struct IgnoredSettings {
+    /// The key is the setting's name and the id of its broker, unless it is a cluster-wide default.
+    pub settings: BTreeMap<(String, Option<String>), Ignored>,
+    /// The brokers whose settings could not be read.
+    pub unread_brokers: Vec<String>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Ignored {
+    /// `None` if the reason may quote a secret.
+    pub reason: Option<String>,
+    /// The topic setting whose deletion is suspended on at least one broker.
+    pub suspends: Option<String>,
+}
+
 /// The earliest-expiring certificate in the TLS chain that a broker presents.
 #[derive(Clone, Debug)]
 pub(super) struct Certificate {
@@ -135,8 +153,8 @@ pub(super) struct Certificate {
 }
 
 impl Facts {
-    /// Warnings about the groups and topics that the checks skipped. They are not findings, because
-    /// a user with ACLs on `*` gets them on a healthy cluster.
+    /// Warnings about the groups, topics and brokers that the checks skipped. They are not
+    /// findings, because a user with ACLs on `*` gets them on a healthy cluster.
     pub fn skipped_checks(&self) -> Vec<String> {
         let warning = |checks: &str, kind: &str, names: &[String]| {
             let count = things(names.len() as u64, kind);
@@ -151,7 +169,12 @@ impl Facts {
 
         let groups = warning("lag and members", "group", &self.unread_groups);
         let topics = warning("traffic and transactions", "protected topic", &self.protected_topics);
-        groups.into_iter().chain(topics).collect()
+
+        let unread = &self.ignored_settings.unread_brokers;
+        let brokers = (!unread.is_empty()).then(|| {
+            format!("the stored settings of these brokers could not be read: {}", unread.join(", "))
+        });
+        groups.into_iter().chain(topics).chain(brokers).collect()
     }
 
     /// The partitions of each topic.

@@ -16,7 +16,9 @@ use headwater_health::{IntegrityReport, TierReport};
 use headwater_protocol::Records;
 
 use super::access::BROKER_SETTINGS;
-use super::facts::{Access, Facts, Group, Log, OpenTransaction, Sample, ShareGroup, ShareProgress};
+use super::facts::{
+    Access, Facts, Group, IgnoredSettings, Log, OpenTransaction, Sample, ShareGroup, ShareProgress,
+};
 use super::queues::ACCEPTS_DEAD_LETTERS;
 use crate::error::Result;
 use crate::inventory::{Inventory, REMOTE_STORAGE, Survey, TopicSettings, topic_names};
@@ -117,6 +119,7 @@ impl Examination {
             transactions: reader.transactions(&second.ends).await?,
             access: access(admin, &inventory).await?,
             integrity: IntegrityReport::of(admin, &brokers, &[]).await?,
+            ignored_settings: IgnoredSettings::of(admin, &brokers).await,
             tiers,
             inventory,
             unknown,

@@ -2,6 +2,7 @@
 //! is first collected into [`Facts`], and each rule is then evaluated on that data.
 
 mod access;
+mod broker_settings;
 mod capacity;
 mod certificates;
 mod clients;
@@ -36,13 +37,14 @@ pub struct Finding {
 }
 
 /// The diagnostic rules, the most urgent first.
-const RULES: [fn(&Facts) -> Vec<Finding>; 28] = [
+const RULES: [fn(&Facts) -> Vec<Finding>; 29] = [
     durability::unknown,
     durability::nodes_down,
     durability::leaderless_partitions,
     integrity::unreadable_records,
     integrity::truncated_records,
     integrity::damaged_replicas,
+    broker_settings::ignored_settings,
     tiers::problems,
     tiers::compacted,
     tiers::fragile_metadata,

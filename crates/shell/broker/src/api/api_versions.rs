@@ -33,7 +33,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     let mut answer =
         answer(request.peer.scope, request.version, &image, quorum.status().kraft_version);
     if let Some(controller) = quorum.controller().filter(|_| request.peer.scope == Scope::Broker) {
-        let forwarded = ROWS.iter().filter(|row| matches!(row.decides, ApiHandler::Controller(_)));
+        let forwarded = ROWS.iter().filter(|row| row.is_for_controller());
         for key in forwarded.map(|row| row.key) {
             if let Some(offered) = controller.offered(key) {
                 limit(&mut answer.api_keys, key, offered);

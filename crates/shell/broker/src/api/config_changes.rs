@@ -3,7 +3,7 @@
 //!
 //! The broker rejects malformed requests (duplicate resources or settings, missing values), sets
 //! its own log levels, and validates broker settings. The controller does not repeat that
-//! validation.
+//! validation, so only the resources that have passed it are forwarded.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -98,16 +98,34 @@ pub(super) struct Outcome {
 
 /// Returns the requested configuration changes that [`prepare`] did not already complete or reject
 /// on this node, and that must therefore go to the controller.
-pub(super) fn left<'a>(
-    asked: &'a [ResourceChange],
+pub(super) fn left<T>(
+    asked: impl IntoIterator<Item = T>,
     prepared: &[Option<Result<(), ApiError>>],
-) -> Vec<&'a ResourceChange> {
+) -> Vec<T> {
     asked
-        .iter()
+        .into_iter()
         .zip(prepared)
         .filter(|(_, result)| result.is_none())
         .map(|(asked, _)| asked)
         .collect()
+}
+
+/// Finds the result of each forwarded change in the controller's response. Apache Kafka's
+/// controller does not keep the order of the request.
+pub(super) fn forwarded_results(
+    forwarded: &[&ResourceChange],
+    outcomes: impl Iterator<Item = Outcome>,
+) -> Vec<Result<(), ApiError>> {
+    let mut by_resource: BTreeMap<_, _> = outcomes
+        .map(|it| ((it.resource_type, it.resource_name), (it.error_code, it.error_message)))
+        .collect();
+
+    let result = |it: &&ResourceChange| match by_resource.remove(&(it.kind.0, it.name.clone())) {
+        Some((0, _)) => Ok(()),
+        Some((code, message)) => Err(ApiError { code: ErrorCode::from_code(code), message }),
+        None => Err(ApiError::of(ErrorCode::UnknownServerError)),
+    };
+    forwarded.iter().map(result).collect()
 }
 
 /// Builds the result of each resource's configuration change: from this node's result in `prepared`
@@ -204,6 +222,7 @@ fn check_broker(
 ) -> Result<(), ApiError> {
     let broker = request.server;
     let image = broker.image();
+    let current = broker.config.current();
     let of_one = !asked.name.is_empty();
     let all = ConfigResource::cluster();
     let own = ConfigResource::broker(broker.node_id);
@@ -216,6 +235,10 @@ fn check_broker(
         // Do not validate stored read-only settings. Kafka does not allow them as dynamic settings,
         // but Headwater stores some as cluster defaults at the first start.
         entries.retain(|name, _| !is_read_only(name));
+        // An invalid stored setting must not block other changes, such as the repair of another.
+        for ignored in current.ignored_settings().iter().filter(|it| it.is_per_broker == of_one) {
+            entries.remove(&ignored.name);
+        }
         entries
     };
     let (held_all, held_own) = (held(&all, false), held(&own, true));
@@ -233,9 +256,14 @@ fn check_broker(
 
     // A request sent directly to the controller may only shorten `cordoned.log.dirs`; the
     // controller checks that.
-    let mut keys =
-        asked.keys.iter().filter(|key| !(mode.direct && key.name == "cordoned.log.dirs"));
-    keys.try_for_each(|key| apply_operation(&mut entries, key))?;
+    let keys = asked.keys.iter().filter(|key| !(mode.direct && key.name == "cordoned.log.dirs"));
+    for key in keys {
+        // The controller applies APPEND and SUBTRACT to the stored value, even to an invalid one.
+        if let Some(stored) = image.configs.value(if of_one { &own } else { &all }, &key.name) {
+            entries.insert(key.name.clone(), stored.to_owned());
+        }
+        apply_operation(&mut entries, key)?;
+    }
 
     // Exempt the cluster-wide defaults that are stored at the first start from the read-only check,
     // if their values are valid. Unlike in Kafka, these settings can be changed as the cluster
@@ -247,7 +275,7 @@ fn check_broker(
 
     let change = BrokerChange {
         file: broker.config.file(),
-        current: &broker.config.current(),
+        current: &current,
         entries: &entries,
         of_one,
         other: if of_one { &held_all } else { &held_own },
@@ -255,14 +283,14 @@ fn check_broker(
     check_broker_change(&change).map_err(|error| invalid_request(error.to_string()))?;
 
     // Skip the remaining checks for an unauthorized client, because their errors would reveal this
-    // node's files. The controller rejects the request.
+    // node's files. The caller rejects the request.
     if check_config(request.peer, AclOperation::AlterConfigs, asked.kind, &asked.name).is_err() {
         return Ok(());
     }
 
     let (all, own) = if of_one { (&held_all, &entries) } else { (&entries, &held_own) };
-    let (next, _) = broker.config.file().with_dynamic(all, own);
-    renewal::check(&broker.runtime, &broker.config.current(), &next)
+    let next = broker.config.file().with_dynamic(all, own);
+    renewal::check(&broker.runtime, &current, &next)
         .map_err(|error| invalid_request(error.to_string()))
 }
 

@@ -78,7 +78,7 @@ fn dispatch_enveloped(
 /// Whether brokers accept this API and forward it to the controller.
 fn is_forwardable(key: ApiKey) -> bool {
     let mut rows = ROWS.iter().filter(|row| row.key == key);
-    rows.any(|row| matches!(row.decides, ApiHandler::Controller(_)) && row.serves(Scope::Broker))
+    rows.any(|row| row.is_for_controller() && row.serves(Scope::Broker))
 }
 
 fn address(bytes: &[u8]) -> Option<IpAddr> {

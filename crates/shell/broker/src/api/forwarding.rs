@@ -1,20 +1,20 @@
 //! Forwards client requests to the active controller on another node (KIP-590,
 //! `ForwardingManager`).
 //!
-//! The request is sent unchanged in an Envelope with the client's identity. The response is
-//! returned unchanged, so versions, error codes and messages are the controller's.
+//! The request is sent in an Envelope with the client's identity, in the client's version. Error
+//! codes and messages are the controller's. Most requests and responses pass unchanged
+//! ([`forward`]); a handler that answers a part itself sends the rest with a [`Forwarder`].
 
+use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_metadata::ResourceType;
 use headwater_protocol::data::default_principal_data::DefaultPrincipalData;
-use headwater_protocol::header::write_request_header;
+use headwater_protocol::header::{read_response_header, write_request_header};
 use headwater_protocol::messages::envelope_request::EnvelopeRequest;
-use headwater_protocol::messages::incremental_alter_configs_request::IncrementalAlterConfigsRequest;
-use headwater_protocol::{ApiKey, EncodeError, Message, Reader, Writer};
+use headwater_protocol::{ApiKey, EncodeError, Message, Reader, Request, Writer};
 
-use super::{Reply, ResponseEncoder, forwarded_principal};
+use super::{ControllerRequest, Reply, ResponseEncoder, Scope, forwarded_principal};
 use crate::request::Peer;
 use crate::request::Response;
 use crate::shared_server::SharedServer;
@@ -23,69 +23,86 @@ use crate::shared_server::SharedServer;
 /// likely to query next.
 const EFFECT_WAIT: Duration = Duration::from_secs(1);
 
-/// Forwards a request to the active controller. `unreached` is the fallback: the local handler's
-/// reply, which has not been computed yet. The fallback is used if the request is rejected locally,
-/// the active controller is on this node, or no controller responds in time.
-pub(super) fn forward(
-    server: &Arc<SharedServer>,
-    peer: &Peer,
-    answerer: ResponseEncoder,
-    client_id: Option<&str>,
-    body: &[u8],
-    unreached: Reply,
-) -> Reply {
-    let Some(controller) = server.quorum.controller() else { return unreached };
-    let Reply::Later(unreached) = unreached else { return unreached };
-    if changes_loggers(answerer, body) {
-        return Reply::Later(unreached);
-    }
-
-    let envelope = match envelope(peer, answerer, client_id, body) {
-        Ok(envelope) => envelope,
-        Err(error) => {
-            tracing::warn!(%error, "cannot forward a request");
-            return Reply::Later(unreached);
-        }
-    };
-
-    let controller = controller.clone();
-    let server = Arc::clone(server);
-    Reply::Later(Box::pin(async move {
-        match controller.ask(envelope).await {
-            Ok(answer) if answer.error_code == 0 => match answer.response_data {
-                Some(data) => {
-                    let _ = server.runtime.timeout(EFFECT_WAIT, server.quorum.published()).await;
-                    framed(answerer, &data)
+/// Forwards a whole request to the active controller. The local handler's reply is used instead if
+/// it is immediate, or if no controller on another node responds.
+pub(super) fn forward(request: &ControllerRequest<'_>, body: &[u8], local: Reply) -> Reply {
+    let forwarder = Forwarder::new(request);
+    match local {
+        Reply::Later(local) if forwarder.is_needed() => {
+            let body = body.to_vec();
+            Reply::Later(Box::pin(async move {
+                match forwarder.send(&body).await {
+                    Some(data) => framed(forwarder.answerer, &data),
+                    None => local.await,
                 }
-                None => unreached.await,
-            },
-            Ok(answer) => {
-                tracing::warn!(
-                    code = answer.error_code,
-                    "the controller rejected a forwarded request"
-                );
-                unreached.await
-            }
-            Err(_) => unreached.await,
+            }))
         }
-    }))
+        local => local,
+    }
 }
 
-/// Whether the request changes log levels, which are local to a node. Kafka's tools put no other
-/// changes in such a request.
-fn changes_loggers(answerer: ResponseEncoder, body: &[u8]) -> bool {
-    let is_logger = |kind: i8| ResourceType(kind) == ResourceType::BROKER_LOGGER;
-    let mut reader = Reader::new(body);
-    match answerer.key {
-        ApiKey::IncrementalAlterConfigs => {
-            IncrementalAlterConfigsRequest::decode_message(&mut reader, answerer.version).is_ok_and(
-                |request| {
-                    request.resources.iter().any(|resource| is_logger(resource.resource_type))
-                },
-            )
+/// Sends one client's request to the active controller on another node.
+pub(super) struct Forwarder {
+    server: Arc<SharedServer>,
+    peer: Rc<Peer>,
+    answerer: ResponseEncoder,
+    client_id: Option<String>,
+}
+
+impl Forwarder {
+    pub(super) fn new(request: &ControllerRequest<'_>) -> Self {
+        Self {
+            server: Arc::clone(request.server),
+            peer: Rc::clone(request.peer),
+            answerer: request.answerer,
+            client_id: request.client_id.clone(),
         }
-        _ => false,
     }
+
+    /// Whether the request came to a broker listener of a node that is not the active controller.
+    fn is_needed(&self) -> bool {
+        self.peer.scope == Scope::Broker && self.server.quorum.controller().is_some()
+    }
+
+    /// Forwards `request` in place of the client's. Returns `None` if this node's controller has to
+    /// answer, because the request needs no forwarding or has got no response.
+    pub(super) async fn ask<R: Request>(&self, request: &R) -> Option<R::Response> {
+        if !self.is_needed() {
+            return None;
+        }
+
+        let ResponseEncoder { key, version, .. } = self.answerer;
+        let mut body = Writer::new();
+        request.encode_message(&mut body, version).inspect_err(log_encode_error).ok()?;
+        let data = self.send(&body.into_bytes()).await?;
+
+        let mut reader = Reader::new(&data);
+        read_response_header(&mut reader, key, version)
+            .and_then(|_| Message::decode_message(&mut reader, version))
+            .inspect_err(|error| tracing::warn!(%error, "cannot decode the controller's response"))
+            .ok()
+    }
+
+    /// Sends a request body, and returns the response with its header.
+    async fn send(&self, body: &[u8]) -> Option<Vec<u8>> {
+        let Self { server, peer, answerer, client_id } = self;
+        let envelope = envelope(peer, *answerer, client_id.as_deref(), body);
+        let envelope = envelope.inspect_err(log_encode_error).ok()?;
+
+        let answer = server.quorum.controller()?.ask(envelope).await.ok()?;
+        if answer.error_code != 0 {
+            tracing::warn!(code = answer.error_code, "the controller rejected a forwarded request");
+            return None;
+        }
+
+        let data = answer.response_data?;
+        let _ = server.runtime.timeout(EFFECT_WAIT, server.quorum.published()).await;
+        Some(data)
+    }
+}
+
+fn log_encode_error(error: &EncodeError) {
+    tracing::warn!(%error, "cannot forward a request");
 }
 
 fn envelope(
@@ -157,7 +174,6 @@ mod tests {
     use headwater_protocol::messages::delete_topics_request::DeleteTopicsRequest;
 
     use super::*;
-    use crate::api::Scope;
     use crate::authorizer::Authorizer;
 
     #[test]

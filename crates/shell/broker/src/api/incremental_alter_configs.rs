@@ -19,16 +19,20 @@ use headwater_protocol::messages::incremental_alter_configs_response::{
     AlterConfigsResourceResponse, IncrementalAlterConfigsResponse,
 };
 
-use super::config_changes::{AlterKind, Key, Outcome, ResourceChange, left, outcomes, prepare};
+use super::config_changes::{
+    AlterKind, Key, Outcome, ResourceChange, forwarded_results, left, outcomes, prepare,
+};
 use super::controller::ControllerChannel;
+use super::forwarding::Forwarder;
 use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
 pub const ROW: Row =
-    Row { key: ApiKey::IncrementalAlterConfigs, decides: ApiHandler::Controller(handle) };
+    Row { key: ApiKey::IncrementalAlterConfigs, decides: ApiHandler::Preprocessed(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: IncrementalAlterConfigsRequest = request.decode(body)?;
     let controller = request.controller();
+    let forwarder = Forwarder::new(request);
 
     let resource = |resource: AlterConfigsResource| {
         let keys = resource.configs.into_iter().map(|config| Key {
@@ -42,14 +46,30 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
             keys: keys.collect(),
         }
     };
-    let asked: Vec<ResourceChange> = message.resources.into_iter().map(resource).collect();
+    let asked: Vec<ResourceChange> = message.resources.iter().cloned().map(resource).collect();
 
     let validate_only = message.validate_only;
     let mode = AlterMode { validate_only, direct: request.peer.is_at_controller() };
     let prepared = prepare(request, AlterKind::Incremental, mode, &asked);
 
     Ok(request.answerer.later(async move {
-        let decided = decide(&controller, &left(&asked, &prepared), mode).await;
+        let resources = left(message.resources, &prepared);
+        let passed = IncrementalAlterConfigsRequest { resources, validate_only };
+        let changes = left(&asked, &prepared);
+
+        let decided = if changes.is_empty() {
+            Vec::new()
+        } else if let Some(response) = forwarder.ask(&passed).await {
+            let outcomes = response.responses.into_iter().map(|it| Outcome {
+                error_code: it.error_code,
+                error_message: it.error_message,
+                resource_type: it.resource_type,
+                resource_name: it.resource_name,
+            });
+            forwarded_results(&changes, outcomes)
+        } else {
+            decide(&controller, &changes, mode).await
+        };
 
         let response = |outcome: Outcome| AlterConfigsResourceResponse {
             error_code: outcome.error_code,
@@ -68,9 +88,6 @@ async fn decide(
     asked: &[&ResourceChange],
     mode: AlterMode,
 ) -> Vec<Result<(), ApiError>> {
-    if asked.is_empty() {
-        return Vec::new();
-    }
     let change = |asked: &&ResourceChange| {
         let operation = |key: &Key| {
             let operation = AlterConfigOp::from_code(key.operation)?;

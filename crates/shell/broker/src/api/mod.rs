@@ -154,8 +154,12 @@ pub enum ApiHandler {
     /// does not serve it.
     Broker(for<'a> fn(&Request<'a>, &mut [u8]) -> Result<Reply, Close>),
     /// The active controller handles the API. A broker forwards the request to it and relays the
-    /// response.
+    /// response. Only an immediate reply of the broker's own handler prevents the forwarding, so
+    /// the controller must repeat every other check.
     Controller(Handle<NoBroker>),
+    /// The receiving node makes checks that the controller cannot repeat. Its handler then forwards
+    /// only the part of the request that has passed them.
+    Preprocessed(Handle<NoBroker>),
     /// Brokers and controllers both handle the request locally, with the same handler.
     Both(Handle<NoBroker>),
     /// Brokers and controllers both handle the request locally, with different handlers.
@@ -290,6 +294,11 @@ impl Row {
             spec.min_version,
             if spec.latest_version_unstable { spec.max_version - 1 } else { spec.max_version },
         )
+    }
+
+    /// Whether the active controller makes the final decision.
+    fn is_for_controller(&self) -> bool {
+        matches!(self.decides, ApiHandler::Controller(_) | ApiHandler::Preprocessed(_))
     }
 
     /// Whether the API is served on listeners of a scope.
@@ -434,29 +443,18 @@ pub fn dispatch(
         }
         (
             ApiHandler::Controller(handle)
+            | ApiHandler::Preprocessed(handle)
             | ApiHandler::Both(handle)
             | ApiHandler::Each { controller: handle, .. },
             _,
         ) => {
-            let is_forwarded =
-                matches!(row.decides, ApiHandler::Controller(_)) && peer.scope == Scope::Broker;
-            let name = client_id.as_ref().filter(|_| is_forwarded).cloned();
-            let reply = handle(
-                &Request {
-                    server: shared,
-                    broker: NoBroker,
-                    peer,
-                    version,
-                    client_id,
-                    answerer,
-                    reservation,
-                },
-                body,
-            )?;
-            Ok(if is_forwarded {
-                forwarding::forward(shared, peer, answerer, name.as_deref(), body, reply)
-            } else {
-                reply
+            let broker = NoBroker;
+            let request =
+                Request { server: shared, broker, peer, version, client_id, answerer, reservation };
+            let reply = handle(&request, body)?;
+            Ok(match row.decides {
+                ApiHandler::Controller(_) => forwarding::forward(&request, body, reply),
+                _ => reply,
             })
         }
     }?;

@@ -81,9 +81,14 @@ impl LiveConfig {
 
         let empty = Configs::new();
         let of = |resource| image.configs.of(resource).map_or(&empty, |configs| configs);
-        let (next, passed_over) = self.file.with_dynamic(of(&all), of(&own));
-        for why in passed_over {
-            tracing::warn!(%why, "ignoring invalid dynamic configuration");
+        let next = self.file.with_dynamic(of(&all), of(&own));
+        for ignored in next.ignored_settings() {
+            tracing::warn!(
+                key = ignored.name,
+                why = %ignored.error,
+                suspends_deletion_by = ignored.suspends,
+                "ignoring invalid dynamic configuration"
+            );
         }
         if next == *self.current() {
             return false;

@@ -132,10 +132,7 @@ fn operation(word: &str) -> incremental::AlterableConfig {
 }
 
 /// Parses a case of the form `type:name operation operation; type:name operation`.
-pub(super) fn alteration(
-    case: &str,
-    validate_only: bool,
-) -> incremental::IncrementalAlterConfigsRequest {
+pub fn alteration(case: &str, validate_only: bool) -> incremental::IncrementalAlterConfigsRequest {
     let resources = case.split("; ").map(|part| {
         let mut words = part.split(' ');
         let (resource_type, resource_name) = resource(words.next().expect("a resource"));

@@ -21,7 +21,7 @@ struct Entry {
 }
 
 /// Whether `pattern`, in which `*` is a wildcard, matches all of `text`.
-fn matches(pattern: &str, text: &str) -> bool {
+pub fn matches(pattern: &str, text: &str) -> bool {
     match pattern.split_once('*') {
         None => pattern == text,
         Some((head, rest)) => text.strip_prefix(head).is_some_and(|text| {
@@ -54,7 +54,7 @@ fn fields(lines: &[String]) -> BTreeMap<&str, &str> {
 }
 
 /// The fields in which two responses differ: name, Kafka's value, Headwater's value.
-fn differing<'a>(expected: &'a [String], found: &'a [String]) -> Vec<[&'a str; 3]> {
+pub fn differing<'a>(expected: &'a [String], found: &'a [String]) -> Vec<[&'a str; 3]> {
     let (expected, found) = (fields(expected), fields(found));
     let mut differing = Vec::new();
     for (field, value) in &expected {

@@ -23,6 +23,7 @@ mod coverage;
 mod differences;
 mod fetch;
 mod flatten;
+mod forwarded;
 mod frames;
 mod group_migrations;
 mod group_offsets;
@@ -56,6 +57,8 @@ use std::time::Instant;
 use crate::node::{Node, TestDir};
 use reference_node::ReferenceNode;
 use target::Target;
+
+pub use configs::alteration;
 
 /// The name and response of each request, and the API keys and versions that were sent.
 type RecordedResponses = (Vec<(String, Vec<String>)>, BTreeSet<(i16, i16)>);

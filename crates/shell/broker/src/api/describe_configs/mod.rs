@@ -6,6 +6,8 @@
 //! The response is built from this node's metadata image and configuration
 //! (`kafka.server.ConfigHelper`). The documentation texts are our own. Entries are sorted by name;
 //! Kafka does not sort them.
+//!
+//! Unlike in Kafka, [`IGNORED_SETTINGS_KEY`] lists the stored settings that a broker ignores.
 
 mod entry;
 mod nodes;
@@ -14,6 +16,7 @@ mod resources;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use headwater_base::extensions::IGNORED_SETTINGS_KEY;
 use headwater_base::{AclOperation, ErrorCode};
 use headwater_controller::{ApiError, topic_name};
 use headwater_metadata::ResourceType;
@@ -85,6 +88,9 @@ async fn answer(
                     resource.configuration_keys.as_ref().filter(|keys| !keys.is_empty())
                 {
                     configs.retain(|entry| keys.contains(&entry.name));
+                    if kind == ResourceType::BROKER && *keys == [IGNORED_SETTINGS_KEY] {
+                        configs = nodes::ignored_settings(server);
+                    }
                 }
                 configs.iter_mut().for_each(|entry| trim(entry, message, version));
                 result.configs = configs;

@@ -4,11 +4,11 @@
 use std::collections::BTreeSet;
 
 use headwater_base::config::Scope;
-use headwater_base::config::node::{self, definition};
+use headwater_base::config::node::{self, IgnoredSetting, definition};
 use headwater_protocol::messages::describe_configs_response::DescribeConfigsResourceResult;
 
 use super::Entries;
-use super::entry::{NodeSources, Source, is_sensitive, kind_of, text, type_of};
+use super::entry::{NodeSources, Source, is_sensitive, kind_of, synonym, text, type_of};
 use crate::shared_server::SharedServer;
 
 /// All settings of this node with their effective values, including unknown settings that have been
@@ -45,6 +45,26 @@ pub(super) fn all_brokers(server: &SharedServer) -> Entries {
         entry
     };
     sources.all.iter().map(entry).collect()
+}
+
+/// Lists the stored dynamic settings that this node ignores, with the reasons as their values.
+pub(super) fn ignored_settings(server: &SharedServer) -> Entries {
+    let entry = |ignored: &IgnoredSetting| {
+        let source = if ignored.is_per_broker {
+            Source::DynamicBroker
+        } else {
+            Source::DynamicDefaultBroker
+        };
+        DescribeConfigsResourceResult {
+            name: ignored.name.clone(),
+            value: (!ignored.is_sensitive).then(|| ignored.error.to_string()),
+            config_source: source as i8,
+            is_sensitive: ignored.is_sensitive,
+            synonyms: Vec::from_iter(ignored.suspends.map(|it| synonym(it, None, Source::Topic))),
+            ..DescribeConfigsResourceResult::default()
+        }
+    };
+    server.config.current().ignored_settings().iter().map(entry).collect()
 }
 
 fn shown(

@@ -32,7 +32,7 @@ use headwater_protocol::messages::offset_fetch_request::{
 };
 
 use super::forwarding::throttle_time_at;
-use super::{ApiHandler, ROWS, ResponseEncoder, Row, Scope};
+use super::{ROWS, ResponseEncoder, Row, Scope};
 use crate::authorizer::Authorizer;
 use crate::broker::Broker;
 use node::{Client, bytes, with_node};
@@ -144,9 +144,7 @@ fn the_throttle_time_is_located_in_every_forwarded_response() {
     with_node(|broker| async move {
         let client = Client::new(&broker, Scope::Broker, Authorizer::Rules(none));
         let named = TestResources { topic: NO_TOPIC, topic_id: Uuid::ZERO, group: NO_GROUP };
-        let forwarded = |row: &&Row| {
-            matches!(row.decides, ApiHandler::Controller(_)) && row.serves(Scope::Broker)
-        };
+        let forwarded = |row: &&Row| row.is_for_controller() && row.serves(Scope::Broker);
         for row in ROWS.iter().filter(forwarded) {
             let (min, max) = row.versions();
             for version in min..=max {

@@ -332,7 +332,7 @@ fn a_new_certificate_name_is_rejected_unless_allowed() {
             ("listener.name.tls.ssl.keystore.certificate.chain".to_owned(), ALICE.to_owned()),
             ("listener.name.tls.ssl.keystore.key".to_owned(), ALICE.to_owned()),
         ]);
-        let (config, _) = config.with_dynamic(&BTreeMap::new(), &alice);
+        let config = config.with_dynamic(&BTreeMap::new(), &alice);
         let after =
             of_listener(&broker.runtime, &config, "TLS").expect("usable").expect("encrypted");
         let why = before.check_next(&after).expect_err("another name").to_string();

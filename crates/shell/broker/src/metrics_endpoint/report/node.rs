@@ -14,6 +14,7 @@ const RUNNING: i64 = 3;
 /// Writes the node metrics.
 pub(super) fn write(text: &mut Text, broker: &Broker, seen: &TopicSnapshots) {
     write_identity(text, broker);
+    write_ignored_settings(text, broker);
     let image = broker.image();
     write_replicas(text, broker, &image, seen);
     replication::write(text, broker, seen);
@@ -64,6 +65,24 @@ fn write_identity(text: &mut Text, broker: &Broker) {
 
     let state = "kafka_server_kafkaserver_brokerstate";
     text.single(state, Kind::Gauge, "3 while the broker serves.", RUNNING);
+}
+
+fn write_ignored_settings(text: &mut Text, broker: &Broker) {
+    let config = broker.config.current();
+    let ignored = config.ignored_settings();
+
+    text.single(
+        "headwater_ignored_settings",
+        Kind::Gauge,
+        "Stored dynamic settings that this node ignores.",
+        ignored.len(),
+    );
+    text.single(
+        "headwater_ignored_retention_settings",
+        Kind::Gauge,
+        "Ignored settings for which this node suspends retention or compaction.",
+        ignored.iter().filter(|it| it.suspends.is_some()).count(),
+    );
 }
 
 fn write_replicas(text: &mut Text, broker: &Broker, image: &Image, seen: &TopicSnapshots) {

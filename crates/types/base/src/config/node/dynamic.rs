@@ -3,11 +3,23 @@
 
 use std::collections::BTreeMap;
 
+use super::dynamic_error::BrokerChangeError;
+use super::ignored::IgnoredSetting;
 use super::{
-    NodeConfig, definition, encryption, links, listener_limits, logins, network, rules, start,
-    support,
+    NodeConfig, Values, definition, encryption, links, listener_limits, listeners, logins, network,
+    rules, start, support,
 };
 use crate::config::definition::{Definition, Scope, Support};
+use crate::config::value::ConfigError;
+
+/// Settings whose type allows 0, with which a running node would stop accepting connections,
+/// compacting or replicating.
+const POSITIVE: &[&str] = &[
+    "log.cleaner.threads",
+    "max.connection.creation.rate",
+    "max.connections",
+    "num.replica.fetchers",
+];
 
 /// Synonyms that differ only in their unit. Setting one overrides the others.
 const SAME: &[&[&str]] = &[
@@ -60,79 +72,154 @@ pub fn dynamic_entries(
     counting.map(|(name, text)| (name.clone(), text.clone())).collect()
 }
 
+/// One dynamic setting in the metadata log.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct StoredSetting<'a> {
+    /// This field is first, so that sorting puts a broker's own settings after the defaults.
+    pub(super) is_per_broker: bool,
+    pub(super) name: &'a str,
+    pub(super) text: &'a str,
+}
+
+impl<'a> StoredSetting<'a> {
+    /// Checks the rules that do not depend on other settings.
+    fn check(&self) -> Result<(), ConfigError> {
+        let Self { is_per_broker, name, text } = *self;
+        let refuse = |why: &str| Err(ConfigError(format!("{name} {why}")));
+
+        if encryption::obeys(name) {
+            return refuse("has no effect: it is set for one listener, or in the node's file");
+        }
+        if POSITIVE.contains(&base_name(name).unwrap_or(name))
+            && text.trim().parse::<i64>().is_ok_and(|number| number < 1)
+        {
+            return refuse("must be at least 1");
+        }
+
+        match (definition(name), support::prefixed_definition(name)) {
+            (Some(row), _) if !may_set(row, is_per_broker) => refuse("cannot be set at this level"),
+            (Some(row), _) => row.parse(text).map(drop),
+            (None, Some((_, Support::Used))) => Ok(()),
+            (None, Some(_)) => refuse("has no effect in this build"),
+            (None, None) => refuse("is not a setting of Apache Kafka or Headwater"),
+        }
+    }
+
+    /// The name up to and including `ssl.` or `sasl.`, for a TLS or SASL setting. The settings with
+    /// one such prefix depend on each other, like a key store and its password.
+    pub(super) fn security_prefix(&self) -> Option<&'a str> {
+        let end = |word: &str| Some(self.name.rfind(word)? + word.len());
+        end("ssl.").max(end("sasl.")).map(|end| &self.name[..end])
+    }
+}
+
 impl NodeConfig {
     /// Applies dynamic configuration: `all` is the cluster default, and `own`, which takes
     /// precedence, is this broker's. Read-only settings are unchanged, except the defaults that
-    /// [`cluster_level_defaults`](super::cluster_level_defaults) writes. Also returns a warning for
-    /// each ignored entry; if the values conflict, all are ignored.
+    /// [`cluster_level_defaults`](super::cluster_level_defaults) writes. An invalid entry does not
+    /// affect the others, and is listed in [`Self::ignored_settings`].
     #[must_use]
     pub fn with_dynamic(
         &self,
         all: &BTreeMap<String, String>,
         own: &BTreeMap<String, String>,
-    ) -> (Self, Vec<String>) {
-        let mut config = self.clone();
-        let mut passed_over = Vec::new();
-
-        for (entries, of_one) in [(all, false), (own, true)] {
+    ) -> Self {
+        let mut valid = Vec::new();
+        let mut invalid = Vec::new();
+        for (entries, is_per_broker) in [(all, false), (own, true)] {
             for (name, text) in entries {
-                if encryption::obeys(name) {
-                    passed_over.push(format!(
-                        "{name} has no effect: it is set for one listener, or in the node's file"
-                    ));
-                    continue;
-                }
-                if support::prefixed_definition(name)
-                    .is_some_and(|(_, support)| support == Support::Used)
-                {
-                    continue;
-                }
-                let Some(row) = definition(name) else {
-                    passed_over
-                        .push(format!("{name} is not a setting of Apache Kafka or Headwater"));
-                    continue;
-                };
-                match row.parse(text) {
-                    _ if !may_set(row, of_one) => {
-                        passed_over.push(format!("{name} cannot be set at this level"));
-                    }
-                    Ok(value) => {
-                        same_keys(name).iter().for_each(|same| config.values.forget(same));
-                        config.values.insert(row, value);
-                    }
-                    Err(error) => passed_over.push(error.to_string()),
+                let setting = StoredSetting { is_per_broker, name, text };
+                match setting.check() {
+                    Ok(()) => valid.push(setting),
+                    Err(error) => invalid.push((setting, error)),
                 }
             }
         }
 
-        match rules::check_numbers(&config.values).and_then(|()| network(&config.values)) {
-            Ok(network) => config.network = network,
-            Err(error) => {
-                passed_over.push(format!("{error}; the file alone holds"));
-                config = self.clone();
-            }
-        }
+        let mut config = self.apply(&valid).unwrap_or_else(|_| {
+            let (config, conflicts) = self.apply_compatible(&valid);
+            valid.retain(|setting| conflicts.iter().all(|(it, _)| it != setting));
+            invalid.extend(conflicts);
+            config
+        });
 
+        let ignored = invalid.into_iter();
+        config.ignored = ignored
+            .map(|(setting, error)| IgnoredSetting::new(setting, error, &valid, &config.values))
+            .collect();
+        config
+    }
+
+    /// Applies settings in their order, and checks the rules that span several of them.
+    fn apply(&self, settings: &[StoredSetting<'_>]) -> Result<Self, ConfigError> {
+        let mut values = self.values.clone();
         let mut texts = self.texts.0.clone();
-        texts.extend(all.iter().chain(own).map(|(name, text)| (name.clone(), text.clone())));
-        match logins::read(&config.values, &texts, &config.listeners) {
-            Ok(logins) => config.logins = logins,
-            Err(error) => passed_over.push(error.to_string()),
-        }
-        match encryption::read(&config.values, &texts, &config.listeners) {
-            Ok(encryptions) => config.encryptions = encryptions,
-            Err(error) => passed_over.push(error.to_string()),
-        }
-        match links::read(&config.values, &texts, &config.listeners, config.roles, &config.quorum) {
-            Ok(links) => config.links = links,
-            Err(error) => passed_over.push(error.to_string()),
-        }
-        match listener_limits(&texts) {
-            Ok(limits) => config.listener_limits = limits,
-            Err(error) => passed_over.push(error.to_string()),
+        for &StoredSetting { name, text, .. } in settings {
+            texts.insert(name.to_owned(), text.to_owned());
+            if let Some(row) = definition(name) {
+                same_keys(name).iter().for_each(|same| values.forget(same));
+                values.insert(row, row.parse(text)?);
+            }
         }
 
-        (config, passed_over)
+        rules::check_numbers(&values)?;
+        if self.has_other_listeners(&values)? {
+            return Err(ConfigError(BrokerChangeError::ListenersChanged.to_string()));
+        }
+
+        Ok(Self {
+            network: network(&values)?,
+            logins: logins::read(&values, &texts, &self.listeners)?,
+            encryptions: encryption::read(&values, &texts, &self.listeners)?,
+            links: links::read(&values, &texts, &self.listeners, self.roles, &self.quorum)?,
+            listener_limits: listener_limits(&texts)?,
+            values,
+            ..self.clone()
+        })
+    }
+
+    /// Applies the settings that are compatible with each other, and returns the rest with their
+    /// errors.
+    fn apply_compatible<'a>(
+        &self,
+        settings: &[StoredSetting<'a>],
+    ) -> (Self, Vec<(StoredSetting<'a>, ConfigError)>) {
+        let mut config = self.clone();
+        let mut applied = Vec::new();
+        let mut groups = Vec::from_iter(settings.chunk_by(|one, next| {
+            one.security_prefix().is_some() && one.security_prefix() == next.security_prefix()
+        }));
+
+        // A setting can depend on a later one, so repeat until a pass applies nothing.
+        loop {
+            let count = groups.len();
+            let mut conflicts = Vec::new();
+            groups.retain(|&group| {
+                let mut candidates = [applied.as_slice(), group].concat();
+                candidates.sort_unstable();
+                match self.apply(&candidates) {
+                    Ok(next) => {
+                        (config, applied) = (next, candidates);
+                        false
+                    }
+                    Err(error) => {
+                        conflicts.extend(group.iter().map(|it| (*it, error.clone())));
+                        true
+                    }
+                }
+            });
+
+            if groups.len() == count {
+                return (config, conflicts);
+            }
+        }
+    }
+
+    /// Whether `values` describe other listeners than those that this node has bound.
+    pub(super) fn has_other_listeners(&self, values: &Values) -> Result<bool, ConfigError> {
+        let names = ["listeners", "listener.security.protocol.map"];
+        let is_changed = names.iter().any(|name| values.value(name) != self.values.value(name));
+        Ok(is_changed && listeners::read(values, self.roles)? != self.listeners)
     }
 }
 

@@ -7,8 +7,7 @@ use std::collections::BTreeMap;
 use super::dynamic::{base_name, same_keys};
 use super::dynamic_error::{BrokerChangeError, ReconfigurationError};
 use super::{
-    NodeConfig, Values, definition, encryption, links, listeners, logins, network, remote, rules,
-    support,
+    NodeConfig, Values, definition, encryption, links, logins, network, remote, rules, support,
 };
 use crate::config::definition::{Definition, Scope, Support};
 use crate::config::java;
@@ -219,15 +218,8 @@ fn check_thread_count(name: &'static str, old: i64, new: i64) -> Result<(), Reco
 /// Rejects dynamic configuration changes that this release cannot apply, so that operators do not
 /// rely on a limit or protection that is not in effect.
 fn check_support(values: &Values, change: &BrokerChange<'_>) -> Result<(), BrokerChangeError> {
-    let before = &change.current.values;
-    if ["listeners", "listener.security.protocol.map"]
-        .iter()
-        .any(|key| values.value(key) != before.value(key))
-    {
-        let new = listeners::read(values, change.file.roles)?;
-        if new != change.file.listeners {
-            return Err(BrokerChangeError::ListenersChanged);
-        }
+    if change.current.has_other_listeners(values)? {
+        return Err(BrokerChangeError::ListenersChanged);
     }
 
     let restricts = |row: &Definition, text: &str| {

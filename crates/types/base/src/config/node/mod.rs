@@ -13,6 +13,7 @@ mod dynamic_rules;
 mod encryption;
 mod group_rules;
 mod groups;
+mod ignored;
 mod links;
 mod listeners;
 mod logins;
@@ -37,6 +38,7 @@ pub use encryption::{ClientCertificates, LinkEncryption, ListenerEncryption, MET
 pub use groups::{
     BoundedValue, ConsumerGroupValues, GroupValues, OffsetsTopic, StreamsGroupValues,
 };
+pub use ignored::IgnoredSetting;
 pub use links::{NodeLink, NodeLinks};
 pub use listeners::{Listener, Listeners, SecurityProtocol};
 pub use logins::{ListenerLogins, SaslMechanism};
@@ -158,6 +160,7 @@ pub struct NodeConfig {
     logins: logins::Logins,
     encryptions: encryption::Encryptions,
     values: Values,
+    ignored: Vec<IgnoredSetting>,
     /// The original, unparsed properties.
     texts: Texts,
 }
@@ -253,6 +256,7 @@ impl NodeConfig {
             texts: Texts(written(texts, node_id)),
             metrics_listener: rules::metrics_listener(&values)?,
             values,
+            ignored: Vec::new(),
         };
         Ok((config, warnings))
     }
@@ -283,10 +287,12 @@ impl NodeConfig {
     }
 
     /// The effective configuration of a topic with `overrides`. Values that are no longer valid are
-    /// ignored.
+    /// ignored, and an [`IgnoredSetting`] can suspend deletions.
     #[must_use]
     pub fn topic_values(&self, overrides: &BTreeMap<String, String>) -> TopicConfigValues {
-        TopicConfigValues::of(overrides, &|name| self.value(name))
+        let mut topic = TopicConfigValues::of(overrides, &|name| self.value(name));
+        self.suspend_deletions(overrides, &mut topic);
+        topic
     }
 
     /// Returns the connection limits configured specifically for this listener, without the

@@ -282,8 +282,8 @@ fn sasl_settings_change_dynamically() {
     let (node, _) = with_logins(PLAIN).expect("valid");
     let module = "org.apache.kafka.common.security.plain.PlainLoginModule required user_bob=b;";
     let own = texts(&[("listener.name.sasl_plaintext.plain.sasl.jaas.config", module)]);
-    let (over, passed_over) = node.with_dynamic(&BTreeMap::new(), &own);
-    assert_eq!(passed_over, Vec::<String>::new());
+    let over = node.with_dynamic(&BTreeMap::new(), &own);
+    assert_eq!(over.ignored_settings(), []);
     let logins = over.logins("SASL_PLAINTEXT").expect("it asks for logins");
     assert_eq!((logins.password("alice"), logins.password("bob")), (None, Some("b")));
 }
@@ -371,13 +371,13 @@ fn cluster_defaults_override_the_static_configuration() {
     let entries = cluster_level_defaults(3);
     assert_eq!(entries.get("default.replication.factor").map(String::as_str), Some("3"));
     assert_eq!(entries.get("offsets.topic.replication.factor"), None, "three is Kafka's default");
-    let (node, passed_over) = node.with_dynamic(&entries, &BTreeMap::new());
-    assert_eq!(passed_over, Vec::<String>::new());
+    let node = node.with_dynamic(&entries, &BTreeMap::new());
+    assert_eq!(node.ignored_settings(), []);
     assert_eq!(node.default_replication_factor(), 3);
     assert_eq!(node.topic_values(&BTreeMap::new()).min_insync_replicas, 2);
     let entries = [("node.id", "7"), ("message.max.bytes", "x"), ("nonsense", "1")];
-    let (node, passed_over) = node.with_dynamic(&texts(&entries), &BTreeMap::new());
-    assert_eq!(passed_over.len(), 3, "{passed_over:?}");
+    let node = node.with_dynamic(&texts(&entries), &BTreeMap::new());
+    assert_eq!(node.ignored_settings().len(), 3);
     assert_eq!(node.node_id, NodeId(1));
 }
 
@@ -396,8 +396,8 @@ fn per_broker_entries_override_cluster_defaults() {
     ]);
     let own = texts(&[("message.max.bytes", "7000"), ("cordoned.log.dirs", "")]);
 
-    let (over, passed_over) = node.with_dynamic(&all, &own);
-    assert_eq!(passed_over, Vec::<String>::new());
+    let over = node.with_dynamic(&all, &own);
+    assert_eq!(over.ignored_settings(), []);
     assert_eq!(over.value("message.max.bytes"), Value::Integer(7000));
     assert_eq!(over.network.max_connections, 8);
     let topic = over.topic_values(&BTreeMap::new());
@@ -405,19 +405,16 @@ fn per_broker_entries_override_cluster_defaults() {
         (topic.max_message_bytes, topic.retention_ms, topic.segment_ms),
         (7000, 1000, 7_200_000)
     );
-    assert_eq!(node.with_dynamic(&BTreeMap::new(), &BTreeMap::new()).0, node);
+    assert_eq!(node.with_dynamic(&BTreeMap::new(), &BTreeMap::new()), node);
 
-    let (_, passed_over) =
-        node.with_dynamic(&texts(&[("cordoned.log.dirs", "")]), &BTreeMap::new());
-    assert_eq!(passed_over.len(), 1, "only a broker can have it");
+    let over = node.with_dynamic(&texts(&[("cordoned.log.dirs", "")]), &BTreeMap::new());
+    assert_eq!(over.ignored_settings().len(), 1, "only a broker can have it");
 
     let together = texts(&[("max.connections.per.ip", "0"), ("message.max.bytes", "1")]);
-    let (over, passed_over) = node.with_dynamic(&together, &BTreeMap::new());
-    assert_eq!(
-        (over == node, passed_over.len()),
-        (true, 1),
-        "what does not hold together holds not at all"
-    );
+    let over = node.with_dynamic(&together, &BTreeMap::new());
+    assert_eq!(over.ignored_settings().len(), 1);
+    assert_eq!(over.network, node.network);
+    assert_eq!(over.value("message.max.bytes"), Value::Integer(1), "it is not in the conflict");
 }
 
 #[test]
@@ -456,8 +453,8 @@ fn key_stores_of_java_are_read_as_the_reference_has_them() {
         ("listener.name.tls.ssl.keystore.type", "PEM"),
         ("listener.name.tls.ssl.keystore.password", ""),
     ]);
-    let (over, passed_over) = node.with_dynamic(&BTreeMap::new(), &own);
-    assert_eq!(passed_over, Vec::<String>::new());
+    let over = node.with_dynamic(&BTreeMap::new(), &own);
+    assert_eq!(over.ignored_settings(), []);
     assert_eq!(over.encryption("TLS").expect("TLS").key_store.to_string(), "/new.pem");
     assert_eq!(over.encryption("BOTH"), node.encryption("BOTH"));
 }
