@@ -4,7 +4,8 @@
 use headwater_base::error_code::ErrorCode;
 
 use crate::client::{Client, sequenced};
-use crate::node::{Node, TestDir};
+use crate::metrics::scrape;
+use crate::node::{IMMEDIATE_SEQUENCE_CHECK, Node, TestDir};
 
 /// Produces an idempotent batch of `count` records that starts at `base_sequence`, and returns the
 /// response's error code and base offset.
@@ -39,13 +40,33 @@ fn r6_a_second_batch_does_not_overtake_a_refused_first_one() {
     // A producer continues its sequence in a topic that was created again.
     client.delete_topic("t");
     client.create_topic("t", 1, &[]);
+    assert_eq!(send(&mut client, producer, 0, 2, 1).0, ErrorCode::NotEnoughReplicas);
     assert_eq!(send(&mut client, producer, 0, 2, 1), (ErrorCode::None, 0));
+
+    let metrics = scrape(node.metrics(&folder));
+    assert_eq!(metrics.get("headwater_unknown_producers_accepted_total", &[]), 1.0);
+}
+
+#[test]
+fn r6_a_later_batch_on_another_connection_waits_for_the_earlier_one() {
+    let folder = TestDir::new();
+    let node = Node::start(&folder);
+    node.client().create_topic("t", 1, &[]);
+    let producer = node.client().new_producer();
+
+    // The log first has no state for the producer, then for its epoch, and then has both.
+    for (epoch, first, offset) in [(0, 0, 0), (1, 0, 2), (1, 2, 4)] {
+        let answers = [first + 1, first, first + 1]
+            .map(|it| send(&mut node.client(), producer, epoch, it, 1));
+        assert_eq!(answers[0].0, ErrorCode::NotEnoughReplicas);
+        assert_eq!(answers[1..], [(ErrorCode::None, offset), (ErrorCode::None, offset + 1)]);
+    }
 }
 
 #[test]
 fn r6_sequences_are_checked_and_the_last_five_batches_remembered() {
     let folder = TestDir::new();
-    let node = Node::start(&folder);
+    let node = Node::start_with(&folder, &[IMMEDIATE_SEQUENCE_CHECK]);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
     let producer = client.new_producer();
@@ -82,7 +103,7 @@ fn r6_sequences_are_checked_and_the_last_five_batches_remembered() {
 #[test]
 fn r6_sequences_wrap_after_the_maximum() {
     let folder = TestDir::new();
-    let node = Node::start(&folder);
+    let node = Node::start_with(&folder, &[IMMEDIATE_SEQUENCE_CHECK]);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
     let producer = client.new_producer();
@@ -102,7 +123,7 @@ fn r6_sequences_wrap_after_the_maximum() {
 #[test]
 fn r6_a_producers_state_survives_stop_and_kill() {
     let folder = TestDir::new();
-    let mut node = Node::start(&folder);
+    let mut node = Node::start_with(&folder, &[IMMEDIATE_SEQUENCE_CHECK]);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
     let producer = client.new_producer();
@@ -119,7 +140,7 @@ fn r6_a_producers_state_survives_stop_and_kill() {
         } else {
             node.stop()
         }
-        node = Node::start(&folder);
+        node = Node::start_with(&folder, &[IMMEDIATE_SEQUENCE_CHECK]);
         client = node.client();
         for i in first + 1..first + 6 {
             assert_eq!(

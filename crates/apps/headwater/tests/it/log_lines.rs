@@ -12,7 +12,8 @@ fn rejections_are_logged_and_repeats_are_counted() {
 
     let id = client.new_producer();
     assert_eq!(client.produce_one("t", sequenced(id, 0, 0, &["x"])).error_code, 0);
-    for _ in 0..200 {
+    assert_eq!(client.produce_one("t", sequenced(id, 0, 7, &["x"])).error_code, 19);
+    for _ in 1..200 {
         assert_eq!(client.produce_one("t", sequenced(id, 0, 7, &["x"])).error_code, 45);
     }
     for _ in 0..50 {
@@ -26,10 +27,11 @@ fn rejections_are_logged_and_repeats_are_counted() {
     let log = log_of(&folder);
     let refused: Vec<&str> = log.lines().filter(|line| line.contains("records refused")).collect();
     assert!((1..=60).contains(&refused.len()), "{} of 200 refusals were logged", refused.len());
+    assert!(refused[0].contains("previous batch is not known"), "{}", refused[0]);
     assert!(
-        refused[0].contains("partition=t-0 code=\"OUT_OF_ORDER_SEQUENCE_NUMBER\""),
+        refused[1].contains("partition=t-0 code=\"OUT_OF_ORDER_SEQUENCE_NUMBER\""),
         "{}",
-        refused[0]
+        refused[1]
     );
 
     let connections: Vec<&str> =

@@ -12,6 +12,9 @@ use crate::client::Client;
 /// How long a node may take to be ready on a busy machine.
 const READY: Duration = Duration::from_secs(30);
 
+/// The override with which a sequence gap gets Kafka's answer at the first attempt.
+pub const IMMEDIATE_SEQUENCE_CHECK: &str = "headwater.confirm.sequence.gaps=false";
+
 /// A temporary directory that is removed on drop.
 pub struct TestDir(TempDir);
 

@@ -2,6 +2,7 @@
 
 pub mod check;
 pub mod entry;
+pub mod gaps;
 pub mod snapshot;
 
 use std::collections::BTreeMap;

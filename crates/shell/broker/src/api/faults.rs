@@ -4,7 +4,6 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use headwater_base::ErrorCode;
 use headwater_metadata::Image;
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse;
@@ -64,9 +63,8 @@ pub fn dispatch(
         && let Some(refuse) = refusal(answerer.key)
         && answerer.key.has_version(answerer.version)
     {
-        let reply = refuse(&answerer, error.code(), body);
-        let reply =
-            reply.and_then(|reply| note_refused_batches(peer, &answerer, body, error, reply));
+        let reply = note_refused_batches(peer, &answerer, body)
+            .and_then(|()| refuse(&answerer, error.code(), body));
         return reply.map_err(|error| Close(error.to_string()));
     }
     let reply = super::dispatch(server, peer, header, body)?;
@@ -79,31 +77,20 @@ pub fn dispatch(
     }
 }
 
-/// Notes an injected Produce error like a real one, so that no later batch overtakes its batches.
+/// Notes the batches of a request with an injected error, so that no later batch overtakes them.
 fn note_refused_batches(
     peer: &Peer,
     answerer: &ResponseEncoder,
     body: &[u8],
-    error: ErrorCode,
-    reply: Reply,
-) -> Result<Reply, DecodeError> {
-    let response = match reply {
-        Reply::Now(response) if answerer.key == ApiKey::Produce => response,
-        other => return Ok(other),
-    };
-
-    let batches = peer.pipelined_batches.clone();
-    let mut received = Vec::new();
-    for topic in &ProduceRequestView::parse(body, answerer.version)?.topics {
-        received.extend(topic.partitions.iter().filter_map(|it| batches.receive(body, topic, it)));
-    }
-
-    Ok(Reply::Later(Box::pin(async move {
-        for batch in received {
-            batches.answer(batch, error);
+) -> Result<(), DecodeError> {
+    if answerer.key == ApiKey::Produce {
+        for topic in &ProduceRequestView::parse(body, answerer.version)?.topics {
+            for partition in &topic.partitions {
+                peer.pipelined_batches.receive(body, topic, partition);
+            }
         }
-        response
-    })))
+    }
+    Ok(())
 }
 
 /// Whether a Produce request has records for a topic, which it identifies by name or by id.

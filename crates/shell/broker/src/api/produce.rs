@@ -13,6 +13,9 @@
 //! (KIP-890). In a topic with `headwater.schema.validation` every batch waits for its validation
 //! (`ordered_appends.rs`).
 //!
+//! Unlike in Kafka, a batch that may be ahead of an earlier one first gets NOT_ENOUGH_REPLICAS
+//! ([`headwater_log::producer::gaps`]).
+//!
 //! Unlike in Kafka, [`COPY_ACKS`] appends batches with their own offsets to a topic with
 //! `headwater.copy`. It also needs ALTER on the topic. Without records it returns INVALID_RECORD
 //! for any topic, which tells a client that the broker supports it.
@@ -40,7 +43,7 @@ use super::ordered_appends::Append;
 use super::topic_names::is_internal;
 use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
-use crate::request::{Peer, ReceivedBatch};
+use crate::request::Peer;
 
 pub const ROW: Row = Row { key: ApiKey::Produce, decides: ApiHandler::Broker(handle) };
 
@@ -79,17 +82,6 @@ struct Topic {
 struct PartitionAppend {
     index: i32,
     append: PendingAppend,
-    /// `None` unless an idempotent producer waits for the answer.
-    received: Option<ReceivedBatch>,
-}
-
-impl PartitionAppend {
-    /// Whether the answer is known. The error for an idempotent batch depends on the connection's
-    /// earlier responses, so it is decided after them.
-    fn is_decided(&self) -> bool {
-        let is_refused = matches!(self.append, PendingAppend::Made(Err(_)));
-        self.append.is_over() && !(is_refused && self.received.is_some())
-    }
 }
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
@@ -125,8 +117,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         return finish_without_acks(&topics);
     }
 
-    if topics.iter().flat_map(|topic| &topic.appends).all(PartitionAppend::is_decided) {
-        let responses = topics.into_iter().map(|topic| topic.into_answer(request.peer)).collect();
+    if topics.iter().flat_map(|topic| &topic.appends).all(|it| it.append.is_over()) {
+        let responses = topics.into_iter().map(Topic::into_answer).collect();
         return Ok(request.answerer.now(&response(
             request.broker,
             request.peer,
@@ -143,7 +135,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     Ok(request.answerer.later(async move {
         let mut responses = Vec::with_capacity(topics.len());
         for topic in topics {
-            responses.push(topic.committed(&broker, &peer, deadline).await);
+            responses.push(topic.committed(&broker, deadline).await);
         }
         response(&broker, &peer, version, responses)
     }))
@@ -221,15 +213,12 @@ fn start_topic(
         ..TopicProduceResponse::default()
     };
 
-    let is_tracked = !terms.is_copied && terms.acks != Some(Acks::None);
     let appends = topic
         .partitions
         .iter()
         .map(|wanted| {
-            let receive = || request.peer.pipelined_batches.receive(body, topic, wanted);
-            let received = is_tracked.then(receive).flatten();
-            let append = start_partition(request, body, topic, wanted, received, terms, deferred);
-            PartitionAppend { index: wanted.index, append, received }
+            let append = start_partition(request, body, topic, wanted, terms, deferred);
+            PartitionAppend { index: wanted.index, append }
         })
         .collect();
     Topic { answer, appends }
@@ -240,10 +229,10 @@ fn start_partition(
     body: &mut [u8],
     topic: &TopicProduceView,
     wanted: &PartitionProduceView,
-    received: Option<ReceivedBatch>,
     terms: ProduceParameters<'_>,
     deferred: &mut Option<DeferredAppends>,
 ) -> PendingAppend {
+    let is_pipelined = request.peer.pipelined_batches.receive(body, topic, wanted);
     let (partition, batch, acks) = match admit(request, body, topic, wanted, terms) {
         Ok(admitted) => admitted,
         Err(refused) => return PendingAppend::Made(Err(refused)),
@@ -254,7 +243,6 @@ fn start_partition(
         return partition.append_copied(&request.broker.runtime, batch, version, reservation);
     }
 
-    let is_pipelined = received.is_some_and(|batch| batch.is_pipelined);
     let append = Append { partition, acks, version, reservation, is_pipelined };
     request.peer.ordered_appends.append(
         request.broker,
@@ -311,7 +299,7 @@ fn admit<'b>(
 /// connection: that is the only way to report the error, and makes the client refresh its metadata.
 fn finish_without_acks(topics: &[Topic]) -> Result<Reply, Close> {
     for topic in topics {
-        for PartitionAppend { index, append, .. } in &topic.appends {
+        for PartitionAppend { index, append } in &topic.appends {
             if let PendingAppend::Made(Err(refused)) = append {
                 let (name, id) = (&topic.answer.name, topic.answer.topic_id);
                 let code = refused.code.name();
@@ -326,37 +314,22 @@ fn finish_without_acks(topics: &[Topic]) -> Result<Reply, Close> {
 
 impl Topic {
     /// The response for a topic whose appends have all completed.
-    fn into_answer(mut self, peer: &Peer) -> TopicProduceResponse {
-        for PartitionAppend { index, append, received } in self.appends {
+    fn into_answer(mut self) -> TopicProduceResponse {
+        for PartitionAppend { index, append } in self.appends {
             if let PendingAppend::Made(result) = append {
-                let result = note_result(peer, received, result);
                 self.answer.partition_responses.push(partition_answer(index, result));
             }
         }
         self.answer
     }
 
-    async fn committed(
-        mut self,
-        broker: &Broker,
-        peer: &Peer,
-        deadline: Tick,
-    ) -> TopicProduceResponse {
-        for PartitionAppend { index, append, received } in self.appends {
+    async fn committed(mut self, broker: &Broker, deadline: Tick) -> TopicProduceResponse {
+        for PartitionAppend { index, append } in self.appends {
             let result = append.committed(&broker.runtime, deadline).await;
-            let result = note_result(peer, received, result);
             self.answer.partition_responses.push(partition_answer(index, result));
         }
         self.answer
     }
-}
-
-/// Notes a batch's result in its connection's pipeline, which may replace the error.
-fn note_result(peer: &Peer, received: Option<ReceivedBatch>, result: AppendResult) -> AppendResult {
-    let Some(batch) = received else { return result };
-    let own = result.as_ref().map_or_else(|refused| refused.code, |_| ErrorCode::None);
-    let code = peer.pipelined_batches.answer(batch, own);
-    if code == own { result } else { Err(Refused::code(code)) }
 }
 
 fn partition_answer(index: i32, result: AppendResult) -> PartitionProduceResponse {

@@ -18,7 +18,6 @@ pub use last_heard::LastResponseTime;
 pub use ordered_appends::OrderedAppends;
 pub use peer::Peer;
 pub use pipelined_batches::PipelinedBatches;
-pub(crate) use pipelined_batches::ReceivedBatch;
 pub use response::{Piece, Response};
 pub use session::Session;
 

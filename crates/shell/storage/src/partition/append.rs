@@ -14,6 +14,7 @@ use std::sync::Arc;
 use headwater_base::config::SubjectNameStrategy;
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{Offset, planted};
+use headwater_log::producer::gaps::Gap;
 use headwater_log::{Append, AppendContext, AppendError, LogError, Origin, ProducerError};
 use headwater_records::BatchHeader;
 use headwater_records::validate::{self, RecordError, Refusal};
@@ -22,6 +23,7 @@ use headwater_runtime::sync::{Reservation, lock, oneshot};
 use headwater_runtime::{Runtime, Tick};
 
 use super::leader::LeaderState;
+use super::sequence_gaps::GapCheck;
 use super::transactions::{TransactionalBatch, Verification};
 use super::waiters::Waiter;
 use super::{Committed, Partition, State, Wakes};
@@ -51,7 +53,8 @@ struct AppendOptions {
     origin: Origin,
     /// Whether the batches are for a `headwater.copy` topic, and so keep their original offsets.
     is_copied: bool,
-    is_pipelined: bool,
+    /// `None` unless the batch must be repeated if it leaves a gap in its sequence numbers.
+    gap_check: Option<GapCheck>,
     waiter: Waiter,
     /// The `transaction.version` of a transaction marker; −1 for a data batch.
     transaction_version: i16,
@@ -70,8 +73,7 @@ pub struct ProduceOptions<'a> {
     pub waiter: Waiter,
     /// The request's reserved memory, which a queued append holds until it is written.
     pub reservation: Option<&'a Arc<Reservation>>,
-    /// Whether the producer's previous batch is unacknowledged. The log must then know the
-    /// producer, or this batch could overtake that one.
+    /// Whether the batch follows a lower one of its producer on the same connection.
     pub is_pipelined: bool,
 }
 
@@ -254,12 +256,15 @@ impl Partition {
 
                 let ProduceOptions { verification, deferred, waiter, reservation, is_pipelined } =
                     terms;
+                let can_retry = validated.header.has_producer_id() && acks != Acks::None;
+                let gap_check = (can_retry && settings.confirms_sequence_gaps)
+                    .then_some(GapCheck { produce_version: version, is_pipelined });
                 let options = AppendOptions {
                     acks,
                     bulk: deferred.is_some(),
                     origin: Origin::Client,
                     is_copied: false,
-                    is_pipelined,
+                    gap_check,
                     waiter,
                     transaction_version: -1,
                     verification,
@@ -309,7 +314,7 @@ impl Partition {
             bulk: false,
             origin: Origin::Client,
             is_copied: true,
-            is_pipelined: false,
+            gap_check: None,
             waiter: Waiter::default(),
             transaction_version: -1,
             verification: None,
@@ -370,7 +375,7 @@ impl Partition {
             bulk: false,
             origin: Origin::Coordinator,
             is_copied: false,
-            is_pipelined: false,
+            gap_check: None,
             waiter: Waiter::Patient,
             transaction_version,
             verification,
@@ -484,7 +489,16 @@ impl Partition {
             return (Err(refused), Wakes::default());
         }
 
-        let transaction = TransactionalBatch::of(batch);
+        let header = BatchHeader::parse(batch).ok();
+        let gap = match (options.gap_check, &header) {
+            (Some(check), Some(header)) => check.run(state, header, context.now_ms),
+            _ => Gap::None,
+        };
+        if gap == Gap::Suspected {
+            return (Err(self.refuse_gap().at(log_start_offset)), Wakes::default());
+        }
+
+        let transaction = header.as_ref().and_then(TransactionalBatch::of_header);
         if let Some(transaction) = transaction
             && let Err(code) = state.check_transaction(transaction, options.verification)
         {
@@ -503,15 +517,6 @@ impl Partition {
             && (state.is_draining() || state.handover.is_draining(context.leader_epoch))
         {
             return (Err(Refused::code(ErrorCode::NotLeaderOrFollower)), Wakes::default());
-        }
-        if options.is_pipelined
-            && let Ok(header) = BatchHeader::parse(batch)
-            && state.log.producers().get(header.producer_id).is_none()
-        {
-            // Kafka too uses this code where every client must retry.
-            let message = "The producer's previous batch was not appended.".to_owned();
-            let refused = Refused::with_message(ErrorCode::NotEnoughReplicas, message);
-            return (Err(refused.at(log_start_offset)), Wakes::default());
         }
         if !self.take_room(batch.len() as u64) {
             return (Err(Refused::code(ErrorCode::KafkaStorageError)), Wakes::default());
@@ -537,6 +542,9 @@ impl Partition {
 
         if let Some(transaction) = transaction {
             state.verifications.written(transaction);
+        }
+        if let (Gap::Confirmed, Some(header)) = (gap, &header) {
+            self.note_unknown_producer(state, header);
         }
         state.counts.produce_requests += 1;
         state.counts.bytes_in += batch.len() as u64;
@@ -607,6 +615,14 @@ impl Partition {
             Acks::Leader | Acks::None => None,
         };
         (ticket, wakes)
+    }
+
+    fn refuse_gap(&self) -> Refused {
+        // Kafka too uses this code where every client must retry.
+        let code = ErrorCode::NotEnoughReplicas;
+        let message = "The producer's previous batch is not known. Send the oldest batch again.";
+        self.log_refused(code, message);
+        Refused::with_message(code, message.to_owned())
     }
 
     fn append_failed(self: &Arc<Self>, error: AppendError, bytes: usize) -> Refused {

@@ -33,6 +33,8 @@ pub struct Counts {
     pub failed_fetch_requests: u64,
     /// Bytes of batches that were refused.
     pub bytes_rejected: u64,
+    /// Batches with a sequence number above 0 that were accepted from a producer without state.
+    pub unknown_producers: u64,
 }
 
 impl AddAssign for Counts {
@@ -45,6 +47,7 @@ impl AddAssign for Counts {
         self.fetch_requests += other.fetch_requests;
         self.failed_fetch_requests += other.failed_fetch_requests;
         self.bytes_rejected += other.bytes_rejected;
+        self.unknown_producers += other.unknown_producers;
     }
 }
 

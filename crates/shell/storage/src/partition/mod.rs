@@ -31,6 +31,7 @@ mod remote_end;
 mod retention;
 mod role;
 pub mod sample;
+mod sequence_gaps;
 mod settings;
 mod space;
 mod sync;
@@ -46,6 +47,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use arc_swap::ArcSwap;
 use headwater_base::{LeaderEpoch, Offset, TopicIdPartition, TopicPartition, planted};
 use headwater_log::Log;
+use headwater_log::producer::gaps::SequenceGaps;
 use headwater_replica::CatchUp;
 use headwater_runtime::sync::{Notify, lock};
 
@@ -148,6 +150,7 @@ struct State {
     waiters: Waiters,
     /// Transactions that may begin in this partition once the coordinator has verified them.
     verifications: Verifications,
+    sequence_gaps: SequenceGaps,
     reconciliation: Reconciliation,
     handover: Handover,
     rejoin: Rejoin,
@@ -227,6 +230,7 @@ impl Partition {
             rebuilds: Rebuilds::default(),
             waiters: Waiters::default(),
             verifications: Verifications::default(),
+            sequence_gaps: SequenceGaps::default(),
             reconciliation: Reconciliation::default(),
             handover: Handover::default(),
             rejoin: Rejoin::default(),

@@ -14,6 +14,7 @@ use std::sync::atomic::Ordering;
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{LeaderEpoch, NodeId, Offset, planted};
+use headwater_log::producer::gaps::SequenceGaps;
 use headwater_metadata::Partition as Registration;
 use headwater_runtime::sync::lock;
 
@@ -154,6 +155,9 @@ impl State {
         if self.role != role {
             self.rebuilds.cancel();
         }
+        // A producer's lower batches can go to another leader in between.
+        self.sequence_gaps = SequenceGaps::default();
+
         if !self.is_offline() {
             self.role = role;
         }

@@ -41,6 +41,7 @@ pub fn settings(overrides: &[(&str, &str)]) -> PartitionSettings {
         tier: config.topic_tier(&overrides),
         copied: super::CopiedOffsets::of(&overrides),
         producer_id_expiration_ms: 1_000,
+        confirms_sequence_gaps: config.confirms_sequence_gaps(),
         replica_lag_time_max_ms: 1_000,
         planted: PlantedBug::Nothing,
     }

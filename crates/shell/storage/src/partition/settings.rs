@@ -28,6 +28,8 @@ pub struct PartitionSettings {
     pub max_record_bytes: usize,
     /// `producer.id.expiration.ms` of the node.
     pub producer_id_expiration_ms: i64,
+    /// `headwater.confirm.sequence.gaps` of the node.
+    pub confirms_sequence_gaps: bool,
     /// `replica.lag.time.max.ms` of the node.
     pub replica_lag_time_max_ms: i64,
     /// A deliberate bug that the simulation must detect.

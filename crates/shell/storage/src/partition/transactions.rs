@@ -137,8 +137,11 @@ impl TransactionalBatch {
     /// Reads the transaction fields of a batch header; `None` for a non-transactional batch.
     #[must_use]
     pub fn of(batch: &[u8]) -> Option<Self> {
-        let header = BatchHeader::parse(batch).ok().filter(|header| header.is_transactional())?;
-        Some(Self {
+        Self::of_header(&BatchHeader::parse(batch).ok()?)
+    }
+
+    pub(super) fn of_header(header: &BatchHeader) -> Option<Self> {
+        header.is_transactional().then(|| Self {
             producer: header.producer_id,
             epoch: header.producer_epoch,
             sequence: header.base_sequence,

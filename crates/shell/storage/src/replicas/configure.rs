@@ -94,6 +94,7 @@ impl Replicas {
             copied: CopiedOffsets::of(&overrides),
             max_record_bytes: node.max_decompressed_message_bytes(&overrides),
             producer_id_expiration_ms: node.producer_id_expiration_ms(),
+            confirms_sequence_gaps: node.confirms_sequence_gaps(),
             replica_lag_time_max_ms: node.replica_lag_time_max_ms(),
             planted: self.storage.runtime.planted(),
         }

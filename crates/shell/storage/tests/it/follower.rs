@@ -282,12 +282,12 @@ fn a_replicated_batch_invalidates_a_pending_verification() {
         sample::lead(&one.partition, 3);
         let verification = verify(&batch(1));
         assert_ne!(verification, old);
-        let terms = ProduceOptions { verification, ..ProduceOptions::default() };
-        one.partition
-            .append(&one.runtime, &mut batch(1), Acks::Leader, 9, terms)
-            .made()
-            .await
-            .expect("the old sequence is forgotten");
+        let write = || {
+            let terms = ProduceOptions { verification, ..ProduceOptions::default() };
+            one.partition.append(&one.runtime, &mut batch(1), Acks::Leader, 9, terms).made()
+        };
+        assert_eq!(write().await.unwrap_err().code, ErrorCode::NotEnoughReplicas);
+        write().await.expect("the old sequence is forgotten");
     });
 }
 
@@ -330,6 +330,7 @@ fn a_late_batch_does_not_bar_the_next_transaction() {
             .expect("ended");
 
         assert_eq!(write(1).await, Err(ErrorCode::OutOfOrderSequenceNumber));
+        assert_eq!(write(11).await, Err(ErrorCode::NotEnoughReplicas));
         assert_eq!(write(11).await, Err(ErrorCode::OutOfOrderSequenceNumber));
         assert_eq!(write(10).await, Ok(()));
     });

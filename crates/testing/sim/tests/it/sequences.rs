@@ -107,8 +107,11 @@ fn r6_sequences_are_remembered() {
                         "incarnation {incarnation}, batch {batch}"
                     );
                 }
-                let gap = send(&bench, &topic, one, 15, 1).await.0;
-                assert_eq!(gap, ErrorCode::OutOfOrderSequenceNumber, "incarnation {incarnation}");
+                for expected in [ErrorCode::NotEnoughReplicas, ErrorCode::OutOfOrderSequenceNumber]
+                {
+                    let gap = send(&bench, &topic, one, 15, 1).await.0;
+                    assert_eq!(gap, expected, "incarnation {incarnation}");
+                }
                 bench.power_cycle().await;
             }
 
@@ -200,6 +203,9 @@ fn answers_after_a_refusal(
             error,
         };
         bench.server.disks()[0].inject(fault);
+        if stored.is_empty() && refused > 0 {
+            assert_eq!(pipeline(&[refused]).await, [ErrorCode::NotEnoughReplicas]);
+        }
         assert_eq!(pipeline(&[refused]).await, [ErrorCode::KafkaStorageError]);
 
         // The other producer shows that the partition is available again.
@@ -213,10 +219,11 @@ fn answers_after_a_refusal(
 /// After OUT_OF_ORDER_SEQUENCE_NUMBER, librdkafka would bump its epoch and could store a batch
 /// twice.
 #[test]
-fn r6_the_batches_behind_a_refused_one_get_its_retriable_error() {
+fn r6_the_batches_behind_a_refused_one_get_a_retriable_error() {
     let codes = answers_after_a_refusal(&[0], 2, &[4, 6, 4, 6, 2, 4, 6]);
-    assert_eq!(codes[..2], [ErrorCode::KafkaStorageError; 2]);
-    assert_eq!(codes[2..4], [ErrorCode::OutOfOrderSequenceNumber; 2], "this retry has a gap");
+    assert_eq!(codes[..2], [ErrorCode::NotEnoughReplicas; 2]);
+    assert_eq!(codes[2], ErrorCode::OutOfOrderSequenceNumber, "this retry has a gap");
+    assert_eq!(codes[3], ErrorCode::NotEnoughReplicas);
     assert_eq!(codes[4..], [ErrorCode::None; 3]);
 }
 
@@ -234,7 +241,7 @@ fn r6_a_producer_that_the_log_does_not_know_cannot_overtake_its_refused_batch() 
 
 #[test]
 fn r6_sequences_wrap_to_zero() {
-    let bench = SingleNode::new(7, &[]);
+    let bench = SingleNode::new(7, &[("headwater.confirm.sequence.gaps", "false")]);
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;
@@ -264,9 +271,13 @@ fn t8_a_repeated_batch_is_recognized_until_its_producer_expires() {
         let one = identity(&bench).await;
         assert_eq!(send(&bench, &topic, one, 0, 2).await, (ErrorCode::None, 0));
         assert_eq!(send(&bench, &topic, one, 2, 2).await, (ErrorCode::None, 2));
-        for (seconds, base_offset) in [(55, 2), (10, 4)] {
+        for (seconds, expected) in [
+            (55, (ErrorCode::None, 2)),
+            (10, (ErrorCode::NotEnoughReplicas, -1)),
+            (0, (ErrorCode::None, 4)),
+        ] {
             bench.sim.driver().sleep(std::time::Duration::from_secs(seconds)).await;
-            assert_eq!(send(&bench, &topic, one, 2, 2).await, (ErrorCode::None, base_offset));
+            assert_eq!(send(&bench, &topic, one, 2, 2).await, expected);
         }
     });
 }

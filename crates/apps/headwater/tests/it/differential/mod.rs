@@ -54,7 +54,7 @@ mod voters;
 use std::collections::BTreeSet;
 use std::time::Instant;
 
-use crate::node::{Node, TestDir};
+use crate::node::{IMMEDIATE_SEQUENCE_CHECK, Node, TestDir};
 use reference_node::ReferenceNode;
 use target::Target;
 
@@ -129,7 +129,7 @@ const OVERRIDES: &[&str] = &[
 fn same_answers_as_the_reference() {
     let reference = ReferenceNode::start(OVERRIDES);
     let folder = TestDir::new();
-    let node = Node::start_with(&folder, OVERRIDES);
+    let node = Node::start_with(&folder, &[OVERRIDES, &[IMMEDIATE_SEQUENCE_CHECK]].concat());
     let begun = Instant::now();
     // The two nodes are independent, so the corpus runs against both in parallel.
     let (expected, found, asked) = std::thread::scope(|scope| {

@@ -11,7 +11,7 @@ use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
 use crate::client::{batch, sequenced};
-use crate::node::{Node, TestDir, command, log_of};
+use crate::node::{IMMEDIATE_SEQUENCE_CHECK, Node, TestDir, command, log_of};
 use exposition::Exposition;
 
 pub fn scrape(address: SocketAddr) -> Exposition {
@@ -23,7 +23,7 @@ pub fn scrape(address: SocketAddr) -> Exposition {
 #[test]
 fn numbers_are_those_of_a_known_load() {
     let folder = TestDir::new();
-    let node = Node::start(&folder);
+    let node = Node::start_with(&folder, &[IMMEDIATE_SEQUENCE_CHECK]);
     let address = node.metrics(&folder);
     let mut client = node.client();
     client.create_topic("loaded", 2, &[]);

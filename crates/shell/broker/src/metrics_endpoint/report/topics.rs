@@ -186,6 +186,13 @@ pub(super) async fn write<S: Sink>(
         }
     }
 
+    out.text.single(
+        "headwater_unknown_producers_accepted_total",
+        Kind::Counter,
+        "Batches with a sequence number above 0 that a producer without state repeated successfully.",
+        seen.all.unknown_producers,
+    );
+
     let partitions = || seen.topics.iter().flat_map(|topic| &topic.partitions);
     for family in BY_PARTITION {
         out.text.family(family.name, Kind::Gauge, family.help);

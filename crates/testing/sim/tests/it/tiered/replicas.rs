@@ -38,6 +38,7 @@ fn a_new_replica_recognizes_resent_batches_that_are_only_in_remote_storage() {
         tiered.try_produce(TOPIC, 9 * i64::from(base_sequence), 100, options)
     };
     tiered.produce(TOPIC, 0..9);
+    assert_eq!(send(1).0, ErrorCode::NotEnoughReplicas, "a gap must be repeated");
     for sequence in 1..5 {
         let offset = send(sequence).1;
         tiered.produce(TOPIC, offset + 1..offset + 9);

@@ -467,6 +467,12 @@ impl NodeConfig {
         self.values.long("producer.id.expiration.ms")
     }
 
+    /// Whether a producer must repeat a batch that leaves a gap in its sequence numbers.
+    #[must_use]
+    pub fn confirms_sequence_gaps(&self) -> bool {
+        self.values.boolean("headwater.confirm.sequence.gaps")
+    }
+
     /// The interval between checks for expired producer ids.
     #[must_use]
     pub fn producer_id_expiration_check_interval_ms(&self) -> u64 {

@@ -8,6 +8,8 @@ use crate::config::definition::{Definition, NULL, boolean, int, is, list, long, 
 pub(in crate::config) const NODE: &[Definition] = &[
     text("headwater.acks.all", is("disk")).check(OneOf(&["disk", "memory"])).high().cluster_wide().used()
         .doc("What acks=all waits for: disk (synced on every in-sync replica) or memory (Kafka's promise)."),
+    boolean("headwater.confirm.sequence.gaps", is("true")).cluster_wide().used()
+        .doc("Whether a batch that may be ahead of an earlier one of its idempotent producer gets NOT_ENOUGH_REPLICAS until the producer repeats it. If false, it gets Kafka's immediate answer, with which librdkafka can lose or duplicate records."),
     text("headwater.security.profile", is("kafka")).check(OneOf(&["kafka", "secured"])).used()
         .doc("With secured, an ALLOW on * does not cover the state of Headwater's services, the audit log is on, and a new cluster gets headwater.acl.protect.shared.names and headwater.acl.strict.subjects."),
     boolean("headwater.acl.protect.shared.names", is("false")).cluster_wide().used()
