@@ -9,8 +9,11 @@ use std::time::Duration;
 use headwater_client::admin::NewTopic;
 use headwater_client::config::{Properties, properties};
 use headwater_client::{Admin, Error, ErrorCode, Producer, Record, Runtime};
+use headwater_testkit::wait_until;
 
 use crate::client::Client;
+use crate::membership::User;
+use crate::metrics::scrape;
 use crate::node::{Node, TestDir};
 
 const TOPIC: &str = "replicated";
@@ -43,7 +46,8 @@ impl Member {
         let text = format!(
             "process.roles={roles}\nnode.id={id}\nlisteners={}\n\
              controller.listener.names=CONTROLLER\n\
-             controller.quorum.voters=1@{controller}\nlog.dirs={}\nheadwater.metrics.listener=off\n\
+             controller.quorum.voters=1@{controller}\nlog.dirs={}\n\
+             headwater.metrics.listener=127.0.0.1:0\n\
              broker.session.timeout.ms=3000\nbroker.heartbeat.interval.ms=500\n",
             listeners.collect::<Vec<_>>().join(","),
             folder.path().join("logs").display()
@@ -98,6 +102,12 @@ impl Cluster {
 
     fn client(&self, id: i32) -> Client {
         self.nodes[id as usize - 1].as_ref().unwrap().client()
+    }
+
+    fn metric(&self, id: i32, name: &str, labels: &[(&str, &str)]) -> Option<f64> {
+        let index = id as usize - 1;
+        let address = self.nodes[index].as_ref().unwrap().metrics(&self.members[index].folder);
+        scrape(address).find(name, labels)
     }
 
     /// Client properties with these brokers as bootstrap servers.
@@ -242,4 +252,37 @@ fn records_are_written_while_a_dedicated_controller_is_down() {
         Ok(())
     });
     outcome.unwrap();
+}
+
+#[test]
+fn metrics_follow_the_isr_and_count_only_unclean_elections() {
+    let mut cluster = Cluster::start(19_099, &["broker,controller", "broker", "broker", "broker"]);
+    let user = User::new();
+    let server = format!("--bootstrap-server {}", cluster.nodes[0].as_ref().unwrap().address);
+    user.ok(&format!(
+        "kafka-topics {server} --create --topic t --replica-assignment 2:3:4 \
+         --config min.insync.replicas=2 --config unclean.leader.election.enable=true"
+    ));
+
+    let wait_for_gauges = |cluster: &Cluster, id, expected: [f64; 3]| {
+        let labels = [("topic", "t"), ("partition", "0")];
+        let gauge = |name| cluster.metric(id, &format!("kafka_cluster_partition_{name}"), &labels);
+        wait_until("the gauges have their values", || {
+            ["replicascount", "atminisr", "underminisr"].map(gauge) == expected.map(Some)
+        });
+    };
+    let elections = "kafka_controller_controllerstats_uncleanleaderelections_total";
+    wait_for_gauges(&cluster, 2, [3.0, 0.0, 0.0]);
+    wait_for_gauges(&cluster, 3, [0.0, 0.0, 0.0]);
+
+    cluster.kill(2);
+    wait_for_gauges(&cluster, 3, [3.0, 1.0, 0.0]);
+    cluster.kill(3);
+    wait_for_gauges(&cluster, 4, [3.0, 0.0, 1.0]);
+    assert_eq!(cluster.metric(1, elections, &[]), Some(0.0));
+
+    cluster.kill(4);
+    cluster.start_again(2);
+    wait_for_gauges(&cluster, 2, [3.0, 0.0, 1.0]);
+    wait_until("the election is counted", || cluster.metric(1, elections, &[]) == Some(1.0));
 }

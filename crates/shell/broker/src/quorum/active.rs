@@ -6,13 +6,14 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
-use headwater_base::{LeaderEpoch, NodeId, Offset};
+use headwater_base::{LeaderEpoch, NodeId, Offset, PartitionIndex};
 use headwater_controller::missing::Waivers;
 use headwater_controller::{
     Activate, BalanceLeaders, Bootstrap, Context, Controller, Decision, ElectMissingLeaders,
     FenceStaleBroker, LowerFeatures, Operation,
 };
-use headwater_metadata::MetadataVersion;
+use headwater_metadata::{Image, LeaderRecoveryState, MetadataVersion};
+use headwater_protocol::metadata::MetadataRecord;
 use headwater_raft::KRaftVersion;
 use headwater_runtime::{Tick, exempt};
 
@@ -32,6 +33,8 @@ pub(super) struct ActiveController {
     activated_at: Offset,
     /// Pending responses in offset order, each with the end offset that must be committed first.
     answers: VecDeque<(Offset, Box<dyn PendingOperation>)>,
+    /// The offsets of the uncommitted records that elect a leader uncleanly.
+    unclean_elections: Vec<Offset>,
     /// The time of the next preferred leader election.
     balance_at: Tick,
     /// The time of the next election for leaderless partitions.
@@ -58,6 +61,7 @@ impl ActiveController {
             epoch,
             activated_at,
             answers: VecDeque::new(),
+            unclean_elections: Vec::new(),
             balance_at: Tick::NEVER,
             elect_at: replica.runtime.now(),
         };
@@ -130,6 +134,11 @@ impl ActiveController {
         let count =
             self.answers.iter().take_while(|(end_offset, _)| *end_offset <= high_watermark).count();
         self.answers.drain(..count).map(|(_, operation)| operation).collect()
+    }
+
+    /// The number of unclean leader elections that were committed since the last call.
+    pub(super) fn take_unclean_elections(&mut self, high_watermark: Offset) -> u64 {
+        self.unclean_elections.extract_if(.., |offset| *offset < high_watermark).count() as u64
     }
 
     /// The next time at which a session expires or an election is due.
@@ -255,7 +264,11 @@ impl ActiveController {
     ) -> Result<(), DecisionError> {
         let mut next = self.controller.clone();
         let base_offset = replica.end_offset();
+        let mut unclean_elections = Vec::new();
         for (offset, record) in (base_offset.0..).map(Offset).zip(&batch.records) {
+            if is_unclean_election(next.image(), record) {
+                unclean_elections.push(offset);
+            }
             if let Err(cause) = next.apply(offset, record) {
                 let error =
                     InternalError::Apply { record: record.name(), offset, cause: Box::new(cause) };
@@ -265,8 +278,28 @@ impl ActiveController {
         }
         replica.propose(batch, next.clone()).await?;
         self.controller = next;
+        self.unclean_elections.extend(unclean_elections);
         Ok(())
     }
+}
+
+/// Whether `record`, applied to `image`, elects a leader that may lack committed records.
+fn is_unclean_election(image: &Image, record: &MetadataRecord) -> bool {
+    let MetadataRecord::PartitionChange(change) = record else { return false };
+    let leader = NodeId(change.leader);
+
+    // The record omits the recovery state if the previous leader has not recovered either.
+    let follows_another = || {
+        let before = image.topics.partition(change.topic_id, PartitionIndex(change.partition_id));
+        before.is_some_and(|it| {
+            it.leader_recovery_state == LeaderRecoveryState::Recovering
+                && !it.isr.contains(&leader)
+                && !it.eligible_leader_replicas.contains(&leader)
+        })
+    };
+    change.leader >= 0
+        && (change.leader_recovery_state == LeaderRecoveryState::Recovering.code()
+            || follows_another())
 }
 
 fn after(moment: Tick, ms: i64) -> Tick {

@@ -237,6 +237,9 @@ impl Driver {
         let applied = self.loader.applied();
         let answers =
             self.active.as_mut().map(|active| active.committed(applied)).unwrap_or_default();
+        if let Some(active) = &mut self.active {
+            self.outlets.unclean_elections.add_shared(active.take_unclean_elections(applied));
+        }
         let resigned = self.active.take_if(|active| !active.leads(&self.replica));
         let raft = &self.replica.raft;
         if self.active.is_none() && raft.is_established_leader() && applied >= raft.high_watermark()

@@ -10,6 +10,7 @@ use headwater_controller::Operation;
 use headwater_metadata::Image;
 use headwater_protocol::Request;
 use headwater_raft::messages as raft;
+use headwater_runtime::metrics::Counter;
 use headwater_runtime::sync::{mpsc, oneshot, watch};
 use headwater_runtime::{TaskHandle, Tick};
 
@@ -53,6 +54,7 @@ pub struct QuorumHandle {
     pub(super) changed: watch::Receiver<Arc<Image>>,
     pub(super) status: watch::Receiver<QuorumStatus>,
     pub(super) log_end_offset: Arc<AtomicI64>,
+    pub(super) unclean_elections: Arc<Counter>,
     pub(super) controller: ControllerChannel,
 }
 
@@ -121,6 +123,12 @@ impl QuorumHandle {
     #[must_use]
     pub fn status(&self) -> QuorumStatus {
         self.status.get()
+    }
+
+    /// The number of unclean leader elections that the controller on this node has committed.
+    #[must_use]
+    pub fn unclean_elections(&self) -> u64 {
+        self.unclean_elections.get()
     }
 
     /// Subscribes to changes of the quorum status.

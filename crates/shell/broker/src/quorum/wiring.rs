@@ -7,6 +7,7 @@ use arc_swap::ArcSwap;
 use headwater_base::NodeId;
 use headwater_metadata::Image;
 use headwater_raft::{Raft, RaftLog, Role};
+use headwater_runtime::metrics::Counter;
 use headwater_runtime::sync::{mpsc, oneshot, watch};
 use headwater_runtime::{Runtime, TaskHandle};
 
@@ -32,6 +33,7 @@ pub(super) struct QuorumOutputs {
     pub publications: mpsc::Sender<Publication>,
     /// Notified when the first image is published.
     pub first_image: Option<oneshot::Sender<()>>,
+    pub unclean_elections: Arc<Counter>,
     status: watch::Sender<QuorumStatus>,
     location: watch::Sender<Location>,
     log_end_offset: Arc<AtomicI64>,
@@ -61,6 +63,7 @@ impl Wiring {
             changed: images,
             status: statuses,
             log_end_offset: Arc::clone(&log_end_offset),
+            unclean_elections: Arc::default(),
             controller: ControllerChannel::start(
                 runtime,
                 config.controller.node_id,
@@ -73,6 +76,7 @@ impl Wiring {
         let outlets = QuorumOutputs {
             publications,
             first_image: Some(published),
+            unclean_elections: Arc::clone(&handle.unclean_elections),
             status,
             location,
             log_end_offset,

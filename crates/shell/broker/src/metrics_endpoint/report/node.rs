@@ -182,6 +182,13 @@ fn write_controller(text: &mut Text, broker: &Broker, image: &Image) {
         text.single(&format!("kafka_controller_kafkacontroller_{name}"), Kind::Gauge, help, value);
     }
 
+    text.single(
+        "kafka_controller_controllerstats_uncleanleaderelections_total",
+        Kind::Counter,
+        "Unclean leader elections by this node as the active controller.",
+        broker.quorum.unclean_elections(),
+    );
+
     let node = |id: Option<NodeId>| i64::from(id.unwrap_or(NodeId::NONE).0);
     let raft = [
         ("current_leader", "Node id of the metadata quorum's leader.", node(status.leader_id)),

@@ -164,6 +164,21 @@ const BY_PARTITION: &[ByPartition] = &[
             i64::from(lacks || !standing.online)
         },
     },
+    ByPartition {
+        name: "kafka_cluster_partition_underminisr",
+        help: "1 on the leader of a partition with fewer replicas in sync than needed.",
+        value: |standing| standing.replica_counts.is_some_and(|it| it.in_sync < it.needed).into(),
+    },
+    ByPartition {
+        name: "kafka_cluster_partition_atminisr",
+        help: "1 on the leader of a partition with exactly as many replicas in sync as needed.",
+        value: |standing| standing.replica_counts.is_some_and(|it| it.in_sync == it.needed).into(),
+    },
+    ByPartition {
+        name: "kafka_cluster_partition_replicascount",
+        help: "Assigned replicas, on the partition's leader; 0 on a follower.",
+        value: |standing| standing.replica_counts.map_or(0, |it| it.replicas as i64),
+    },
 ];
 
 /// Writes the topic and partition metrics.
@@ -189,7 +204,7 @@ pub(super) async fn write<S: Sink>(
     out.text.single(
         "headwater_unknown_producers_accepted_total",
         Kind::Counter,
-        "Batches with a sequence number above 0 that a producer without state repeated successfully.",
+        "Batches with a sequence number above 0 that were accepted from a producer without state.",
         seen.all.unknown_producers,
     );
 
