@@ -186,6 +186,16 @@ pub(super) const AREAS: &[Area] = &[
         },
     },
     Area {
+        name: "sequences",
+        what: "2,000 new librdkafka producers with 20 ms of latency through leader elections, \
+               and producers whose state has expired",
+        build: &[RELEASE],
+        parts: Parts::Named {
+            names: &["elections-1", "elections-2", "elections-3", "elections-4", "expiry"],
+            run: "conformance/scenarios/sequences/run ${part%-*} 500",
+        },
+    },
+    Area {
         name: "deployment",
         what: "the compose file and the Helm chart in namespaces under load: rolling restarts, a \
                lost volume, scaling",
