@@ -29,6 +29,12 @@ jobs:
     if: github.event_name != 'schedule'
     runs-on: ubuntu-24.04
     timeout-minutes: 150
+    strategy:
+      fail-fast: false
+      matrix:
+        group: [reference, packages, groups, command-line, opensearch-server, command-line-files, connect]
+    env:
+      HEADWATER_TEST_GROUP: ${{ matrix.group }}
     container:
       # The suites install Debian 12's packages. They create user, mount and network namespaces, and leave it to init to reap killed servers.
       image: rust:1.95.0-bookworm
@@ -53,7 +59,7 @@ jobs:
           unshare --user --map-root-user --net true
       - run: .ci/run
 
-  # `.ci/run` builds the whole workspace with all connectors, whereas `cargo install` and a first `./test` use the default features.
+  # `.ci/run` builds the whole workspace with all connectors, whereas `cargo install` and `./test` use the default features.
   default-features:
     if: github.event_name != 'schedule'
     runs-on: ubuntu-24.04
@@ -62,7 +68,7 @@ jobs:
       - uses: actions/checkout@v5
         with: { persist-credentials: false }
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
-      - run: cargo check --locked -p headwater
+      - run: cargo check --locked --no-default-features
       - run: ./test
 
   advisories:

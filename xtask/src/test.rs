@@ -25,7 +25,7 @@ use crate::{Outcome, workspace_root};
 const USAGE: &str = "\
 ./test              the broker and the services; needs only Rust and a C compiler
 ./test --all        also connectors, linters, real clients and servers; asks before it runs apt-get
-./test --rest       the suites that --all adds, as in CI: the costly ones take turns by commit
+./test --rest       the suites that --all adds, as in CI: of the costly ones, those near the changes
 ./test SUITE…       these suites, after the builds that they need
 ./test --changed    the suites of --all that your changes since the upstream branch can affect
 ./test --full AREA  many more cases of one area; the same command continues where it ended

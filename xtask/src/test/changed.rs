@@ -189,8 +189,12 @@ fn below<'a>(path: &'a str, directory: &str) -> Option<&'a str> {
 /// The files that differ from the upstream branch, or from the last commit without one, and
 /// untracked files.
 pub fn files(root: &Path) -> Result<Vec<String>, String> {
-    let base = output(root, "git", &["merge-base", "HEAD", "@{upstream}"])
-        .unwrap_or_else(|_| "HEAD".to_owned());
+    files_since(root, "@{upstream}").or_else(|_| files_since(root, "HEAD"))
+}
+
+/// The files that have changed since the checkout forked from a commit, and untracked files.
+pub fn files_since(root: &Path, commit: &str) -> Result<Vec<String>, String> {
+    let base = output(root, "git", &["merge-base", "HEAD", commit])?;
     let changed = output(root, "git", &["diff", "-z", "--name-only", "--no-renames", base.trim()])?;
     let untracked = output(root, "git", &["ls-files", "-z", "--others", "--exclude-standard"])?;
     Ok(changed

@@ -4,11 +4,11 @@ use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use super::changed::output;
 use super::controls::Control;
 use super::cpu::{CpuMeter, CpuTimes};
 use super::process::{Ended, Running, TIMED_OUT};
 use super::report::{Report, other_suites};
+use super::rotation::Group;
 use super::schedule::{Machine, next};
 use super::selection::Selection;
 use super::suites::{Load, Suite, When};
@@ -55,9 +55,8 @@ struct Active {
 }
 
 pub fn run(places: &Directories, quick: bool, selection: &Selection) -> Outcome {
-    // Sources without a repository get the first group of the rotation.
-    let commit = output(&places.root, "git", &["rev-parse", "HEAD"]).unwrap_or_default();
-    let suites = selection.suites(quick, &commit)?;
+    let group = (*selection == Selection::Rest).then(|| Group::choose(places)).transpose()?;
+    let suites = selection.suites(quick, group)?;
 
     let profile = selection.profile(std::env::var(PROFILE_VARIABLE).ok().as_deref())?;
     let programs = places.target.join(if profile == "dev" { "debug" } else { profile });
@@ -87,6 +86,11 @@ pub fn run(places: &Directories, quick: bool, selection: &Selection) -> Outcome 
         failed_suites: Vec::new(),
     };
     run.run_suites(suites.clone())?;
+
+    if let Some(group) = group.filter(|_| !quick) {
+        let recorded = group.record(places, &run.failed_suites);
+        recorded.map_err(|error| format!("{}: {error}", places.cache.display()))?;
+    }
 
     eprintln!("\n{}\n{} s in all", run.lines.join("\n"), run.begun.elapsed().as_secs());
     if let Some((before, after)) = cpu_before.zip(CpuTimes::read()) {

@@ -1,6 +1,6 @@
 //! Decides which suites a command line runs.
 
-use super::rotation;
+use super::rotation::Group;
 use super::suites::{SUITES, Suite, When, listed, with_prerequisites};
 
 /// The suites to run. Each selection includes their prerequisites.
@@ -10,7 +10,7 @@ pub enum Selection {
     Basic,
     /// `--all`: every suite.
     All,
-    /// `--rest`: those of `All` that `Basic` leaves out, with one group of the [`rotation`].
+    /// `--rest`: those of `All` that `Basic` leaves out, with one [`Group`] of the costly ones.
     Rest,
     /// The listed suites, except those that `--quick` or a control's recorded pass excludes.
     Among(Vec<String>),
@@ -40,8 +40,12 @@ impl Selection {
         }
     }
 
-    /// The selected suites in the order of the table. `commit` decides the group of the rotation.
-    pub fn suites(&self, quick: bool, commit: &str) -> Result<Vec<&'static Suite>, String> {
+    /// The selected suites in the order of the table. Only `--rest` has a `group`.
+    pub fn suites(
+        &self,
+        quick: bool,
+        group: Option<&Group>,
+    ) -> Result<Vec<&'static Suite>, String> {
         if let Self::Named(names) = self
             && let Some(name) = names.iter().find(|name| SUITES.iter().all(|it| it.name != **name))
         {
@@ -50,7 +54,7 @@ impl Selection {
 
         Ok(with_prerequisites(|suite| {
             let is_due = !quick || matches!(suite.when, When::Basic | When::Quick);
-            let has_turn = rotation::includes(commit, suite.name);
+            let has_turn = group.is_none_or(|group| group.admits(suite.name));
 
             match self {
                 Self::Basic => suite.when == When::Basic,
@@ -67,15 +71,16 @@ impl Selection {
 mod tests {
     use std::collections::BTreeSet;
 
+    use super::super::rotation::GROUPS;
     use super::*;
 
     fn names(selection: &Selection) -> BTreeSet<&'static str> {
-        selection.suites(false, "").unwrap().iter().map(|suite| suite.name).collect()
+        selection.suites(false, GROUPS.first()).unwrap().iter().map(|suite| suite.name).collect()
     }
 
     #[test]
     fn the_basic_suites_install_nothing() {
-        for suite in Selection::Basic.suites(false, "").unwrap() {
+        for suite in Selection::Basic.suites(false, None).unwrap() {
             assert_eq!(suite.when, When::Basic, "{}", suite.name);
             for installer in ["conformance/", "web/", "nextest"] {
                 assert!(!suite.run.contains(installer), "{}", suite.name);
@@ -87,7 +92,8 @@ mod tests {
     fn the_two_commands_of_ci_run_each_suite_once() {
         let (basic, rest) = (names(&Selection::Basic), names(&Selection::Rest));
 
-        let other_groups = BTreeSet::from_iter(rotation::GROUPS[1..].concat());
+        let other_groups =
+            BTreeSet::from_iter(GROUPS[1..].iter().flat_map(|it| it.suites).copied());
         assert_eq!(&basic | &rest, &names(&Selection::All) - &other_groups);
         assert_eq!(&basic & &rest, BTreeSet::new());
     }
@@ -106,6 +112,6 @@ mod tests {
 
     #[test]
     fn an_unknown_suite_is_refused() {
-        assert!(Selection::Named(vec!["unti".to_owned()]).suites(false, "").is_err());
+        assert!(Selection::Named(vec!["unti".to_owned()]).suites(false, None).is_err());
     }
 }

@@ -121,7 +121,7 @@ mod tests {
 
     #[test]
     fn the_basic_suites_need_no_tool() {
-        let suites = Selection::Basic.suites(false, "").unwrap();
+        let suites = Selection::Basic.suites(false, None).unwrap();
 
         assert_eq!(install_commands(&suites, |_| false), Ok(Vec::new()));
     }
