@@ -1,4 +1,4 @@
-# Builds and tests the release files of every platform, and the manual. It publishes nothing: the files are the run's artifacts.
+# Builds and tests the release files of every platform, and the manual. For a tag, it attaches them to that tag's release.
 name: Release
 
 on:
@@ -80,3 +80,26 @@ jobs:
           sha256sum headwater* >SHA256SUMS
       - uses: actions/upload-artifact@v4
         with: { name: release, path: release }
+
+  # Only this job can write to the repository, and it runs none of the project's code.
+  publish:
+    if: github.ref_type == 'tag'
+    needs: collect
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions:
+      contents: write
+    env:
+      GH_TOKEN: ${{ github.token }}
+      GH_REPO: ${{ github.repository }}
+    steps:
+      - uses: actions/download-artifact@v5
+        with: { name: release, path: release }
+      - name: Attach the files to the release
+        run: |
+          if gh release view "$GITHUB_REF_NAME" >/dev/null; then
+            gh release upload "$GITHUB_REF_NAME" release/* --clobber
+          else
+            gh release create "$GITHUB_REF_NAME" release/* --verify-tag --title "Headwater ${GITHUB_REF_NAME#v}" \
+              --notes "See the [changes]($GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/docs/reference/changes.md)."
+          fi
