@@ -40,6 +40,9 @@ pub struct DoctorArguments {
     /// not either.
     #[arg(long, value_name = "SECONDS", default_value_t = 15)]
     pub interval_s: u32,
+    /// Exit with 1 also if all findings are advisory.
+    #[arg(long)]
+    pub strict: bool,
     /// The output format.
     #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
     pub format: OutputFormat,
@@ -118,7 +121,19 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
         }
     }
 
-    for finding in &findings {
+    print_findings(&findings, &mut reporter, arguments.format);
+
+    if arguments.strict && !findings.is_empty() || !findings.iter().all(Finding::is_advisory) {
+        return Ok(ExitCode::FAILURE);
+    }
+    if !findings.is_empty() {
+        eprintln!("All findings are advisory, so the exit code is 0. --strict makes it 1.");
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn print_findings(findings: &[Finding], reporter: &mut Reporter, format: OutputFormat) {
+    for finding in findings {
         reporter.say(&format!("{}\n  {}\n  {}", finding.title, finding.evidence, finding.advice));
         if let Some(command) = &finding.command {
             reporter.say(&format!("    {command}"));
@@ -130,11 +145,9 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
     } else {
         format!("{}.", things(findings.len() as u64, "finding"))
     });
-    if arguments.format == OutputFormat::Json {
+    if format == OutputFormat::Json {
         reporter.json(&serde_json::json!({ "findings": findings }));
     }
-
-    Ok(if findings.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 /// The active groups of Headwater's Connect workers and SQL servers.

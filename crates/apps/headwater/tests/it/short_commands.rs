@@ -94,8 +94,11 @@ fn doctor_finds_a_group_that_never_commits() {
     );
     user.until("groups g --format json", "maxLag");
 
-    let (is_ok, output) = ended(user.spawn("doctor --interval-s 10"));
+    let doctors = ["doctor --interval-s 10", "doctor --interval-s 10 --strict"];
+    let [(passes, advice), (is_ok, output)] = doctors.map(|line| user.spawn(line)).map(ended);
     consumer.kill().unwrap();
     consumer.wait().unwrap();
+
+    assert!(passes && advice.contains("Its lag may be up to 2 records."), "{advice}");
     assert!(!is_ok && output.contains("Its lag may be up to 2 records."), "{output}");
 }

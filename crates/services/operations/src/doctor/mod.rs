@@ -36,6 +36,19 @@ pub struct Finding {
     pub command: Option<String>,
 }
 
+impl Finding {
+    /// Whether a healthy cluster can have this finding, because it is a guess or suggests a
+    /// stricter setup.
+    pub fn is_advisory(&self) -> bool {
+        ADVISORY_CHECKS.contains(&self.check)
+    }
+}
+
+/// The checks that do not change the exit code of `headwater doctor`. A new check belongs here
+/// unless it proves a fault, so that an upgrade raises no alarm on a healthy cluster.
+const ADVISORY_CHECKS: &[&str] =
+    &["group-without-commits", "host-acls", "unprotected-shared-names"];
+
 /// The diagnostic rules, the most urgent first.
 const RULES: [fn(&Facts) -> Vec<Finding>; 29] = [
     durability::unknown,

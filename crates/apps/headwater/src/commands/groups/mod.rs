@@ -216,14 +216,14 @@ fn execute(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
 
 /// The groups that have members and records to read, but no committed offset at all, each with its
 /// largest possible lag. Sinks and queries are left out, because they commit less often and their
-/// services report their failures.
+/// services report their failures. A console consumer without `--group` never commits.
 pub async fn without_commits(admin: &Admin) -> BTreeMap<String, i64> {
-    let is_of_service = |id: &str| id.starts_with('_') || id.starts_with("connect-");
+    const EXEMPT_PREFIXES: [&str; 3] = ["_", "connect-", "console-consumer-"];
 
     let mut found = BTreeMap::new();
     for group in admin.list_groups(&[], &[]).await.unwrap_or_default() {
         if group.group_state == "Stable"
-            && !is_of_service(&group.group_id)
+            && !EXEMPT_PREFIXES.iter().any(|prefix| group.group_id.starts_with(prefix))
             && offsets(admin, &group).await.is_ok_and(|offsets| offsets.is_empty())
         {
             let lag = max_lag(&find_uncommitted(admin, &group, &[]).await);
