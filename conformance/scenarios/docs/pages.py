@@ -56,6 +56,8 @@ CHANGING = [
     (r"(CONTROLLER://127\.0\.0\.1:)\d+", r"\1PORT"),
     (r"\b(took_ms=|crc: )\d+", r"\1N"),
     (r"(?m)^\d{4}-\d\d-\d\dT[\d:.]+Z +", ""),
+    # The pages show a release build.
+    (r"(?m)^This build is not optimized\..*\n", ""),
     # Kafka's advice, which its consumer prints each time.
     (r"(?m)^The consumer rebalance protocol \(KIP-848\).*\n", ""),
 ]
@@ -68,6 +70,7 @@ JOBS = re.compile(r"^(\[\d+\][-+ ].*|\[\d+\] \d+|.*: line \d+: +\d+ (Killed|Term
 # Builds and tests are suites of their own.
 CARGO = f"""#!/bin/bash
 case "$*" in
+  "run -- "*) shift 2; exec "{BINARY}" "$@" ;;
   "run --release -- "*) shift 3; exec "{BINARY}" "$@" ;;
   "install --locked --path "*) grep -q '^name = "headwater"$' "$4/Cargo.toml" && mkdir -p ~/.cargo/bin && ln -s "{BINARY}" ~/.cargo/bin/headwater ;;
   *) echo "conformance/scenarios/docs: no such call of cargo is known: $*"; exit 1 ;;
@@ -168,7 +171,7 @@ class Terminal:
         self.shell.stdin.write(f"{negation}{{ {command}\n}} </dev/null\nprintf '\\n{MARK} %s\\n' $?\n".encode())
         self.shell.stdin.flush()
         # The demo starts all services and waits for their first results.
-        end = time.monotonic() + PATIENCE_S * (3 if "headwater demo" in command else 1)
+        end = time.monotonic() + PATIENCE_S * (3 if command.endswith(" demo") else 1)
         while time.monotonic() < end:
             code, output = self.look()
             if code:
@@ -338,4 +341,5 @@ def count(ran):
     failed += wrong or (ran.returncode != 0)
 
 
-main()
+if __name__ == "__main__":
+    main()

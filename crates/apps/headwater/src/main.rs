@@ -32,6 +32,7 @@ mod settings;
 mod storage;
 mod terminal;
 
+use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
 use commands::{Cli, tools};
@@ -45,7 +46,14 @@ fn main() -> ExitCode {
     if let Some(code) = tools::run_by_name() {
         return code;
     }
+
     let cli = Cli::read();
+    if cfg!(debug_assertions) && cli.command.announces_node() && std::io::stderr().is_terminal() {
+        eprintln!(
+            "This build is not optimized. For real use and benchmarks, build with --release."
+        );
+    }
+
     let outcome = logging::start(cli.log.as_deref(), cli.command.default_log(), cli.log_format)
         .and_then(|()| cli.command.run());
     match outcome {

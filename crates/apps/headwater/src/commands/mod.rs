@@ -293,4 +293,13 @@ impl Command {
             _ => "warn",
         }
     }
+
+    /// Whether the command starts a node and reports that to the user.
+    pub fn announces_node(&self) -> bool {
+        match self {
+            Command::Start(arguments) => !arguments.quiet,
+            Command::Demo(_) | Command::Server(_) => true,
+            _ => false,
+        }
+    }
 }
