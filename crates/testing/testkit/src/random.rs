@@ -8,9 +8,13 @@ pub fn seed_count(count: u64) -> u64 {
         .map_or(count, |text| text.parse().expect("HEADWATER_SEEDS is a number"))
 }
 
-/// The random seeds that a randomized test runs, from 0 up to [`seed_count`].
+/// The random seeds that a randomized test runs, [`seed_count`] of them from
+/// `HEADWATER_FIRST_SEED`, by default 0.
 pub fn seeds(count: u64) -> Range<u64> {
-    0..seed_count(count)
+    let first = std::env::var("HEADWATER_FIRST_SEED")
+        .map_or(0, |text| text.parse().expect("HEADWATER_FIRST_SEED is a number"));
+
+    first..first + seed_count(count)
 }
 
 /// A SplitMix64 generator.

@@ -30,7 +30,8 @@ fn splice<T: Clone>(random: &mut Random, items: &[T], donor: &[T]) -> Vec<T> {
 /// Runs `case` ten times per seed. `case` returns whether its random input was accepted; the test
 /// fails unless both accepted and rejected inputs occur.
 fn for_each_seed(case: impl Fn(&mut Random) -> bool + std::panic::RefUnwindSafe) {
-    let seeds = seeds(100).end.max(50);
+    let selected = seeds(100);
+    let seeds = (selected.end - selected.start).max(50);
     let accepted_of = |seed| {
         let mut random = Random::new(seed);
         (0..10).filter(|_| case(&mut random)).count() as u64
@@ -39,7 +40,7 @@ fn for_each_seed(case: impl Fn(&mut Random) -> bool + std::panic::RefUnwindSafe)
         std::panic::catch_unwind(|| accepted_of(seed))
             .unwrap_or_else(|_| panic!("seed {seed} failed"))
     };
-    let accepted: u64 = (0..seeds).map(run).sum();
+    let accepted: u64 = (selected.start..selected.start + seeds).map(run).sum();
     assert!(
         (seeds / 5..seeds * 9).contains(&accepted),
         "{accepted} of {} inputs were accepted",

@@ -165,9 +165,8 @@ impl Drop for Oracle {
 #[ignore = "needs Java; conformance/oracles/topology/run runs it"]
 fn random_topologies_equal_those_of_kafka_streams() {
     const MAX_REPORTS: usize = 5;
-    let first: u64 =
-        std::env::var("HEADWATER_FIRST_SEED").map_or(0, |seed| seed.parse().expect("a number"));
-    let seeds = first..first + headwater_testkit::seed_count(200);
+    let seeds = headwater_testkit::seeds(200);
+    let first = seeds.start;
 
     let mut oracle = Oracle::start();
     let mut counts = BTreeMap::<_, usize>::new();

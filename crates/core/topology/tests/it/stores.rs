@@ -85,7 +85,7 @@ fn final_tables_do_not_depend_on_the_cache() {
         compared += 1;
     }
 
-    assert!(compared >= seeds(1000).end / 20, "only {compared} cases were compared");
+    assert!(compared >= seeds(1000).count() / 20, "only {compared} cases were compared");
 }
 
 #[test]

@@ -44,8 +44,7 @@ fn generated_pipelines_equal_their_batch_evaluation() {
         *bug.expect("HEADWATER_PLANTED_BUG names a variant of KafkaStreamsBug")
     }));
 
-    let first = variable("HEADWATER_FIRST_SEED", 0);
-    for seed in first..first + headwater_testkit::seed_count(3) {
+    for seed in headwater_testkit::seeds(3) {
         let case = Case { planted: planted.clone(), ..generate::case(seed) };
         if let Some(found) = difference(&case, format) {
             let runs = variable("HEADWATER_SHRINK_RUNS", 80) as usize;

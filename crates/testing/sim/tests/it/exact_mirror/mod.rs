@@ -20,7 +20,7 @@ use headwater_operations::{Observer, Result};
 use headwater_runtime::Runtime;
 use headwater_runtime::sim::{Node, Sim};
 use headwater_sim::server::{Phase, Roles, Server, Shape};
-use headwater_testkit::{Random, seed_count};
+use headwater_testkit::{Random, seeds};
 
 use self::workload::Workload;
 use crate::three::{POLL_INTERVAL, start};
@@ -220,8 +220,7 @@ fn run(seed: u64) {
 }
 
 fn for_each_seed(default_count: u64, run: impl Fn(u64)) {
-    let first = std::env::var("HEADWATER_FIRST_SEED").map_or(0, |seed| seed.parse().unwrap());
-    for seed in first..first + seed_count(default_count) {
+    for seed in seeds(default_count) {
         println!("seed {seed}");
         run(seed);
     }
