@@ -14,6 +14,7 @@ from pathlib import Path
 
 from checks import PROBE, Checks, through_aliases
 from public_api import EXEMPT_ITEMS, PUBLIC_CRATES, Json, PublicApi, display
+from repeats import remove_repeats
 
 PACKAGE = "headwater-released-api"
 CRATE = Path(__file__).resolve().parent.parent
@@ -128,6 +129,8 @@ def main() -> None:
     try:
         test_root.write_text(f"{original}#[rustfmt::skip]\nmod {directory.name};\n", encoding="utf-8")
         fixture.compile(CARGO_CHECK)
+        remove_repeats(directory)
+        subprocess.run(CARGO_CHECK, cwd=CRATE, check=True)
     except BaseException:
         # A partial fixture would count as a recorded release in the next run.
         test_root.write_text(original, encoding="utf-8")
@@ -135,7 +138,7 @@ def main() -> None:
         raise
 
     checks = sum(bool(line.item) for lines in fixture.files.values() for line in lines)
-    print(f"Wrote {checks} checks of {len(api.items)} items to {directory}.")
+    print(f"Made {checks} checks of {len(api.items)} items, and wrote the new ones to {directory}.")
     for line in sorted(fixture.not_recorded):
         print(f"Not recorded: {line}")
 
