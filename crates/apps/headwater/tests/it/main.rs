@@ -56,6 +56,7 @@ mod released_input;
 mod released_joins;
 #[cfg(feature = "services")]
 mod released_platform;
+mod released_reports;
 mod restarts;
 mod retention;
 mod saved_files;

@@ -32,8 +32,8 @@ pub const KEEP_OFFSETS: &str = "offsets.retention.minutes=2147483647";
 const FORGET_PRODUCERS: &str = "producer.id.expiration.ms=1";
 
 /// The archives that are more than a data directory with the usual topics.
-const WITH_OWN_TESTS: [&str; 6] =
-    ["exact-copy", "exports", "joins", "level-33", "platform", "tiered"];
+const WITH_OWN_TESTS: [&str; 7] =
+    ["exact-copy", "exports", "joins", "level-33", "platform", "reports", "tiered"];
 
 pub fn unpack(archive: &Path, into: &Path) {
     let packed = std::fs::read(archive).unwrap();
@@ -330,7 +330,7 @@ pub fn compare(archive: &Path, found: &str) {
 #[test]
 fn what_a_release_stored_is_read_by_every_later_build() {
     let archives = archives(false);
-    assert!(archives.len() >= 14, "{archives:?}");
+    assert!(archives.len() >= 17, "{archives:?}");
     std::thread::scope(|scope| {
         for archive in &archives {
             scope.spawn(move || check(archive));
@@ -360,7 +360,7 @@ fn metadata_version_33_is_read_and_its_cidr_acls_apply() {
 fn a_cluster_of_a_release_is_read_by_every_later_build() {
     in_namespace("released::a_cluster_of_a_release_is_read_by_every_later_build", || {
         let archives = archives(true);
-        assert!(archives.len() >= 3, "{archives:?}");
+        assert!(archives.len() >= 4, "{archives:?}");
         archives.iter().for_each(|archive| check_cluster(archive));
     });
 }

@@ -103,7 +103,7 @@ fn connect(url: &str) -> TcpStream {
     stream
 }
 
-fn http(url: &str, line: &str) -> String {
+pub fn http(url: &str, line: &str) -> String {
     exchange(connect(url), line, "")
 }
 

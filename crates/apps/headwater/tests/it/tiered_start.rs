@@ -115,13 +115,16 @@ fn the_remote_segments_of_the_first_format_are_read() {
     says(&user.ok("tiered verify store --deep"), &["2 remote segments"]);
 }
 
-/// Release 0.2.0 stored the numbers 1 to 4000 with 1000 digits each, and was killed when the first
-/// 3000 were only in remote storage.
 #[test]
 fn a_tiered_topic_of_a_release_is_continued() {
-    let user = User::with_own_address();
-    let archive = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/e435415/tiered.tar.zst");
-    crate::released::unpack(archive.as_ref(), user.folder.path());
+    continue_tiered_topic("e435415/tiered");
+    continue_tiered_topic("b3ce84b/tiered");
+}
+
+/// The release stored the numbers 1 to 4000 with 1000 digits each, and was killed when the first
+/// 3000 were only in remote storage.
+fn continue_tiered_topic(archive: &str) {
+    let user = crate::released_input::user_with(archive);
 
     // A node stores the absolute path of its store.
     let folder = user.folder.path().join("tiered");

@@ -1,6 +1,6 @@
-"""Has a release write the archives `exact-copy`, `exports` and `joins`.
+"""Has a release write the archives `exact-copy`, `exports`, `joins` and `reports`.
 
-usage: make_with_input.py HEADWATER RELEASE
+usage: make_with_input.py HEADWATER RELEASE [NAME…]
 
 The archives go into the folder RELEASE beside this script, and those that exist are kept. Each has
 the file `input.jsonl` with the records that librdkafka sent, from which the tests compute what they
@@ -280,11 +280,58 @@ def joins() -> None:
         wait_for_rows(stream_stream=15, stream_stream_left=15, table_table=8, foreign_key=36)
 
 
+REPORTED_QUERIES = """SET 'auto.offset.reset' = 'earliest';
+CREATE TABLE scores (player STRING PRIMARY KEY, team STRING, points INT) WITH (kafka_topic='scores', partitions=2, value_format='JSON');
+CREATE TABLE best WITH (kafka_topic='best', key_format='JSON') AS SELECT team, place, player FROM (
+  SELECT team, player, ROW_NUMBER() OVER (PARTITION BY team ORDER BY points DESC) AS place FROM scores) WHERE place <= 2;
+CREATE STREAM amounts (amount INT, parts INT) WITH (kafka_topic='amounts', partitions=1, value_format='JSON');
+CREATE STREAM squares WITH (kafka_topic='squares') AS SELECT amount * amount AS square, amount / parts AS part FROM amounts;
+"""
+
+
+def open_gap(node: Node, name: str) -> None:
+    """Starts a file source, and recreates its topic."""
+    Path("node.services/connect-files").mkdir(parents=True, exist_ok=True)
+    Path("node.services/connect-files", name).write_text("lost\n")
+    config = {"connector.class": "FileStreamSource", "file": name, "topic": name}
+    Path(f"{name}.json").write_text(json.dumps({"name": name, "config": config}))
+
+    node.run(f"topics create {name}")
+    node.run(f"connectors apply {name}.json")
+    wait_until("the line is written", lambda: len(node.records(name)) == 1)
+
+    # The worker has to store the topic's id and the task's offset first.
+    time.sleep(65)
+    node.run(f"kafka-topics --delete --topic {name}")
+    node.run(f"kafka-topics --create --if-not-exists --topic {name}")
+    wait_until("the gap is open", lambda: b"to acknowledge it" in node.run(f"connectors status {name}"))
+
+
+def reports() -> None:
+    services = free_address()
+    with running_node("node", services) as node:
+        Path("queries.sql").write_text(REPORTED_QUERIES)
+        node.run("sql --file queries.sql")
+
+        rows = {f"p{number}": {"team": f"t{number % 2}", "points": 10 * number} for number in range(10)}
+        node.send("scores", [{"key": player.encode(), "value": json.dumps(row).encode()} for player, row in rows.items()])
+        node.send("amounts", [{"key": None, "value": b'{"amount":100000,"parts":0}'}])
+        wait_until("both queries have results", lambda: len(node.records("best")) >= 4 and len(node.records("squares")) == 1)
+
+        open_gap(node, "acknowledged")
+        node.run("connectors acknowledge acknowledged --all")
+        open_gap(node, "open")
+
+        for name in ["acknowledged", "open"]:
+            with urllib.request.urlopen(f"http://{services}/connect/connectors/{name}/gaps", timeout=TIMEOUT_S) as response:
+                Path(f"{name}.gaps").write_bytes(response.read())
+
+
 def main() -> None:
     RELEASE.mkdir(exist_ok=True)
-    for name, write in {"exact-copy": exact_copy, "exports": exports, "joins": joins}.items():
+    for name, write in {"exact-copy": exact_copy, "exports": exports, "joins": joins, "reports": reports}.items():
         archive = RELEASE / f"{name}.tar.zst"
-        if archive.exists():
+        if archive.exists() or name not in (sys.argv[3:] or [name]):
             continue
 
         with tempfile.TemporaryDirectory() as work:
