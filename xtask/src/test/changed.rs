@@ -146,12 +146,13 @@ fn reads(suite: &Suite, file: &str) -> bool {
         return true;
     }
     if file.ends_with(".md") || below(file, "docs").is_some() {
-        return suite.name == "docs";
+        return matches!(suite.name, "docs" | "healthy");
     }
     let parts: Vec<&str> = file.split('/').collect();
     let names = |depth: usize| suite.run.contains(&parts[..depth].join("/"));
     match parts[..] {
         ["conformance", "controls", _] => false,
+        ["conformance", "scenarios", "docs" | "examples", ..] if suite.name == "healthy" => true,
         // The services' suites import each other's modules.
         ["conformance", "services", ..] if names(2) => true,
         // Rust tests that compare with Apache Kafka run the Java programs of these directories.
@@ -171,7 +172,7 @@ fn reads(suite: &Suite, file: &str) -> bool {
             "first-hour",
             "container",
             "packages",
-            "examples",
+            "healthy",
             "stack",
             "chart",
             "docs",
@@ -260,7 +261,7 @@ mod tests {
             ("crates/connectors/connector-jdbc/tests/it/main.rs", "unit jdbc", "debezium"),
             ("crates/services/operations/src/lib.rs", "processes simulation", "kills"),
             ("crates/services/demo/src/lib.rs", "processes first-hour", "kills"),
-            ("crates/services/query/src/lib.rs", "sql console-pages examples", "kills"),
+            ("crates/services/query/src/lib.rs", "sql console-pages healthy", "kills"),
             ("conformance/services/postgres/main.py", "postgres jdbc binlog", "kills"),
             ("docs/process/sql-functions.md", "unit docs", "kills"),
             ("docs/develop/rust.md", "doctests", "kills"),

@@ -304,7 +304,13 @@ pub const SUITES: &[Suite] = &[
     Suite { name: "container", run: "conformance/scenarios/container/run", ..DEFAULTS },
     Suite { name: "packages", run: "conformance/scenarios/packages/run", ..DEFAULTS },
     Suite { name: "stack", run: "conformance/scenarios/deployment/run stack", ..DEFAULTS },
-    Suite { name: "examples", run: "conformance/scenarios/examples/run", ..DEFAULTS },
+    // Also runs the examples, and compares their output.
+    Suite {
+        name: "healthy",
+        load: Load::Heavy,
+        run: "conformance/scenarios/healthy/run",
+        ..DEFAULTS
+    },
     Suite {
         name: "chart",
         after: &["install"],
