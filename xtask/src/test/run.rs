@@ -30,6 +30,10 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(30);
 /// A failed set-up is retried only within this time from the start of the run.
 const LAST_SECOND_TRY: Duration = Duration::from_secs(3_600);
 
+/// The options that leave out the tests which compute for too long without optimization.
+const SKIP_SLOW_TESTS: &str = "--skip simulation:: --skip hostile:: --skip random_histories \
+                               --skip every_crash_point --skip a_million";
+
 /// The state of one test run.
 struct Run<'a> {
     places: &'a Directories,
@@ -68,6 +72,8 @@ pub fn run(places: &Directories, quick: bool, selection: &Selection) -> Outcome 
     let mut environment = places.environment();
     environment.push((PROFILE_VARIABLE, profile.to_owned()));
     environment.push(("programs", programs.display().to_string()));
+    let skip_slow_tests = if profile == "dev" { SKIP_SLOW_TESTS } else { "" };
+    environment.push(("skip_slow_tests", skip_slow_tests.to_owned()));
     environment.push(("quick", if quick { "1".to_owned() } else { String::new() }));
     if std::env::var_os("HEADWATER_BINARY").is_none() {
         environment.push(("HEADWATER_BINARY", programs.join("headwater").display().to_string()));
@@ -100,8 +106,9 @@ pub fn run(places: &Directories, quick: bool, selection: &Selection) -> Outcome 
     run.report.skipped_lines().for_each(|line| eprintln!("{line}"));
     if profile == "dev" {
         eprintln!(
-            "Left out: the tests of the connectors' crates, of the test tools and of the released \
-             API. `./test --all` or {PROFILE_VARIABLE}=checked builds them."
+            "Left out: the longest seeded tests, and the tests of the connectors' crates, of the \
+             Streams and serializer libraries, of the test tools and of the released API. `./test \
+             --all` or {PROFILE_VARIABLE}=checked adds them."
         );
     }
     match selection {

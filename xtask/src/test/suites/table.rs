@@ -164,7 +164,7 @@ pub const SUITES: &[Suite] = &[
     Suite {
         name: "integration",
         run: "xtask/cargo-checked test --no-fail-fast --test it -- --test-threads \
-              $(($(nproc) + 2))",
+              $(($(nproc) + 2)) $skip_slow_tests",
         ..RUST_TESTS
     },
     Suite {
@@ -191,12 +191,6 @@ pub const SUITES: &[Suite] = &[
         // The suite `tidy` makes the skipped check.
         run: "xtask/cargo-checked test --no-fail-fast --lib --bins -- --test-threads $(($(nproc) + \
               2)) --skip the_workspace_passes_tidy",
-        ..RUST_TESTS
-    },
-    Suite {
-        name: "serializers",
-        after: &["build-unit"],
-        run: "xtask/cargo-checked serializers -- --test-threads $(($(nproc) + 2))",
         ..RUST_TESTS
     },
     Suite {

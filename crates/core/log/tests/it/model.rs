@@ -455,7 +455,7 @@ fn random_histories() {
     if let Some(seed) = number("HEADWATER_SEED") {
         return run(seed).unwrap();
     }
-    for seed in 0..headwater_testkit::seed_count(1000) {
+    for seed in headwater_testkit::seeds(1000) {
         if let Err(failure) = run(seed) {
             panic!("{failure}");
         }

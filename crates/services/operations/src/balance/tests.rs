@@ -148,7 +148,7 @@ fn directories_get_bytes_in_proportion_to_their_file_systems() {
 
 #[test]
 fn random_clusters_become_even_with_little_more_than_the_least_copying() {
-    for seed in 0..headwater_testkit::seed_count(40) {
+    for seed in headwater_testkit::seeds(40) {
         let mut random = Random::new(seed);
         let old = random.between(3, 8) as usize;
         let new = random.between(1, 4) as usize;
@@ -202,7 +202,7 @@ fn with_topics(racks: &str, partitions: &[(u64, Vec<i32>)], count: usize) -> Inv
 
 #[test]
 fn every_topic_is_spread_over_all_brokers() {
-    for seed in 0..headwater_testkit::seed_count(40) {
+    for seed in headwater_testkit::seeds(40) {
         let mut random = Random::new(seed);
         let racks = random.pick(&["----", "-----", "------", "abcabc"]);
         let (topics, count) = random.pick(&[(4, 12), (10, 7), (40, 2), (90, 1)]);

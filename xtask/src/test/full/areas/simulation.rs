@@ -24,7 +24,8 @@ pub(super) const SEEDS: Area = Area {
             "client",
             "broker",
         ],
-        run: "HEADWATER_SEEDS=2000 cargo test --quiet -p headwater-$part -- --skip reference",
+        run: "HEADWATER_SEEDS=2000 cargo test --profile checked --quiet -p headwater-$part -- \
+              --skip reference",
     },
 };
 
