@@ -11,7 +11,7 @@ HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 RELEASED = ROOT / "crates/apps/headwater/tests/released"
 
-GUIDES = ["process/postgresql-to-sink", "process/sql", "connectors/connect", "develop/rest-proxy"]
+GUIDES = ["process/postgresql-to-sink", "process/sql", "develop/rest-proxy"]
 # A guide's pipeline has to be running when its health is checked.
 CLEAN_UP = re.compile(r"headwater (stop|reset|connectors delete|sql -e .DROP)")
 DELIBERATE_MISTAKE = re.compile(r'# fails$|\|\| echo "exit code')
@@ -70,7 +70,8 @@ def released(archive: Path) -> Workload:
 
 
 def all_workloads() -> list[Workload]:
-    workloads = []
+    # This guide writes to a file beside the directory of a single node.
+    workloads = [guide("connectors/connect", 1)]
     for nodes in (1, 3):
         workloads.append(Workload("clients", nodes, "clients.sh"))
         workloads += [guide(page, nodes) for page in GUIDES]
