@@ -58,7 +58,11 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
         attempt.load_gaps().await?;
         let is_first_start = stored.iter().all(|(_, offset)| offset.is_none());
         let earlier_records = match connector.tables().filter(|_| is_first_start) {
-            Some(tables) => table_topics::earlier_records(attempt, tables).await?,
+            Some(tables) => {
+                // The earlier runs may have read another database.
+                worker.offsets.forget_run_ids(&task.id.connector).await?;
+                table_topics::earlier_records(attempt, tables).await?
+            }
             None => None,
         };
 

@@ -39,8 +39,8 @@ impl Pass {
         if let Some(id) = limits.archive.as_ref().filter(|_| *archived > 0) {
             self.obstacles.insert(format!(
                 "{topic} keeps {archived} rows that its table lacks, because gap {id} was \
-                 acknowledged. Acknowledge this gap to keep them. Only --force with a gap of that \
-                 table deletes them."
+                 acknowledged. Acknowledge this gap to keep them. To delete them, use --force; if \
+                 the acknowledged gap is a table's, with a gap of that table."
             ));
         }
         if *unpublished > 0 && (losses.inserts || (losses.updates && limits.has_lost_records)) {

@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use headwater_connect_data::Result;
 use headwater_connector_api::gaps::{GapState, GapSubject, StoredGap};
-use headwater_connector_api::tables::{CapturedTable, KEYS_MOVED, NEW_TOPIC, RENAMED, UNREAD_ROWS};
+use headwater_connector_api::tables::{
+    CapturedTable, KEYS_MOVED, LOST_LOG, NEW_TOPIC, RENAMED, UNREAD_ROWS,
+};
 
 use crate::capture::Capture;
 use crate::gap_kinds::{Losses, TOPIC_RECREATED, TRUNCATED, UNSENT_TRUNCATE};
@@ -66,7 +68,10 @@ pub(super) fn limits(
     let limits_of = |name: &str, tables: &[CapturedTable]| {
         let subjects = Vec::from_iter(tables.iter().map(|it| GapSubject::Table(it.name.clone())));
         let acknowledged = Vec::from_iter(gaps.iter().filter(|it| {
-            subjects.contains(&it.gap.subject) && store.details(connector, &it.id).was_acknowledged
+            // A lost log can leave rows in any topic. Any forced repair overrides that decision.
+            let covers_all = it.gap.kind == LOST_LOG && !job.is_forced;
+            (covers_all || subjects.contains(&it.gap.subject))
+                && store.details(connector, &it.id).was_acknowledged
         }));
         let is_unread = acknowledged.iter().any(|it| it.gap.kind == UNREAD_ROWS);
         let archive = acknowledged.iter().find(|it| {
