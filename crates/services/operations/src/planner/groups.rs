@@ -145,6 +145,26 @@ impl<'a> InternalTopics<'a> {
     }
 }
 
+/// The changelogs of which `existing` has neither the original nor a completed copy, each after its
+/// group.
+pub(crate) async fn lost_changelogs(
+    target: &Admin,
+    transfer: &Transfer<'_>,
+    existing: &BTreeMap<String, TopicDescription>,
+) -> Result<Vec<(Group, String)>> {
+    let internal = InternalTopics::of(target, transfer, existing).await?;
+
+    let mut lost = Vec::new();
+    for (topic, original) in &transfer.changelogs {
+        if let Some(group) = owner(topic, &transfer.groups)
+            && !internal.has(topic, original)
+        {
+            lost.push((group.clone(), (*topic).to_owned()));
+        }
+    }
+    Ok(lost)
+}
+
 fn check_missing_state(
     transfer: &Transfer<'_>,
     internal: &InternalTopics<'_>,

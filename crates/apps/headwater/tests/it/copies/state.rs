@@ -136,6 +136,9 @@ fn a_group_with_members_or_newer_state_keeps_its_offsets() {
     });
     assert_eq!(node.committed("counts", "sales").offset, 10);
 
+    node.ok("topics delete counts-store-changelog");
+    says(&node.exits(1, restore), &["counts would continue without its state"]);
+
     node.ok(&format!("{restore} --stateful-groups saved"));
     assert_eq!(node.committed("counts", "sales").offset, 2);
 }

@@ -34,7 +34,7 @@ pub struct StateOptions {
     pub groups: Vec<String>,
     /// Selects the last run before this time instead of the last one.
     pub state_ms: Option<i64>,
-    /// Whether a group gets its saved offsets although its state is newer.
+    /// Whether a group gets its saved offsets although its state is newer or lost.
     pub allows_newer_state: bool,
     pub execute: bool,
 }

@@ -14,7 +14,7 @@ use crate::error::{Error, Result};
 use crate::groups::{self, Group, GroupOffsets};
 use crate::inventory::{offsets, partition};
 use crate::partition_log::PartitionLog;
-use crate::planner::groups::{has_members_in, is_changelog, newer_state, owner};
+use crate::planner::groups::{has_members_in, is_changelog, lost_changelogs, newer_state, owner};
 use crate::planner::{Lag, Operation, Transfer, existing_topics};
 use crate::{exact, share_state};
 
@@ -77,7 +77,7 @@ impl Comparison<'_> {
                 has_members_in("cluster", group)
             )
         }));
-        self.check_newer_state(&changes, plan).await?;
+        self.check_state(&changes, plan).await?;
         Ok(changes)
     }
 
@@ -182,8 +182,8 @@ impl Comparison<'_> {
         }
     }
 
-    /// Refuses to move a group whose state or output already includes later records.
-    async fn check_newer_state(&self, changes: &Changes, plan: &mut StatePlan) -> Result<()> {
+    /// Refuses to move a group whose state is lost, or whose state or output includes later records.
+    async fn check_state(&self, changes: &Changes, plan: &mut StatePlan) -> Result<()> {
         if self.options.allows_newer_state {
             return Ok(());
         }
@@ -210,6 +210,15 @@ impl Comparison<'_> {
             |topic: &str| owner(topic, &transfer.groups).is_some_and(|it| changes.contains_key(it));
         let existing = existing_topics(self.admin, is_affected).await?;
 
+        for (group, topic) in lost_changelogs(self.admin, &transfer, &existing).await? {
+            if changes.contains_key(&group) {
+                plan.blockers.insert(format!(
+                    "Group {} would continue without its state, because {topic} is missing or was \
+                     created again. Restore that topic first, or add --stateful-groups saved.",
+                    group.id
+                ));
+            }
+        }
         for (group, cause) in newer_state(self.admin, &transfer, &existing).await? {
             if changes.contains_key(group) {
                 plan.blockers.insert(format!(
