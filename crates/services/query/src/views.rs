@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use axum::http::{Method, StatusCode};
 use headwater_client::ErrorCode;
-use headwater_sql::{Host, PersistentQuery, Prepared, ViewFailures, WarningCode};
+use headwater_sql::{
+    Format, Host, PersistentQuery, Prepared, Source, SourceKind, Type, ViewFailures, WarningCode,
+};
 use tokio::time::timeout;
 
 use crate::catalog::State;
@@ -14,6 +16,7 @@ use crate::failure::{Failure, Result};
 use crate::offsets::ranges;
 use crate::scan::newest_record;
 use crate::server::{Call, Server, address};
+use crate::table_topics::old_results;
 use crate::topic_settings::TopicSettings;
 use crate::warnings::QueryWarning;
 
@@ -33,6 +36,10 @@ pub(crate) async fn check_creation(
     };
     let admin = call.server.context.clients().admin()?;
 
+    for input in query.plan.sources() {
+        check_input(&call.server, state, input).await?;
+    }
+
     for input in query.plan.sources().into_iter().filter(|_| query.plan.needs_complete_input()) {
         if ranges(&admin, &input.topic).await?.iter().any(|range| range.start > 0) {
             return Err(Failure::statement(format!(
@@ -41,12 +48,49 @@ pub(crate) async fn check_creation(
                 input.topic, input.name
             )));
         }
+
+        if input.kind == SourceKind::Stream
+            && TopicSettings::read(&call.server, &input.topic)
+                .await?
+                .is_some_and(|it| it.has_policy("compact"))
+        {
+            return Err(Failure::statement(format!(
+                "Compaction removes records of the stream {}. Declare it as a table, or create \
+                 the view WITH (ALLOW_INCOMPLETE_INPUT = TRUE).",
+                input.name
+            )));
+        }
     }
 
     if let Some(sink) = query.plan.sink.as_ref().filter(|_| prepared.create_topic.is_none()) {
         check_existing_topic(&call.server, &sink.topic).await?;
     }
     check_servers(call, state, prepared.command.version, host).await
+}
+
+/// Refuses an input whose rows a view would read wrongly.
+async fn check_input(server: &Server, state: &State, input: &Source) -> Result<()> {
+    let name = &input.name;
+    if let Some(writer) = state.catalog.materializer(name)
+        && old_results(server, writer).await?.is_some()
+    {
+        return Err(Failure::statement(format!(
+            "The topic of {name} has rows from before its query, which the view would include. \
+             DROP {name} with DELETE TOPIC, and create it again."
+        )));
+    }
+
+    let is_timestamp = |ty: &Type| *ty == Type::Timestamp;
+    let formats = [input.key_format.format, input.value_format.format];
+    if formats.contains(&Format::ProtobufNoSr)
+        && input.columns.iter().any(|column| column.ty.contains(&is_timestamp))
+    {
+        return Err(Failure::statement(format!(
+            "A view cannot read {name}, because a TIMESTAMP in the format PROTOBUF_NOSR would lose \
+             its microseconds."
+        )));
+    }
+    Ok(())
 }
 
 async fn check_existing_topic(server: &Server, topic: &str) -> Result<()> {
@@ -127,6 +171,24 @@ pub(crate) async fn failed_rows(
     }))
 }
 
+/// Whether a view, or one from which it is computed, leaves out rows.
+async fn lacks_rows(server: &Server, state: &State, query: &PersistentQuery) -> Result<bool> {
+    let mut seen = BTreeSet::new();
+    let mut waiting = vec![query];
+    while let Some(view) = waiting.pop() {
+        if !view.plan.is_view() || !seen.insert(view.id.clone()) {
+            continue;
+        }
+        if failed_rows(server, state, view).await?.is_some() {
+            return Ok(true);
+        }
+        for input in view.plan.sources() {
+            waiting.extend(state.catalog.materializer(&input.name));
+        }
+    }
+    Ok(false)
+}
+
 /// Warns the reader of a view that leaves out rows. The reader may not be allowed to see the view's
 /// expressions.
 pub(crate) async fn warn_reader(
@@ -136,10 +198,10 @@ pub(crate) async fn warn_reader(
     host: &dyn Host,
 ) {
     let name = query.owner.as_deref().unwrap_or_default();
-    match timeout(CHECK_TIMEOUT, failed_rows(server, state, query)).await {
-        Ok(Ok(None)) => {}
-        Ok(Ok(Some(_))) => {
-            host.warn(format!("{name} leaves out rows that it cannot compute. See SHOW QUERIES."));
+    match timeout(CHECK_TIMEOUT, lacks_rows(server, state, query)).await {
+        Ok(Ok(false)) => {}
+        Ok(Ok(true)) => {
+            host.warn(format!("{name} or a view that it reads leaves out rows that it cannot compute. See SHOW QUERIES."));
         }
         _ => {
             host.warn(format!("It could not be checked whether {name} has computed all its rows."))
