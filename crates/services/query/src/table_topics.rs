@@ -74,11 +74,16 @@ pub(crate) async fn expired_rows(
         return Ok(None);
     }
 
-    // A topic that is only compacted may be a copy, or may have had the remedy.
+    let state = server.catalog.get().map(|log| log.current()).unwrap_or_default();
+    if requested_policy(&state.catalog, table).is_some_and(|it| it.contains("delete")) {
+        return Ok(None);
+    }
+
+    // A compacted topic may be a copy, may have had the remedy, or may expire rows on purpose.
     let Source { name, topic, .. } = table;
-    let deletes =
-        TopicSettings::read(server, topic).await?.is_none_or(|it| it.has_policy("delete"));
-    let code = if deletes { WarningCode::InputLost } else { WarningCode::TopicRetention };
+    let is_compacted =
+        TopicSettings::read(server, topic).await?.is_some_and(|it| it.has_policy("compact"));
+    let code = if is_compacted { WarningCode::TopicRetention } else { WarningCode::InputLost };
     Ok(Some(code.with(format!(
         "The topic {topic} has lost its first records, so {name} lacks each row that has not been \
          written since. Set the topic's cleanup.policy=compact, and write all rows again, as with \

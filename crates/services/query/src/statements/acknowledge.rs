@@ -25,6 +25,10 @@ impl Execution<'_> {
         }
         if let Some(sink) = &query.plan.sink {
             call.require(AclOperation::Write, &sink.topic).await?;
+        } else if state.origins.get(&query.id).is_none_or(|it| it.user != call.caller.name()) {
+            // A SOURCE table has no sink, and READ must not suffice to end another user's alarm.
+            let table = query.plan.sources()[0];
+            call.require(AclOperation::Write, &table.topic).await?;
         }
 
         let deadline = Instant::now() + REGISTRY_WAIT;

@@ -161,4 +161,10 @@ fn only_a_user_who_may_run_a_query_acknowledges_its_damage() {
     ann.run("ACKNOWLEDGE CSAS_ANN_COPY_0;");
     bob.refused("ACKNOWLEDGE CSAS_ANN_COPY_0;", 40001, "There is no persistent query");
     bob.refused("ACKNOWLEDGE CSAS_OTHER_1;", 40300, "WRITE");
+
+    admin.run(
+        "CREATE SOURCE TABLE kept (item STRING PRIMARY KEY, n INT)
+           WITH (kafka_topic='orders', value_format='JSON');",
+    );
+    bob.refused("ACKNOWLEDGE CST_KEPT_2;", 40300, "WRITE");
 }

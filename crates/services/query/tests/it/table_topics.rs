@@ -61,6 +61,13 @@ fn a_table_whose_topic_has_lost_records_damages_only_a_later_query() {
     }
     eventually(|| it.problems(), "query-inexact O");
 
+    let meant = it.run(
+        "CREATE TABLE expiring (k STRING PRIMARY KEY, v INT)
+           WITH (kafka_topic='t', value_format='JSON', cleanup_policy='delete');
+         CREATE TABLE meant AS SELECT * FROM expiring;",
+    );
+    assert_eq!(meant[1]["warnings"], json!([]));
+
     it.run("ACKNOWLEDGE CTAS_O_1;");
     eventually(|| it.problems(), "");
 }
