@@ -201,7 +201,9 @@ pub(crate) async fn warn_reader(
     match timeout(CHECK_TIMEOUT, lacks_rows(server, state, query)).await {
         Ok(Ok(false)) => {}
         Ok(Ok(true)) => {
-            host.warn(format!("{name} or a view that it reads leaves out rows that it cannot compute. See SHOW QUERIES."));
+            host.warn(format!(
+                "{name} or a view that it reads cannot compute some rows. See SHOW QUERIES."
+            ));
         }
         _ => {
             host.warn(format!("It could not be checked whether {name} has computed all its rows."))
