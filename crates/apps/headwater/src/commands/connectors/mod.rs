@@ -129,7 +129,10 @@ pub enum ConnectorsCommand {
 
 pub fn run(arguments: &ConnectorsArguments) -> Result<ExitCode, Failure> {
     match (execute(arguments), &arguments.usage_error) {
-        (Err(_), Some(error)) => error.exit(),
+        (Err(failure), Some(error)) => {
+            eprintln!("{failure}");
+            error.exit()
+        }
         (outcome, _) => outcome,
     }
 }

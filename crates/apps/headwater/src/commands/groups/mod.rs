@@ -136,7 +136,8 @@ fn group_type(group: &ListedGroup) -> String {
 
 pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
     match (execute(arguments), &arguments.usage_error) {
-        (Err(_), Some(error)) => error.exit(),
+        // The help needs no cluster.
+        (Err(_), Some(help)) if !help.use_stderr() => help.exit(),
         (outcome, _) => outcome,
     }
 }
@@ -180,6 +181,9 @@ fn execute(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
             };
 
             let mut groups = read(&admin, named, new_consumer).await?;
+            if let Some(error) = arguments.usage_error.as_ref().filter(|_| groups.is_empty()) {
+                error.exit();
+            }
 
             // If this showed that group instead, any user could change what other scripts list.
             if matches!(arguments.command, Some(GroupsCommand::List { .. }))

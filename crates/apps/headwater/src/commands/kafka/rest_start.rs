@@ -44,9 +44,13 @@ const UNSUPPORTED: &[(&str, &str)] = &[
     ("value.subject.name.strategy", TOPIC_NAME_STRATEGY),
 ];
 
-/// Words in the class names of interceptors that only observe records, such as those of Control
-/// Center, OpenTelemetry, OpenTracing and Brave. They are ignored with a warning.
-const OBSERVING_INTERCEPTORS: [&str; 3] = ["monitoring", "telemetry", "tracing"];
+/// The packages of interceptors that only observe records. They are ignored with a warning.
+const OBSERVING_INTERCEPTORS: [&str; 4] = [
+    "io.confluent.monitoring.clients.interceptor.",
+    "io.opentelemetry.",
+    "io.opentracing.",
+    "brave.kafka.",
+];
 const DEFAULT_PARTITIONER: &str = "org.apache.kafka.clients.producer.internals.DefaultPartitioner";
 const TOPIC_NAME_STRATEGY: &str = "io.confluent.kafka.serializers.subject.TopicNameStrategy";
 
@@ -146,9 +150,8 @@ fn unsupported(file: &Properties) -> Vec<&str> {
         match UNSUPPORTED.iter().find(|(setting, _)| *setting == name) {
             _ if value.is_empty() => false,
             None if name == "interceptor.classes" => value
-                .to_lowercase()
                 .split(',')
-                .any(|class| !OBSERVING_INTERCEPTORS.iter().any(|word| class.contains(word))),
+                .any(|class| !OBSERVING_INTERCEPTORS.iter().any(|it| class.trim().starts_with(it))),
             Some((_, neutral)) => !value.eq_ignore_ascii_case(neutral),
             // All Kafka clients connect to one cluster.
             None => name == "bootstrap.servers" && Some(*value) != servers,
@@ -191,7 +194,7 @@ mod tests {
         };
 
         assert_eq!(translated(tracing).expect("a plan").get("producer.partitioner.class"), None);
-        assert!(translated(&format!("{tracing},com.example.Encryption")).is_err());
+        assert!(translated(&format!("{tracing},com.example.tracing.Encryption")).is_err());
     }
 
     #[test]
