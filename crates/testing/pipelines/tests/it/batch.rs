@@ -147,6 +147,9 @@ impl<'a> Batch<'a> {
             Shape::PartitionBy => {
                 rows.iter().map(|row| Row { k: row.column(Column::G), ..select(row) }).collect()
             }
+            Shape::View => {
+                rows.iter().map(|row| Row { k: row.column(Column::K), ..select(row) }).collect()
+            }
             Shape::Explode => {
                 let both = |row: Row| [row, Row { v: row.v.map(|v| v + 1), ..row }];
                 rows.iter().map(select).flat_map(both).collect()

@@ -93,6 +93,8 @@ pub enum Shape {
     /// Two rows for each, by EXPLODE.
     Explode,
     Aggregate(Aggregate),
+    /// A materialized view of tables. K is not its key, so no other query reads it.
+    View,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -170,6 +172,10 @@ impl Query {
         if let Shape::Aggregate(aggregate) = self.shape { Some(aggregate) } else { None }
     }
 
+    pub fn is_view(&self) -> bool {
+        matches!(self.shape, Shape::View)
+    }
+
     /// The WITH clause, or nothing.
     fn with(&self) -> String {
         let joins = self.joins.iter().filter(|_| self.joins_subqueries);
@@ -210,6 +216,7 @@ impl Case {
     pub fn statement(&self, relation: usize) -> String {
         let kind = if self.is_table(relation) { "TABLE" } else { "STREAM" };
         if let Some(query) = self.query_of(relation) {
+            let kind = if query.is_view() { "MATERIALIZED VIEW" } else { kind };
             return format!("CREATE {kind} R{relation} AS {}{};", query.with(), self.select(query));
         }
 
@@ -264,6 +271,9 @@ impl Case {
         match query.shape {
             Shape::Select => {
                 format!("SELECT {key} AS K, {group}, {value} AS V FROM {from}{filter}")
+            }
+            Shape::View => {
+                format!("SELECT A{last}.G AS G, {value} AS V, A0.K AS K FROM {from}{filter}")
             }
             Shape::Explode => format!(
                 "SELECT {key} AS K, {group}, EXPLODE(ARRAY[{value}, {value} + 1]) AS V FROM \

@@ -160,7 +160,9 @@ fn rows(planning: &Planning, relation: usize, records: &[RawRecord], replaces: b
         }
 
         let value = read(Part::Value, record.value.as_deref()?);
-        Some(Row { time, k: key.and_then(|key| read(Part::Key, key)[0]), g: value[0], v: value[1] })
+        // A view has K in its value.
+        let k = value.get(2).copied().unwrap_or_else(|| read(Part::Key, key?)[0]);
+        Some(Row { time, k, g: value[0], v: value[1] })
     };
     let mut rows: Vec<_> = kept.into_iter().filter_map(row).collect();
     rows.sort();

@@ -121,8 +121,13 @@ impl QueryNode {
         let host = planning.as_host();
         let built = query.plan.build_tuned(&query.id, &host, WriteLimits::NONE, tuning).unwrap();
 
-        let inputs = built.topology.subtopologies().iter().flat_map(|it| &it.inputs);
-        let inputs = inputs.flat_map(|topic| partitions_of(topic, case.partitions)).collect();
+        let mut inputs = Vec::new();
+        for subtopology in built.topology.subtopologies() {
+            let fixed = subtopology.repartition_source_topics.iter().find_map(|it| it.partitions);
+            let count = fixed.unwrap_or(case.partitions);
+            inputs.extend(subtopology.inputs.iter().flat_map(|topic| partitions_of(topic, count)));
+        }
+
         let on_unusable = move |record: &UnusableRecord| {
             if record.cause != Cause::NullKey {
                 host.warn(record.to_string());

@@ -51,7 +51,44 @@ pub fn case(seed: u64) -> Case {
         }
     }
 
+    if seed % 2 == 1 {
+        add_view(random, &mut case);
+    }
     case
+}
+
+/// Adds a materialized view that joins tables of the case by any columns, also with themselves.
+fn add_view(random: &mut Random, case: &mut Case) {
+    let has_windows = |it| case.query_of(it).and_then(|query| query.aggregate()?.window).is_some();
+    let relations = 0..case.topics.len() + case.queries.len();
+    let tables = Vec::from_iter(relations.filter(|it| case.is_table(*it) && !has_windows(*it)));
+    if tables.is_empty() {
+        return;
+    }
+
+    let from = random.pick(&tables);
+    let mut joins = Vec::new();
+    for _ in 0..random.between(1, 2) {
+        let right = random.pick(&tables);
+        joins
+            .push(Join { on: [column(random), column(random)], ..join(random, case, from, right) });
+    }
+
+    let settings = query(random, case, true);
+    let index = case.queries.len();
+    case.queries.push(Query {
+        from,
+        joins,
+        joins_subqueries: false,
+        shape: Shape::View,
+        ..settings
+    });
+
+    let faults = [Step::Stop(index), Step::Kill(index), Step::KillAndLoseState(index)];
+    let fault = [Step::WaitMs(1_500), random.pick(&faults), Step::Start(index)];
+    let position = random.below(case.schedule.len() as u64) as usize;
+    case.schedule.splice(position..position, fault);
+    case.schedule.insert(0, Step::Start(index));
 }
 
 fn is_accepted(case: &Case, planning: &mut Planning) -> bool {

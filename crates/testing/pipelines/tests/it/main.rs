@@ -1,5 +1,6 @@
 //! Runs generated chains of up to four persistent SQL queries on the Streams library in the
-//! simulation, with backlogs, restarts, kills and varied caches and commit intervals.
+//! simulation, with backlogs, restarts, kills and varied caches and commit intervals. A
+//! materialized view may join their tables.
 //!
 //! At rest, each query's topic and store must equal a batch evaluation of its definition, and it
 //! must have counted the records that it dropped. That evaluation knows no timing and no query
@@ -44,7 +45,7 @@ fn generated_pipelines_equal_their_batch_evaluation() {
         *bug.expect("HEADWATER_PLANTED_BUG names a variant of KafkaStreamsBug")
     }));
 
-    for seed in headwater_testkit::seeds(3) {
+    for seed in headwater_testkit::seeds(4) {
         let case = Case { planted: planted.clone(), ..generate::case(seed) };
         if let Some(found) = difference(&case, format) {
             let runs = variable("HEADWATER_SHRINK_RUNS", 80) as usize;

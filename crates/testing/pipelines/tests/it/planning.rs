@@ -10,7 +10,7 @@ use headwater_sql::{
 };
 use headwater_streams::topology::RawRecord;
 
-use crate::case::{Case, Partitioner};
+use crate::case::{Case, Partitioner, Query};
 
 /// The format in which plans are stored. The earlier ones have known faults, which show that the
 /// checks work.
@@ -170,6 +170,7 @@ impl Planning {
         let mut stored = serde_json::to_value(&prepared.command).unwrap();
         if let Some(options) = stored.pointer_mut("/change/Create/query/plan/options")
             && format != PlanFormat::Current
+            && !case.query_of(relation).is_some_and(Query::is_view)
         {
             options["watermarks"] = (format == PlanFormat::Second).into();
             options["source_order"] = false.into();
