@@ -20,9 +20,11 @@ WITHOUT_GTIDS = {"gtid.ignore.on.recovery": "true"}
 def lose_log(schema: CapturedSchema, *statements: str) -> None:
     """Stops the source, and runs statements whose changes it can never read."""
     schema.worker.stop_connector(schema.name)
+    if schema.is_postgres:
+        schema.drop_slot()
     schema.sql(*statements)
     if schema.is_postgres:
-        return schema.drop_slot()
+        return
 
     def purge() -> None:
         newest = schema.sql("SHOW BINARY LOGS")[-1][0]

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use headwater_client::shared::{BaseConfig, ClientThread, SharedAdmin};
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::gaps::GapLedger;
 use tokio::sync::watch;
+use tokio::time::{Instant, sleep};
 
 use crate::clients::{ClientSettings, connect_error};
 use crate::config::ConnectorConfig;
@@ -17,6 +19,10 @@ use crate::store::gaps::GapStore;
 use crate::store::offsets::{ConnectorOffsets, OffsetStore};
 use crate::store::statuses::{RunState, Status, Statuses, Subject};
 use crate::store::{self, Table, TaskId, startup};
+
+/// How long a request waits for the tasks of a stopped connector to end.
+const STOP_TIMEOUT: Duration = Duration::from_secs(10);
+const STOP_CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The result of the last Connect rebalance for this worker: its tasks, the generation and the
 /// leader.
@@ -199,6 +205,13 @@ impl Worker {
         };
         self.local.has_tasks_of(connector)
             || self.statuses.read(|stored| stored.statuses.iter().any(is_active))
+    }
+
+    pub(crate) async fn await_stopped_tasks(&self, connector: &str) {
+        let deadline = Instant::now() + STOP_TIMEOUT;
+        while Instant::now() < deadline && self.has_active_tasks(connector) {
+            sleep(STOP_CHECK_INTERVAL).await;
+        }
     }
 
     /// An admin client with the connector's `admin.override.*`.

@@ -240,7 +240,11 @@ pub(super) async fn resume(instance: State, Path(name): Path<String>) -> Result<
 }
 
 pub(super) async fn stop(instance: State, Path(name): Path<String>) -> Result<StatusCode> {
-    set_target(&instance, &name, TargetState::Stopped).await.map(|()| StatusCode::NO_CONTENT)
+    set_target(&instance, &name, TargetState::Stopped).await?;
+
+    // The status lists no task from now on, so the caller could not wait for their end itself.
+    instance.for_writing().await?.await_stopped_tasks(&name).await;
+    Ok(StatusCode::NO_CONTENT)
 }
 
 async fn set_target(instance: &Arc<Instance>, name: &str, target: TargetState) -> Result<()> {

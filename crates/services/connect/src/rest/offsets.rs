@@ -19,7 +19,7 @@ use headwater_host::platform::connect::{
 };
 use headwater_host::platform::json::{from_object, to_sorted};
 use serde_json::Value;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::timeout;
 
 use super::{Result, State, bad_request, connector_not_found, find, json_body};
 use crate::clients::{ClientSettings, connect_error};
@@ -30,10 +30,6 @@ use crate::store::configs::{StoredConnector, TargetState};
 use crate::worker::Worker;
 
 const LAG_TIMEOUT: Duration = Duration::from_secs(3);
-/// How long a request to alter or reset offsets waits for the tasks of a just-stopped connector to
-/// finish stopping.
-const STOP_TIMEOUT: Duration = Duration::from_secs(10);
-const STOP_CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
 pub(super) async fn get(instance: State, Path(name): Path<String>) -> Result<Json<OffsetList>> {
     let (worker, stored) = find(&instance, &name, connector_not_found).await?;
@@ -118,7 +114,8 @@ async fn modify(
 
     let worker = instance.for_writing().await?;
     let connector = ConnectorConfig::read(&worker.config, &stored.config).map_err(server_error)?;
-    await_stopped_tasks(&worker, name).await;
+    // The last commit of a task would overwrite the altered offsets.
+    worker.await_stopped_tasks(name).await;
 
     // For a sink, report the change as complete once the consumer group's offsets are updated. Only
     // source connectors can also store offsets in an external system.
@@ -149,15 +146,6 @@ async fn modify(
         ),
     };
     Ok(Json(OffsetsChanged { message }))
-}
-
-/// Waits for the connector's tasks to stop, because their last commit would overwrite the altered
-/// offsets.
-async fn await_stopped_tasks(worker: &Worker, name: &str) {
-    let deadline = Instant::now() + STOP_TIMEOUT;
-    while Instant::now() < deadline && worker.has_active_tasks(name) {
-        sleep(STOP_CHECK_INTERVAL).await;
-    }
 }
 
 /// Alters or resets a source's offsets. Returns whether the connector itself also handled the

@@ -48,6 +48,9 @@ pub struct System {
     /// The number of repair requests that the source's tasks have received.
     pub repair_requests: usize,
     pub starts: usize,
+    /// How long the source's tasks take to stop, and how many have stopped.
+    pub stop_time: Duration,
+    pub stops: usize,
     pub committed: i64,
     pub rejected: Vec<usize>,
     pub buffered: usize,
@@ -232,6 +235,11 @@ impl SourceTask for NumbersTask {
             total: None,
         }));
         Ok(batch)
+    }
+
+    async fn stop(&mut self) {
+        tokio::time::sleep(with(self.context.connector_name(), |system| system.stop_time)).await;
+        with(self.context.connector_name(), |system| system.stops += 1);
     }
 
     async fn committed(&mut self, offsets: &SourceOffsets) -> Result<()> {

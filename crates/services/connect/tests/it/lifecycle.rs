@@ -1,5 +1,7 @@
 //! Tests the connector lifecycle, from creation through pause, stop and restart to deletion.
 
+use std::time::Duration;
+
 use headwater_client::admin::IsolationLevel;
 use serde_json::json;
 
@@ -112,6 +114,18 @@ fn a_stopped_source_continues_at_altered_offsets_in_its_own_topic() {
     worker.ask("PUT /connectors/altered/stop");
     worker.ask("DELETE /connectors/altered/offsets");
     assert_eq!(worker.ask("GET /connectors/altered/offsets"), json!({"offsets": []}));
+}
+
+#[test]
+fn a_request_to_stop_ends_after_the_tasks() {
+    let broker = broker();
+    let worker = Worker::open(&options(&broker));
+    with("lingering", |it| (it.available, it.stop_time) = (1, Duration::from_millis(500)));
+    worker.put_source("lingering", json!({}));
+    eventually(|| worker.first_offset("lingering"), json!({"next": 1}));
+
+    worker.ask("PUT /connectors/lingering/stop");
+    with("lingering", |system| assert_eq!(system.stops, system.starts));
 }
 
 #[test]
