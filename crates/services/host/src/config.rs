@@ -27,6 +27,8 @@ pub const HOST_SETTINGS: &[Definition] = &[
     boolean("usual.ports", is("false")).doc("Whether each service also listens on its usual port."),
     boolean("allow.public", is("false")).doc("Whether a public address is allowed without authentication and TLS."),
     list("allowed.hosts", is("")).doc("Names that the Host header may have on a loopback connection, besides loopback names."),
+    list("access.control.allow.origin", is("")).doc("The origins whose web pages may call the APIs, except the console's (CORS), or *."),
+    list("access.control.allow.methods", is("GET,POST,HEAD")).doc("The HTTP methods that those pages may use."),
     text("base.path", NULL).doc("The path under which a reverse proxy serves the console and the services, such as /kafka."),
     text("dir", NULL).doc("The directory for local files. By default DIR.services beside the node's first log directory."),
     text("command.config", NULL).doc("A file with the properties of the services' Kafka clients."),
@@ -209,7 +211,7 @@ impl Config {
                 "passwords would be sent without TLS",
                 "set headwater.services.ssl.keystore.location",
             ),
-            (false, _) => ("there is no authentication", "secure the cluster"),
+            (false, _) => ("there is no authentication", "secure the cluster with SASL"),
         };
         Err(StartError::config(format!(
             "The services' address {} can be reached from other machines, and {risk}.\nListen on \

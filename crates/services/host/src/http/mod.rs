@@ -4,6 +4,7 @@
 mod body;
 pub(crate) mod builtin;
 pub(crate) mod connections;
+mod cors;
 pub(crate) mod delivery;
 mod guards;
 pub(crate) mod request;

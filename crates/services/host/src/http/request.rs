@@ -17,6 +17,7 @@ use tokio_util::task::TaskTracker;
 use tower::ServiceExt as _;
 
 use super::body::{BodyReader, Reservation, check_nesting};
+use super::cors::{self, Cors};
 use super::delivery::Abandoned;
 use super::guards;
 use super::revocation::Credentials;
@@ -50,6 +51,7 @@ pub(super) struct Connection {
 pub(crate) struct Handler {
     common: Arc<Common>,
     allowed_hosts: Vec<String>,
+    cors: Cors,
     bodies: BodyReader,
     /// Limits concurrent request handlers. The connection limit does not, because a handler keeps
     /// running after its client disconnects.
@@ -70,6 +72,7 @@ impl Handler {
         Self {
             common,
             allowed_hosts,
+            cors: Cors::new(&config.host),
             bodies: BodyReader::new(config.host.size("max.request.bytes")),
             handlers: Arc::new(Semaphore::new(config.host.size("max.connections"))),
             timeout: config.host.millis("request.timeout.ms"),
@@ -95,7 +98,14 @@ impl Handler {
         let (mount, prefix) = routes.find(uri.path(), accept.unwrap_or_default());
 
         let deadline = start + self.timeout;
+        let origin = self.cors.allowed_origin(&mount.service, &request);
         let outcome = async {
+            // A browser sends no credentials with a preflight request.
+            if let Some(response) = origin.as_ref().and_then(|_| cors::preflight_response(&request))
+            {
+                return Ok(response);
+            }
+
             let is_health = Arc::ptr_eq(mount, &routes.host) && uri.path() == HEALTH;
             let (mut request, reservation) =
                 self.admit(mount, connection, is_health, request, deadline).await?;
@@ -115,6 +125,9 @@ impl Handler {
 
         let headers = response.headers_mut();
         headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+        if let Some(origin) = origin {
+            cors::share(origin, headers);
+        }
         if status == StatusCode::UNAUTHORIZED {
             let challenge = match mount.service.open_paths {
                 Some(_) => "Bearer realm=\"Headwater\"",
@@ -138,6 +151,7 @@ impl Handler {
         request: Request,
         deadline: Instant,
     ) -> Result<(Request, Reservation), HttpError> {
+        let has_allowed_origin = self.cors.allowed_origin(&mount.service, &request).is_some();
         let (mut parts, body) = request.into_parts();
 
         if connection.is_excess {
@@ -146,6 +160,10 @@ impl Handler {
         }
         if connection.is_loopback {
             guards::check_host(&parts.headers, &self.allowed_hosts)?;
+        }
+        if has_allowed_origin {
+            // Another instance would refuse the request if it were forwarded with its origin.
+            parts.headers.remove(header::ORIGIN);
         }
         guards::check_origin(&parts.headers)?;
         if is_health && self.common.authenticator.is_some() {

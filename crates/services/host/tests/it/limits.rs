@@ -19,6 +19,35 @@ fn a_web_page_cannot_reach_a_local_host() {
 }
 
 #[test]
+fn a_page_of_an_allowed_origin_can_use_the_allowed_methods() {
+    let host = echo(&[("access.control.allow.origin", "http://other.test, http://page.test/")]);
+    let (origin, shared) = ("Origin: http://page.test", "allow-origin: http://page.test\r\n");
+    let preflight = |origin: &str, method: &str| {
+        let method = format!("Access-Control-Request-Method: {method}");
+        let headers = [origin, &method, "Access-Control-Request-Headers: authorization"];
+        send(host.url(), "OPTIONS /echo/length", &headers, "")
+    };
+
+    let allowed = preflight(origin, "POST");
+    allowed.assert(204, "");
+    for header in [shared, "allow-methods: post", "allow-headers: authorization"] {
+        assert!(allowed.head.to_lowercase().contains(header), "{allowed:?}");
+    }
+    assert!(!allowed.head.contains("credentials"), "{allowed:?}");
+    preflight(origin, "DELETE").assert(403, "origin");
+    preflight("Origin: http://page.test.a.test", "POST").assert(403, "origin");
+
+    // The page can read errors too.
+    for (line, status) in [("POST /echo/length", 200), ("GET /echo/length", 405)] {
+        let reply = send(host.url(), line, &[origin], "");
+        assert!(reply.status == status && reply.head.to_lowercase().contains(shared), "{reply:?}");
+    }
+
+    let remembered = [origin, "Authorization: Basic YTpi"];
+    send(host.url(), "POST /echo/length", &remembered, "{}").assert(403, "origin");
+}
+
+#[test]
 fn bodies_and_headers_past_their_limits_are_refused() {
     let host = echo(&[("max.request.bytes", "3000000")]);
     let post = |headers: &[&str], body: &str| send(host.url(), "POST /echo/length", headers, body);

@@ -225,6 +225,12 @@ pub fn listen(file: &mut Properties, plan: &mut Plan) -> Result<(), SettingsErro
             format!("{host}:{}", file.remove("host.port").unwrap_or_else(|| port.to_string())),
         );
     }
+    for name in ["access.control.allow.origin", "access.control.allow.methods"] {
+        if let Some(value) = file.remove(name).filter(|value| !value.is_empty()) {
+            plan.set(&format!("headwater.services.{name}"), value);
+        }
+    }
+
     plan.set(LISTENER, bound);
     Ok(())
 }

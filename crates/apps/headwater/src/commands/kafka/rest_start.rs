@@ -170,13 +170,14 @@ mod tests {
             |text: &str| translate(headwater_base::properties::parse(text).expect("properties"));
         let plan = translated(
             "bootstrap.servers=SSL://a:1\nclient.security.protocol=SSL\n\
-             schema.registry.url=http://r",
+             schema.registry.url=http://r\naccess.control.allow.origin=*",
         )
         .expect("a plan");
         assert_eq!(
             [services::LISTENER, "schema.registry.url"].map(|key| plan.get(key)),
             ["0.0.0.0:8082", "http://r"].map(Some)
         );
+        assert_eq!(plan.get("headwater.services.access.control.allow.origin"), Some("*"));
         assert_eq!(Vec::from_iter(plan.client.values()), ["a:1", "SSL"]);
         for key in ["authentication.method", "api.endpoints.blocklist", "api.v3.enable"] {
             assert!(translated(&format!("{key}=x")).err().expect(key).to_string().contains(key));
