@@ -1,5 +1,6 @@
 //! Recognizes offset resets and transaction aborts by admin tools, for the audit log. They use the
-//! same APIs as consumers, producers and coordinators, so only the client id distinguishes them.
+//! same APIs as consumers, producers and coordinators, so only the client id or the group's history
+//! distinguishes them.
 
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::init_producer_id_request::InitProducerIdRequest;
@@ -37,6 +38,22 @@ impl Changes {
             }
             _ => None,
         }
+    }
+
+    /// Decodes an OffsetCommit request that no member has sent, unless [`Self::of_tool_request`]
+    /// recognizes it. It is a reset if its group has had members, and otherwise the ordinary commit
+    /// of a consumer that assigns its own partitions.
+    #[must_use]
+    pub fn of_possible_reset(
+        request: &OffsetCommitRequest,
+        version: i16,
+        client_id: &str,
+        body: &[u8],
+    ) -> Option<Self> {
+        if request.generation_id_or_member_epoch >= 0 || client_id.starts_with(ADMIN_CLIENT) {
+            return None;
+        }
+        Self::read::<OffsetCommitRequest>(version, body)
     }
 }
 

@@ -1,16 +1,18 @@
 //! Creating, reading, changing and deleting connectors.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::Json;
 use axum::body::Bytes;
 use axum::extract::Path;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
 use headwater_connect_data::{ConfigDef, Properties};
 use headwater_connector_api::Plugin;
 use headwater_host::HttpError;
+use headwater_host::audit::ChangedSettings;
 use headwater_host::platform::connect::{
     ConnectorInfo, CreateConnector, ExpandedConnector, Listing, TaskInfo, TaskName,
 };
@@ -192,8 +194,15 @@ async fn store(
     Ok(match previous {
         None => (StatusCode::CREATED, [(header::LOCATION, location(instance, name))], body)
             .into_response(),
-        Some(_) => body.into_response(),
+        Some(previous) => {
+            (Extension(changed_names(&previous.config, &connector.config)), body).into_response()
+        }
     })
+}
+
+fn changed_names(old: &Properties, new: &Properties) -> ChangedSettings {
+    let names = BTreeSet::from_iter(old.keys().chain(new.keys())).into_iter();
+    ChangedSettings(names.filter(|name| old.get(*name) != new.get(*name)).cloned().collect())
 }
 
 /// Waits briefly for the connector's task configurations, then returns the stored connector with or

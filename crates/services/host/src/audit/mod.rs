@@ -38,6 +38,11 @@ pub enum Effect {
     Disclosure,
 }
 
+/// A response extension with the settings that a request has changed, as the event's detail. It must
+/// have no value that can be a secret.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ChangedSettings(pub Vec<String>);
+
 const MAX_KNOWN_USERS: usize = 10_000;
 
 pub(crate) struct AuditLog {
@@ -180,6 +185,9 @@ impl AuditedRequest {
         self.effect = response.extensions().get().copied();
         if let Some(Effect::Change(detail)) = self.effect {
             detail.clone_into(&mut self.detail);
+        }
+        if let Some(ChangedSettings(settings)) = response.extensions().get() {
+            self.detail = settings.join(", ");
         }
 
         let location =

@@ -2,6 +2,7 @@
 //! itself part of the subject's configuration.
 
 use headwater_host::AclOperation;
+use headwater_host::audit::ChangedSettings;
 use headwater_subjects::response::ModeResponse;
 use headwater_subjects::{ErrorCode, Mode, Subject};
 use serde::Deserialize;
@@ -36,12 +37,26 @@ pub(super) async fn put_config(call: Call) -> Reply {
         call.require_read(&scope.sibling(alias)).await?;
         call.require_context(&state, &scope).await?;
     }
-    call.write(
+
+    // Other values are left out, because rules and metadata can have secrets.
+    let changed = update.iter().filter(|(_, it)| !it.is_null()).map(|(name, value)| match value {
+        Value::String(level) if name == "compatibility" => format!("{name}={level}"),
+        _ => name.clone(),
+    });
+    let changed = changed.collect();
+
+    let reply = call.write(
         state,
         move |state| state.update_config(&scope, &update),
         async |config| call.json(&config.to_update()),
-    )
-    .await
+    );
+    with_changed_settings(reply.await, changed)
+}
+
+fn with_changed_settings(reply: Reply, settings: Vec<String>) -> Reply {
+    let mut response = reply?;
+    response.extensions_mut().insert(ChangedSettings(settings));
+    Ok(response)
 }
 
 pub(super) async fn delete_config(call: Call) -> Reply {
@@ -72,15 +87,17 @@ pub(super) async fn put_mode(call: Call) -> Reply {
     struct Update {
         mode: Option<String>,
     }
-    let mode: Mode = call.body::<Update>()?.mode.unwrap_or_default().parse()?;
+    let name = call.body::<Update>()?.mode.unwrap_or_default();
+    let mode: Mode = name.parse()?;
     let scope = mode_scope(&call).await?;
     let force = call.flag("force");
-    call.write(
+
+    let reply = call.write(
         call.latest().await?,
         move |state| state.set_mode(&scope, mode, force),
         async |mode| call.json(&ModeResponse { mode }),
-    )
-    .await
+    );
+    with_changed_settings(reply.await, vec![format!("mode={name}")])
 }
 
 pub(super) async fn delete_mode(call: Call) -> Reply {

@@ -4,8 +4,11 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use headwater_audit::{Category, Changes, Event, Outcome};
+use headwater_base::ErrorCode;
+use headwater_group::DescribeGroup;
+use headwater_protocol::messages::offset_commit_request::OffsetCommitRequest;
 
-use super::{Reply, ResponseEncoder};
+use super::{Reply, Request, ResponseEncoder};
 use crate::audit::AuditLog;
 use crate::request::{Peer, Piece, Response};
 use crate::shared_server::SharedServer;
@@ -71,6 +74,47 @@ impl AuditedRequest {
 impl Drop for AuditedRequest {
     fn drop(&mut self) {
         self.record(None);
+    }
+}
+
+/// An OffsetCommit request that is recorded only if its group turns out to have had members.
+pub(super) struct PossibleReset {
+    log: Arc<AuditLog>,
+    group: String,
+    changes: Changes,
+}
+
+impl PossibleReset {
+    pub(super) fn of(
+        request: &Request<'_>,
+        message: &OffsetCommitRequest,
+        body: &[u8],
+    ) -> Option<Self> {
+        let log = request.server.audit.as_ref()?;
+        let client_id = request.client_id.as_deref().unwrap_or_default();
+        let changes = Changes::of_possible_reset(message, request.version, client_id, body)?;
+        Some(Self { log: Arc::clone(log), group: message.group_id.clone(), changes })
+    }
+
+    /// Wraps the reply to a commit that the coordinator has already received.
+    pub(super) fn observe(self, request: &Request<'_>, reply: Reply) -> Reply {
+        let Reply::Later(response) = reply else { return reply };
+        let Self { log, group, changes } = self;
+        let described = request.broker.groups.ask(DescribeGroup { group, version: 0 });
+        let (broker, peer) = (Arc::clone(request.broker), Rc::clone(request.peer));
+
+        Reply::Later(Box::pin(async move {
+            let patience = broker.config.groups().commit_timeout;
+            let described = broker.runtime.timeout(patience, described).await;
+
+            // A group of any protocol but the classic one is described as dead.
+            let has_had_members = described
+                .unwrap_or(Err(ErrorCode::CoordinatorNotAvailable))
+                .is_ok_and(|it| !it.protocol_type.is_empty() || it.group_state == "Dead");
+            let changes = has_had_members.then_some(changes);
+            let mut audited = AuditedRequest { log, peer, changes };
+            audited.complete(response.await)
+        }))
     }
 }
 

@@ -19,6 +19,7 @@ use headwater_protocol::messages::offset_commit_response::{
     OffsetCommitResponse, OffsetCommitResponsePartition, OffsetCommitResponseTopic,
 };
 
+use super::audit::PossibleReset;
 use super::{ApiHandler, Close, Reply, Request, Row};
 
 pub const ROW: Row = Row { key: ApiKey::OffsetCommit, decides: ApiHandler::Broker(handle) };
@@ -41,10 +42,12 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         let answer = OffsetCommitResponse { topics: refused, ..OffsetCommitResponse::default() };
         return Ok(request.answerer.now(&answer));
     }
+
+    let possible_reset = PossibleReset::of(request, &message, body);
     let broker = Arc::clone(request.broker);
     let asked_for = message.topics.clone();
     let asked = broker.groups.ask_confirmed(CommitOffsets { request: message, version }, None);
-    Ok(request.answerer.later(async move {
+    let reply = request.answerer.later(async move {
         let patience = broker.config.groups().commit_timeout;
         let outcome = broker.runtime.timeout(patience, asked).await;
         let answer = match outcome.unwrap_or(Err(ErrorCode::CoordinatorNotAvailable)) {
@@ -52,7 +55,12 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             Err(error) => asked_for.iter().map(|topic| refuse(topic, error)).collect(),
         };
         OffsetCommitResponse { topics: merged(refused, answer), ..OffsetCommitResponse::default() }
-    }))
+    });
+
+    Ok(match possible_reset {
+        Some(reset) => reset.observe(request, reply),
+        None => reply,
+    })
 }
 
 /// Removes unauthorized topics and unknown topics and partitions, and returns their errors. The

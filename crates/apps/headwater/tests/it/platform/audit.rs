@@ -139,11 +139,17 @@ fn the_log_has_effects_instead_of_requests() {
     platform.expect(200, "admin", "GET /connect/connectors/file/config");
     platform.expect(200, "admin", "DELETE /registry/subjects/orders-value");
     platform.expect(200, "admin", "DELETE /registry/subjects/orders-value?permanent=true");
+    platform.expect(200, "admin", r#"PUT /registry/config {"compatibility":"NONE"}"#);
+    platform.expect(200, "admin", r#"PUT /registry/mode {"mode":"READONLY"}"#);
+    platform.expect(200, "admin", r#"PATCH /connect/connectors/file/config {"pin":"t0ken"}"#);
 
     let log = platform.audit_log_with(&[
         "connect|User:admin|success|GET|/connectors/file/config|",
         "DELETE|/subjects/orders-value|soft deletion|",
         "DELETE|/subjects/orders-value|permanent deletion|",
+        "PUT|/config|compatibility=NONE|",
+        "PUT|/mode|mode=READONLY|",
+        "PATCH|/connectors/file/config|pin|",
     ]);
     for once in ["POST|/subjects/orders-value/versions", "CREATE|STREAM ORDERS", "|GET|"] {
         assert_eq!(log.matches(once).count(), 1, "{once} in {log}");
@@ -159,6 +165,21 @@ fn offset_resets_and_transaction_aborts_by_tools_are_recorded() {
         "kafka-consumer-groups --group g --topic orders --reset-offsets --to-earliest --execute",
     );
     platform.ok("groups reset h --topic orders --to latest --execute");
+
+    // With another client id, only a group's earlier members distinguish a reset from a commit.
+    platform.add_user("ui", &["--operation All --topic orders --group *"]);
+    let settings = std::fs::read_to_string(platform.home.path("ui")).unwrap();
+    std::fs::write(platform.home.path("ui"), settings + "\nclient.id=ui\n").unwrap();
+    platform.ok(
+        "kafka-console-consumer --topic orders --group readers --from-beginning --max-messages 1",
+    );
+    for group in ["ordinary-assigned", "readers"] {
+        platform.ok(&format!(
+            "kafka-consumer-groups --group {group} --topic orders --reset-offsets --to-earliest \
+             --execute --command-config ui"
+        ));
+    }
+
     let abort = format!(
         "kafka-transactions --bootstrap-server {} abort --topic orders --partition 0 --producer-id \
          7777 --producer-epoch 0 --coordinator-epoch 0",
@@ -170,6 +191,7 @@ fn offset_resets_and_transaction_aborts_by_tools_are_recorded() {
     let log = platform.audit_log_with(&[
         "User:admin|success|OffsetCommit|GROUP g|TOPIC orders partition 0 to offset 0|",
         "User:admin|success|OffsetCommit|GROUP h|TOPIC orders partition 0 to offset 1|",
+        "User:ui|success|OffsetCommit|GROUP readers|TOPIC orders partition 0 to offset 0|",
         "User:admin|success|WriteTxnMarkers|TOPIC orders partition 0|abort the transaction of \
          producer 7777|",
     ]);
