@@ -85,3 +85,36 @@ fn partitions_take_turns_with_one_large_batch_in_memory() {
     let order = polls(&batches, "1").concat();
     assert!(order == [0, 0, 1, 1, 0, 0, 1, 1] || order == [1, 1, 0, 0, 1, 1, 0, 0], "{order:?}");
 }
+
+#[test]
+fn a_large_batch_of_one_partition_holds_back_the_others_until_it_is_paused() {
+    let broker = TestBroker::builder().topic("jobs", 2).start().unwrap();
+    let address = broker.bootstrap_servers();
+    let settings = properties([("bootstrap.servers", address), ("fetch.max.bytes", "1000000")]);
+
+    headwater_client::run(async |runtime| {
+        for partition in [0, 1] {
+            write_batch(&runtime, address, partition, &[5 * MIB; 2]).await?;
+        }
+
+        let consumer = Consumer::from_properties(&runtime, &settings)?;
+        let partitions = [0, 1]
+            .map(|it| TopicPartition { topic: "jobs".to_owned(), partition: PartitionIndex(it) });
+        consumer.assign(partitions.to_vec());
+        partitions.iter().try_for_each(|it| consumer.seek(it, 0))?;
+        for partition in &partitions {
+            while consumer.poll_partition(partition, 0)?.end_offset.is_none() {
+                consumer.next_fetch().await;
+            }
+        }
+
+        let take =
+            |index: usize| consumer.poll_partition(&partitions[index], 9).unwrap().records.len();
+        assert_eq!([0, 1].map(take), [1, 0]);
+
+        consumer.pause(&partitions[..1])?;
+        assert_eq!([1, 1].map(take), [1, 1]);
+        Ok::<_, Error>(())
+    })
+    .unwrap();
+}

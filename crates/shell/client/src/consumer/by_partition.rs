@@ -31,7 +31,8 @@ pub struct PartitionBatch {
 impl Consumer {
     /// Takes up to `max_records` records that have been fetched from one partition, without
     /// waiting. It is for partitions that were assigned with [`Consumer::assign`]: it neither
-    /// commits nor takes part in a group. It stops early after 1 MiB of decompressed data.
+    /// commits nor takes part in a group. It stops early after 1 MiB of decompressed data. It
+    /// begins no batch while those that unpaused partitions have begun exceed `fetch.max.bytes`.
     ///
     /// Pause any partition that you stop polling. Otherwise its buffer fills up and blocks all
     /// fetches from its broker.
@@ -51,6 +52,12 @@ impl Consumer {
             return Err(error);
         }
 
+        let mut budget = PollBudget::new(max_records, MAX_DECOMPRESSED_BYTES);
+        let has_records = state.partitions.get(partition).is_some_and(|it| !it.fetched.is_empty());
+        if has_records && !core.poll_budget(state).admits_batch() {
+            budget.decompressed_bytes = budget.max_bytes;
+        }
+
         let assigned = state.partitions.get_mut(partition).ok_or_else(|| {
             Error::new(
                 ErrorKind::IllegalState,
@@ -62,7 +69,6 @@ impl Consumer {
         let buffered = assigned.fetched.len();
         let outcome = match assigned.is_readable() {
             true => {
-                let mut budget = PollBudget::new(max_records, MAX_DECOMPRESSED_BYTES);
                 assigned.take_records(&mut budget, &mut core.scratch.borrow_mut(), &mut records)
             }
             false => Ok(()),

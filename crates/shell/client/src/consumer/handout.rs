@@ -6,7 +6,7 @@ use headwater_records::Scratch;
 
 use super::Core;
 use super::records::{Batch, Part};
-use super::state::{Assigned, Position};
+use super::state::{Assigned, Position, State};
 use super::stream::SharedRecord;
 use crate::error::Result;
 use crate::machine::decode::{BatchReader, StoredRecord};
@@ -98,6 +98,17 @@ impl Core {
         })
     }
 
+    /// The budget of a poll. It counts the batches that earlier polls have begun, or each partition
+    /// could keep one.
+    pub(super) fn poll_budget(&self, state: &State) -> PollBudget {
+        let readable = state.partitions.values().filter(|it| it.is_readable());
+        let begun = readable.filter_map(|it| it.fetched.front());
+        PollBudget {
+            decompressed_bytes: begun.map(|it| it.decompressed_bytes()).sum(),
+            ..PollBudget::of_fetch(self.config.max_poll_records, self.config.fetch_max_bytes)
+        }
+    }
+
     /// Offers the budget of one poll to the readable partitions, starting with a different one each
     /// time. Returns the number of records that were taken.
     fn take_from_partitions(
@@ -110,13 +121,7 @@ impl Core {
         }
 
         let state = &mut *state;
-        let mut budget =
-            PollBudget::of_fetch(self.config.max_poll_records, self.config.fetch_max_bytes);
-
-        // Count the batches that earlier polls have begun, or each partition could keep one.
-        let readable = state.partitions.values().filter(|it| it.is_readable());
-        budget.decompressed_bytes =
-            readable.filter_map(|it| it.fetched.front()).map(|it| it.decompressed_bytes()).sum();
+        let mut budget = self.poll_budget(state);
 
         // A partition keeps its turn until a poll can begin a batch, so that none is starved.
         let count = state.partitions.len().max(1);
