@@ -94,6 +94,49 @@ fn everything_that_a_query_writes_follows_its_owners_newest_token() {
 }
 
 #[test]
+fn cached_producers_and_open_readers_lose_a_right_that_is_denied() {
+    let platform = Platform::start("--topic t");
+    platform.add_user("ann", &["--operation All --topic t --group g"]);
+    platform.expect(200, "admin", &create_stream("t", "t"));
+
+    let instance = "/rest/consumers/g/instances/i";
+    let creation = r#"{"name":"i","format":"json","auto.offset.reset":"earliest"}"#;
+    let assignment = r#"{"partitions":[{"topic":"t","partition":0}]}"#;
+    platform.expect(200, "ann", &format!("POST /rest/consumers/g {creation}"));
+    platform.expect(204, "ann", &format!("POST {instance}/assignments {assignment}"));
+    let poll = || platform.request("ann", &format!("GET {instance}/records?timeout=200"));
+
+    let writes =
+        [r#"POST /rest/topics/t {"records":[{"value":{"n":1}}]}"#, "INSERT INTO t (n) VALUES (1);"];
+    for write in writes {
+        platform.expect(200, "ann", write);
+    }
+    wait_until("the instance's first record", || poll().contains(r#""offset""#));
+
+    let streams = ["SELECT * FROM t EMIT CHANGES;", "GET /api/topics/t/tail"].map(|request| {
+        let mut response = platform.open(&platform.authorization("ann"), request);
+        let mut status = [0; 12];
+        response.read_exact(&mut status).unwrap();
+        assert!(status.ends_with(b"200"), "{request}");
+        response
+    });
+
+    platform.deny("ann", "--operation Read --operation Write --topic t");
+    wait_until("the instance's refusal", || poll().starts_with("403"));
+    for write in writes {
+        platform.request("ann", write);
+    }
+    assert_eq!(platform.ok("consume t").matches(":1}").count(), writes.len());
+
+    for mut response in streams {
+        // The server may close the connection without a TLS alert.
+        let mut rest = Vec::new();
+        let _ = response.read_to_end(&mut rest);
+        says(&String::from_utf8_lossy(&rest).to_lowercase(), &["authoriz"]);
+    }
+}
+
+#[test]
 fn redirecting_a_share_groups_dead_letters_needs_read_through_every_broker() {
     let platform = Platform::start(
         "--cluster 3 --topic hr --topic jobs --override offsets.topic.num.partitions=1 \
