@@ -10,6 +10,7 @@
 //! The same broker code runs on the real and the simulated backend, through the [`Runtime`] handle.
 //!
 //! The crate also has the shared helpers for metrics and logging: [`metrics`], [`LineLimit`].
+//! [`gssapi`] calls the system's Kerberos library.
 //!
 //! Invariants: only this crate uses the operating system or the executor directly, and only it may
 //! contain `unsafe`. Nothing busy-waits. In the simulation, the seed determines all ordering and
@@ -18,6 +19,7 @@
 
 mod cores;
 mod error;
+pub mod gssapi;
 mod io_pool;
 mod line_limit;
 pub mod metrics;
