@@ -7,8 +7,8 @@ RUN cd /src && cargo build --locked --profile dist -p headwater --features all-c
 RUN cd /src && cp LICENSE target/dist && packaging/notices.py >target/dist/THIRD-PARTY-NOTICES.txt
 
 FROM debian:trixie-slim
-# Connectors need the CA certificates. Health checks call curl, wget and nc.
-RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates curl wget netcat-openbsd && rm -r /var/lib/apt/lists/*
+# Connectors need the CA certificates, and GSSAPI needs the Kerberos library. Health checks call curl, wget and nc.
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates libgssapi-krb5-2 curl wget netcat-openbsd && rm -r /var/lib/apt/lists/*
 RUN --mount=type=bind,source=packaging/container,target=/image \
     --mount=type=bind,from=build,source=/src/target/dist,target=/built \
     mkdir /tmp/image && cp /image/install.sh /image/run /image/cluster /image/health /image/cub /image/ksql /image/nc /tmp/image && \

@@ -34,8 +34,15 @@ pub const GROUPS: &[Group] = &[
         paths: &["packaging/", "scenarios/packages/", "connector-s3/", "connectors/aws/"],
     },
     Group {
-        suites: &["groups", "mysql-server"],
-        paths: &["core/group/", "src/coordinator/", "scenarios/groups/", "mysql"],
+        suites: &["groups", "mysql-server", "kerberos"],
+        paths: &[
+            "core/group/",
+            "src/coordinator/",
+            "scenarios/groups/",
+            "mysql",
+            "kerberos",
+            "gssapi",
+        ],
     },
     Group {
         suites: &["command-line", "mongodb-server", "topology"],

@@ -21,7 +21,9 @@ mod cluster;
 mod commands;
 mod data_directory;
 mod failure;
+mod kerberos;
 mod launch;
+mod listener_names;
 mod nodes;
 mod object_store;
 mod remote;
@@ -42,6 +44,11 @@ use terminal::logging;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
+    if let Err(failure) = kerberos::select_krb5_conf() {
+        eprintln!("{failure}");
+        return ExitCode::FAILURE;
+    }
+
     // Kafka's tools run before any other initialization, so that they start in milliseconds.
     if let Some(code) = tools::run_by_name() {
         return code;

@@ -6,8 +6,10 @@ use std::path::Path;
 use headwater_base::config::node::NodeConfig;
 use headwater_client::config::providers;
 use headwater_tools::files::parse_properties;
+use headwater_tools::jaas_file::{complete_client, kafka_opts};
 
 use crate::failure::Failure;
+use crate::kerberos;
 use crate::security_profile;
 use crate::services::state::SCHEMAS_TOPIC;
 use crate::services::{self, Plan};
@@ -26,6 +28,7 @@ pub fn read(file: &Path) -> Result<BTreeMap<String, String>, Failure> {
 /// Reads a file with the properties of a client.
 pub fn read_client(file: &Path) -> Result<BTreeMap<String, String>, Failure> {
     providers::resolve_for_client(read(file)?)
+        .and_then(complete_client)
         .map_err(|error| Failure::about(file.display(), error))
 }
 
@@ -61,6 +64,7 @@ pub fn check(texts: &BTreeMap<String, String>) -> Result<NodeConfig, Failure> {
         texts.contains_key("zookeeper.connect") && !texts.contains_key("process.roles");
     let (mut texts, unknown) = providers::resolve(texts)?;
     security_profile::apply(&mut texts);
+    kerberos::apply_jaas_file(&mut texts, &kafka_opts())?;
 
     // Remove the services' settings, except the name of the registry's topic, which broker-side
     // schema validation reads.

@@ -13,6 +13,7 @@ use headwater_runtime::{RealConfig, RealGround, Runtime};
 use crate::console::{Stop, Thrown};
 use crate::diagnosis::{Cause, Topics, Watchdog};
 use crate::files::parse_properties;
+use crate::jaas_file::complete_client;
 use crate::jopt::OptionSet;
 
 /// Runs `main` on a new runtime backend.
@@ -45,6 +46,7 @@ pub fn load_properties(path: &str) -> Result<Properties, Thrown> {
 /// Loads a client's properties file and resolves the variables of `config.providers`.
 pub fn load_client_properties(path: &str) -> Result<Properties, Thrown> {
     providers::resolve_for_client(load_properties(path)?)
+        .and_then(complete_client)
         .map_err(|error| Thrown::new("org.apache.kafka.common.config.ConfigException", error.0))
 }
 

@@ -41,6 +41,7 @@ pub mod format;
 mod get_offsets;
 mod groups;
 mod install;
+pub mod jaas_file;
 pub mod java;
 pub mod jopt;
 pub mod json;

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use headwater_base::config::kerberos::restrict_login;
 use headwater_client::admin::{IsolationLevel, NewTopic, OffsetSpec};
 use headwater_client::shared::{BaseConfig, SharedAdmin};
 use headwater_client::{Error, ErrorCode, TopicPartition};
@@ -125,6 +126,9 @@ impl Flow {
         match text.split_once(':').filter(|(scheme, _)| scheme.eq_ignore_ascii_case("file")) {
             _ if text.is_empty() => Ok(value.to_owned()),
             _ if name.ends_with(".location") || name.ends_with(".file") => allowed(text),
+            _ if name.ends_with("sasl.jaas.config") && self.context.restricts_files() => {
+                restrict_login(text, allowed, ConnectError::config)
+            }
             Some((_, path)) if path.contains('%') => {
                 Err(ConnectError::config(format!("The file URL in {name} must not contain %.")))
             }

@@ -14,6 +14,7 @@
 
 pub mod base64;
 mod exchange;
+pub mod gssapi;
 pub mod jwt;
 pub mod scram;
 

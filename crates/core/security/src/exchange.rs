@@ -1,8 +1,9 @@
-//! The server side of a SASL exchange, for all mechanisms (`javax.security.sasl.SaslServer`).
+//! The server side of a SASL exchange, for the built-in mechanisms
+//! (`javax.security.sasl.SaslServer`).
 
 use std::fmt;
 
-use headwater_base::config::node::SaslMechanism;
+use headwater_base::config::node::{Mechanism, SaslMechanism};
 use headwater_metadata::scram::ScramCredential;
 
 use crate::bearer::{self, InvalidToken};
@@ -99,8 +100,8 @@ impl Refusal {
     }
 
     /// Kafka's generic error for every failure that could reveal whether a user exists.
-    pub(crate) fn invalid(mechanism: SaslMechanism, detail: impl Into<String>) -> Self {
-        let name = mechanism.name();
+    pub fn invalid(mechanism: impl Into<Mechanism>, detail: impl Into<String>) -> Self {
+        let name = mechanism.into().name();
         let told = format!(
             "Authentication failed during authentication due to invalid credentials with SASL \
              mechanism {name}"

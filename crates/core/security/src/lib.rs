@@ -3,7 +3,8 @@
 //! [`Exchange`] processes the messages of one authentication and returns a challenge, an identity
 //! or an error. [`scram`] creates and verifies SCRAM credentials, [`delegation`] those of
 //! delegation tokens, and [`bearer`] validates OAUTHBEARER claims. [`acl`] authorizes by the ACLs
-//! in the metadata. [`PrincipalRules`] map certificate names to users.
+//! in the metadata. [`PrincipalRules`] map certificate names to users, and [`KerberosRules`]
+//! Kerberos principals.
 //!
 //! Invariants
 //! - Secrets are compared in constant time.
@@ -19,12 +20,14 @@ pub mod bearer;
 pub mod cidr;
 pub mod delegation;
 mod exchange;
+mod kerberos_rules;
 mod plain;
 mod principal_rules;
 pub mod scram;
 
-pub use headwater_login::base64;
+pub use headwater_login::{base64, gssapi};
 
 pub use exchange::{Authenticated, Credentials, Exchange, Refusal, Step, quoted};
+pub use kerberos_rules::{KerberosRules, UnmappedPrincipal};
 pub use plain::is_same_secret;
 pub use principal_rules::{InvalidReplacement, InvalidRule, PrincipalRules};

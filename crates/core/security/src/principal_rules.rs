@@ -57,16 +57,35 @@ enum Rule {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum ReplacementPart {
+pub(crate) enum ReplacementPart {
     Text(char),
     Group(usize),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Case {
+pub(crate) enum Case {
     Kept,
     Lower,
     Upper,
+}
+
+impl Case {
+    /// The conversion that a rule's last letter selects.
+    pub(crate) fn of(flag: Option<&str>) -> Self {
+        match flag {
+            Some("L") => Self::Lower,
+            Some("U") => Self::Upper,
+            _ => Self::Kept,
+        }
+    }
+
+    pub(crate) fn apply(self, user: String) -> String {
+        match self {
+            Self::Kept => user,
+            Self::Lower => user.to_lowercase(),
+            Self::Upper => user.to_uppercase(),
+        }
+    }
 }
 
 /// The regular expressions that parse the syntax of principal mapping rules.
@@ -102,15 +121,16 @@ impl Notation {
             if read.get(1).is_some() {
                 rules.push(Rule::Default);
             } else if let (Some(pattern), Some(replacement)) = (read.get(2), read.get(3)) {
-                let case = match read.get(4).map(|it| it.as_str()) {
-                    Some("L") => Case::Lower,
-                    Some("U") => Case::Upper,
-                    _ => Case::Kept,
-                };
+                let case = Case::of(read.get(4).map(|it| it.as_str()));
                 let whole = compile_regex(&format!(r"\A(?:{})\z", pattern.as_str()))?;
                 let part = compile_regex(pattern.as_str())?;
-                let replacement = parse_replacement(replacement.as_str(), &part)
-                    .map_err(|cause| InvalidRule::Replacement { rule: rule.to_owned(), cause })?;
+                let replacement =
+                    with_literal_references(replacement.as_str(), part.captures_len() - 1)
+                        .and_then(|text| parse_replacement(&text, &part))
+                        .map_err(|cause| InvalidRule::Replacement {
+                            rule: rule.to_owned(),
+                            cause,
+                        })?;
                 rules.push(Rule::Mapped { whole, part, replacement, case });
             }
         }
@@ -141,33 +161,36 @@ impl Rule {
         let Self::Mapped { whole, part, replacement, case } = self else {
             return Some(name.to_owned());
         };
-        if !whole.is_match(name) {
-            return None;
-        }
-        let mut user = String::new();
-        let mut at = 0;
-        for found in find_all_matches(part, name) {
-            user.push_str(&name[at..found.get_match().start()]);
-            at = found.get_match().end();
-            for piece in replacement {
-                match piece {
-                    ReplacementPart::Text(text) => user.push(*text),
-                    ReplacementPart::Group(group) => {
-                        user.push_str(found.get(*group).map_or("", |it| it.as_str()))
-                    }
-                }
-            }
-        }
-        user.push_str(&name[at..]);
-        Some(match case {
-            Case::Kept => user,
-            Case::Lower => user.to_lowercase(),
-            Case::Upper => user.to_uppercase(),
-        })
+        whole.is_match(name).then(|| case.apply(replace(name, part, replacement, usize::MAX)))
     }
 }
 
-fn compile_regex(pattern: &str) -> Result<Regex, InvalidRule> {
+/// Replaces the first `max_matches` matches of a pattern.
+pub(crate) fn replace(
+    text: &str,
+    pattern: &Regex,
+    replacement: &[ReplacementPart],
+    max_matches: usize,
+) -> String {
+    let mut replaced = String::new();
+    let mut at = 0;
+
+    for found in find_all_matches(pattern, text).into_iter().take(max_matches) {
+        replaced.push_str(&text[at..found.get_match().start()]);
+        at = found.get_match().end();
+        for piece in replacement {
+            match piece {
+                ReplacementPart::Text(letter) => replaced.push(*letter),
+                ReplacementPart::Group(group) => {
+                    replaced.push_str(found.get(*group).map_or("", |it| it.as_str()));
+                }
+            }
+        }
+    }
+    replaced + &text[at..]
+}
+
+pub(crate) fn compile_regex(pattern: &str) -> Result<Regex, InvalidRule> {
     Regex::new(&translate(pattern, Ascii::ClassesAndBoundaries))
         .map_err(|cause| InvalidRule::Pattern { cause })
 }
@@ -188,12 +211,11 @@ fn find_all_matches<'a>(pattern: &Regex, text: &'a str) -> Vec<Captures<'a>> {
 }
 
 /// Parses a replacement into literals and group references (`Matcher.appendReplacement`).
-fn parse_replacement(
-    replacement: &str,
+pub(crate) fn parse_replacement(
+    text: &[char],
     pattern: &Regex,
 ) -> Result<Vec<ReplacementPart>, InvalidReplacement> {
     let groups = pattern.captures_len() - 1;
-    let text = with_literal_references(replacement, groups)?;
 
     let mut pieces = Vec::new();
     let mut at = 0;

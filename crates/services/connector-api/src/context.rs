@@ -87,6 +87,12 @@ impl Context {
         })
     }
 
+    /// Whether the worker confines connectors to certain directories.
+    #[must_use]
+    pub fn restricts_files(&self) -> bool {
+        *self.files != FileAccess::Unrestricted
+    }
+
     /// The first error that [`Self::allowed_path`] returned, which lets the worker distinguish a
     /// forbidden file path from other validation problems.
     #[must_use]

@@ -19,6 +19,7 @@ use headwater_runtime::sync::MemoryPool;
 
 use crate::audit::AuditLog;
 use crate::authorizer::Authorizer;
+use crate::client_metrics::ClientMetrics;
 use crate::client_quotas::ClientQuotas;
 use crate::faults::Faults;
 use crate::live_config::LiveConfig;
@@ -66,6 +67,12 @@ impl Limits {
 /// so that they continue when produce requests exhaust the main pool.
 const RESERVED_SHARE: u64 = 8;
 
+/// How a node authenticates to other nodes, and how it authenticates its clients.
+pub(crate) struct NodeSecurity {
+    pub(crate) links: Links,
+    pub(crate) logins: Logins,
+}
+
 pub struct SharedServer {
     /// The runtime backend.
     pub runtime: Runtime,
@@ -78,6 +85,8 @@ pub struct SharedServer {
     pub loggers: Loggers,
     pub limits: Limits,
     pub client_quotas: Arc<ClientQuotas>,
+    /// The metrics that clients push, if the node collects them.
+    pub(crate) client_metrics: Option<ClientMetrics>,
     pub authorizer: Authorizer,
     pub(crate) audit: Option<Arc<AuditLog>>,
     /// Access to the metadata and the controller.
@@ -90,7 +99,7 @@ pub struct SharedServer {
     pub metrics: Metrics,
     /// The secret from which fake SCRAM credentials for unknown users are derived.
     pub decoy_key: [u8; 16],
-    /// The validators for OAuth and delegation tokens.
+    /// The validators for tokens and Kerberos tickets.
     pub(crate) logins: Logins,
     takes_operations: AtomicBool,
     memory: MemoryPool,
@@ -101,14 +110,14 @@ impl SharedServer {
     /// Creates the state that a node's broker and controller roles share. The metadata quorum must
     /// already be started.
     #[must_use]
-    pub fn new(
+    pub(crate) fn new(
         runtime: Runtime,
         config: Arc<LiveConfig>,
         limits: Limits,
         cluster_id: String,
         quorum: QuorumHandle,
         client_quotas: Arc<ClientQuotas>,
-        links: Links,
+        NodeSecurity { links, logins }: NodeSecurity,
     ) -> Arc<Self> {
         let names = config.file().listeners.bound.iter().map(|listener| listener.name.as_str());
         let mut decoy_key = [0; 16];
@@ -121,7 +130,8 @@ impl SharedServer {
             metrics: Metrics::new(runtime.cores(), names, started),
             runtime,
             node_id: config.file().node_id,
-            logins: Logins::new(config.file()),
+            client_metrics: ClientMetrics::new(config.file()),
+            logins,
             cluster_id,
             config,
             loggers: Loggers::default(),

@@ -21,6 +21,7 @@
 mod destination;
 mod error;
 pub mod frames;
+mod kerberos;
 mod link;
 mod login;
 pub mod machine;
@@ -34,9 +35,12 @@ mod versions;
 pub use destination::Destination;
 pub use error::{LinkError, LinkErrorKind, Result};
 pub use headwater_base::backoff::{self, Backoff};
+pub use kerberos::{GssapiExchange, KerberosTickets};
 pub use link::{Answer, CONNECTED, Link, LinkConfig, NOT_CONNECTED};
 pub use outbox::SharedBytes;
-pub use security::{CredentialSource, Encryption, PendingCredentials, Security};
+pub use security::{
+    ConnectionCredentials, CredentialSource, Encryption, PendingCredentials, Security,
+};
 pub use transport::{Encrypted, Transport};
 pub use versions::Versions;
 

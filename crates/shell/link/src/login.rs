@@ -8,20 +8,29 @@
 //! | any | the server rejects the client, or fails verification | the connection closes |
 
 use headwater_base::ErrorCode;
-use headwater_login::{Credentials, Exchange};
+use headwater_base::config::node::Mechanism;
+use headwater_login::Exchange;
 use headwater_protocol::messages::sasl_authenticate_request::SaslAuthenticateRequest;
 use headwater_protocol::messages::sasl_authenticate_response::SaslAuthenticateResponse;
 use headwater_protocol::messages::sasl_handshake_request::SaslHandshakeRequest;
 use headwater_protocol::messages::sasl_handshake_response::SaslHandshakeResponse;
 
 use crate::error::{LinkError, LinkErrorKind, Result};
+use crate::kerberos::GssapiExchange;
+use crate::security::ConnectionCredentials;
 
 /// A SASL authentication in progress.
 #[derive(Debug)]
 pub(crate) struct Login {
     mechanism: &'static str,
-    exchange: Exchange,
+    exchange: AnyExchange,
     first: Vec<u8>,
+}
+
+#[derive(Debug)]
+enum AnyExchange {
+    BuiltIn(Exchange),
+    Gssapi(GssapiExchange),
 }
 
 /// The next step after a SaslAuthenticate response.
@@ -34,11 +43,20 @@ pub(crate) enum Step {
 impl Login {
     /// Starts authentication. `random` must be fresh for each call.
     pub(crate) fn begin(
-        credentials: &Credentials,
+        credentials: ConnectionCredentials,
         random: [u8; 16],
     ) -> (Self, SaslHandshakeRequest) {
-        let (exchange, first) = Exchange::begin(credentials, random);
-        let mechanism = credentials.mechanism().name();
+        let (mechanism, exchange, first) = match credentials {
+            ConnectionCredentials::BuiltIn(credentials) => {
+                let (exchange, first) = Exchange::begin(&credentials, random);
+                (credentials.mechanism().name(), AnyExchange::BuiltIn(exchange), first)
+            }
+            ConnectionCredentials::Gssapi(mut exchange) => {
+                let first = exchange.take_first_message();
+                (Mechanism::Gssapi.name(), AnyExchange::Gssapi(exchange), first)
+            }
+        };
+
         (
             Self { mechanism, exchange, first },
             SaslHandshakeRequest { mechanism: mechanism.to_owned() },
@@ -97,13 +115,21 @@ impl Login {
         match ErrorCode::from_code(answer.error_code) {
             ErrorCode::None => {}
             code => {
+                if let AnyExchange::Gssapi(exchange) = &self.exchange {
+                    exchange.note_rejection();
+                }
                 return refused(
                     code,
                     answer.error_message.unwrap_or_else(|| code.message().to_owned()),
                 );
             }
         }
-        match self.exchange.step(&answer.auth_bytes) {
+
+        let reply = match &mut self.exchange {
+            AnyExchange::BuiltIn(exchange) => exchange.step(&answer.auth_bytes),
+            AnyExchange::Gssapi(exchange) => exchange.step(&answer.auth_bytes),
+        };
+        match reply {
             Ok(Some(auth_bytes)) => Ok(Step::Ask(SaslAuthenticateRequest { auth_bytes })),
             Ok(None) => {
                 let lifetime_ms =

@@ -16,7 +16,6 @@
 use std::collections::VecDeque;
 
 use headwater_base::ErrorCode;
-use headwater_login::Credentials;
 use headwater_protocol::messages::api_versions_request::ApiVersionsRequest;
 use headwater_protocol::messages::api_versions_response::ApiVersionsResponse;
 use headwater_protocol::messages::sasl_authenticate_request::SaslAuthenticateRequest;
@@ -25,6 +24,7 @@ use headwater_protocol::{ApiKey, EncodeError, Gap, Message as _, Reader, Request
 
 use crate::error::{LinkError, LinkErrorKind, Result};
 use crate::login::{Login, Step};
+use crate::security::ConnectionCredentials;
 use crate::versions::Versions;
 
 /// The object-safe part of [`Request`], so that the code that sends a request is not compiled for
@@ -102,7 +102,7 @@ pub struct ConnectionMachine {
     asks_left: u32,
     max_in_flight: usize,
     /// The credentials and random bytes for the authentication that follows version negotiation.
-    credentials: Option<(Credentials, [u8; 16])>,
+    credentials: Option<(ConnectionCredentials, [u8; 16])>,
     /// The authentication in progress.
     login: Option<Login>,
     /// Requests held back during authentication.
@@ -136,7 +136,7 @@ impl ConnectionMachine {
 
     /// Configures the connection to perform SASL authentication right after API version
     /// negotiation. `random` must be new random bytes for each call.
-    pub fn log_in_first(&mut self, credentials: Credentials, random: [u8; 16]) {
+    pub fn log_in_first(&mut self, credentials: ConnectionCredentials, random: [u8; 16]) {
         self.credentials = Some((credentials, random));
     }
 
@@ -180,7 +180,7 @@ impl ConnectionMachine {
     /// If the broker does not support SaslHandshake version 1 or later.
     pub fn log_in(
         &mut self,
-        credentials: &Credentials,
+        credentials: ConnectionCredentials,
         random: [u8; 16],
         deadline_ms: u64,
     ) -> Result<Outgoing> {
@@ -349,7 +349,7 @@ impl ConnectionMachine {
                 self.versions = Some(Versions::new(response));
                 match self.credentials.take() {
                     Some((credentials, random)) => {
-                        self.log_in(&credentials, random, request.deadline_ms).map(Incoming::Ask)
+                        self.log_in(credentials, random, request.deadline_ms).map(Incoming::Ask)
                     }
                     None => Ok(Incoming::Ready),
                 }

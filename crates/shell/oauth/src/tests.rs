@@ -10,7 +10,7 @@ use headwater_base::config::login::{Login, Secret};
 use headwater_base::config::oauth::{
     BearerLogin, Endpoint, Grant, HttpEndpoint, Refresh, TokenSource,
 };
-use headwater_link::{CredentialSource, Credentials};
+use headwater_link::{ConnectionCredentials, CredentialSource, Credentials};
 use headwater_login::base64::encode_url;
 use headwater_runtime::sim::Sim;
 use headwater_runtime::{ListenOptions, Runtime};
@@ -30,8 +30,8 @@ impl Client {
     /// Waits for `seconds`, then returns the current token or the error text.
     async fn after(&self, seconds: u64) -> String {
         self.runtime.sleep(Duration::from_secs(seconds)).await;
-        match Arc::clone(&self.source).credentials(&self.runtime).await {
-            Ok(Credentials::Bearer { token, .. }) => token.0,
+        match Arc::clone(&self.source).credentials(&self.runtime, "broker").await {
+            Ok(ConnectionCredentials::BuiltIn(Credentials::Bearer { token, .. })) => token.0,
             other => format!("{other:?}"),
         }
     }

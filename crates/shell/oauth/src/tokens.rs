@@ -6,7 +6,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use headwater_base::ErrorCode;
 use headwater_base::config::login::{Login, Secret};
 use headwater_base::config::oauth::{BearerLogin, Endpoint, Grant, Refresh, TokenSource};
-use headwater_link::{CredentialSource, Credentials, LinkError, LinkErrorKind, PendingCredentials};
+use headwater_link::{
+    CredentialSource, Credentials, KerberosTickets, LinkError, LinkErrorKind, PendingCredentials,
+};
 use headwater_login::jwt::{self, Jwt};
 use headwater_runtime::Runtime;
 use headwater_runtime::sync::Permits;
@@ -23,6 +25,7 @@ const PAUSE_MS: i64 = 1_000;
 pub fn credential_source(login: Login) -> Arc<dyn CredentialSource> {
     match login {
         Login::Password(login) => Arc::new(Credentials::Password(login)),
+        Login::Kerberos(login) => Arc::new(KerberosTickets::new(*login)),
         Login::Bearer(login) => {
             Arc::new(Tokens { login: *login, turn: Permits::new(1), known: Mutex::default() })
         }
@@ -51,7 +54,7 @@ impl std::fmt::Debug for Tokens {
 }
 
 impl CredentialSource for Tokens {
-    fn credentials(self: Arc<Self>, runtime: &Runtime) -> PendingCredentials {
+    fn credentials(self: Arc<Self>, runtime: &Runtime, _: &str) -> PendingCredentials {
         let runtime = runtime.clone();
         Box::pin(async move {
             let token = self.token(&runtime).await.map_err(|failure| {
@@ -60,10 +63,8 @@ impl CredentialSource for Tokens {
                     if failure.is_permanent() { refused } else { LinkErrorKind::Disconnected };
                 LinkError::new(kind, format!("no token from {failure}"))
             })?;
-            Ok(Credentials::Bearer {
-                token: Secret(token),
-                extensions: self.login.extensions.clone(),
-            })
+            let extensions = self.login.extensions.clone();
+            Ok(Credentials::Bearer { token: Secret(token), extensions }.into())
         })
     }
 }

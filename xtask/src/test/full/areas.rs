@@ -147,6 +147,24 @@ pub(super) const AREAS: &[Area] = &[
         },
     },
     Area {
+        name: "kerberos",
+        what: "GSSAPI with an MIT KDC, Java, and a cluster mixed with Apache Kafka",
+        build: &[RELEASE],
+        parts: Parts::Named {
+            names: &["clients", "tickets", "cluster", "java", "mixed"],
+            run: "conformance/scenarios/kerberos/run $part",
+        },
+    },
+    Area {
+        name: "client-metrics",
+        what: "the metrics that clients push, through a restart of the broker",
+        build: &[RELEASE],
+        parts: Parts::Named {
+            names: &["librdkafka", "java"],
+            run: "conformance/scenarios/client-metrics/run $part",
+        },
+    },
+    Area {
         name: "soak",
         what: "the native client over kills and stops, two minutes a part",
         build: &[RELEASE, CHECKED],
@@ -359,7 +377,7 @@ pub(super) const AREAS: &[Area] = &[
                base path, the tour's failures, and its pages in front of Apache Kafka",
         build: &[RELEASE],
         parts: Parts::Named {
-            names: &["large", "pipeline", "failures", "apache"],
+            names: &["large", "pipeline", "failures", "clients", "apache"],
             run: "conformance/services/console/run $([ $part = apache ] && echo apache messages \
                   pages || echo headwater $part)",
         },

@@ -326,6 +326,16 @@ pub const SUITES: &[Suite] = &[
         run: "conformance/scenarios/security/run headwater bearer delegation",
         ..BROKER
     },
+    Suite {
+        name: "kerberos",
+        run: "conformance/scenarios/kerberos/run clients tickets",
+        ..DEFAULTS
+    },
+    Suite {
+        name: "client-metrics",
+        run: "conformance/scenarios/client-metrics/run disabled librdkafka limit",
+        ..DEFAULTS
+    },
     Suite { name: "acls", run: "conformance/oracles/acls/run headwater", ..BROKER },
     // Runs the manual's commands verbatim, with a separate home directory and network.
     Suite { name: "docs", crates: Crates::All, run: "conformance/scenarios/docs/run", ..DEFAULTS },

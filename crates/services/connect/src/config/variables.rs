@@ -7,6 +7,7 @@
 
 use std::path::Path;
 
+use headwater_base::config::kerberos::restrict_login;
 use headwater_client::config::{properties, providers};
 use headwater_connect_data::{ConnectError, ErrorKind, Properties, Result};
 use headwater_connector_api::Problem;
@@ -134,6 +135,9 @@ fn check_client_file(worker: &WorkerConfig, name: &str, value: String) -> Result
     }
     if name.ends_with(".location") || name.ends_with(".file") {
         return allowed(worker, value.trim());
+    }
+    if name.ends_with(".sasl.jaas.config") && !name.contains(PROVIDERS) {
+        return restrict_login(&value, |path| allowed(worker, path), ConnectError::config);
     }
     // Reject config providers, `file:` URLs and OAuth settings: they could read any file, or send
     // the worker's OAuth credentials to another endpoint.

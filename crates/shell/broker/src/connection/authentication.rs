@@ -19,7 +19,7 @@ use std::cell::Cell;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_base::config::node::{ListenerLogins, SaslMechanism};
+use headwater_base::config::node::{ListenerLogins, Mechanism, SaslMechanism};
 use headwater_base::{ErrorCode, Principal};
 use headwater_metadata::Image;
 use headwater_metadata::scram::ScramCredential;
@@ -36,6 +36,7 @@ use headwater_security::{Authenticated, Credentials, Exchange, Refusal, Step};
 
 use super::input::SCRATCH_BYTES;
 use crate::api::{Close, ResponseEncoder};
+use crate::logins::kerberos::{GssapiExchange, PendingVerification, Verification};
 use crate::request::{Response, Session};
 use crate::shared_server::SharedServer;
 
@@ -47,7 +48,14 @@ pub const LOGIN_TIME: Duration = Duration::from_secs(60);
 enum State {
     Start,
     Handshake,
-    Exchange { exchange: Exchange, is_bare: bool },
+    Exchange { exchange: AnyExchange, is_bare: bool },
+}
+
+enum AnyExchange {
+    BuiltIn(Exchange),
+    /// GSSAPI, until the client's ticket has been verified.
+    AwaitsTicket,
+    Gssapi(GssapiExchange),
 }
 
 pub struct Login {
@@ -60,11 +68,13 @@ pub struct Login {
 }
 
 /// The outcome of one request during authentication.
-pub enum Progress {
+pub(super) enum Progress {
     /// An ApiVersions request, which goes to the normal handler.
     ApiVersions,
     /// Authentication continues after this response.
     Answer(Response),
+    /// Another thread verifies a Kerberos ticket. Its result goes to [`Login::verified`].
+    Verifying(PendingVerification),
     /// Authentication succeeded.
     Complete(Response, Session, Authenticated),
     /// Authentication failed; the connection is closed after the response.
@@ -114,18 +124,34 @@ impl Login {
         matches!(self.state, State::Exchange { is_bare: true, .. })
     }
 
+    /// Whether the next frame may have the length zero, which only a raw GSSAPI message can have.
+    pub(super) fn expects_empty_frame(&self) -> bool {
+        matches!(
+            &self.state,
+            State::Exchange { exchange: AnyExchange::Gssapi(it), is_bare: true }
+                if it.expects_empty_message()
+        )
+    }
+
     /// The reason why authentication will fail, if it is already known before the SASL exchange
     /// finishes.
     #[must_use]
     pub fn refusal(&self) -> Option<&Refusal> {
-        if let State::Exchange { exchange, .. } = &self.state { exchange.refusal() } else { None }
+        match &self.state {
+            State::Exchange { exchange: AnyExchange::BuiltIn(it), .. } => it.refusal(),
+            _ => None,
+        }
     }
 
     /// Handles a request during authentication.
     ///
     /// # Errors
     /// The reason to close the connection without responding.
-    pub fn request(&mut self, request: &LoginRequest<'_>, body: &[u8]) -> Result<Progress, Close> {
+    pub(super) fn request(
+        &mut self,
+        request: &LoginRequest<'_>,
+        body: &[u8],
+    ) -> Result<Progress, Close> {
         let ResponseEncoder { key, version, .. } = request.answerer;
         let min = key.row().min_version;
         let max = key.row().max_version;
@@ -189,13 +215,17 @@ impl Login {
             )));
         }
         let is_bare = request.answerer.version == 0;
-        self.state = State::Exchange { exchange: Exchange::new(mechanism), is_bare };
+        let exchange = match mechanism {
+            Mechanism::BuiltIn(mechanism) => AnyExchange::BuiltIn(Exchange::new(mechanism)),
+            Mechanism::Gssapi => AnyExchange::AwaitsTicket,
+        };
+        self.state = State::Exchange { exchange, is_bare };
         Ok(Progress::Answer(answer))
     }
 
     /// Handles one SASL message.
-    pub fn message(&mut self, request: &LoginRequest<'_>, message: &[u8]) -> Progress {
-        let State::Exchange { exchange, is_bare } = &mut self.state else {
+    pub(super) fn message(&mut self, request: &LoginRequest<'_>, message: &[u8]) -> Progress {
+        let State::Exchange { exchange, .. } = &mut self.state else {
             return failed(
                 request,
                 Response::bytes(Vec::new()),
@@ -203,24 +233,69 @@ impl Login {
             );
         };
 
-        let is_bare = *is_bare;
-        let mechanism = exchange.mechanism();
-        let mut random = [0; 16];
-        request.server.runtime.random_bytes(&mut random);
+        let (mechanism, step) = match exchange {
+            AnyExchange::BuiltIn(exchange) => {
+                let mut random = [0; 16];
+                request.server.runtime.random_bytes(&mut random);
 
-        let image = request.server.image();
-        let users = Users {
-            logins: &self.logins,
-            image: &image,
-            server: request.server,
-            listener: request.listener,
-            groups: Cell::default(),
+                let image = request.server.image();
+                let users = Users {
+                    logins: &self.logins,
+                    image: &image,
+                    server: request.server,
+                    listener: request.listener,
+                    groups: Cell::default(),
+                };
+                let step = exchange.step(message, &users, random);
+                self.groups = users.groups.take();
+                (Mechanism::BuiltIn(exchange.mechanism()), step)
+            }
+            AnyExchange::AwaitsTicket => {
+                let tickets = &request.server.logins.tickets;
+                return Progress::Verifying(tickets.verify(request.listener, message.to_vec()));
+            }
+            AnyExchange::Gssapi(exchange) => {
+                (Mechanism::Gssapi, exchange.step(message).map_err(|it| it.refusal()))
+            }
         };
-        let step =
-            exchange.step(message, &users, random).and_then(|step| self.same_principal(step));
-        self.groups = users.groups.take();
 
+        self.respond(request, mechanism, step.and_then(|step| self.same_principal(step)))
+    }
+
+    /// Continues after [`Progress::Verifying`].
+    pub(super) fn verified(
+        &mut self,
+        request: &LoginRequest<'_>,
+        verification: Verification,
+    ) -> Progress {
+        let step = match verification {
+            Ok((exchange, message)) => {
+                let exchange = AnyExchange::Gssapi(exchange);
+                self.state = State::Exchange { exchange, is_bare: self.is_bare() };
+                Ok(Step::Continue(message))
+            }
+            Err(rejection) if rejection.is_retriable() => {
+                let why = rejection.refusal().to_string();
+                return failed(request, Response::bytes(Vec::new()), why);
+            }
+            Err(rejection) => Err(rejection.refusal()),
+        };
+
+        self.respond(request, Mechanism::Gssapi, step)
+    }
+
+    fn respond(
+        &self,
+        request: &LoginRequest<'_>,
+        mechanism: Mechanism,
+        step: Result<Step, Refusal>,
+    ) -> Progress {
+        let is_bare = self.is_bare();
         let answer = |auth_bytes: Vec<u8>, session_lifetime_ms: i64| {
+            // GSSAPI has no final message from the server, whereas PLAIN has an empty one.
+            if is_bare && mechanism == Mechanism::Gssapi && auth_bytes.is_empty() {
+                return Response::bytes(Vec::new());
+            }
             if is_bare {
                 let length = u32::try_from(auth_bytes.len()).unwrap_or(0).to_be_bytes();
                 return Response::bytes([&length[..], &auth_bytes].concat());

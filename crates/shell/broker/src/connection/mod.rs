@@ -45,6 +45,7 @@ use headwater_runtime::{Sleep, Tick};
 
 use crate::api::{Close, Reply, RequestHeader, ResponseEncoder, Server, faults};
 use crate::client_quotas::ClientLimits;
+use crate::logins::kerberos::PendingVerification;
 use crate::metrics::requests::RequestTimings;
 use crate::request::{Peer, Response};
 use crate::shared_server::SharedServer;
@@ -93,6 +94,13 @@ impl Ended {
     }
 }
 
+/// A SASL request whose Kerberos ticket is being verified.
+struct TicketRequest {
+    answerer: ResponseEncoder,
+    bytes: usize,
+    verification: PendingVerification,
+}
+
 /// An accepted connection: its transport, TLS and SASL progress, request reader and response queue.
 pub struct Connection {
     transport: Transport,
@@ -104,6 +112,8 @@ pub struct Connection {
     handshake: Option<(Pin<Box<Sleep>>, Arc<Tls>)>,
     /// During SASL authentication: its state and deadline.
     login: Option<(Login, Pin<Box<Sleep>>)>,
+    /// While this is set, no further request is read.
+    ticket_request: Option<TicketRequest>,
     /// If set, the connection closes for this reason once all pending responses are written.
     ending: Option<String>,
     reader: RequestReader,
@@ -162,6 +172,7 @@ impl Connection {
             shared,
             peer: Rc::new(peer),
             login,
+            ticket_request: None,
             ending: None,
             reader: RequestReader::new(unread),
             responses: ResponseQueue::default(),
@@ -209,6 +220,9 @@ impl Connection {
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Ended> {
         for round in 0..MAX_ROUNDS {
             self.responses.unmute(cx);
+            if let Err(ended) = self.poll_ticket(cx) {
+                return Poll::Ready(ended);
+            }
             let answered = self.take_answers(cx);
             let wrote = match self.write(cx) {
                 Ok(wrote) => wrote,
@@ -314,6 +328,7 @@ impl Connection {
         }
         self.responses.len() < MAX_IN_FLIGHT
             && !self.responses.is_delayed()
+            && self.ticket_request.is_none()
             && self.ending.is_none()
             && self.output.pending() < MAX_OUTPUT_BYTES
             && (!is_paused || self.reader.is_in_large_frame())
@@ -401,6 +416,13 @@ impl Connection {
     fn serve(&mut self, bytes: &mut [u8]) -> Result<(), Ended> {
         let mut at = 0;
         while self.may_read() {
+            let may_be_empty = self.login.as_ref().is_some_and(|(it, _)| it.expects_empty_frame());
+            if may_be_empty && bytes[at..].starts_with(&[0; 4]) {
+                self.start(&mut [], None)?;
+                at += 4;
+                continue;
+            }
+
             let next = self.reader.next_frame(&bytes[at..], self.max_bytes()).map_err(|bad| {
                 let (announced, allowed) = (bad.announced, bad.allowed);
                 let why = format!(
@@ -568,6 +590,27 @@ impl Connection {
         Ok(())
     }
 
+    /// Continues the authentication if a Kerberos ticket has been verified.
+    fn poll_ticket(&mut self, cx: &mut Context<'_>) -> Result<(), Ended> {
+        let (Some(pending), Some((login, _))) = (&mut self.ticket_request, &mut self.login) else {
+            return Ok(());
+        };
+        let Poll::Ready(verification) = pending.verification.as_mut().poll(cx) else {
+            return Ok(());
+        };
+        let TicketRequest { answerer, bytes, .. } = *pending;
+        self.ticket_request = None;
+
+        let request = LoginRequest {
+            server: &self.shared,
+            listener: &self.peer.listener,
+            now: self.clock,
+            answerer,
+        };
+        let progress = login.verified(&request, verification);
+        self.log_in(answerer, bytes, progress)
+    }
+
     /// Applies one authentication step and sends its response.
     fn log_in(
         &mut self,
@@ -577,6 +620,11 @@ impl Connection {
     ) -> Result<(), Ended> {
         let response = match progress {
             Progress::ApiVersions => return Ok(()),
+            Progress::Verifying(verification) => {
+                self.ticket_request =
+                    Some(TicketRequest { answerer: request, bytes, verification });
+                return Ok(());
+            }
             Progress::Answer(response) => response,
             Progress::Complete(response, session, client) => {
                 let principal = Principal::user(client.user);

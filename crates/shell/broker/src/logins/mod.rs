@@ -1,4 +1,4 @@
-//! The state for validating OAuth tokens and delegation tokens.
+//! The state for validating OAuth tokens, delegation tokens and Kerberos tickets.
 //!
 //! All settings come from the node's file, so dynamic configuration cannot make the node contact a
 //! new address.
@@ -6,6 +6,7 @@
 mod bearer;
 mod delegation;
 mod failures;
+pub(crate) mod kerberos;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,19 +18,21 @@ use crate::quorum::QuorumHandle;
 pub(crate) use bearer::JwksError;
 use bearer::Validator;
 use delegation::DelegationTokens;
+use kerberos::{KerberosError, TicketVerifiers};
 
 pub(crate) struct Logins {
     /// The OAUTHBEARER validators, by listener name.
     pub(crate) validators: BTreeMap<String, Arc<Validator>>,
     /// Delegation token authentication; `None` unless `delegation.token.secret.key` is set.
     pub(crate) delegation_tokens: Option<DelegationTokens>,
+    pub(crate) tickets: TicketVerifiers,
     pub(crate) failures: failures::AuthenticationFailures,
 }
 
 impl Logins {
     /// Creates the node's authentication state. Signed tokens are rejected until [`Self::start`]
     /// has run.
-    pub(crate) fn new(config: &NodeConfig) -> Self {
+    pub(crate) fn new(runtime: &Runtime, config: &NodeConfig) -> Result<Self, KerberosError> {
         let validators = config.listeners.bound.iter().filter_map(|listener| {
             let validation = config.logins(&listener.name)?.bearer.clone()?;
             Some((
@@ -38,7 +41,13 @@ impl Logins {
             ))
         });
         let delegation_tokens = config.delegation_token_secret_key().map(DelegationTokens::new);
-        Self { validators: validators.collect(), delegation_tokens, failures: Default::default() }
+
+        Ok(Self {
+            validators: validators.collect(),
+            delegation_tokens,
+            tickets: TicketVerifiers::load(runtime, config)?,
+            failures: Default::default(),
+        })
     }
 
     /// Fetches the identity providers' keys, and starts the tasks that refresh keys and remove

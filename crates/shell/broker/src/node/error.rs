@@ -8,6 +8,7 @@ use headwater_storage::data::DataError;
 
 use crate::faults::BadRule;
 use crate::logins::JwksError;
+use crate::logins::kerberos::KerberosError;
 use crate::quorum::QuorumError;
 use crate::tls::error::TlsError;
 
@@ -19,7 +20,7 @@ pub enum NodeError {
     /// An address cannot be listened on.
     #[error("{0}: {reason}", reason = listen_failure(.1))]
     Listen(String, #[source] io::Error),
-    /// A listener's certificate, private key or token verification keys cannot be used.
+    /// A listener's certificate, private key, keytab or token verification keys cannot be used.
     #[error(transparent)]
     Certificate(CertificateError),
     /// The metadata cannot be loaded.
@@ -54,6 +55,8 @@ pub enum CertificateError {
     Tls(TlsError),
     #[error(transparent)]
     Jwks(JwksError),
+    #[error(transparent)]
+    Kerberos(KerberosError),
 }
 
 impl From<TlsError> for NodeError {
@@ -65,6 +68,12 @@ impl From<TlsError> for NodeError {
 impl From<JwksError> for NodeError {
     fn from(error: JwksError) -> Self {
         Self::Certificate(CertificateError::Jwks(error))
+    }
+}
+
+impl From<KerberosError> for NodeError {
+    fn from(error: KerberosError) -> Self {
+        Self::Certificate(CertificateError::Kerberos(error))
     }
 }
 

@@ -62,8 +62,8 @@ impl PartialEq for RenewableToken {
 impl Eq for RenewableToken {}
 
 impl CredentialSource for RenewableToken {
-    fn credentials(self: Arc<Self>, _: &Runtime) -> PendingCredentials {
-        Box::pin(std::future::ready(Ok(lock(&self.0).clone())))
+    fn credentials(self: Arc<Self>, _: &Runtime, _: &str) -> PendingCredentials {
+        Box::pin(std::future::ready(Ok(lock(&self.0).clone().into())))
     }
 }
 

@@ -8,11 +8,11 @@ use std::sync::Arc;
 
 use headwater_base::config::ConfigError;
 use headwater_base::config::login::Login;
-use headwater_base::config::node::SaslMechanism;
+use headwater_base::config::node::Mechanism;
 use headwater_base::config::oauth::Settings;
 use headwater_base::config::stores::{key_store, trust_store};
 use headwater_link::CredentialSource;
-use headwater_runtime::read_file;
+use headwater_runtime::{gssapi, read_file};
 use headwater_tls::{Authorities, ClientTerms, Identity, MAX_STORE_BYTES, Protocols};
 
 use super::{Loaded, Properties};
@@ -71,14 +71,19 @@ fn refused(message: impl Into<String>) -> Error {
 
 fn login(loaded: &Loaded) -> Result<Login> {
     let name = loaded.text("sasl.mechanism").unwrap_or_default();
-    let mechanism = SaslMechanism::of(name).ok_or_else(|| {
+    let mechanism = Mechanism::of(name).ok_or_else(|| {
         refused(format!(
             "sasl.mechanism={name} is not supported by this client, only PLAIN, SCRAM-SHA-256, \
-             SCRAM-SHA-512 and OAUTHBEARER"
+             SCRAM-SHA-512, OAUTHBEARER and GSSAPI"
         ))
     })?;
     let settings = Settings::new(mechanism, String::new(), |key| Ok(loaded.value(key).clone()))?;
-    Ok(Login::read(mechanism, &settings)?)
+    let login = Login::read(mechanism, &settings)?;
+
+    if mechanism == Mechanism::Gssapi {
+        gssapi::load().map_err(|error| refused(error.to_string()))?;
+    }
+    Ok(login)
 }
 
 fn encryption(loaded: &Loaded) -> Result<ClientTerms> {

@@ -1,12 +1,13 @@
 //! Definitions of the TLS and SASL settings (`SslConfigs`, `SaslConfigs`).
 
 use headwater_base::config::definition::{NULL, boolean, class, is, list, password, text};
-use headwater_base::config::{Definition, node, oauth};
+use headwater_base::config::{Definition, kerberos, node, oauth};
 
 #[rustfmt::skip]
 const ROWS: &[Definition] = &[
     text("sasl.mechanism", is("GSSAPI")).used(),
     password("sasl.jaas.config", NULL).used(),
+    text(kerberos::SERVICE_NAME, NULL).used(),
     class("sasl.client.callback.handler.class", NULL).restricts(),
     class("sasl.login.callback.handler.class", NULL).used(),
     class("sasl.login.class", NULL).restricts(),
@@ -42,6 +43,9 @@ pub(super) fn has_effect(key: &str, protocol: &str, mechanism: &str) -> bool {
     let protocol = protocol.to_ascii_uppercase();
     if key.starts_with("ssl.") {
         return protocol.ends_with("SSL");
+    }
+    if key == kerberos::SERVICE_NAME {
+        return protocol.starts_with("SASL") && matches!(mechanism, "" | "GSSAPI");
     }
     if key.starts_with("sasl.") {
         let is_of_another = key.starts_with("sasl.kerberos.")

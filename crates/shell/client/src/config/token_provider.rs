@@ -44,14 +44,12 @@ impl fmt::Debug for ProvidedTokens {
 }
 
 impl CredentialSource for ProvidedTokens {
-    fn credentials(self: Arc<Self>, _: &Runtime) -> PendingCredentials {
+    fn credentials(self: Arc<Self>, _: &Runtime, _: &str) -> PendingCredentials {
         Box::pin(async move {
             let error = match self.0.token().await {
                 Ok(token) if is_bearer_token(&token) => {
-                    return Ok(Credentials::Bearer {
-                        token: Secret(token),
-                        extensions: BTreeMap::new(),
-                    });
+                    let extensions = BTreeMap::new();
+                    return Ok(Credentials::Bearer { token: Secret(token), extensions }.into());
                 }
                 Ok(_) => TokenError::Refused(
                     "it is empty or has a character that RFC 6750 does not allow".to_owned(),

@@ -10,14 +10,13 @@ use std::task::Poll;
 use std::time::Duration;
 
 use headwater_base::config::host_port::HostPort;
-use headwater_login::Credentials;
 use headwater_runtime::{Runtime, Sleep, Tick};
 
 use super::{Answer, CONNECTED, Inner, LinkConfig, LinkState, NOT_CONNECTED};
 use crate::error::{LinkError, LinkErrorKind, Result};
 use crate::frames::Frames;
 use crate::machine::Incoming;
-use crate::security::PendingCredentials;
+use crate::security::{ConnectionCredentials, PendingCredentials};
 use crate::transport::Transport;
 use crate::versions::Versions;
 
@@ -54,10 +53,10 @@ impl Task {
     }
 
     pub(super) async fn run(mut self, address: HostPort, failures: u32) {
-        let error = match self.prepare(address, failures).await {
+        let error = match self.prepare(address.clone(), failures).await {
             Ok((transport, credentials)) => {
                 tracing::debug!(name: CONNECTED, "connected to {}", self.inner.name);
-                match self.drive(&transport, credentials).await {
+                match self.drive(&transport, &address.host, credentials).await {
                     Ok(()) => LinkError::new(
                         LinkErrorKind::Disconnected,
                         format!("connection to {} closed", self.inner.name),
@@ -95,16 +94,16 @@ impl Task {
         &mut self,
         address: HostPort,
         failures: u32,
-    ) -> Result<(Transport, Option<Credentials>)> {
-        let credentials = match self.credentials() {
+    ) -> Result<(Transport, Option<ConnectionCredentials>)> {
+        let credentials = match self.credentials(&address.host) {
             Some(pending) => Some(pending.await?),
             None => None,
         };
         Ok((self.connect(address, failures).await?, credentials))
     }
 
-    fn credentials(&self) -> Option<PendingCredentials> {
-        Some(self.config.security.login.clone()?.credentials(&self.runtime))
+    fn credentials(&self, host: &str) -> Option<PendingCredentials> {
+        Some(self.config.security.login.clone()?.credentials(&self.runtime, host))
     }
 
     async fn connect(&mut self, address: HostPort, failures: u32) -> Result<Transport> {
@@ -150,7 +149,8 @@ impl Task {
     async fn drive(
         &mut self,
         transport: &Transport,
-        credentials: Option<Credentials>,
+        host: &str,
+        credentials: Option<ConnectionCredentials>,
     ) -> Result<()> {
         if self.config.asks_versions {
             if let Some(credentials) = credentials {
@@ -159,7 +159,7 @@ impl Task {
             let outgoing = self.inner.machine.borrow_mut().start(self.setup_deadline_ms())?;
             self.inner.queue_setup_request(outgoing);
         } else if let Some(credentials) = credentials {
-            self.log_in(&credentials)?;
+            self.log_in(credentials)?;
         } else {
             self.inner.opened(Versions::default());
         }
@@ -170,7 +170,7 @@ impl Task {
         loop {
             if self.log_in_at <= self.runtime.now() {
                 self.log_in_at = Tick::NEVER;
-                renewal = self.credentials();
+                renewal = self.credentials(host);
             }
 
             // After a failed write, read once more: the peer may have sent the reason.
@@ -213,7 +213,7 @@ impl Task {
 
             if let Some(credentials) = renewed.await {
                 renewal = None;
-                self.log_in(&credentials?)?;
+                self.log_in(credentials?)?;
             }
         }
     }
@@ -228,7 +228,7 @@ impl Task {
         (self.runtime.now() + Duration::from_millis(setup_ms.max(*request_timeout_ms))).as_millis()
     }
 
-    fn log_in(&self, credentials: &Credentials) -> Result<()> {
+    fn log_in(&self, credentials: ConnectionCredentials) -> Result<()> {
         let random = random(&self.runtime);
         let deadline_ms = self.setup_deadline_ms();
         let outgoing = self.inner.machine.borrow_mut().log_in(credentials, random, deadline_ms)?;

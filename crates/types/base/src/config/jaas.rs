@@ -24,6 +24,22 @@ pub struct LoginModule {
     pub options: BTreeMap<String, String>,
 }
 
+impl LoginModule {
+    /// Formats the module as a value of `sasl.jaas.config`, including its secrets.
+    #[must_use]
+    pub fn to_setting(&self) -> String {
+        let quoted = |text: &str| {
+            text.replace('\\', r"\\").replace('"', "\\\"").replace('\n', r"\n").replace('\r', r"\r")
+        };
+
+        let mut words = vec![format!("{} required", self.class)];
+        for (name, value) in &self.options {
+            words.push(format!("\"{}\"=\"{}\"", quoted(name), quoted(value)));
+        }
+        words.join(" ") + ";"
+    }
+}
+
 impl fmt::Debug for LoginModule {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} [hidden]", self.class)
@@ -95,7 +111,18 @@ fn module(class: Token, tokens: &mut Tokens<'_>) -> Result<LoginModule, SyntaxEr
 /// Hides an unknown JAAS option name in error messages, because part of a password that contains a
 /// space or a quote can be parsed as an option name.
 fn shown(key: &str) -> &str {
-    let known = ["username", "password", "tokenauth", "clientId", "clientSecret", "scope", "null"];
+    let known = [
+        "username",
+        "password",
+        "tokenauth",
+        "clientId",
+        "clientSecret",
+        "scope",
+        "keyTab",
+        "principal",
+        "ticketCache",
+        "null",
+    ];
     let families = ["user_", "unsecuredLogin", "unsecuredValidator", "extension_", "ssl."];
     if known.contains(&key) || families.iter().any(|it| key.starts_with(it)) { key } else { HIDDEN }
 }

@@ -3,7 +3,8 @@
 
 use std::fmt;
 
-use super::node::SaslMechanism;
+use super::kerberos::KerberosLogin;
+use super::node::{Mechanism, SaslMechanism};
 use super::oauth::{BearerLogin, LOGIN_HANDLER, Settings};
 use super::value::ConfigError;
 
@@ -24,6 +25,8 @@ pub enum Login {
     Password(PasswordLogin),
     /// The configuration for OAUTHBEARER.
     Bearer(Box<BearerLogin>),
+    /// The configuration for GSSAPI.
+    Kerberos(Box<KerberosLogin>),
 }
 
 /// Credentials for PLAIN or SCRAM.
@@ -44,7 +47,10 @@ impl Login {
     ///
     /// # Errors
     /// If a setting is missing or unsupported. The message contains no secret.
-    pub fn read(mechanism: SaslMechanism, settings: &Settings<'_>) -> Result<Self, ConfigError> {
+    pub fn read(mechanism: Mechanism, settings: &Settings<'_>) -> Result<Self, ConfigError> {
+        let Mechanism::BuiltIn(mechanism) = mechanism else {
+            return Ok(Self::Kerberos(Box::new(KerberosLogin::read(settings)?)));
+        };
         if mechanism == SaslMechanism::OAuthBearer {
             return Ok(Self::Bearer(Box::new(BearerLogin::read(settings)?)));
         }

@@ -14,6 +14,7 @@ pub mod host_port;
 pub mod iso_duration;
 pub mod jaas;
 mod java;
+pub mod kerberos;
 pub mod login;
 pub mod node;
 pub mod oauth;

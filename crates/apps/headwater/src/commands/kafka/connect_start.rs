@@ -4,6 +4,7 @@
 use headwater_client::config::Properties;
 use headwater_tools::console::Console;
 use headwater_tools::files::parse_properties;
+use headwater_tools::jaas_file::complete_client;
 
 use crate::failure::Failure;
 use crate::services;
@@ -45,5 +46,6 @@ fn run(
 
 fn read_worker_file(file: &str) -> Result<Properties, Failure> {
     let bytes = std::fs::read(file).map_err(|error| Failure::about(file, error))?;
-    parse_properties(&bytes).map_err(|error| Failure::about(file, error))
+    let properties = parse_properties(&bytes).map_err(|error| Failure::about(file, error))?;
+    Ok(complete_client(properties)?)
 }

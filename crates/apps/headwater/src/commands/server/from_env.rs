@@ -19,6 +19,7 @@ use headwater_base::config::node::cluster_level_defaults;
 use headwater_base::properties;
 
 use crate::failure::Failure;
+use crate::listener_names::names;
 use crate::settings;
 
 /// Where a configuration file may be mounted.
@@ -241,11 +242,6 @@ fn apply_single_node_defaults(texts: &mut Texts) -> Result<(), Failure> {
         map.push_str(&format!(",{controller}:PLAINTEXT"));
     }
     Ok(())
-}
-
-/// Extracts the listener names from a `listeners` or `listener.security.protocol.map` value.
-fn names(listeners: &str) -> impl Iterator<Item = &str> {
-    listeners.split(',').filter_map(|listener| listener.trim().split(':').next())
 }
 
 /// The setting name for a variable: `_` becomes a dot, `__` becomes `_`, and `___` becomes `-`.

@@ -23,12 +23,13 @@ use crate::client_quotas::{ClientQuotas, QuotaFollower};
 use crate::coordinator::{GroupCoordinators, ShareCoordinators, TransactionCoordinators};
 use crate::dead_brokers;
 use crate::live_config::LiveConfig;
+use crate::logins::Logins;
 use crate::metrics_endpoint::{Endpoint, NodePhase, Observed};
 use crate::quorum::Subscriber;
 use crate::remote_metadata::RemoteMetadataTopic;
 use crate::schema_validation::RecordValidator;
 use crate::schemas_follower;
-use crate::shared_server::SharedServer;
+use crate::shared_server::{NodeSecurity, SharedServer};
 use crate::silent_brokers;
 use crate::storage_follower::StorageFollower;
 use crate::tls::links::Links;
@@ -70,6 +71,7 @@ pub async fn start_with(
     config: NodeConfig,
     options: StartOptions,
 ) -> Result<Node, NodeError> {
+    let logins = Logins::new(runtime, &config)?;
     let metrics = metrics::serve(runtime, &config).await?;
     let data = Arc::new(directories::open(runtime, &config).await?);
     let listeners = listeners::bind(runtime, &config, &data, &options).await?;
@@ -104,8 +106,16 @@ pub async fn start_with(
     let mut quorum = quorum::start(runtime, &config, &data, &bound, subscribers, &links);
     let cluster_id = data.cluster_id.clone();
     let handle = quorum.handle.clone();
-    let shared =
-        SharedServer::new(runtime.clone(), live, limits, cluster_id, handle, client_quotas, links);
+    let security = NodeSecurity { links, logins };
+    let shared = SharedServer::new(
+        runtime.clone(),
+        live,
+        limits,
+        cluster_id,
+        handle,
+        client_quotas,
+        security,
+    );
 
     // Controller listeners accept before there is a leader, because the election needs them.
     let acceptors = Acceptors::new(runtime);

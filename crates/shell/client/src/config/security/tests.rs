@@ -67,7 +67,8 @@ fn errors_name_missing_and_unsupported_settings() {
     let pem = ("ssl.truststore.type", "PEM");
 
     for (given, named) in [
-        (&[sasl][..], "sasl.mechanism=GSSAPI is not supported"),
+        (&[sasl][..], "sasl.jaas.config is not set: GSSAPI, the default SASL mechanism"),
+        (&[sasl, ("sasl.mechanism", "NTLM")], "sasl.mechanism=NTLM is not supported"),
         (&[sasl, bearer], "nothing says where tokens of OAUTHBEARER come from"),
         (
             &[sasl, bearer, ("sasl.oauthbearer.assertion.private.key.passphrase", "se,cret")],

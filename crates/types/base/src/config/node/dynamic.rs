@@ -10,6 +10,7 @@ use super::{
     rules, start, support,
 };
 use crate::config::definition::{Definition, Scope, Support};
+use crate::config::kerberos;
 use crate::config::value::ConfigError;
 
 /// Settings whose type allows 0, with which a running node would stop accepting connections,
@@ -89,6 +90,9 @@ impl<'a> StoredSetting<'a> {
 
         if encryption::obeys(name) {
             return refuse("has no effect: it is set for one listener, or in the node's file");
+        }
+        if kerberos::is_node_setting(name) {
+            return refuse("has no effect: the GSSAPI settings are read from the node's file");
         }
         if POSITIVE.contains(&base_name(name).unwrap_or(name))
             && text.trim().parse::<i64>().is_ok_and(|number| number < 1)

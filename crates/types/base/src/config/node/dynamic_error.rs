@@ -42,6 +42,8 @@ pub enum BrokerChangeError {
         "{name} cannot be set while the node runs: the OAUTHBEARER settings are read from its file"
     )]
     OAuthBearerSetting { name: String },
+    #[error("{name} cannot be set while the node runs: the GSSAPI settings are read from its file")]
+    KerberosSetting { name: String },
 }
 
 /// Why a running component cannot apply a value that would be valid at startup.

@@ -10,8 +10,8 @@ use super::{
     NodeConfig, Values, definition, encryption, links, logins, network, remote, rules, support,
 };
 use crate::config::definition::{Definition, Scope, Support};
-use crate::config::java;
 use crate::config::value::ConfigError;
+use crate::config::{java, kerberos};
 
 type Entries = BTreeMap<String, String>;
 
@@ -244,9 +244,18 @@ fn check_support(values: &Values, change: &BrokerChange<'_>) -> Result<(), Broke
     if let Some(name) = change.entries.keys().find(|name| name.contains(".oauthbearer.")) {
         return Err(BrokerChangeError::OAuthBearerSetting { name: name.clone() });
     }
+    if let Some(name) = change.entries.keys().find(|name| kerberos::is_node_setting(name)) {
+        return Err(BrokerChangeError::KerberosSetting { name: name.clone() });
+    }
 
     encryption::read(values, &texts, &change.file.listeners)?;
     links::read(values, &texts, &change.file.listeners, change.file.roles, &change.file.quorum)?;
-    logins::read(values, &texts, &change.file.listeners)?;
+    for (listener, changed) in logins::read(values, &texts, &change.file.listeners)? {
+        let had_kerberos = change.file.logins(&listener).is_some_and(|it| it.kerberos.is_some());
+        if changed.kerberos.is_some() && !had_kerberos {
+            let name = "sasl.enabled.mechanisms".to_owned();
+            return Err(BrokerChangeError::KerberosSetting { name });
+        }
+    }
     Ok(())
 }

@@ -9,10 +9,11 @@ use std::sync::Arc;
 use super::listeners::{Listener, Listeners};
 use super::{Roles, Values, definition};
 use crate::config::java;
+use crate::config::kerberos::{self, KerberosService};
 use crate::config::oauth::{self, LOGIN_HANDLER, SERVER_HANDLER, Settings, Validation};
 use crate::config::value::{ConfigError, Value};
 
-/// A supported SASL mechanism.
+/// A SASL mechanism for passwords or tokens. Kerberos is selected only by `sasl.mechanism=GSSAPI`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SaslMechanism {
     /// PLAIN: user name and password in clear text.
@@ -74,17 +75,63 @@ impl SaslMechanism {
     }
 }
 
+/// Any supported SASL mechanism. [`SaslMechanism`] is in the released API and cannot grow.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Mechanism {
+    /// A mechanism that Headwater implements itself.
+    BuiltIn(SaslMechanism),
+    /// Kerberos, which needs the system's library.
+    Gssapi,
+}
+
+impl From<SaslMechanism> for Mechanism {
+    fn from(mechanism: SaslMechanism) -> Self {
+        Self::BuiltIn(mechanism)
+    }
+}
+
+impl Mechanism {
+    /// Looks up a mechanism by name.
+    #[must_use]
+    pub fn of(name: &str) -> Option<Self> {
+        if name == Self::Gssapi.name() {
+            return Some(Self::Gssapi);
+        }
+        SaslMechanism::of(name).map(Self::BuiltIn)
+    }
+
+    /// The mechanism's name in settings and in SaslHandshake.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::BuiltIn(mechanism) => mechanism.name(),
+            Self::Gssapi => "GSSAPI",
+        }
+    }
+
+    /// The login module class that `sasl.jaas.config` names for this mechanism.
+    #[must_use]
+    pub fn login_module(self) -> &'static str {
+        match self {
+            Self::BuiltIn(mechanism) => mechanism.login_module(),
+            Self::Gssapi => kerberos::LOGIN_MODULE,
+        }
+    }
+}
+
 /// The SASL configuration of one listener.
 #[derive(Clone, PartialEq, Eq)]
 pub struct ListenerLogins {
     /// `sasl.enabled.mechanisms`, in the order in which Kafka reports them.
-    pub mechanisms: Vec<SaslMechanism>,
+    pub mechanisms: Vec<Mechanism>,
     /// `sasl.server.max.receive.size`.
     pub max_receive_bytes: i32,
     /// `connections.max.reauth.ms` of each mechanism that has one.
-    pub max_reauth_ms: BTreeMap<SaslMechanism, u64>,
+    pub max_reauth_ms: BTreeMap<Mechanism, u64>,
     /// Token validation, if OAUTHBEARER is enabled.
     pub bearer: Option<Validation>,
+    /// The keytab and the principal mapping rules, if GSSAPI is enabled.
+    pub kerberos: Option<KerberosService>,
     /// Passwords of PLAIN's users.
     passwords: BTreeMap<String, String>,
 }
@@ -116,10 +163,11 @@ const OF_MECHANISM: [&str; 2] = ["sasl.jaas.config", "connections.max.reauth.ms"
 pub(super) fn obeys(key: &str) -> bool {
     let of_mechanism = |base: &&str| {
         let mechanism = key.strip_suffix(*base).and_then(|rest| rest.strip_suffix('.'));
-        mechanism.is_some_and(|name| SaslMechanism::of(&name.to_uppercase()).is_some())
+        mechanism.is_some_and(|name| Mechanism::of(&name.to_uppercase()).is_some())
     };
     let of_bearers = oauth::is_own_key(key.strip_prefix("oauthbearer.").unwrap_or(key));
-    OF_LISTENER.contains(&key) || OF_MECHANISM.iter().any(of_mechanism) || of_bearers
+    let of_kerberos = key.strip_prefix("gssapi.").unwrap_or(key).starts_with("sasl.kerberos.");
+    OF_LISTENER.contains(&key) || OF_MECHANISM.iter().any(of_mechanism) || of_bearers || of_kerberos
 }
 
 /// Whether `key` sets an OAUTHBEARER callback handler. Other mechanisms' handlers are not
@@ -154,7 +202,7 @@ pub(super) fn settings<'a>(
     values: &'a Values,
     texts: &'a BTreeMap<String, String>,
     listener: &str,
-    mechanism: SaslMechanism,
+    mechanism: Mechanism,
 ) -> Result<Settings<'a>, ConfigError> {
     let of_listener = format!("listener.name.{}.", listener.to_lowercase());
     let of_mechanism = format!("{of_listener}{}.", mechanism.name().to_lowercase());
@@ -213,14 +261,15 @@ fn of_listener(
         },
         max_reauth_ms: BTreeMap::new(),
         bearer: None,
+        kerberos: None,
         passwords: BTreeMap::new(),
     };
     for name in names {
-        let mechanism = SaslMechanism::of(name).ok_or_else(|| {
+        let mechanism = Mechanism::of(name).ok_or_else(|| {
             ConfigError(format!(
                 "listener {} enables the mechanism {name}, which is not implemented in this build: \
                  set {prefix}sasl.enabled.mechanisms to some of PLAIN, SCRAM-SHA-256, \
-                 SCRAM-SHA-512 and OAUTHBEARER",
+                 SCRAM-SHA-512, OAUTHBEARER and GSSAPI",
                 listener.name
             ))
         })?;
@@ -234,11 +283,11 @@ fn of_listener(
 /// are in the cluster metadata.
 fn enable(
     logins: &mut ListenerLogins,
-    mechanism: SaslMechanism,
+    mechanism: Mechanism,
     settings: &Settings<'_>,
 ) -> Result<(), ConfigError> {
     match mechanism {
-        SaslMechanism::Plain if settings.module.is_none() => {
+        Mechanism::BuiltIn(SaslMechanism::Plain) if settings.module.is_none() => {
             let key = settings.name("sasl.jaas.config");
             let class = mechanism.login_module();
             return Err(ConfigError(format!(
@@ -246,9 +295,14 @@ fn enable(
                  required user_NAME=\"PASSWORD\";"
             )));
         }
-        SaslMechanism::Plain => logins.passwords = settings.options("user_").collect(),
-        SaslMechanism::OAuthBearer => logins.bearer = Some(Validation::read(settings)?),
-        SaslMechanism::ScramSha256 | SaslMechanism::ScramSha512 => {}
+        Mechanism::BuiltIn(SaslMechanism::Plain) => {
+            logins.passwords = settings.options("user_").collect();
+        }
+        Mechanism::BuiltIn(SaslMechanism::OAuthBearer) => {
+            logins.bearer = Some(Validation::read(settings)?);
+        }
+        Mechanism::BuiltIn(SaslMechanism::ScramSha256 | SaslMechanism::ScramSha512) => {}
+        Mechanism::Gssapi => logins.kerberos = Some(KerberosService::read(settings)?),
     }
     logins.mechanisms.push(mechanism);
     if let ms @ 1.. = settings.unsigned("connections.max.reauth.ms")? {

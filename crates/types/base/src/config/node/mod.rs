@@ -7,6 +7,7 @@
 
 mod authorizer;
 mod cleaner;
+mod client_metrics;
 mod dynamic;
 mod dynamic_error;
 mod dynamic_rules;
@@ -31,6 +32,7 @@ use std::sync::Arc;
 
 pub use authorizer::AuthorizerConfig;
 pub use cleaner::CleanerConfig;
+pub use client_metrics::ClientMetricsConfig;
 pub use dynamic::{base_name, dynamic_entries, same_keys};
 pub use dynamic_error::{BrokerChangeError, ReconfigurationError};
 pub use dynamic_rules::{BrokerChange, check_broker_change};
@@ -41,7 +43,7 @@ pub use groups::{
 pub use ignored::IgnoredSetting;
 pub use links::{NodeLink, NodeLinks};
 pub use listeners::{Listener, Listeners, SecurityProtocol};
-pub use logins::{ListenerLogins, SaslMechanism};
+pub use logins::{ListenerLogins, Mechanism, SaslMechanism};
 pub use replication::{ReplicaFetchValues, ReplicationQuotaValues};
 pub use rules::Quorum;
 pub use shares::{ShareCoordinatorValues, ShareGroupValues};

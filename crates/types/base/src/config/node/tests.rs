@@ -263,7 +263,10 @@ fn sasl_settings_are_read_for_each_listener() {
     let (node, warnings) = with_logins(PLAIN).expect("valid");
     assert_eq!(warnings, Vec::<String>::new());
     let logins = node.logins("SASL_PLAINTEXT").expect("it asks for logins");
-    assert_eq!(logins.mechanisms, [SaslMechanism::Plain, SaslMechanism::ScramSha512]);
+    assert_eq!(
+        logins.mechanisms,
+        [SaslMechanism::Plain, SaslMechanism::ScramSha512].map(Mechanism::from)
+    );
     assert_eq!((logins.password("alice"), logins.password("bob")), (Some("alice-secret"), None));
     assert_eq!(logins.max_receive_bytes, 524_288);
     assert!(node.logins("CONTROLLER").is_none());
@@ -273,8 +276,8 @@ fn sasl_settings_are_read_for_each_listener() {
                sasl.mechanism.inter.broker.protocol=SCRAM-SHA-256";
     let (node, _) = with_logins(own).expect("valid");
     let logins = node.logins("SASL_PLAINTEXT").expect("it asks for logins");
-    assert_eq!(logins.mechanisms, [SaslMechanism::ScramSha256]);
-    assert_eq!(logins.max_reauth_ms.get(&SaslMechanism::ScramSha256), Some(&5_000));
+    assert_eq!(logins.mechanisms, [Mechanism::from(SaslMechanism::ScramSha256)]);
+    assert_eq!(logins.max_reauth_ms.get(&logins.mechanisms[0]), Some(&5_000));
 }
 
 #[test]
@@ -292,7 +295,8 @@ fn sasl_settings_change_dynamically() {
 fn unusable_or_unsupported_sasl_settings_are_errors() {
     for (more, why) in [
         ("sasl.enabled.mechanisms=PLAIN", "sasl.mechanism.inter.broker.protocol must be included"),
-        ("", "enables the mechanism GSSAPI, which is not implemented"),
+        ("", "listener.name.sasl_plaintext.gssapi.sasl.jaas.config is not set"),
+        (&PLAIN.replace("SCRAM-SHA-512", "NTLM"), "the mechanism NTLM, which is not implemented"),
         (
             "sasl.enabled.mechanisms=PLAIN\nsasl.mechanism.inter.broker.protocol=PLAIN",
             "listener.name.sasl_plaintext.plain.sasl.jaas.config is not set",

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use super::PACKAGE;
 use crate::config::jaas::{self, LoginModule};
-use crate::config::node::SaslMechanism;
+use crate::config::node::Mechanism;
 use crate::config::value::{ConfigError, Value};
 
 /// Returns a setting's value, or its default.
@@ -24,7 +24,7 @@ impl<'a> Settings<'a> {
     /// # Errors
     /// A login module that cannot be read, or is not that of the mechanism.
     pub fn new(
-        mechanism: SaslMechanism,
+        mechanism: Mechanism,
         prefix: String,
         values: impl Fn(&str) -> Result<Value, ConfigError> + 'a,
     ) -> Result<Self, ConfigError> {
@@ -51,11 +51,11 @@ impl<'a> Settings<'a> {
         ConfigError(format!("{}: {why}", self.name("sasl.jaas.config")))
     }
 
-    pub(super) fn value(&self, key: &str) -> Result<Value, ConfigError> {
+    pub(in crate::config) fn value(&self, key: &str) -> Result<Value, ConfigError> {
         (self.values)(key)
     }
 
-    pub(super) fn text(&self, key: &str) -> Result<Option<String>, ConfigError> {
+    pub(in crate::config) fn text(&self, key: &str) -> Result<Option<String>, ConfigError> {
         let Value::Text(text) = self.value(key)? else { return Ok(None) };
         Ok(Some(text).filter(|text| !text.is_empty()))
     }
@@ -90,7 +90,7 @@ impl<'a> Settings<'a> {
 
     /// Returns an option of the JAAS login module, trimmed of whitespace; `None` if it is missing
     /// or empty.
-    pub(super) fn option(&self, name: &str) -> Option<String> {
+    pub(in crate::config) fn option(&self, name: &str) -> Option<String> {
         let value = self.module.as_ref()?.options.get(name)?.trim();
         (!value.is_empty()).then(|| value.to_owned())
     }

@@ -45,9 +45,9 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("Minimum time between a token's renewal and its expiry."),
     int("sasl.server.max.receive.size", is("524288")).used()
         .doc("Maximum size of a SASL message; never more than 64 KiB."),
-    text("sasl.kerberos.service.name", NULL).per_broker().restricts()
-        .doc("Kerberos name of the service."),
-    text("sasl.kerberos.kinit.cmd", is("/usr/bin/kinit")).per_broker().restricts()
+    text("sasl.kerberos.service.name", NULL).per_broker().used()
+        .doc("First component of the Kerberos principals of the other nodes."),
+    text("sasl.kerberos.kinit.cmd", is("/usr/bin/kinit")).per_broker()
         .doc("Path of kinit."),
     double("sasl.kerberos.ticket.renew.window.factor", is("0.8")).per_broker()
         .doc("Part of a ticket's life after which it is renewed."),
@@ -55,8 +55,8 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("Maximum random jitter that is added to sasl.login.refresh.window.factor."),
     long("sasl.kerberos.min.time.before.relogin", is("60000")).per_broker()
         .doc("Shortest time between two logins."),
-    list("sasl.kerberos.principal.to.local.rules", is("DEFAULT")).maybe_empty_list_of(&[]).per_broker().restricts()
-        .doc("Rules from Kerberos principals to names."),
+    list("sasl.kerberos.principal.to.local.rules", is("DEFAULT")).maybe_empty_list_of(&[]).per_broker().used()
+        .doc("Rules that map Kerberos principals to user names."),
     text("sasl.oauthbearer.scope.claim.name", is("scope")).low().used()
         .doc("Claim that carries the scope."),
     text("sasl.oauthbearer.sub.claim.name", is("sub")).low().used()
