@@ -84,6 +84,16 @@ def with_flights(run: Run, modules: list[str]) -> None:
     run.walk(modules, url, BOOTSTRAP=bootstrap)
 
 
+def clients(run: Run) -> None:
+    bootstrap, url = run.broker_with_services("clients", {"headwater.client.metrics.enable": "true"})
+    subscription = ["--client-metrics", "all", "--add-config", "metrics=*,interval.ms=1000"]
+    subprocess.run([HEADWATER, "kafka-configs", "--bootstrap-server", bootstrap, "--alter", *subscription], check=True, capture_output=True)
+
+    producer = data.new_producer(bootstrap, {"client.id": "checkout"})
+    producer.list_topics(timeout=60)
+    run.walk(["clients"], url)
+
+
 def picture(run: Run) -> None:
     address = f"127.0.0.1:{free_port()}"
     demo = run.spawn("demo", [HEADWATER, "demo", "--listen", "0", "--services", address])
@@ -197,7 +207,7 @@ def main() -> int:
     run = Run(kind, Path(work))
     names = names or ["messages", "pages"]
     own_cluster: dict[str, Callable[[Run], None]] = {"secured": secured, "outage": outage, "connectors": connectors, "large": large, "picture": picture,
-                                                     "pipeline": pipeline, "failures": failures, "recipes": sign_on_recipes}
+                                                     "pipeline": pipeline, "failures": failures, "recipes": sign_on_recipes, "clients": clients}
     own_cluster |= {"sign-on": lambda run: sign_on(run, providers.mock), "keycloak": lambda run: sign_on(run, providers.keycloak),
                     "base-path": lambda run: sign_on(run, providers.mock, "/tools/kafka")}
     if modules := [name for name in names if name not in own_cluster]:

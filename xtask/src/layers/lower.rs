@@ -57,6 +57,8 @@ pub(super) const ROWS: &[Row] = &[
     },
     // The controller enforces mutation quotas, and the broker all others.
     Row { folder: "crates/core/quota", ours: &["metadata"], others: &[] },
+    // Clients compress their metrics with the codecs of records, and patterns select the clients.
+    Row { folder: "crates/core/telemetry", ours: &["java", "base", "records"], others: &["regex"] },
     // The controller stores only the keys that verify a SCRAM proof, not the salted password.
     Row {
         folder: "crates/core/controller",
@@ -220,6 +222,7 @@ pub(super) const ROWS: &[Row] = &[
             "audit",
             "security",
             "quota",
+            "telemetry",
             "controller",
             "coordinator",
             "group",

@@ -80,6 +80,15 @@ impl ConfigsImage {
         self.resources.iter()
     }
 
+    /// The resources of one type that have configuration, in order.
+    pub fn of_type(
+        &self,
+        kind: ResourceType,
+    ) -> impl Iterator<Item = (&ConfigResource, &Arc<Configs>)> {
+        let first = ConfigResource { kind, name: Arc::default() };
+        self.resources.range(first..).take_while(move |(resource, _)| resource.kind == kind)
+    }
+
     /// Whether no resource has dynamic configuration.
     #[must_use]
     pub fn is_empty(&self) -> bool {

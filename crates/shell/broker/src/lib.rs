@@ -111,6 +111,7 @@ mod audit;
 mod audit_writer;
 pub mod authorizer;
 pub mod broker;
+mod client_metrics;
 pub mod client_quotas;
 mod commit_pause;
 mod concurrent;

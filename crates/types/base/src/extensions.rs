@@ -55,6 +55,20 @@ pub mod tier_report {
     pub const PROBLEM: &str = "headwater:problem:";
 }
 
+/// A Headwater extension of DescribeConfigs with which a broker reports the metrics that clients
+/// have pushed to it. An entry's value is a number, and its synonyms are labels. The report is empty
+/// if the broker collects no client metrics.
+pub mod client_report {
+    /// The first key of a request whose only resource is the broker. Each further key selects the
+    /// series with that name, or all series of the client with that instance id.
+    pub const KEY: &str = "headwater:clients";
+    /// The entry with the number of data points that the broker has dropped.
+    pub const DROPPED: &str = "headwater:dropped";
+    /// The entry with a client's attributes and the milliseconds since its last push. The client's
+    /// selected series follow it.
+    pub const CLIENT: &str = "headwater:client";
+}
+
 /// The special DeleteRecords offset with which an operator accepts the loss of the damaged range
 /// before `end`. It is negative, so Apache Kafka rejects it as out of range.
 #[must_use]

@@ -40,7 +40,7 @@ fn size_unsigned(value: u64) -> usize {
 
 /// Reads an unsigned varint of at most `most` bytes: the value and how many bytes it took.
 #[inline(always)]
-fn get_unsigned(bytes: &[u8], most: usize) -> Option<(u64, usize)> {
+pub fn get_unsigned(bytes: &[u8], most: usize) -> Option<(u64, usize)> {
     // A fast path with well-predicted branches, because nearly all varints in a record have one or
     // two bytes.
     match *bytes {

@@ -90,6 +90,7 @@ export const api = {
   createTopic: (body: T.CreateTopic, signal?: AbortSignal) => post('/topics', body, signal),
   groups: (signal: AbortSignal) => get<T.GroupSummary[]>('/groups', signal),
   brokers: (signal: AbortSignal) => get<T.Brokers>('/brokers', signal),
+  clients: (query: T.ClientsQuery, signal: AbortSignal) => get<T.Clients>('/clients', signal, query),
   transactions: (signal: AbortSignal) => get<T.Transaction[]>('/transactions', signal),
   abortTransaction: (body: T.AbortTransaction) => post('/transactions/abort', body),
   outline: (subject: string, id: number, signal: AbortSignal) =>

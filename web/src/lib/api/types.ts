@@ -150,6 +150,38 @@ export type TransactionPartition = { topic: string, partition: number, };
  */
 export type AbortTransaction = { transactional_id: string, };
 
+export type ClientsQuery = {
+/**
+ * The client instance id for which all metrics are returned.
+ */
+instance: string | null, };
+
+export type Clients = { clients: Array<ClientInstance>,
+/**
+ * The brokers that do not collect client metrics.
+ */
+disabled_brokers: Array<number>,
+/**
+ * The brokers that did not respond.
+ */
+unread_brokers: Array<number>,
+/**
+ * The data points that the brokers have dropped since they started.
+ */
+dropped: number, };
+
+export type ClientInstance = { instance_id: string, client_id: string, user: string, software: string, address: string, group: string | null,
+/**
+ * The broker that received the last push.
+ */
+broker: number, push_age_ms: number,
+/**
+ * The mean request latency at the client's slowest broker.
+ */
+latency_ms: number | null, metrics: Array<ClientMetric>, };
+
+export type ClientMetric = { name: string, labels: Array<[string, string]>, value: number | null, };
+
 /**
  * A 64-bit integer as decimal text, because a JavaScript number holds only 53 bits.
  */

@@ -1,6 +1,7 @@
 import ArrowRightLeft from '@lucide/svelte/icons/arrow-right-left'
 import Braces from '@lucide/svelte/icons/braces'
 import Gauge from '@lucide/svelte/icons/gauge'
+import Laptop from '@lucide/svelte/icons/laptop'
 import MailWarning from '@lucide/svelte/icons/mail-warning'
 import Plug from '@lucide/svelte/icons/plug'
 import Rows3 from '@lucide/svelte/icons/rows-3'
@@ -22,6 +23,7 @@ const ENTRIES = [
   { label: 'Schemas', address: '/schemas', key: 's', icon: Braces },
   { label: 'Connectors', address: '/connectors', key: 'c', icon: Plug },
   { label: 'Transactions', address: '/transactions', key: 'x', icon: ArrowRightLeft },
+  { label: 'Clients', address: '/clients', key: 'i', icon: Laptop },
   { label: 'Brokers', address: '/brokers', key: 'b', icon: Server },
   { label: 'Access', address: '/access', key: 'a', icon: Shield },
   { label: 'Audit log', address: '/audit', key: 'u', icon: ScrollText },

@@ -16,6 +16,7 @@
 
 mod access;
 mod brokers;
+mod clients;
 mod common;
 mod dead_letters;
 mod groups;
@@ -31,6 +32,7 @@ mod typescript;
 
 pub use access::*;
 pub use brokers::*;
+pub use clients::*;
 pub use common::*;
 pub use dead_letters::*;
 pub use groups::*;

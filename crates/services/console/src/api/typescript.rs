@@ -17,6 +17,7 @@ fn the_typescript_types_are_current() {
     let declarations = declarations![&config;
         Access, User, SetPassword, UserQuery, Acl, Quota, AccessQuery, AccessDecision, Brokers, Broker,
         LogDirectory, Quorum, QuorumReplica, OutOfSync, Transaction, TransactionPartition, AbortTransaction,
+        ClientsQuery, Clients, ClientInstance, ClientMetric,
         Int64, ApiError, ErrorKind, MissingAcl, Span, Chart, Series, HistoryQuery, Setting, SettingChanges,
         GroupQuery, GroupSummary, Pace, Group, Member, GroupPartition, Rebalance, ResetRequest, ResetTarget,
         ResetPlan, OffsetChange, SetOffsets, Health, Overview, Problem, FindingsQuery, Finding,

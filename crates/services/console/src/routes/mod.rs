@@ -3,6 +3,7 @@
 
 mod access;
 mod brokers;
+mod clients;
 mod connectors;
 mod dead_letters;
 mod findings;
@@ -138,6 +139,7 @@ fn reads() -> Router<Arc<Console>> {
         .route("/group/reset-preview", post(groups::preview_reset))
         .route("/brokers", get(brokers::list))
         .route("/brokers/{id}/settings", get(settings::of_broker))
+        .route("/clients", get(clients::list))
         .route("/transactions", get(transactions::list))
         .route("/access", get(access::list))
         .route("/access/check", get(access::check))

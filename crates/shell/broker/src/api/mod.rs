@@ -88,6 +88,7 @@ mod streams_group_describe;
 mod streams_group_heartbeat;
 mod streams_group_topology_description_update;
 mod sync_group;
+mod telemetry;
 #[cfg(test)]
 pub(crate) mod tests;
 mod tier_report;
@@ -261,6 +262,8 @@ pub const ROWS: &[Row] = &[
     consumer_group_heartbeat::ROW,
     consumer_group_describe::ROW,
     controller_registration::ROW,
+    telemetry::GET_SUBSCRIPTIONS,
+    telemetry::PUSH,
     assign_replicas_to_dirs::ROW,
     list_config_resources::ROW,
     describe_topic_partitions::ROW,

@@ -16,7 +16,7 @@ pub use close_hook::CloseHook;
 pub(crate) use heartbeat_ages::HeartbeatAges;
 pub use last_heard::LastResponseTime;
 pub use ordered_appends::OrderedAppends;
-pub use peer::Peer;
+pub use peer::{ClientSoftware, Peer};
 pub use pipelined_batches::PipelinedBatches;
 pub use response::{Piece, Response};
 pub use session::Session;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use headwater_audit::Event;
 use headwater_base::{AclOperation, Principal, Resource};
@@ -14,6 +14,13 @@ use super::{
 };
 use crate::authorizer::{Authorizer, java_host};
 use crate::client_quotas::LimitsCache;
+
+/// The library that a client has named in ApiVersions.
+#[derive(Debug)]
+pub struct ClientSoftware {
+    pub name: String,
+    pub version: String,
+}
 
 #[derive(Clone, Debug)]
 pub struct Peer {
@@ -34,6 +41,8 @@ pub struct Peer {
     /// Whether a broker forwarded the request, after its own validation.
     pub is_forwarded: bool,
     pub authorizer: Authorizer,
+    /// The client's library, which is kept only for client metrics.
+    pub software: OnceLock<Arc<ClientSoftware>>,
     /// The client's cached quotas.
     pub limits: LimitsCache,
     /// Keeps this connection's appends in order while some wait for a transaction coordinator or
@@ -74,6 +83,7 @@ impl Peer {
             by_delegation_token: false,
             is_forwarded,
             authorizer,
+            software: OnceLock::new(),
             limits,
             ordered_appends,
             pipelined_batches: PipelinedBatches::default(),

@@ -19,6 +19,9 @@ const ELSEWHERE: &[(ApiKey, &str)] = &[
     (ApiKey::DeleteGroups, "groups"),
     (ApiKey::OffsetDelete, "groups"),
     (ApiKey::UnregisterController, "levels"),
+    // Neither broker advertises these by default.
+    (ApiKey::GetTelemetrySubscriptions, "client-metrics"),
+    (ApiKey::PushTelemetry, "client-metrics"),
     // ControllerRegistration is not sent by this test, because it would leave a nonexistent
     // controller registered.
     (ApiKey::ControllerRegistration, "the scripts of `core/controller`"),

@@ -7,8 +7,10 @@
 //! (`kafka.server.ConfigHelper`). The documentation texts are our own. Entries are sorted by name;
 //! Kafka does not sort them.
 //!
-//! Unlike in Kafka, [`IGNORED_SETTINGS_KEY`] lists the stored settings that a broker ignores.
+//! Unlike in Kafka, [`IGNORED_SETTINGS_KEY`] lists the stored settings that a broker ignores, and
+//! [`client_report`] lists the metrics of its clients.
 
+mod clients;
 mod entry;
 mod nodes;
 mod resources;
@@ -16,7 +18,7 @@ mod resources;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use headwater_base::extensions::IGNORED_SETTINGS_KEY;
+use headwater_base::extensions::{IGNORED_SETTINGS_KEY, client_report};
 use headwater_base::{AclOperation, ErrorCode};
 use headwater_controller::{ApiError, topic_name};
 use headwater_metadata::ResourceType;
@@ -90,6 +92,12 @@ async fn answer(
                     configs.retain(|entry| keys.contains(&entry.name));
                     if kind == ResourceType::BROKER && *keys == [IGNORED_SETTINGS_KEY] {
                         configs = nodes::ignored_settings(server);
+                    }
+                    // The report can be large, so a request gets it only once.
+                    let is_only_broker =
+                        kind == ResourceType::BROKER && message.resources.len() == 1;
+                    if is_only_broker && keys[0] == client_report::KEY {
+                        configs = clients::report(server, &keys[1..]);
                     }
                 }
                 configs.iter_mut().for_each(|entry| trim(entry, message, version));

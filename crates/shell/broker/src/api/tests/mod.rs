@@ -108,6 +108,8 @@ fn refusal(key: ApiKey, scope: Scope, version: i16) -> &'static str {
         | ApiKey::RenewDelegationToken
         | ApiKey::ExpireDelegationToken
         | ApiKey::DescribeDelegationToken => "DELEGATION_TOKEN_REQUEST_NOT_ALLOWED",
+        // Client metrics need no permission, but are disabled by default.
+        ApiKey::GetTelemetrySubscriptions | ApiKey::PushTelemetry => "UNSUPPORTED_VERSION",
         // SASL requests need no permission, but are invalid outside authentication.
         ApiKey::SaslHandshake | ApiKey::SaslAuthenticate => "ILLEGAL_SASL_STATE",
         _ => "CLUSTER_AUTHORIZATION_FAILED",
@@ -213,6 +215,8 @@ fn expected_accesses(key: ApiKey) -> &'static [&'static str] {
         // ListTransactions makes no authorization check here, because the test has no transactions
         // to list.
         ApiKey::ApiVersions
+        | ApiKey::GetTelemetrySubscriptions
+        | ApiKey::PushTelemetry
         | ApiKey::ListTransactions
         | ApiKey::SaslHandshake
         | ApiKey::SaslAuthenticate => &[],

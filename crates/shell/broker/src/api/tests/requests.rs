@@ -24,15 +24,16 @@ use headwater_protocol::messages::{
     describe_user_scram_credentials_request as describe_scram, elect_leaders_request as elect,
     end_txn_request as end, envelope_request as envelope, fetch_request as fetch,
     fetch_snapshot_request as fetch_snapshot, find_coordinator_request as coordinator,
-    heartbeat_request as heartbeat, incremental_alter_configs_request as incremental,
-    init_producer_id_request as init, join_group_request as join, leave_group_request as leave,
+    get_telemetry_subscriptions_request as subscribe, heartbeat_request as heartbeat,
+    incremental_alter_configs_request as incremental, init_producer_id_request as init,
+    join_group_request as join, leave_group_request as leave,
     list_config_resources_request as resources, list_groups_request as list_groups,
     list_offsets_request as list_offsets, list_partition_reassignments_request as reassignments,
     list_transactions_request as list_transactions, metadata_request as metadata,
     offset_commit_request as commit, offset_delete_request as offset_delete,
     offset_fetch_request as offset_fetch, offset_for_leader_epoch_request as epochs,
-    produce_request as produce, sasl_authenticate_request as sasl_authenticate,
-    sasl_handshake_request as sasl_handshake,
+    produce_request as produce, push_telemetry_request as push,
+    sasl_authenticate_request as sasl_authenticate, sasl_handshake_request as sasl_handshake,
     streams_group_topology_description_update_request as description, sync_group_request as sync,
     unregister_broker_request as unregister,
     unregister_controller_request as unregister_controller, update_features_request as features,
@@ -102,6 +103,12 @@ pub(super) async fn ask(
         | ApiKey::ConsumerGroupHeartbeat
         | ApiKey::ConsumerGroupDescribe
         | ApiKey::FindCoordinator => ask_group(client, key, version, named).await,
+        ApiKey::GetTelemetrySubscriptions => {
+            client.answer(version, &subscribe::GetTelemetrySubscriptionsRequest::default()).await
+        }
+        ApiKey::PushTelemetry => {
+            client.answer(version, &push::PushTelemetryRequest::default()).await
+        }
         _ if key.row().name.contains("Share") => {
             super::share_requests::ask(client, key, version, named).await
         }

@@ -2,6 +2,7 @@
 //! should neither block other tasks nor be held in memory at once.
 
 mod audit;
+mod clients;
 mod directories;
 mod faults;
 mod groups;
@@ -96,6 +97,7 @@ pub async fn write(observed: &Observed, format: Format, sink: &mut impl Sink) ->
     shares::write(&mut out, broker).await?;
     tiers::write(&mut out, broker, &seen).await?;
     topics::write(&mut out, broker, &seen).await?;
+    clients::write(&mut out, broker).await?;
     out.text.finish();
     let rest = out.text.take();
     out.sink.send(rest).await

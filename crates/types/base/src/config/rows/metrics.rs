@@ -16,7 +16,7 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("Java classes that receive the older kind of metrics."),
     int("kafka.metrics.polling.interval.secs", is("10")).at_least(1.0).low()
         .doc("Time between two reports of the older kind."),
-    int("telemetry.max.bytes", is("1048576")).at_least(1.0).low()
+    int("telemetry.max.bytes", is("1048576")).at_least(1.0).low().used()
         .doc("Largest metrics message of a client."),
     list("config.providers", is("")).maybe_empty_list_of(&[]).low().cluster_wide().used()
         .doc("Names of the config providers, which read values such as secrets from files or the environment."),

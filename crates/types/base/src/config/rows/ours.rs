@@ -42,6 +42,10 @@ pub(in crate::config) const NODE: &[Definition] = &[
         .doc("Bearer token that is required to read the metrics and the list of denied requests."),
     int("headwater.metrics.partitions.max", is("20000")).at_least(0.0).used()
         .doc("Maximum number of topics, and of partitions, with their own metrics; the first by name are reported."),
+    boolean("headwater.client.metrics.enable", is("false")).used()
+        .doc("Whether the broker collects the metrics that clients push (KIP-714)."),
+    int("headwater.client.metrics.series.max", is("20000")).at_least(0.0).used()
+        .doc("Maximum number of series that the broker keeps for all clients together."),
     int("headwater.cores", is("0")).at_least(0.0).used()
         .doc("Threads that serve connections, one per core; 0 takes every core."),
     int("headwater.failover.timeout.ms", is("0")).between(0.0, 30000.0).used()
