@@ -75,6 +75,11 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.consumergroup }} is {{ $value | humanizeDuration }} behind in {{ $labels.topic }}"}
+      - alert: HeadwaterConsumerLagUnknown
+        expr: headwater_consumergroup_lag_unknown{unit="records"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} cannot report the lag of {{ $value }} committed offsets"}
   - name: headwater-services
     rules:
       - alert: HeadwaterServicesDown

@@ -12,6 +12,8 @@ ROOT = HERE.parents[2]
 RELEASED = ROOT / "crates/apps/headwater/tests/released"
 
 GUIDES = ["process/postgresql-to-sink", "process/sql", "develop/rest-proxy"]
+# `./test --full ecosystem` installs their libraries and runs them.
+COSTLY_EXAMPLES = {"flink", "spring-kafka"}
 # A guide's pipeline has to be running when its health is checked.
 CLEAN_UP = re.compile(r"headwater (stop|reset|connectors delete|sql -e .DROP)")
 DELIBERATE_MISTAKE = re.compile(r'# fails$|\|\| echo "exit code')
@@ -75,7 +77,7 @@ def all_workloads() -> list[Workload]:
     for nodes in (1, 3):
         workloads.append(Workload("clients", nodes, "clients.sh"))
         workloads += [guide(page, nodes) for page in GUIDES]
-        workloads += [example(script.parent.name, nodes) for script in sorted(ROOT.glob("examples/*/run"))]
+        workloads += [example(script.parent.name, nodes) for script in sorted(ROOT.glob("examples/*/run")) if script.parent.name not in COSTLY_EXAMPLES]
 
     for name in ("platform", "cluster-clean", "start-clean"):
         workloads += map(released, sorted(RELEASED.glob(f"*/{name}.tar.zst")))

@@ -10,7 +10,8 @@ use axum::http::StatusCode;
 use headwater_client::ErrorCode;
 use headwater_connect_data::ConnectError;
 use headwater_connector_api::{FileAccess, Plugin};
-use headwater_host::metrics_text::{Kind, Text};
+use headwater_host::metrics_text::Text;
+use headwater_host::platform::connect::Listing;
 use headwater_host::{CancellationToken, Context, HttpError, TaskResult};
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
@@ -20,8 +21,8 @@ use crate::connector_file::NewConnector;
 use crate::java::{self, JavaWorker};
 use crate::lifecycle;
 use crate::local_registry::LocalRegistry;
+use crate::metrics::WorkerSample;
 use crate::settings::{Mode, WorkerConfig, sets_partitioner};
-use crate::store::statuses::RunState;
 use crate::worker::Worker;
 
 /// How long a request waits for the worker to start or join its group. It is shorter than the HTTP
@@ -53,6 +54,8 @@ pub(crate) struct Instance {
     pub config: Arc<WorkerConfig>,
     /// The Java worker; `None` without Java plugins.
     pub java: Option<JavaWorker>,
+    /// The Java worker's connectors as of the last health report, which each scrape refreshes.
+    pub java_connectors: watch::Sender<Listing>,
     is_started: AtomicBool,
     /// The worker, or why it is not open yet.
     worker: watch::Sender<Result<Arc<Worker>, Unavailable>>,
@@ -74,12 +77,16 @@ impl Instance {
             tracing::warn!("plugin.path has no effect without headwater.connect.kafka.libs");
         }
 
-        let instance =
-            Arc::new(Self { context, config, java, is_started: AtomicBool::new(false), worker });
-        let weak = Arc::downgrade(&instance);
-        instance.context.add_metrics(move |text| {
-            write_metrics(weak.upgrade().and_then(|it| it.current().ok()), text)
+        let instance = Arc::new(Self {
+            context,
+            config,
+            java,
+            java_connectors: watch::Sender::new(Listing::new()),
+            is_started: AtomicBool::new(false),
+            worker,
         });
+        instance.context.add_metrics(instance.collector(WorkerSample::write_totals));
+        instance.context.add_restricted_metrics(instance.collector(WorkerSample::write_details));
 
         if mode == Mode::Service && instance.java.is_none() {
             let resumed = Arc::clone(&instance);
@@ -95,6 +102,21 @@ impl Instance {
         }
 
         instance
+    }
+
+    /// A metrics collector that calls `write` while the worker is open.
+    fn collector(
+        self: &Arc<Self>,
+        write: fn(&WorkerSample, &mut Text),
+    ) -> impl Fn(&mut Text) + use<> {
+        let weak = Arc::downgrade(self);
+        move |text: &mut Text| {
+            if let Some(instance) = weak.upgrade()
+                && let Ok(worker) = instance.current()
+            {
+                write(&WorkerSample::take(&worker, &instance.java_connectors.borrow()), text);
+            }
+        }
     }
 
     pub(crate) fn is_started(&self) -> bool {
@@ -239,17 +261,5 @@ impl Instance {
             }
             sleep(RETRY_INTERVAL).await;
         }
-    }
-}
-
-fn write_metrics(worker: Option<Arc<Worker>>, text: &mut Text) {
-    const TASKS: &str = "headwater_connect_tasks";
-    let Some(worker) = worker else { return };
-    let states = worker.local.task_states();
-    text.family(TASKS, Kind::Gauge, "The tasks of this worker, by state.");
-    for (name, state) in
-        [("running", RunState::Running), ("paused", RunState::Paused), ("failed", RunState::Failed)]
-    {
-        text.sample(TASKS, &[("state", name)], states.iter().filter(|it| **it == state).count());
     }
 }

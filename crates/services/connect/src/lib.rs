@@ -51,6 +51,7 @@ mod leader;
 mod lifecycle;
 mod local_registry;
 mod loggers;
+mod metrics;
 mod partial_keys;
 mod pipeline;
 mod rest;

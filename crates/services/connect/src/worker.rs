@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use headwater_client::shared::{BaseConfig, ClientThread, SharedAdmin};
@@ -63,6 +64,7 @@ pub(crate) struct Worker {
     pub assignment: watch::Sender<Assignment>,
     /// The last `Assignment::epoch` for which all revoked tasks have stopped.
     pub settled_epoch: watch::Sender<u64>,
+    pub is_rebalancing: AtomicBool,
 }
 
 impl Worker {
@@ -113,6 +115,7 @@ impl Worker {
                 ..Assignment::default()
             }),
             settled_epoch: watch::Sender::new(0),
+            is_rebalancing: AtomicBool::new(false),
             base,
             config,
         };

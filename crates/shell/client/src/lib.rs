@@ -77,6 +77,8 @@ mod position;
 pub mod producer;
 pub mod share;
 pub mod shared;
+#[doc(hidden)]
+pub mod traffic;
 pub mod typed;
 
 use std::future::Future;

@@ -29,6 +29,7 @@ mod outbox;
 mod security;
 #[cfg(test)]
 mod tests;
+mod traffic;
 mod transport;
 mod versions;
 
@@ -41,6 +42,7 @@ pub use outbox::SharedBytes;
 pub use security::{
     ConnectionCredentials, CredentialSource, Encryption, PendingCredentials, Security,
 };
+pub use traffic::Traffic;
 pub use transport::{Encrypted, Transport};
 pub use versions::Versions;
 

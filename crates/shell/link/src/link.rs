@@ -7,12 +7,14 @@
 
 mod task;
 
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
+use std::sync::Arc;
 
 use headwater_base::config::host_port::HostPort;
 use headwater_protocol::{Message, Reader, Request};
+use headwater_runtime::metrics::Counter;
 use headwater_runtime::sync::{Notify, oneshot, watch};
 use headwater_runtime::{Runtime, Tick};
 
@@ -22,6 +24,7 @@ use crate::error::{LinkError, LinkErrorKind, Result};
 use crate::machine::{ConnectionMachine, DynRequest, Outgoing};
 use crate::outbox::{Chunk, SharedBytes, put};
 use crate::security::Security;
+use crate::traffic::Traffic;
 use crate::versions::Versions;
 
 /// The name of the tracing event for a new connection.
@@ -94,6 +97,7 @@ struct Inner {
     wake: Notify,
     state: watch::Sender<LinkState>,
     versions: RefCell<Option<Rc<Versions>>>,
+    traffic: OnceCell<Arc<Traffic>>,
     closing: Cell<bool>,
     /// Connection failures are not logged as warnings; the caller reports them.
     is_quiet: Cell<bool>,
@@ -137,6 +141,7 @@ impl Link {
             wake: Notify::new(),
             state: watch::channel(LinkState::Connecting).0,
             versions: RefCell::default(),
+            traffic: OnceCell::new(),
             closing: Cell::new(false),
             is_quiet: Cell::new(false),
             name: address.to_string(),
@@ -152,6 +157,12 @@ impl Link {
         let link = Link::open(runtime, config, address, 0);
         link.inner.is_quiet.set(true);
         link
+    }
+
+    /// Adds the connection and its traffic to `traffic`. Call it before the first `await` after
+    /// opening the link. Later calls have no effect.
+    pub fn count_in(&self, traffic: &Arc<Traffic>) {
+        self.inner.traffic.get_or_init(|| Arc::clone(traffic));
     }
 
     /// The error that closed the connection, if it is closed.
@@ -261,12 +272,19 @@ impl Link {
         let outgoing =
             self.inner.machine.borrow_mut().request_dyn(token, version, request, deadline_ms)?;
         put(&mut self.inner.queue().borrow_mut(), outgoing, shared);
+        self.inner.count(|it| &it.requests, 1);
         self.inner.wake.notify_one();
         Ok(())
     }
 }
 
 impl Inner {
+    fn count(&self, counter: impl Fn(&Traffic) -> &Counter, amount: usize) {
+        if let Some(traffic) = self.traffic.get() {
+            counter(traffic).add_shared(amount as u64);
+        }
+    }
+
     /// The queue that new requests go to: a holding queue during authentication, otherwise the
     /// write queue.
     fn queue(&self) -> &RefCell<VecDeque<Chunk>> {

@@ -56,4 +56,4 @@ pub use task::{Cancelled, TaskHandle};
 pub use tick::Tick;
 pub use time::{Elapsed, Sleep};
 pub use types::{DiskSpace, Job, ListenOptions, LocalBoxFuture, Signal};
-pub use usage::ProcessUsage;
+pub use usage::{DiskTraffic, ProcessUsage};

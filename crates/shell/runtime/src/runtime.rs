@@ -12,7 +12,7 @@ use crate::task::{TaskHandle, with_handle};
 use crate::tick::Tick;
 use crate::time::{Elapsed, Sleep, SleepInner};
 use crate::types::{DiskSpace, ListenOptions, LocalBoxFuture, Signal};
-use crate::usage::ProcessUsage;
+use crate::usage::{DiskTraffic, ProcessUsage};
 use crate::{Disk, DiskFile, OpenMode};
 use headwater_base::PlantedBug;
 use std::future::Future;
@@ -461,6 +461,14 @@ impl Runtime {
             signal?;
         }
         self.shutdown_signal().await
+    }
+
+    /// The process's disk traffic; `None` in the simulation, and if the system does not report it.
+    pub fn disk_traffic(&self) -> Option<DiskTraffic> {
+        match &self.ground {
+            Backend::Real(_) => os::native::disk_traffic(),
+            Backend::Sim(_) => None,
+        }
     }
 
     /// The process's resource usage; `None` in the simulation. Reads `/proc`, so avoid frequent

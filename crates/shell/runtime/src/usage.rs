@@ -20,3 +20,14 @@ pub struct ProcessUsage {
     /// The file descriptor limit; `None` if unlimited.
     pub max_files: Option<u64>,
 }
+
+/// The bytes that a process has transferred from and to storage devices. Reads from the page cache
+/// do not count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct DiskTraffic {
+    /// Bytes read.
+    pub read_bytes: u64,
+    /// Bytes written.
+    pub written_bytes: u64,
+}

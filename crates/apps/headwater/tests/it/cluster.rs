@@ -11,7 +11,7 @@ use headwater_client::config::{Properties, properties};
 use headwater_client::{Admin, Error, ErrorCode, Producer, Record, Runtime};
 use headwater_testkit::wait_until;
 
-use crate::client::Client;
+use crate::client::{Client, batch};
 use crate::membership::User;
 use crate::metrics::scrape;
 use crate::node::{Node, TestDir};
@@ -285,4 +285,40 @@ fn metrics_follow_the_isr_and_count_only_unclean_elections() {
     cluster.start_again(2);
     wait_for_gauges(&cluster, 2, [3.0, 0.0, 1.0]);
     wait_until("the election is counted", || cluster.metric(1, elections, &[]) == Some(1.0));
+}
+
+#[test]
+fn metrics_have_the_lag_in_partitions_that_the_coordinator_does_not_lead() {
+    let cluster = Cluster::start(19_136, &["broker,controller", "broker", "broker"]);
+    let node = |id: i32| cluster.nodes[id as usize - 1].as_ref().unwrap();
+    let user = User::new();
+    let server = format!("--bootstrap-server {}", node(1).address);
+
+    // Any coordinator leads one partition, follows another, and has no replica of the third.
+    user.ok(&format!("kafka-topics {server} --create --topic t --replica-assignment 1:2,2:3,3:1"));
+    for id in 1..=3 {
+        let labels = [("topic", "t"), ("partition", &(id - 1).to_string())];
+        wait_until("the leader has opened its log", || {
+            cluster.metric(id, "kafka_topic_partition_current_offset", &labels).is_some()
+        });
+        node(id).client().produce("t", -1, &[(id - 1, batch(&["a", "b", "c"]))]);
+    }
+    user.ok(&format!(
+        "kafka-consumer-groups {server} --group g --topic t --reset-offsets --to-earliest --execute"
+    ));
+
+    let of_all_nodes = |name: &str, labels: &[(&str, &str)]| -> Vec<f64> {
+        (1..=3).filter_map(|id| cluster.metric(id, name, labels)).collect()
+    };
+    for partition in ["0", "1", "2"] {
+        let labels = [("consumergroup", "g"), ("topic", "t"), ("partition", partition)];
+        wait_until("one node reports the lag and its age", || {
+            let ages = of_all_nodes("kafka_consumergroup_lag_seconds", &labels);
+            of_all_nodes("kafka_consumergroup_lag", &labels) == [3.0]
+                && matches!(ages[..], [age] if age > 0.0)
+        });
+    }
+
+    let times = "kafka_network_requestmetrics_totaltimems_count";
+    assert_eq!(of_all_nodes(times, &[("request", "FetchFollower")]).len(), 3);
 }

@@ -4,6 +4,7 @@
 mod assignor;
 
 use std::collections::BTreeSet;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use headwater_client::messages::describe_groups_request::DescribeGroupsRequest;
@@ -67,6 +68,9 @@ impl<'a> Membership<'a> {
                     continue;
                 }
             };
+
+            let is_assigned = matches!(event, Ok(GroupEvent::Assigned { .. }));
+            self.worker.is_rebalancing.store(!is_assigned, Ordering::Relaxed);
 
             self.watches_plan = false;
             match event {

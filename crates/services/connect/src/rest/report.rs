@@ -34,6 +34,7 @@ pub(super) async fn collect(instance: Arc<Instance>) -> ServiceReport {
             if let Some(java) = &instance.java
                 && let Err(error) = add_java_connectors(&instance, java, &worker, &mut report).await
             {
+                instance.java_connectors.send_modify(Listing::clear);
                 report.problems.push(Problem::of_service(
                     SERVICE,
                     "cannot reach its Java connectors",
@@ -83,6 +84,7 @@ async fn add_java_connectors(
     report: &mut ServiceReport,
 ) -> Result<()> {
     if java.names(worker).await?.is_empty() {
+        instance.java_connectors.send_modify(Listing::clear);
         return Ok(());
     }
     let headers = HeaderMap::from_iter(
@@ -96,6 +98,8 @@ async fn add_java_connectors(
         .configs
         .table
         .read(|configs| listing.retain(|name, _| !configs.connectors.contains_key(name)));
+    instance.java_connectors.send_replace(listing.clone());
+
     for (name, connector) in listing {
         let path = format!("/connectors/{}/topics", headwater_http::percent_encode(&name));
         // Treat an error as an empty topic list, because topic tracking may be disabled.

@@ -26,6 +26,7 @@ struct LiveState {
     state: RunState,
     trace: Option<String>,
     retrying: Option<String>,
+    failed_records: u64,
     skipped_records: u64,
     skipped_record: Option<RecordLocation>,
     failed_record: Option<RecordLocation>,
@@ -33,6 +34,13 @@ struct LiveState {
     /// The topics that the task has used since the status publisher last collected them.
     topics: BTreeSet<Arc<str>>,
     awaits_config: bool,
+}
+
+/// The number of records that a task could not process, and how many of them it skipped.
+#[derive(Clone, Copy)]
+pub(crate) struct RecordErrors {
+    pub failed: u64,
+    pub skipped: u64,
 }
 
 /// The status of a connector or task that runs on this worker.
@@ -83,6 +91,15 @@ impl LiveStatus {
         if std::mem::replace(&mut self.lock().awaits_config, awaits_config) != awaits_config {
             self.changed.notify_one();
         }
+    }
+
+    pub(crate) fn record_errors(&self) -> RecordErrors {
+        let live = self.lock();
+        RecordErrors { failed: live.failed_records, skipped: live.skipped_records }
+    }
+
+    pub(crate) fn count_failed_record(&self) {
+        self.lock().failed_records += 1;
     }
 
     pub(crate) fn count_skipped_record(&self) {

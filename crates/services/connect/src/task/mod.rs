@@ -271,6 +271,7 @@ impl Attempt<'_> {
     /// the task.
     fn tolerate(&self, failure: &StageError, record: &str) -> Result<()> {
         let StageError { stage, class, error } = failure;
+        self.task.status.count_failed_record();
         if self.connector.common.logs_errors {
             let record = self.connector.common.logs_record_locations.then_some(record);
             let error = self.connector.secrets.scrub(error.message());

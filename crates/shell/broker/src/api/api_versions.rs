@@ -31,6 +31,14 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
             .answerer
             .now(&ApiVersionsResponse { error_code, ..ApiVersionsResponse::default() }));
     }
+
+    request.peer.metric_labels.note_software(
+        &request.server.metrics,
+        &request.peer.listener,
+        &message.client_software_name,
+        &message.client_software_version,
+    );
+
     let image = request.server.image();
     let quorum = &request.server.quorum;
     let mut answer =

@@ -5,22 +5,17 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_base::{ErrorCode, LeaderEpoch, Offset, TopicIdPartition};
+use headwater_base::{ErrorCode, LeaderEpoch, Offset, TopicIdPartition, TopicPartition};
 use headwater_protocol::Records;
 use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
-use headwater_protocol::messages::list_offsets_request::{
-    ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic,
-};
 use headwater_storage::partition::{FetchBound, Partition, ReadRequest};
 
+use super::list_offsets::{CONSUMER_ID, SpecialOffset};
 use super::{InterBrokerSender, Leader, RemoteBroker};
 
 const READ_BYTES: i32 = 1 << 20;
 /// The time limit of each request, including the connection setup.
 const TIMEOUT: Duration = Duration::from_secs(5);
-const LATEST: i64 = -1;
-const EARLIEST: i64 = -2;
-const CONSUMER_ID: i32 = -1;
 
 pub(crate) struct InternalConsumer<'a> {
     pub(crate) sender: &'a InterBrokerSender,
@@ -46,9 +41,12 @@ impl InternalConsumer<'_> {
                     .then_some(offsets.log_start.max(from)..offsets.high_watermark)
                     .ok_or(ErrorCode::OffsetNotAvailable)
             }
-            Leader::Remote(broker) => match self.list_offset(broker, LATEST).await? {
+            Leader::Remote(broker) => match self
+                .list_offset(broker, SpecialOffset::HighWatermark)
+                .await?
+            {
                 end if end <= from => Ok(from..end),
-                end => Ok(self.list_offset(broker, EARLIEST).await?.max(from)..end),
+                end => Ok(self.list_offset(broker, SpecialOffset::LogStart).await?.max(from)..end),
             },
         }
     }
@@ -56,18 +54,28 @@ impl InternalConsumer<'_> {
     /// Reads committed batches from the partition's leader, starting with the batch that contains
     /// offset `from`. The last batch may be incomplete.
     pub(crate) async fn read(&self, from: Offset) -> Result<Vec<u8>, ErrorCode> {
+        self.read_up_to(from, READ_BYTES).await
+    }
+
+    /// As [`Self::read`], with a size limit that only the first batch may exceed.
+    pub(crate) async fn read_up_to(
+        &self,
+        from: Offset,
+        max_bytes: i32,
+    ) -> Result<Vec<u8>, ErrorCode> {
         let broker = match &self.leader {
             Leader::Remote(broker) => broker.clone(),
             Leader::Local(partition) => {
                 let shared = Arc::clone(partition);
-                return partition.directory().background.run(move || read_log(&shared, from)).await;
+                let read = move || read_replica(&shared, from, max_bytes, false);
+                return partition.directory().background.run(read).await;
             }
         };
 
         let partition = FetchPartition {
             partition: self.id.partition.0,
             fetch_offset: from.0,
-            partition_max_bytes: READ_BYTES,
+            partition_max_bytes: max_bytes,
             ..FetchPartition::default()
         };
         let topics = vec![FetchTopic {
@@ -75,12 +83,8 @@ impl InternalConsumer<'_> {
             topic_id: self.id.topic_id,
             partitions: vec![partition],
         }];
-        let request = FetchRequest {
-            replica_id: CONSUMER_ID,
-            max_bytes: READ_BYTES,
-            topics,
-            ..FetchRequest::default()
-        };
+        let request =
+            FetchRequest { replica_id: CONSUMER_ID, max_bytes, topics, ..FetchRequest::default() };
 
         let response = self.sender.send(broker, request, TIMEOUT).await?;
         check(ErrorCode::from_code(response.error_code))?;
@@ -94,31 +98,29 @@ impl InternalConsumer<'_> {
     async fn list_offset(
         &self,
         broker: &RemoteBroker,
-        timestamp: i64,
+        wanted: SpecialOffset,
     ) -> Result<Offset, ErrorCode> {
-        let partition_index = self.id.partition.0;
-        let partitions = vec![ListOffsetsPartition {
-            partition_index,
-            timestamp,
-            ..ListOffsetsPartition::default()
-        }];
-        let topics = vec![ListOffsetsTopic { name: self.topic.to_owned(), partitions }];
-        let request =
-            ListOffsetsRequest { replica_id: CONSUMER_ID, topics, ..ListOffsetsRequest::default() };
-        let response = self.sender.send(broker.clone(), request, TIMEOUT).await?;
-        let listed = response.topics.iter().flat_map(|topic| &topic.partitions).next();
-        let listed = listed.ok_or(ErrorCode::UnknownServerError)?;
-        check(ErrorCode::from_code(listed.error_code)).map(|()| Offset(listed.offset))
+        let partition =
+            TopicPartition { topic: self.topic.to_owned(), partition: self.id.partition };
+        let listed = self.sender.list_offsets(broker, &[partition].into(), wanted, TIMEOUT).await?;
+        listed.into_values().next().ok_or(ErrorCode::UnknownServerError)?
     }
 }
 
-fn read_log(partition: &Arc<Partition>, from: Offset) -> Result<Vec<u8>, ErrorCode> {
+/// Reads committed batches from a replica on this broker, which must be the leader unless
+/// `from_follower` is set. It may block on the disk.
+pub(crate) fn read_replica(
+    partition: &Arc<Partition>,
+    from: Offset,
+    max_bytes: i32,
+    from_follower: bool,
+) -> Result<Vec<u8>, ErrorCode> {
     let request = ReadRequest {
         from,
-        max_bytes: READ_BYTES as u64,
+        max_bytes: max_bytes as u64,
         min_one_batch: true,
         bound: FetchBound::HighWatermark,
-        from_follower: false,
+        from_follower,
         current_leader_epoch: LeaderEpoch::NONE,
         last_fetched_epoch: LeaderEpoch::NONE,
     };

@@ -5,12 +5,14 @@
 //! partitions.rs   AddPartitionsToTxn: the partition is led here, the coordinator is on another broker
 //! batching.rs     sends per-partition operations to each broker, batching them while a request is in flight
 //! consume.rs      reads schemas and remote log metadata from the leader of their partition
+//! list_offsets.rs asks a leader for the start or end offsets of its partitions
 //! produce.rs      appends dead letters, audit events and remote log metadata at the leader of their partition
 //! sender.rs       sends single requests, pipelined: share state, dead letters, end offsets
 //! ```
 
 mod batching;
 mod consume;
+mod list_offsets;
 mod markers;
 mod partitions;
 mod produce;
@@ -23,7 +25,8 @@ use headwater_base::{NodeId, TopicPartition};
 use headwater_metadata::Image;
 
 pub(crate) use batching::{BatchSenders, PartitionOperation};
-pub(crate) use consume::InternalConsumer;
+pub(crate) use consume::{InternalConsumer, read_replica};
+pub(crate) use list_offsets::SpecialOffset;
 pub(crate) use markers::Markers;
 pub(crate) use partitions::{AddedPartitions, AddingProducer};
 pub(crate) use produce::{InternalProducer, Leader, PRODUCE_TIMEOUT};

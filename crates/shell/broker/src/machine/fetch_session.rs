@@ -189,13 +189,20 @@ pub struct FetchSessions {
     slots: usize,
     sessions: BTreeMap<i32, Session>,
     by_last_use: BTreeMap<(u64, i32), ()>,
+    evictions: u64,
 }
 
 impl FetchSessions {
     /// An empty cache for at most `slots` sessions.
     #[must_use]
     pub fn new(slots: usize) -> Self {
-        Self { slots, sessions: BTreeMap::new(), by_last_use: BTreeMap::new() }
+        Self { slots, sessions: BTreeMap::new(), by_last_use: BTreeMap::new(), evictions: 0 }
+    }
+
+    /// The number of sessions that were evicted to make room for others.
+    #[must_use]
+    pub fn evictions(&self) -> u64 {
+        self.evictions
     }
 
     #[must_use]
@@ -307,6 +314,7 @@ impl FetchSessions {
         };
         if now_ms.saturating_sub(last_used_ms) > EVICTION_MS {
             self.remove(id);
+            self.evictions += 1;
             return true;
         }
         let smallest = self
@@ -318,6 +326,7 @@ impl FetchSessions {
         match smallest {
             Some((partitions, id)) if partitions < size => {
                 self.remove(id);
+                self.evictions += 1;
                 true
             }
             _ => false,

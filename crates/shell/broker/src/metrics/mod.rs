@@ -4,14 +4,20 @@
 //! stores ([`Counter`]). A partition's counters are stored with its log, under the lock that the
 //! request holds anyway.
 
+mod client_labels;
+mod live_series;
 pub mod requests;
 pub(crate) mod windows;
 
 use std::sync::Arc;
 
+use headwater_base::NodeId;
 use headwater_runtime::Tick;
 
+pub use client_labels::ClientLabels;
+use client_labels::ClientSoftware;
 pub use headwater_runtime::metrics::{Counter, Distribution, Histogram};
+use live_series::LiveSeries;
 use requests::Requests;
 use windows::Windows;
 
@@ -21,8 +27,13 @@ use windows::Windows;
 // together.
 #[repr(align(128))]
 pub struct CoreMetrics {
-    /// Requests by API.
+    /// Requests by API, without the fetches of followers.
     pub requests: Requests,
+    pub(crate) follower_fetches: Requests,
+    /// Responses that were queued for a socket.
+    pub(crate) queued_responses: Counter,
+    /// Queued responses that were sent, or whose connection closed.
+    pub(crate) dequeued_responses: Counter,
     /// Bytes by listener, in the order of the configuration.
     traffic: Vec<Traffic>,
 }
@@ -65,6 +76,10 @@ pub struct Metrics {
     /// The metrics of each listener, in configuration order.
     pub listeners: Vec<ListenerMetrics>,
     pub(crate) windows: Windows,
+    /// Each connection holds the series of its client's software.
+    pub(crate) client_software: LiveSeries<ClientSoftware, ()>,
+    /// The completed fetches of each replica fetcher, by its leader and number.
+    pub(crate) replica_fetches: LiveSeries<(NodeId, u32), Counter>,
     /// When the process began to serve, as monotonic and wall-clock time.
     pub started: (Tick, i64),
 }
@@ -88,12 +103,14 @@ impl Metrics {
         let listeners: Vec<ListenerMetrics> = listeners.map(listener).collect();
         let core = |_| {
             let traffic = listeners.iter().map(|_| Traffic::default()).collect();
-            Arc::new(CoreMetrics { requests: Requests::default(), traffic })
+            Arc::new(CoreMetrics { traffic, ..CoreMetrics::default() })
         };
         Self {
             cores: (0..cores.max(1)).map(core).collect(),
             listeners,
             windows: Windows::default(),
+            client_software: LiveSeries::default(),
+            replica_fetches: LiveSeries::default(),
             started,
         }
     }

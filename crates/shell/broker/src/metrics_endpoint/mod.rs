@@ -6,6 +6,7 @@
 //! Names match those that the JMX exporter's usual rules derive from Kafka's MBeans, so that
 //! existing dashboards work. Other metrics begin with `headwater_` or `process_`.
 
+mod consumer_lag;
 pub mod http;
 mod in_sync;
 pub mod report;

@@ -104,7 +104,7 @@ impl Driver {
         let now = replica::now(&runtime);
         let Machines { raft, loader, bootstrap } =
             directory.io.run(move || load::load(disk, &load_config, now)).await?;
-        let replica = Replica::new(runtime, directory, &config, raft);
+        let replica = Replica::new(runtime, directory, &config, raft, Arc::clone(&outlets.metrics));
         Ok(Self {
             config,
             bootstrap,
@@ -238,7 +238,7 @@ impl Driver {
         let answers =
             self.active.as_mut().map(|active| active.committed(applied)).unwrap_or_default();
         if let Some(active) = &mut self.active {
-            self.outlets.unclean_elections.add_shared(active.take_unclean_elections(applied));
+            self.outlets.metrics.unclean_elections.add(active.take_unclean_elections(applied));
         }
         let resigned = self.active.take_if(|active| !active.leads(&self.replica));
         let raft = &self.replica.raft;

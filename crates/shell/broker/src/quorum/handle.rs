@@ -10,12 +10,12 @@ use headwater_controller::Operation;
 use headwater_metadata::Image;
 use headwater_protocol::Request;
 use headwater_raft::messages as raft;
-use headwater_runtime::metrics::Counter;
 use headwater_runtime::sync::{mpsc, oneshot, watch};
 use headwater_runtime::{TaskHandle, Tick};
 
 use super::controller_channel::ControllerChannel;
 use super::error::{QuorumError, SubmitError};
+use super::metrics::QuorumMetrics;
 use super::operation::{PendingOperation, with_reply};
 use super::status::{QuorumDescription, QuorumStatus};
 
@@ -54,7 +54,7 @@ pub struct QuorumHandle {
     pub(super) changed: watch::Receiver<Arc<Image>>,
     pub(super) status: watch::Receiver<QuorumStatus>,
     pub(super) log_end_offset: Arc<AtomicI64>,
-    pub(super) unclean_elections: Arc<Counter>,
+    pub(super) metrics: Arc<QuorumMetrics>,
     pub(super) controller: ControllerChannel,
 }
 
@@ -125,10 +125,8 @@ impl QuorumHandle {
         self.status.get()
     }
 
-    /// The number of unclean leader elections that the controller on this node has committed.
-    #[must_use]
-    pub fn unclean_elections(&self) -> u64 {
-        self.unclean_elections.get()
+    pub(crate) fn metrics(&self) -> &QuorumMetrics {
+        &self.metrics
     }
 
     /// Subscribes to changes of the quorum status.

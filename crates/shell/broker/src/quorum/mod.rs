@@ -38,6 +38,7 @@ mod handle;
 mod load;
 mod metadata_loader;
 mod metadata_log;
+mod metrics;
 mod operation;
 mod publish;
 mod quorum_links;

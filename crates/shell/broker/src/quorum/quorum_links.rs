@@ -6,11 +6,12 @@
 use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::ErrorCode;
 use headwater_base::config::host_port::HostPort;
-use headwater_link::{Backoff, Link, LinkConfig, LinkError, LinkErrorKind};
+use headwater_link::{Backoff, Link, LinkConfig, LinkError, LinkErrorKind, Traffic};
 use headwater_raft::messages::{Request, Response};
 use headwater_raft::{Event, NoResponse, RequestId};
 use headwater_runtime::sync::mpsc;
@@ -33,6 +34,7 @@ pub(super) struct QuorumLinks {
 struct Pool {
     runtime: Runtime,
     config: Rc<LinkConfig>,
+    traffic: Arc<Traffic>,
     idle: RefCell<VecDeque<(HostPort, Link)>>,
     /// The last error of each unresponsive address, so that each cause is logged once.
     silent: RefCell<VecDeque<(HostPort, LinkErrorKind)>>,
@@ -40,7 +42,7 @@ struct Pool {
 }
 
 impl QuorumLinks {
-    pub(super) fn new(runtime: &Runtime, config: &QuorumConfig) -> Self {
+    pub(super) fn new(runtime: &Runtime, config: &QuorumConfig, traffic: Arc<Traffic>) -> Self {
         let timeout_ms = config.raft.timeouts.request_ms.unsigned_abs();
         let config = Rc::new(LinkConfig {
             client_id: format!("raft-client-{}", config.controller.node_id),
@@ -58,6 +60,7 @@ impl QuorumLinks {
             pool: Rc::new(Pool {
                 runtime: runtime.clone(),
                 config,
+                traffic,
                 idle,
                 silent,
                 responses: sender,
@@ -102,6 +105,7 @@ impl Pool {
             return Ok(self.served(to, link, response));
         }
         let link = Link::open_quietly(&self.runtime, &self.config, to.clone());
+        link.count_in(&self.traffic);
         match exchange(&link, request, deadline).await {
             Ok(response) => Ok(self.served(to, link, response)),
             Err(error) => {

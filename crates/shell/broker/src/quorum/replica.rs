@@ -15,7 +15,7 @@ use headwater_metadata::loader::Batch;
 use headwater_protocol::metadata::MetadataRecord;
 use headwater_raft::messages::{Request, Response};
 use headwater_raft::{
-    Action, Event, KRaftVersion, METADATA_DIR, Now, ProposalError, Raft, RaftLog, SnapshotId,
+    Action, Event, KRaftVersion, METADATA_DIR, Now, ProposalError, Raft, RaftLog, Role, SnapshotId,
 };
 use headwater_runtime::sync::{Either3, oneshot, select3};
 use headwater_runtime::{LineLimit, Runtime, Tick};
@@ -25,6 +25,7 @@ use super::config::QuorumConfig;
 use super::error::{DecisionError, QuorumError, SubmitError};
 use super::metadata_loader::MetadataLoader;
 use super::metadata_log::MetadataLog;
+use super::metrics::QuorumMetrics;
 use super::quorum_links::QuorumLinks;
 use super::records::EncodedBatch;
 use super::replies::Replies;
@@ -73,6 +74,9 @@ pub(super) struct Replica {
     replies: Replies,
     syncing: Option<oneshot::Receiver<Synced>>,
     warnings: LineLimit,
+    metrics: Arc<QuorumMetrics>,
+    /// The end offset and append time of each batch whose commit latency is not recorded yet.
+    append_times: VecDeque<(Offset, Tick)>,
 }
 
 /// The current time and a random number, as input for the Raft state machine.
@@ -90,10 +94,11 @@ impl Replica {
         directory: Arc<LogDirectory>,
         config: &QuorumConfig,
         raft: Raft<MetadataLog>,
+        metrics: Arc<QuorumMetrics>,
     ) -> Self {
         Self {
             snapshots: Snapshots::new(config, runtime.now()),
-            links: QuorumLinks::new(&runtime, config),
+            links: QuorumLinks::new(&runtime, config, Arc::clone(&metrics.traffic)),
             replies: Replies::new(runtime.clone(), Arc::clone(&directory)),
             runtime,
             directory,
@@ -102,6 +107,8 @@ impl Replica {
             installed: None,
             syncing: None,
             warnings: LineLimit::new(),
+            metrics,
+            append_times: VecDeque::new(),
         }
     }
 
@@ -141,6 +148,9 @@ impl Replica {
         let outcome = self.raft.propose(now, batch.bytes);
         if outcome.is_ok() {
             let end = self.raft.log().end();
+            self.metrics.appended_records.add(batch.records.len() as u64);
+            self.append_times.push_back((end.offset, self.runtime.now()));
+
             let info = Batch {
                 base_offset,
                 last_offset: end.offset + -1,
@@ -198,8 +208,24 @@ impl Replica {
     /// Passes an event to the Raft state machine, then performs the I/O and other work that the
     /// state machine requests.
     pub(super) async fn step(&mut self, event: Event) -> Result<(), QuorumError> {
+        let previous_end = self.end_offset();
         self.raft.step(now(&self.runtime), event);
+        self.record_progress(previous_end);
         self.run_raft_actions().await
+    }
+
+    /// Records in the metrics what a step has fetched or committed.
+    fn record_progress(&mut self, previous_end: Offset) {
+        if self.raft.role() != Role::Leader {
+            let fetched = u64::try_from(self.end_offset().0 - previous_end.0).unwrap_or(0);
+            self.metrics.fetched_records.add(fetched);
+            self.append_times.clear();
+        }
+
+        let committed = self.raft.high_watermark();
+        while let Some((_, at)) = self.append_times.pop_front_if(|(end, _)| *end <= committed) {
+            self.metrics.commit_latency.record_shared(self.runtime.now().since(at));
+        }
     }
 
     async fn run_raft_actions(&mut self) -> Result<(), QuorumError> {

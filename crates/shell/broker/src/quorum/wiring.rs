@@ -7,14 +7,14 @@ use arc_swap::ArcSwap;
 use headwater_base::NodeId;
 use headwater_metadata::Image;
 use headwater_raft::{Raft, RaftLog, Role};
-use headwater_runtime::metrics::Counter;
-use headwater_runtime::sync::{mpsc, oneshot, watch};
+use headwater_runtime::sync::{lock, mpsc, oneshot, watch};
 use headwater_runtime::{Runtime, TaskHandle};
 
 use super::config::QuorumConfig;
 use super::controller_channel::{ControllerChannel, Location};
 use super::handle::{self, Message, QuorumHandle};
 use super::metadata_log::MetadataLog;
+use super::metrics::QuorumMetrics;
 use super::publish::{self, Publication, Subscriber};
 use super::status::QuorumStatus;
 
@@ -33,7 +33,7 @@ pub(super) struct QuorumOutputs {
     pub publications: mpsc::Sender<Publication>,
     /// Notified when the first image is published.
     pub first_image: Option<oneshot::Sender<()>>,
-    pub unclean_elections: Arc<Counter>,
+    pub metrics: Arc<QuorumMetrics>,
     status: watch::Sender<QuorumStatus>,
     location: watch::Sender<Location>,
     log_end_offset: Arc<AtomicI64>,
@@ -63,7 +63,7 @@ impl Wiring {
             changed: images,
             status: statuses,
             log_end_offset: Arc::clone(&log_end_offset),
-            unclean_elections: Arc::default(),
+            metrics: Arc::default(),
             controller: ControllerChannel::start(
                 runtime,
                 config.controller.node_id,
@@ -76,7 +76,7 @@ impl Wiring {
         let outlets = QuorumOutputs {
             publications,
             first_image: Some(published),
-            unclean_elections: Arc::clone(&handle.unclean_elections),
+            metrics: Arc::clone(&handle.metrics),
             status,
             location,
             log_end_offset,
@@ -93,6 +93,8 @@ impl QuorumOutputs {
 
         let election = raft.election();
         let role = raft.role();
+        *lock(&self.metrics.role) = role;
+
         let own_vote = election.leader_id.filter(|_| role == Role::Leader);
         let status = QuorumStatus {
             epoch: election.epoch,

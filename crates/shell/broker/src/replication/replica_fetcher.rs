@@ -33,6 +33,7 @@ use super::leader_endpoint::{Fetched, LeaderEndpoint, LeaderError, LogBound};
 use super::partition_change::{Change, PartitionChange};
 use super::remote_restart::{PartitionLeader, RemoteRestarts};
 use crate::broker::Broker;
+use crate::metrics::Counter;
 
 /// How long an in-flight fetch may continue after partitions are added. Then it is assumed to be a
 /// long poll and is abandoned.
@@ -44,6 +45,7 @@ pub(super) struct ReplicaFetcher {
     broker: Arc<Broker>,
     leader: NodeId,
     endpoint: LeaderEndpoint,
+    completed_fetches: Arc<Counter>,
     changes: watch::Receiver<Assignment>,
     assigned: Assignment,
     machine: Fetcher,
@@ -74,6 +76,7 @@ impl ReplicaFetcher {
             LeaderEndpoint::new(&broker.runtime, broker.node_id, number, leader_address, security);
         let machine = Fetcher::new(values.backoff_ms);
         Self {
+            completed_fetches: broker.metrics.replica_fetches.hold((leader, number)),
             broker,
             leader,
             endpoint,
@@ -127,6 +130,7 @@ impl ReplicaFetcher {
             let now_ms = self.now_ms();
             match outcome {
                 Ok(fetched) => {
+                    self.completed_fetches.add_shared(1);
                     let error = ErrorCode::from_code(fetched.response.error_code);
                     if self.machine.answered(error, fetched.response.session_id, now_ms) {
                         self.take(fetched, &positions).await;

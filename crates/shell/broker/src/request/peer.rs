@@ -14,6 +14,7 @@ use super::{
 };
 use crate::authorizer::{Authorizer, java_host};
 use crate::client_quotas::LimitsCache;
+use crate::metrics::ClientLabels;
 
 /// The library that a client has named in ApiVersions.
 #[derive(Debug)]
@@ -43,6 +44,7 @@ pub struct Peer {
     pub authorizer: Authorizer,
     /// The client's library, which is kept only for client metrics.
     pub software: OnceLock<Arc<ClientSoftware>>,
+    pub metric_labels: Arc<ClientLabels>,
     /// The client's cached quotas.
     pub limits: LimitsCache,
     /// Keeps this connection's appends in order while some wait for a transaction coordinator or
@@ -84,6 +86,7 @@ impl Peer {
             is_forwarded,
             authorizer,
             software: OnceLock::new(),
+            metric_labels: Arc::default(),
             limits,
             ordered_appends,
             pipelined_batches: PipelinedBatches::default(),

@@ -82,7 +82,7 @@ impl Admin {
     /// An admin client with this configuration; connections are made when they are needed.
     #[must_use]
     pub fn new(runtime: &Runtime, config: ClientConfig) -> Admin {
-        Admin { cluster: Cluster::new(runtime, config) }
+        Admin { cluster: Cluster::new(runtime, config).counted_in(&crate::traffic::ADMINS) }
     }
 
     /// Creates an admin client like [`Admin::new`], from Kafka properties. Configuration warnings

@@ -100,7 +100,9 @@ impl Consumer {
     #[must_use]
     pub fn new(runtime: &Runtime, config: ConsumerConfig) -> Consumer {
         let core = Rc::new(Core {
-            cluster: Cluster::new(runtime, config.client.clone()).with_own_coordinator(),
+            cluster: Cluster::new(runtime, config.client.clone())
+                .counted_in(&crate::traffic::CONSUMERS)
+                .with_own_coordinator(),
             state: RefCell::default(),
             membership: RefCell::default(),
             member: Group::new(runtime, &config),

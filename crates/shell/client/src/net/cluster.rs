@@ -3,6 +3,7 @@
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::config::host_port::HostPort;
@@ -22,7 +23,7 @@ use crate::error::{Error, ErrorKind, ErrorReason, Result, check, check_with};
 use crate::machine::connection::MAX_IN_FLIGHT;
 use crate::machine::metadata::Metadata;
 use headwater_link::{
-    Destination, Encryption, Link, LinkConfig, LinkErrorKind, Security, Versions,
+    Destination, Encryption, Link, LinkConfig, LinkErrorKind, Security, Traffic, Versions,
 };
 use headwater_tls::Connector;
 
@@ -61,6 +62,8 @@ pub(crate) struct Inner {
     links: Rc<LinkConfig>,
     destinations: RefCell<BTreeMap<NodeKey, Destination>>,
     pub(crate) coordinators: RefCell<BTreeMap<(i8, String), i32>>,
+    /// The counters that the connections add to.
+    traffic: Cell<Option<&'static Arc<Traffic>>>,
     closed: Cell<bool>,
     /// The time since which the client has been requesting metadata without success.
     asking_since: Cell<Option<Tick>>,
@@ -104,6 +107,7 @@ impl Cluster {
             metadata: RefCell::default(),
             destinations: RefCell::default(),
             coordinators: RefCell::default(),
+            traffic: Cell::new(None),
             closed: Cell::new(false),
             asking_since: Cell::new(None),
             own_coordinator: Cell::new(false),
@@ -116,6 +120,11 @@ impl Cluster {
     /// connection's requests in order, so a long-polling fetch would delay commits and heartbeats.
     pub(crate) fn with_own_coordinator(self) -> Cluster {
         self.inner.own_coordinator.set(true);
+        self
+    }
+
+    pub(crate) fn counted_in(self, traffic: &'static Arc<Traffic>) -> Cluster {
+        self.inner.traffic.set(Some(traffic));
         self
     }
 
@@ -177,11 +186,16 @@ impl Cluster {
         if *destination.address() != address {
             *destination = Destination::new(address);
         }
-        Ok(destination.link(
+
+        let link = destination.link(
             &self.inner.runtime,
             &self.inner.links,
             self.config().reconnect_backoff,
-        ))
+        );
+        if let (Ok(link), Some(traffic)) = (&link, self.inner.traffic.get()) {
+            link.count_in(traffic);
+        }
+        Ok(link)
     }
 
     /// The error that closed the last connection to a node, until there is a new one.

@@ -200,7 +200,8 @@ impl Producer {
         transaction: Option<TransactionState>,
     ) -> Producer {
         let core = Rc::new(Core {
-            cluster: Cluster::new(runtime, config.client.clone()),
+            cluster: Cluster::new(runtime, config.client.clone())
+                .counted_in(&crate::traffic::PRODUCERS),
             machine: RefCell::new(match transaction {
                 Some(_) => ProducerMachine::transactional(config.limits),
                 None => ProducerMachine::new(config.limits),

@@ -103,7 +103,9 @@ impl ShareConsumer {
     pub fn new(runtime: &Runtime, config: ShareConsumerConfig) -> Self {
         let member_id = Uuid::from_random(runtime.random_u64(), runtime.random_u64()).to_string();
         let core = Rc::new(Core {
-            cluster: Cluster::new(runtime, config.client.clone()).with_own_coordinator(),
+            cluster: Cluster::new(runtime, config.client.clone())
+                .counted_in(&crate::traffic::CONSUMERS)
+                .with_own_coordinator(),
             member: RefCell::new(ShareMember::new(
                 config.group.clone(),
                 member_id.clone(),

@@ -17,6 +17,7 @@ use crate::error::{LinkError, LinkErrorKind, Result};
 use crate::frames::Frames;
 use crate::machine::Incoming;
 use crate::security::{ConnectionCredentials, PendingCredentials};
+use crate::traffic::OpenConnection;
 use crate::transport::Transport;
 use crate::versions::Versions;
 
@@ -56,6 +57,7 @@ impl Task {
         let error = match self.prepare(address.clone(), failures).await {
             Ok((transport, credentials)) => {
                 tracing::debug!(name: CONNECTED, "connected to {}", self.inner.name);
+                let _open = self.inner.traffic.get().map(OpenConnection::new);
                 match self.drive(&transport, &address.host, credentials).await {
                     Ok(()) => LinkError::new(
                         LinkErrorKind::Disconnected,
@@ -274,6 +276,7 @@ impl Task {
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(true),
                 Err(error) => return Err(self.broken(&error)),
             };
+            inner.count(|it| &it.bytes_out, written);
             self.used();
             while let Some(first) = outbox.front_mut() {
                 let left = first.rest().len();
@@ -332,7 +335,7 @@ impl Task {
             let (buffer, limit) = self.frames.buffer();
             match transport.try_read_vec(buffer, limit) {
                 Ok(0) => return Err(self.ended(transport)),
-                Ok(_) => {}
+                Ok(read) => self.inner.count(|it| &it.bytes_in, read),
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(()),
                 Err(error) => return Err(self.broken(&error)),
             }
@@ -367,6 +370,7 @@ impl Task {
             Incoming::Ask(outgoing) => self.inner.queue_setup_request(outgoing),
             Incoming::Answer { token, version, body } => {
                 self.was_served = true;
+                self.inner.count(|it| &it.responses, 1);
                 let waiting = self.inner.waiting.borrow_mut().remove(&token);
                 if let Some(sender) = waiting {
                     let _ = sender.send(Ok(Answer { frame, body, version }));

@@ -16,7 +16,7 @@ use rustix::io::{Errno, retry_on_intr};
 use rustix::time::{ClockId, clock_gettime};
 
 use crate::os::FileRef;
-use crate::usage::ProcessUsage;
+use crate::usage::{DiskTraffic, ProcessUsage};
 
 pub(crate) const OTHER_ACCEPT_ERRORS: &[Errno] = &[];
 
@@ -100,6 +100,11 @@ pub(crate) fn process_usage(_data_cores: usize) -> ProcessUsage {
             .saturating_sub(1),
         max_files: rustix::process::getrlimit(rustix::process::Resource::Nofile).current,
     }
+}
+
+/// As in Kafka, only Linux has this metric.
+pub(crate) fn disk_traffic() -> Option<DiskTraffic> {
+    None
 }
 
 fn process_info(pid: u32) -> Option<libc::proc_taskallinfo> {

@@ -145,6 +145,10 @@ pub fn run(arguments: &ServerArguments) -> Result<ExitCode, Failure> {
             server::run(arguments)
         };
     };
+    if arguments.print_config {
+        return Ok(ExitCode::SUCCESS);
+    }
+
     let mut settings = (role.settings)(&variables)?;
     settings::apply_overrides(&mut settings, &arguments.overrides)?;
     let port = settings.remove("port").unwrap_or_else(|| role.default_port.to_string());

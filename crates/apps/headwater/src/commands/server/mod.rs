@@ -4,8 +4,11 @@
 pub(super) mod from_env;
 
 use std::collections::BTreeMap;
+use std::io::Write;
 use std::path::PathBuf;
 use std::process::ExitCode;
+
+use headwater_base::properties;
 
 use crate::failure::Failure;
 use crate::launch::{self, Ready};
@@ -31,6 +34,9 @@ pub struct ServerArguments {
     /// select, or nothing for a node.
     #[arg(long, hide = true, requires = "from_env")]
     pub print_health_url: bool,
+    /// For the image's script `configure`: print the node's settings as a properties file.
+    #[arg(long, hide = true, requires = "from_env")]
+    pub print_config: bool,
     /// Override a setting of the file; can be repeated.
     #[arg(long = "override", value_name = "KEY=VALUE")]
     pub overrides: Vec<String>,
@@ -62,6 +68,13 @@ pub fn run(arguments: &ServerArguments) -> Result<ExitCode, Failure> {
         .filter(|it| arguments.from_env && !it.is_empty());
     if let Some(location) = arguments.tiered_storage.as_ref().or(variable.as_ref()) {
         crate::object_store::apply_location(&mut texts, location)?;
+    }
+
+    if arguments.print_config {
+        let text = properties::write(texts.iter().map(|(key, value)| (&**key, &**value)));
+        write!(std::io::stdout(), "{text}")
+            .map_err(|error| Failure::about("standard output", error))?;
+        return Ok(ExitCode::SUCCESS);
     }
 
     let config = settings::check(&texts)?;

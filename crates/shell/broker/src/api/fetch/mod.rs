@@ -136,6 +136,7 @@ fn begin(request: &Request<'_>, message: FetchRequest) -> Result<Fetch, ErrorCod
         _ => FetchBound::HighWatermark,
     };
     let replica = (replica >= 0).then_some((NodeId(replica), message.replica_state.replica_epoch));
+    request.peer.metric_labels.note_fetch(replica.is_some());
 
     // Limit the response size for a client with a quota, so that it is never throttled for long.
     let limits = request.limits().filter(|_| replica.is_none());

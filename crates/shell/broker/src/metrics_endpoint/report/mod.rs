@@ -4,6 +4,7 @@
 mod audit;
 mod clients;
 mod directories;
+mod exporter;
 mod faults;
 mod groups;
 mod integrity;
@@ -11,9 +12,11 @@ mod lag;
 mod node;
 mod process;
 mod quotas;
+mod raft;
 mod replication;
 mod requests;
 mod shares;
+mod strays;
 mod tiers;
 mod topics;
 mod transactions;
@@ -24,6 +27,7 @@ use std::sync::Arc;
 use headwater_runtime::sync::yield_now;
 use headwater_storage::data::DataDirectories;
 
+use super::consumer_lag::LagReader;
 use crate::broker::Broker;
 use headwater_runtime::metrics::text::{self, Format, Text};
 
@@ -37,6 +41,13 @@ pub struct Observed {
     pub broker: Arc<Broker>,
     /// Log directories.
     pub data: Arc<DataDirectories>,
+    lag: Arc<LagReader>,
+}
+
+impl Observed {
+    pub(crate) fn new(broker: Arc<Broker>, data: Arc<DataDirectories>) -> Self {
+        Self { lag: Arc::new(LagReader::new(Arc::clone(&broker))), broker, data }
+    }
 }
 
 /// The destination of the metrics text.
@@ -82,6 +93,7 @@ pub async fn write(observed: &Observed, format: Format, sink: &mut impl Sink) ->
     {
         let mut look = broker.metrics.windows.look(broker.runtime.now());
         node::write(&mut out.text, broker, &seen);
+        raft::write(&mut out.text, broker, &mut look);
         process::write(&mut out.text, broker, &mut look);
         directories::write(&mut out.text, observed, &seen, &mut look);
         integrity::write(&mut out.text, observed, &seen);
@@ -93,7 +105,9 @@ pub async fn write(observed: &Observed, format: Format, sink: &mut impl Sink) ->
         requests::write(&mut out.text, &broker.metrics, &mut look);
     }
     out.flush().await?;
-    lag::write(&mut out, broker).await?;
+    strays::write(&mut out.text, observed).await;
+    lag::write(&mut out, observed).await?;
+    exporter::write(&mut out, broker, &seen).await?;
     shares::write(&mut out, broker).await?;
     tiers::write(&mut out, broker, &seen).await?;
     topics::write(&mut out, broker, &seen).await?;

@@ -20,13 +20,21 @@ pub(super) fn write(text: &mut Text, broker: &Broker, seen: &TopicSnapshots) {
     replication::write(text, broker, seen);
     write_controller(text, broker, &image);
     write_connections(text, broker);
+    write_client_software(text, broker);
     memory(text, broker);
-    let sessions = broker.fetch_sessions().len();
+
+    let sessions = broker.fetch_sessions();
     text.single(
         "kafka_server_fetchsessioncache_numincrementalfetchsessions",
         Kind::Gauge,
         "Cached fetch sessions.",
-        sessions,
+        sessions.len(),
+    );
+    text.single(
+        "kafka_server_fetchsessioncache_incrementalfetchsessionevictions_total",
+        Kind::Counter,
+        "Evicted fetch sessions.",
+        sessions.evictions(),
     );
 }
 
@@ -186,19 +194,8 @@ fn write_controller(text: &mut Text, broker: &Broker, image: &Image) {
         "kafka_controller_controllerstats_uncleanleaderelections_total",
         Kind::Counter,
         "Unclean leader elections by this node as the active controller.",
-        broker.quorum.unclean_elections(),
+        broker.quorum.metrics().unclean_elections.get(),
     );
-
-    let node = |id: Option<NodeId>| i64::from(id.unwrap_or(NodeId::NONE).0);
-    let raft = [
-        ("current_leader", "Node id of the metadata quorum's leader.", node(status.leader_id)),
-        ("current_vote", "Node id for which this node voted.", node(status.voted_id)),
-        ("current_epoch", "Epoch of the metadata quorum.", i64::from(status.epoch.0)),
-        ("high_watermark", "High watermark of the metadata log.", offset + 1),
-    ];
-    for (name, help, value) in raft {
-        text.single(&format!("kafka_server_raft_metrics_{name}"), Kind::Gauge, help, value);
-    }
 }
 
 fn write_connections(text: &mut Text, broker: &Broker) {
@@ -258,6 +255,20 @@ fn write_connections(text: &mut Text, broker: &Broker) {
     let moved = "headwater_connections_moved_total";
     family(moved, Kind::Counter, "Times that a connection moved to another core.", &|number| {
         of(number).moved.get()
+    });
+}
+
+fn write_client_software(text: &mut Text, broker: &Broker) {
+    const NAME: &str = "kafka_server_socket_server_metrics_connections_software";
+    text.family(NAME, Kind::Gauge, "Open connections, by client software.");
+    broker.metrics.client_software.for_each(|software, (), connections| {
+        let labels = [
+            ("clientSoftwareName", &*software.name),
+            ("clientSoftwareVersion", &software.version),
+            ("listener", &software.listener),
+            ("networkProcessor", "all"),
+        ];
+        text.sample(NAME, &labels, connections);
     });
 }
 

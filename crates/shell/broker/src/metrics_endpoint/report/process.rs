@@ -27,6 +27,13 @@ pub(super) fn write(text: &mut Text, broker: &Broker, windows: &mut ScrapeWindow
     let cpu = usage.cpu.as_secs_f64();
     text.single("process_cpu_seconds_total", Kind::Counter, "Processor time.", cpu);
 
+    // These only grow, but Kafka's names lack the suffix that a counter must have.
+    if let Some(disk) = broker.runtime.disk_traffic() {
+        let name = |direction| format!("kafka_server_kafkaserver_linux_disk_{direction}_bytes");
+        text.single(&name("read"), Kind::Gauge, "Bytes read from disks.", disk.read_bytes);
+        text.single(&name("write"), Kind::Gauge, "Bytes written to disks.", disk.written_bytes);
+    }
+
     // Omit the per-core metrics on systems that do not report the CPU time of threads.
     if usage.core_cpu.is_empty() {
         return;

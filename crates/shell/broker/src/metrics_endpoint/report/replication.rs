@@ -33,6 +33,14 @@ pub(super) fn write(text: &mut Text, broker: &Broker, seen: &TopicSnapshots) {
     for (name, help, count) in counts {
         text.single(&format!("kafka_server_{name}"), Kind::Counter, help, count.get());
     }
+
+    const FETCHES: &str = "kafka_server_fetcherstats_requests_total";
+    text.family(FETCHES, Kind::Counter, "Completed fetches of each replica fetcher.");
+    broker.metrics.replica_fetches.for_each(|(leader, number), fetches, _| {
+        let client = format!("ReplicaFetcherThread-{number}-{leader}");
+        text.sample(FETCHES, &[("clientId", &client)], fetches.get());
+    });
+
     lags(text, broker, seen);
 }
 

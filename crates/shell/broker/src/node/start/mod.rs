@@ -166,7 +166,7 @@ pub async fn start_with(
     tasks.0.extend(background::spawn(&broker, &config));
     tasks.0.extend(acceptors.accept(&Server::Broker(Arc::clone(&broker)), of_broker));
 
-    let observed = Observed { broker: Arc::clone(&broker), data: Arc::clone(&data) };
+    let observed = Observed::new(Arc::clone(&broker), Arc::clone(&data));
     metrics.endpoint.enter(NodePhase::Serving(observed));
 
     let tasks = std::mem::take(&mut tasks.0);

@@ -10,7 +10,7 @@ use rustix::io::Errno;
 use rustix::time::{ClockId, clock_gettime};
 
 pub(crate) use super::page_cache::read_uncached;
-use crate::usage::ProcessUsage;
+use crate::usage::{DiskTraffic, ProcessUsage};
 
 /// Linux-specific `accept` errors that affect only one pending connection, not the listener.
 pub(crate) const OTHER_ACCEPT_ERRORS: &[Errno] = &[Errno::NONET];
@@ -93,6 +93,12 @@ pub(crate) fn process_usage(data_cores: usize) -> ProcessUsage {
             .saturating_sub(1),
         max_files: limit.current,
     }
+}
+
+pub(crate) fn disk_traffic() -> Option<DiskTraffic> {
+    let text = fs::read_to_string("/proc/self/io").ok()?;
+    let field = |name: &str| text.lines().find_map(|line| line.strip_prefix(name)?.parse().ok());
+    Some(DiskTraffic { read_bytes: field("read_bytes: ")?, written_bytes: field("write_bytes: ")? })
 }
 
 /// The processor time of the threads `core-0`, `core-1`, …
