@@ -24,9 +24,11 @@ for file in LICENSE THIRD-PARTY-NOTICES.txt; do
   fi
 done
 # Compose files that wrap the start call it by the path of their image.
-for script in /etc/confluent/docker/run /usr/bin/docker/run; do
-  install -D -m 755 "$here/run" "$root$script"
-done
+install -D -m 755 "$here/run" "$root/usr/bin/docker/run"
+# Testcontainers edits Confluent's scripts in place, as the container's user.
+install -D -m 775 -t "$root/etc/confluent/docker" "$here"/confluent/*
+install -m 660 /dev/null "$root/etc/kafka/kafka.properties"
+in_root chown -R appuser:root /etc/confluent/docker /etc/kafka/kafka.properties
 # Health checks and scripts call the tools by the paths of Apache's, Bitnami's, Confluent's and Debezium's images.
 install -d "$root/opt/kafka/bin" "$root/opt/bitnami/kafka/bin" "$root/kafka/bin"
 for tool in $(in_root headwater tools list | cut -d' ' -f1); do
