@@ -629,6 +629,21 @@ pub(super) const AREAS: &[Area] = &[
         },
     },
     Area {
+        name: "ecosystem",
+        what: "other programs' jobs through killed brokers, a switch-over and repairs",
+        build: &[RELEASE],
+        parts: Parts::Named {
+            names: &["flink", "spark", "spring", "clickhouse"],
+            run: "conformance/scenarios/ecosystem/run $part",
+        },
+    },
+    Area {
+        name: "alerts",
+        what: "failures beside Prometheus, with Strimzi's and Confluent's alerts and dashboards",
+        build: &[RELEASE],
+        parts: Parts::Named { names: &["all"], run: "conformance/scenarios/alerts/run" },
+    },
+    Area {
         name: "x509-limbo",
         what: "certificate path validation, compared with the x509-limbo vectors and with Java",
         build: &["cargo test --quiet -p headwater-tls --lib --no-run"],
