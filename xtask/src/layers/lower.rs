@@ -98,6 +98,8 @@ pub(super) const ROWS: &[Row] = &[
             "thiserror",
         ],
     },
+    // The default partitioner of librdkafka is CRC-32.
+    Row { folder: "crates/core/keys", ours: &["records"], others: &["crc-fast"] },
     // Expressions are CEL; `matches` is a regular expression.
     Row {
         folder: "crates/core/filter",

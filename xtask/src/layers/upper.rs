@@ -88,6 +88,11 @@ pub(super) const ROWS: &[Row] = &[
         ours: &["import", "schema", "serdes", "redrive"],
         others: &[],
     },
+    Row {
+        folder: "crates/services/topic-profile",
+        ours: &["keys", "client", "serdes"],
+        others: &[],
+    },
     // A backup has record batches, and a manifest in JSON with their SHA-256 sums.
     Row {
         folder: "crates/services/operations",
@@ -118,6 +123,7 @@ pub(super) const ROWS: &[Row] = &[
             "filter",
             "import",
             "export",
+            "topic-profile",
             "schema",
             "security",
             "client",
@@ -403,7 +409,17 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         folder: "crates/services/query",
-        ours: &["base", "schema", "sql", "client", "host", "serdes", "streams", "http"],
+        ours: &[
+            "base",
+            "schema",
+            "sql",
+            "client",
+            "host",
+            "serdes",
+            "streams",
+            "http",
+            "topic-profile",
+        ],
         others: &[
             "axum",
             "base64",
@@ -498,6 +514,7 @@ pub(super) const ROWS: &[Row] = &[
             "filter",
             "import",
             "export",
+            "topic-profile",
             "host",
             "query",
             "registry",

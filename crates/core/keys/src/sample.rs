@@ -1,0 +1,164 @@
+//! The conclusions from a sample of a topic's keys.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::{KeyFormat, Partitioner};
+
+/// A partitioner is identified if keys in arbitrary partitions would match it at most once in this
+/// many samples.
+const MIN_ODDS: u64 = 100;
+/// The share of the keys that gives a topic its key format. Some integers look like text.
+const MIN_FORMAT_PERCENT: usize = 90;
+
+/// A key's hash by each partitioner. It stands for the key, which may be large.
+type Fingerprint = [u32; Partitioner::ALL.len()];
+
+fn fingerprint(key: &[u8]) -> Fingerprint {
+    Partitioner::ALL.map(|it| it.hash(key))
+}
+
+#[derive(Clone, Debug)]
+pub struct KeySample {
+    partition_count: i32,
+    partitions: BTreeMap<Fingerprint, BTreeSet<i32>>,
+    /// The number of distinct keys in each format.
+    formats: BTreeMap<KeyFormat, usize>,
+    /// The partitioners that explain the partition of every record.
+    candidates: Vec<Partitioner>,
+    /// Those that explain every record that murmur2 does not. Kafka's tools may have added records
+    /// to any topic.
+    mixed_candidates: Vec<Partitioner>,
+}
+
+impl KeySample {
+    pub fn new(partition_count: i32) -> Self {
+        Self {
+            partition_count: partition_count.max(1),
+            partitions: BTreeMap::new(),
+            formats: BTreeMap::new(),
+            candidates: Partitioner::ALL.to_vec(),
+            mixed_candidates: Partitioner::ALL.to_vec(),
+        }
+    }
+
+    pub fn add(&mut self, key: &[u8], partition: i32) {
+        let count = self.partition_count;
+        // librdkafka sends an empty key to a random partition.
+        let explains = |it: &Partitioner| {
+            it.partition(key, count) == partition || *it == Partitioner::Crc32 && key.is_empty()
+        };
+        self.candidates.retain(explains);
+        if !explains(&Partitioner::Murmur2) {
+            self.mixed_candidates.retain(explains);
+        }
+
+        let partitions = self.partitions.entry(fingerprint(key)).or_default();
+        if partitions.is_empty() {
+            *self.formats.entry(KeyFormat::of(key)).or_default() += 1;
+        }
+        partitions.insert(partition);
+    }
+
+    pub fn distinct_keys(&self) -> usize {
+        self.partitions.len()
+    }
+
+    /// Whether each sampled key is where `partitioner` puts it.
+    pub fn agrees_with(&self, partitioner: Partitioner) -> bool {
+        self.candidates.contains(&partitioner)
+    }
+
+    /// The partitioner of the topic's producers, if the sample leaves no doubt.
+    pub fn partitioner(&self) -> Option<Partitioner> {
+        let keys = u32::try_from(self.distinct_keys()).unwrap_or(u32::MAX);
+        let odds = u64::from(self.partition_count.unsigned_abs()).saturating_pow(keys);
+
+        match self.candidates[..] {
+            [only] if odds >= MIN_ODDS => Some(only),
+            _ => None,
+        }
+    }
+
+    /// Whether some keys are not where murmur2 puts them.
+    pub fn has_other_partitioner(&self) -> bool {
+        !self.agrees_with(Partitioner::Murmur2)
+    }
+
+    /// The partition to which the topic's producers would send a key.
+    pub fn partition_for(&self, key: &[u8]) -> i32 {
+        self.partition_among(key, self.partition_count)
+    }
+
+    /// Like [`Self::partition_for`], for a topic that may have grown since the sample.
+    pub fn partition_among(&self, key: &[u8], count: i32) -> i32 {
+        if let Some(partitioner) = self.partitioner() {
+            return partitioner.partition(key, count);
+        }
+
+        // Without any candidate, partitions were added or are chosen by other means, so a key's
+        // earlier partition says nothing about its next one.
+        let known =
+            self.partitions.get(&fingerprint(key)).filter(|_| count == self.partition_count);
+        let known = known.filter(|it| it.len() == 1 && !self.mixed_candidates.is_empty());
+        match known.and_then(BTreeSet::first) {
+            Some(partition) => *partition,
+            None => Partitioner::Murmur2.partition(key, count),
+        }
+    }
+
+    /// The format of nearly all keys, if there is one.
+    pub fn format(&self) -> Option<KeyFormat> {
+        let is_common = |count: usize| count * 100 >= self.distinct_keys() * MIN_FORMAT_PERCENT;
+        self.formats.iter().find(|(_, count)| is_common(**count)).map(|(format, _)| *format)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Partitioner::{Crc32, Murmur2};
+
+    fn keys(numbers: std::ops::Range<i64>) -> impl Iterator<Item = [u8; 8]> {
+        numbers.map(i64::to_be_bytes)
+    }
+
+    #[test]
+    fn enough_keys_identify_each_partitioner() {
+        for partitioner in Partitioner::ALL {
+            for count in [2, 3, 6, 50] {
+                let mut sample = KeySample::new(count);
+                keys(0..30).for_each(|key| sample.add(&key, partitioner.partition(&key, count)));
+
+                assert_eq!(sample.partitioner(), Some(partitioner));
+                assert_eq!(sample.format(), Some(KeyFormat::Int64));
+                for key in keys(30..60) {
+                    assert_eq!(sample.partition_for(&key), partitioner.partition(&key, count));
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn a_single_key_decides_only_its_own_partition() {
+        assert_eq!([Murmur2, Crc32].map(|it| it.partition(b"ann", 6)), [2, 3]);
+        let mut sample = KeySample::new(6);
+        sample.add(b"ann", 3);
+
+        for key in keys(0..30) {
+            assert_eq!(sample.partition_for(b"ann"), 3);
+            assert_eq!(sample.partition_for(&key), Murmur2.partition(&key, 6));
+            sample.add(&key, Murmur2.partition(&key, 6));
+        }
+
+        sample.add(b"ann", 2);
+        assert_eq!(sample.partition_for(b"ann"), 2);
+    }
+
+    #[test]
+    fn a_topic_that_has_grown_keeps_murmur2() {
+        let mut sample = KeySample::new(6);
+        keys(0..30).for_each(|key| sample.add(&key, Murmur2.partition(&key, 3)));
+
+        assert!(keys(0..60).all(|key| sample.partition_for(&key) == Murmur2.partition(&key, 6)));
+    }
+}

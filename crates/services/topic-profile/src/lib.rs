@@ -1,0 +1,29 @@
+//! Finds out how a topic's producers write: their partitioner, key format and schemas. The
+//! commands, the console and SQL use this, so that a manual write fits the topic's other records.
+//!
+//! **Invariants.** Everything is read with the caller's own clients, and nothing is stored or
+//! committed. Memory does not depend on the size of the topic.
+//!
+//! **Out of scope:** writing, and the decision whether the caller may read the topic.
+
+mod ranges;
+mod sample;
+mod search;
+
+pub use headwater_keys::{KeyFormat, KeySample, Partitioner, integer_key};
+use headwater_serdes::{Part, RegistryClient, SubjectVersion, Version, topic_subject};
+pub use ranges::{CONSUMER_SETTINGS, RangeReader, Ranges, shared_consumer, whole_ranges};
+pub use sample::{SAMPLE_TIMEOUT, SampledEnds, sample_keys};
+pub use search::LiveKeys;
+
+/// The latest schema of a topic's keys or values, by the default subject name strategy.
+pub async fn latest_schema(
+    registry: &RegistryClient,
+    topic: &str,
+    part: Part,
+) -> headwater_serdes::Result<Option<SubjectVersion>> {
+    match registry.version(&topic_subject(topic, part), Version::Latest).await {
+        Err(error) if error.is_not_found() => Ok(None),
+        outcome => outcome.map(Some),
+    }
+}
