@@ -30,6 +30,7 @@ mod catalog;
 mod cleanup;
 mod engine;
 mod failure;
+mod keys;
 mod ksql;
 mod missed_keys;
 mod mutex;

@@ -13,7 +13,7 @@ use headwater_client::consumer::{
 use headwater_client::shared::{SharedAdmin, SharedConsumer};
 use headwater_client::{PartitionIndex, TopicPartition};
 use headwater_host::{AclOperation, Clients};
-use headwater_sql::{KeyPlacement, QueuedRecord, RecordBlock, RecordQueue};
+use headwater_sql::{QueuedRecord, RecordBlock, RecordQueue};
 use headwater_streams::topology::{Cause, RawRecord};
 use tokio::time::Instant;
 
@@ -39,11 +39,6 @@ const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 const SAMPLED_PARTITIONS: usize = 16;
 /// How often a scan that follows its topics looks for new partitions.
 const DISCOVERY_INTERVAL: Duration = Duration::from_secs(3);
-/// The number of offsets sampled at each end of a partition to check how its keys were partitioned.
-const PLACEMENT_OFFSETS: i64 = 100;
-/// The minimum number of distinct keys needed to conclude that a topic is partitioned by murmur2.
-/// Fewer keys could be in the expected partitions by chance.
-const MIN_PLACEMENT_KEYS: usize = 20;
 
 struct Part {
     range: Range,
@@ -484,52 +479,6 @@ pub(crate) async fn sample(call: &Call, topic: &str, count: usize) -> Result<Vec
         }
     }
     Ok(sampled)
-}
-
-/// Determines whether a topic's keys are partitioned by murmur2, by sampling its oldest and newest
-/// records.
-pub(crate) async fn key_placement(call: &Call, topic: &str) -> Result<KeyPlacement> {
-    // Without READ permission, skip the sampling instead of failing: EXPLAIN does not need it, and
-    // CREATE is rejected later.
-    if !call.caller.may(AclOperation::Read, headwater_host::Resource::Topic(topic)).await? {
-        return Ok(KeyPlacement::Unknown);
-    }
-
-    let mut whole = offsets::ranges(&call.caller.clients().admin()?, topic).await?;
-    let count = whole.len() as i32;
-    if count == 1 {
-        return Ok(KeyPlacement::Murmur2);
-    }
-
-    whole.retain(|range| range.start < range.end);
-    whole.truncate(SAMPLED_PARTITIONS);
-    let oldest = whole
-        .iter()
-        .map(|it| Range { end: it.end.min(it.start + PLACEMENT_OFFSETS), ..it.clone() })
-        .collect();
-    let newest = whole
-        .iter()
-        .map(|it| Range { start: it.start.max(it.end - PLACEMENT_OFFSETS), ..it.clone() })
-        .collect();
-
-    let mut keys = BTreeSet::new();
-    for ranges in [oldest, newest] {
-        let mut scan = Scan::open(call.caller.clients(), ranges, false).await?;
-        while let Some(records) = scan.next().await? {
-            for (key, partition) in
-                records.iter().filter_map(|it| Some((it.key()?, it.partition())))
-            {
-                if headwater_streams::is_misplaced(key, partition, count) {
-                    return Ok(KeyPlacement::Other);
-                }
-                if keys.len() < MIN_PLACEMENT_KEYS {
-                    keys.insert(key.to_vec());
-                }
-            }
-        }
-    }
-
-    Ok(if keys.len() < MIN_PLACEMENT_KEYS { KeyPlacement::Unknown } else { KeyPlacement::Murmur2 })
 }
 
 fn to_raw(record: QueuedRecord<'_>) -> RawRecord {

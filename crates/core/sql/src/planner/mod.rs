@@ -18,6 +18,7 @@ mod rebuild;
 mod row_number;
 mod select;
 mod sink;
+mod text_order;
 mod undeclared;
 mod usage;
 mod using;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use super::query::{self, Mode};
+use super::text_order::text_column;
 use super::{Bounds, Planner, volatile};
 use crate::ast::{self, Direction, ExprKind, Literal, Query, SelectItem};
 use crate::builtins::{self, Body};
@@ -167,6 +168,7 @@ impl Planner<'_> {
             items.iter().map(|item| Field::new(&item.name, item.expr.ty.clone())).collect();
 
         let (sort_keys, order): (Vec<_>, Vec<_>) = order.into_iter().unzip();
+        let sorted_text = sort_keys.iter().filter_map(|it| text_column(&it.expr)).collect();
         let mut pipeline = query::finish(
             flow.pipeline,
             items.into_iter().chain(sort_keys).map(|item| item.expr).collect(),
@@ -181,6 +183,7 @@ impl Planner<'_> {
         let inputs = self.inputs(&pipeline, &flow.subqueries, source_filter.as_ref());
         self.warn_of_divided_sums(&pipeline);
         self.warn_of_mixed_offsets(&pipeline, &inputs);
+        self.warn_of_text_order(sorted_text, &pipeline, inputs.iter().map(|it| &it.source));
 
         Ok(Select {
             cache_bytes: 0,

@@ -7,11 +7,13 @@ use headwater_host::AclOperation;
 use headwater_sql::{
     ColumnRole, Field, Insert, RecordWriter, Source, SourceKind, Type, Value, read_json,
 };
+use headwater_topic_profile::KeySample;
 use serde_json::value::RawValue;
 use tokio::task::block_in_place;
 
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
+use crate::keys;
 use crate::ksql::InsertAck;
 use crate::server::Call;
 
@@ -38,9 +40,21 @@ fn record(
     Ok(Record { topic: source.topic.clone(), key, value, timestamp, ..Record::default() })
 }
 
+async fn sample_if_keyed(call: &Call, source: &Source) -> Option<KeySample> {
+    source.columns.iter().find(|it| it.role == ColumnRole::Key)?;
+    keys::for_insert(call, &source.topic).await
+}
+
+/// Gives a record the partition that the topic's producers would choose.
+fn placed(record: Record, keys: Option<&KeySample>) -> Record {
+    let partition = keys.zip(record.key.as_ref()).map(|(keys, key)| keys.partition_for(key));
+    Record { partition, ..record }
+}
+
 pub(super) async fn values(call: &Call, host: &Arc<QueryHost>, insert: Insert) -> Result<()> {
     let writer = writer(call, host, &insert.source).await?;
     let record = record(&writer, &insert.source, &insert.row, insert.timestamp)?;
+    let record = placed(record, sample_if_keyed(call, &insert.source).await.as_ref());
     Ok(call.producer().await?.send(record).await.map(drop)?)
 }
 
@@ -68,6 +82,7 @@ pub(crate) async fn objects(
         source.columns.iter().map(|column| Field::new(&column.name, column.ty.clone())).collect(),
     );
     let producer = call.producer().await?;
+    let keys = sample_if_keyed(call, source).await;
 
     let mut deliveries = Vec::new();
     let mut refusal = None;
@@ -87,7 +102,7 @@ pub(crate) async fn objects(
 
     for object in objects {
         match convert(object) {
-            Ok(record) => deliveries.push(producer.enqueue(record).await?),
+            Ok(record) => deliveries.push(producer.enqueue(placed(record, keys.as_ref())).await?),
             Err(failure) => {
                 refusal = Some(failure);
                 break;

@@ -68,6 +68,8 @@ pub(crate) struct Output {
     pub(super) is_incomplete: bool,
     /// The warnings that have not been written to the response yet.
     warnings: Vec<String>,
+    /// The warnings that a script has shown before the rows, and does not repeat after them.
+    shown_warnings: Vec<String>,
     last_write: Instant,
 }
 
@@ -92,6 +94,7 @@ impl Output {
             has_items: false,
             is_incomplete: false,
             warnings: Vec::new(),
+            shown_warnings: Vec::new(),
             last_write: Instant::now(),
         };
         (output, (headers, Body::from_stream(BodyChunks(receiver))).into_response())
@@ -179,9 +182,12 @@ impl Output {
     fn write_script_warnings(&mut self) -> bool {
         let has_any = self.layout == Layout::Script && !self.warnings.is_empty();
         if has_any {
-            std::mem::take(&mut self.warnings)
-                .into_iter()
-                .for_each(|it| self.event(&ScriptEvent::Message(it)));
+            let shown = std::mem::replace(&mut self.shown_warnings, self.warnings.clone());
+            for warning in std::mem::take(&mut self.warnings) {
+                if self.is_live || !shown.contains(&warning) {
+                    self.event(&ScriptEvent::Message(warning));
+                }
+            }
         }
         has_any
     }

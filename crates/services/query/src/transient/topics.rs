@@ -7,8 +7,8 @@ use headwater_sql::{Error, ErrorKind, KeyPlacement, TopicInfo, Topics};
 use headwater_streams::topology::RawRecord;
 use tokio::runtime::Handle;
 
-use crate::scan;
 use crate::server::Call;
+use crate::{keys, scan};
 
 impl Topics for Call {
     fn describe(&self, topic: &str) -> Result<Option<TopicInfo>, Error> {
@@ -55,7 +55,7 @@ impl Topics for Call {
     }
 
     fn key_placement(&self, topic: &str) -> Result<KeyPlacement, Error> {
-        wait_for(scan::key_placement(self, topic))
+        wait_for(keys::placement(self, topic))
     }
 
     fn processing_log(&self) -> &str {
