@@ -46,6 +46,7 @@ pub use net::{Incoming, Listener, Stream};
 pub use panic_policy::{Panicked, exempt, install_panic_policy};
 pub use random::Random;
 pub use real::disk::{RealDisk, RealFile, read_file};
+pub use real::pipe::{PipeState, pipe_state};
 pub use real::process::{
     end_with_parent, leave_terminal, process_exists, read_variable, terminate, user_id,
 };

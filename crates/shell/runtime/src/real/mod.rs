@@ -6,6 +6,7 @@ pub(crate) mod disk;
 pub(crate) mod executor;
 pub(crate) mod io_pool;
 pub(crate) mod net;
+pub(crate) mod pipe;
 pub(crate) mod process;
 pub(crate) mod signal;
 pub(crate) mod terminal;
