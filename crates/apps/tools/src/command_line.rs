@@ -2,6 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use std::io::IsTerminal as _;
+
+use crate::argparse::{TOO_FAR, distance};
 use crate::console::{Console, Stop, Thrown};
 use crate::jopt::{OptionSet, Row, flag, help};
 
@@ -18,6 +21,17 @@ pub const DISPLAY_VERSION: Row = flag(&["version"], "Display Kafka version.").fo
 /// Prints a usage error and the help page to standard error.
 pub fn usage(console: &mut Console, rows: &[Row], message: &str) -> Stop {
     console.error_text(format!("{message}\n{}", help(rows)));
+
+    // The help has pushed the message off the screen. A pipe gets only what Kafka's tool prints.
+    if let Some(typed) = message.strip_suffix(" is not a recognized option")
+        && std::io::stderr().is_terminal()
+    {
+        let names = rows.iter().flat_map(|row| row.names);
+        let nearest = names.map(|name| (distance(typed, name), name)).min();
+        let advice =
+            nearest.filter(|it| it.0 < TOO_FAR).map(|it| format!(" Did you mean --{}?", it.1));
+        console.error_line(format!("\n{message}.{}", advice.unwrap_or_default()));
+    }
     Stop::Exit(1)
 }
 

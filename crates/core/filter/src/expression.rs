@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use cel::common::ast::{EntryExpr, Expr, LiteralValue, SourceInfo};
 use cel::extractors::This;
-use cel::objects::Map;
+use cel::objects::{Key, Map};
 use cel::{Context, Env, IdedExpr, ParseErrors, Value};
 use regex::bytes::{Regex, RegexBuilder};
 
@@ -28,6 +28,7 @@ const FUNCTIONS: [&str; 11] = [
     "bytes",
     "type",
 ];
+const COMPARISONS: [&str; 6] = ["_==_", "_!=_", "_<_", "_<=_", "_>_", "_>=_"];
 const TYPE_NAMES: [&str; 10] =
     ["bool", "int", "uint", "double", "string", "bytes", "list", "map", "null_type", "type"];
 /// The maximum nesting depth of an expression, because parsing and evaluation are recursive.
@@ -40,6 +41,8 @@ pub struct Expression {
     tree: IdedExpr,
     variables: BTreeSet<String>,
     functions: Context<'static, 'static>,
+    /// The paths, such as `value.total`, that are compared with a number.
+    numeric_paths: Vec<Vec<String>>,
 }
 
 impl Expression {
@@ -54,9 +57,10 @@ impl Expression {
             variables: BTreeSet::new(),
             patterns: BTreeMap::new(),
             locals: Vec::new(),
+            numeric_paths: Vec::new(),
         };
         check.visit(&tree, 0)?;
-        let Check { variables, patterns, .. } = check;
+        let Check { variables, patterns, numeric_paths, .. } = check;
         if !cost::is_within_limit(&tree, Shape::TYPICAL) {
             return Err(error_in_whole(
                 text,
@@ -68,11 +72,23 @@ impl Expression {
             patterns.get(&*pattern).is_some_and(|pattern| pattern.is_match(text.as_bytes()))
         };
         functions.add_function("matches", matches).expect("cel is built without its own `matches`");
-        Ok(Self { tree, variables, functions })
+        Ok(Self { tree, variables, functions, numeric_paths })
     }
 
     pub(crate) fn reads(&self, variable: &str) -> bool {
         self.variables.contains(variable)
+    }
+
+    pub(crate) fn text_compared_with_number(&self, record: &Record<'_>) -> Option<String> {
+        let member = |value, name: &String| match value {
+            Value::Map(it) => it.map.get(&Key::from(name.clone())).cloned(),
+            _ => None,
+        };
+        let is_numeric_text = |path: &&Vec<String>| {
+            let found = path[1..].iter().try_fold(variable(&path[0], record), member);
+            matches!(found, Some(Value::String(text)) if text.parse().is_ok_and(f64::is_finite))
+        };
+        self.numeric_paths.iter().find(is_numeric_text).map(|path| path.join("."))
     }
 
     pub(crate) fn matches(&self, record: &Record<'_>) -> Result<bool, TooCostly> {
@@ -174,6 +190,7 @@ struct Check<'a> {
     /// The variables that enclosing CEL macros, such as `exists`, have bound at this point of the
     /// expression.
     locals: Vec<&'a str>,
+    numeric_paths: Vec<Vec<String>>,
 }
 
 impl<'a> Check<'a> {
@@ -209,6 +226,9 @@ impl<'a> Check<'a> {
                 }
                 if name == "matches" {
                     self.compile_pattern(call.args.last().unwrap_or(node))?;
+                }
+                if COMPARISONS.contains(&name) && call.args.iter().any(is_number) {
+                    self.numeric_paths.extend(call.args.iter().filter_map(path_of));
                 }
                 children.extend(call.target.as_deref().into_iter().chain(&call.args));
             }
@@ -259,6 +279,21 @@ impl<'a> Check<'a> {
             self.source.source.char_indices().take_while(|(at, _)| *at < bytes).count()
         };
         FilterError { message, span: characters(first as usize)..characters(last as usize + 1) }
+    }
+}
+
+fn is_number(node: &IdedExpr) -> bool {
+    matches!(node.expr, Expr::Literal(LiteralValue::Int(_) | LiteralValue::Double(_)))
+}
+
+/// The names in a path such as `value.order.total`; `None` for any other expression.
+fn path_of(node: &IdedExpr) -> Option<Vec<String>> {
+    match &node.expr {
+        Expr::Ident(name) if VARIABLES.contains(&name.as_str()) => Some(vec![name.clone()]),
+        Expr::Select(select) => {
+            Some([path_of(&select.operand)?, vec![select.field.clone()]].concat())
+        }
+        _ => None,
     }
 }
 

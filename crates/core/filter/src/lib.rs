@@ -142,6 +142,14 @@ impl Filter {
         }
     }
 
+    /// A warning if the filter compares a number with digits that are a string in this record. In
+    /// CEL these are never equal, and have no order.
+    pub fn type_warning(&self, record: &Record<'_>) -> Option<String> {
+        let Self::Expression(expression) = self else { return None };
+        let path = expression.text_compared_with_number(record)?;
+        Some(format!("{path} is text, but is compared with a number. Write double({path})."))
+    }
+
     pub fn matches(&self, record: &Record<'_>) -> Result<bool, TooCostly> {
         match self {
             Self::All => Ok(true),

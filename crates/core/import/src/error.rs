@@ -25,6 +25,12 @@ pub enum ErrorKind {
     UnclosedQuote,
     InvalidJson(String),
     InvalidExport(String),
+    InvalidKcat(String),
+    NotAnArray,
+    /// The cell is one number with a decimal point, and another with a decimal comma.
+    AmbiguousNumber(String),
+    /// The first row seems to be a title, and not the header row.
+    Title,
     /// An exported key or value has only decoded JSON and no raw bytes, so a schema is needed to
     /// encode it.
     SchemaNeeded,
@@ -95,6 +101,21 @@ impl fmt::Display for ErrorKind {
             Self::UnclosedQuote => f.write_str("a quote is not closed"),
             Self::InvalidJson(problem) => write!(f, "this is not JSON: {problem}"),
             Self::InvalidExport(problem) => write!(f, "this is not an exported record: {problem}"),
+            Self::InvalidKcat(problem) => {
+                write!(f, "this is not a record as `kcat -J` prints it without -s: {problem}")
+            }
+            Self::NotAnArray => {
+                f.write_str("this JSON value is not an array; choose the format json")
+            }
+            Self::AmbiguousNumber(cell) => write!(
+                f,
+                "{cell} is one number with a decimal point and another with a decimal comma; set \
+                 the decimal separator"
+            ),
+            Self::Title => f.write_str(
+                "the row has more cells than the first row has names; delete any title or comment \
+                 above the header row",
+            ),
             Self::SchemaNeeded => f.write_str(
                 "the export has a decoded key or value without its bytes; select its schema",
             ),
@@ -214,8 +235,8 @@ pub enum Warning {
     )]
     BackslashInCsv,
     #[error(
-        "begins a JSON array, which becomes one record. Select a schema to get a record for each \
-         element."
+        "begins a JSON array, which becomes one record. --input-format json-array writes a \
+         record for each element."
     )]
     ArrayAsRecord,
     #[error(
@@ -253,6 +274,10 @@ pub enum Warning {
     UnusedSkippedColumns,
     #[error("is an exported record, which keeps its key. The key field has no effect.")]
     UnusedKeyField,
+    #[error(
+        "is not a row of a table, so the null text has no effect. --null-marker writes tombstones."
+    )]
+    UnusedNullText,
 }
 
 #[derive(Default)]

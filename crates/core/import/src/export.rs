@@ -4,6 +4,8 @@
 //! raw bytes cannot be derived from that field, a second field has them in Base64, and a third has
 //! a checksum of both. A fourth has the label of the schema. Only `consume` includes the topic.
 
+use std::collections::BTreeMap;
+
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_schema::{Frame, KEY_ID_HEADER, RecordError, SchemaId, SchemaType, VALUE_ID_HEADER};
 use serde::{Deserialize, Deserializer};
@@ -45,6 +47,7 @@ struct Line<'a> {
     schemas: Vec<SchemaDefinition>,
     #[serde(borrow)]
     headers: Vec<Header<'a>>,
+    settings: Option<BTreeMap<String, String>>,
     transaction: Option<String>,
     #[serde(default)]
     truncated: bool,
@@ -73,6 +76,15 @@ pub fn may_be_long(bytes: &[u8]) -> bool {
     bytes.len() == size_of::<i64>() && bytes[0] == 0
 }
 
+fn parse(text: &str) -> Result<Line<'_>, ErrorKind> {
+    serde_json::from_str(text).map_err(|error| {
+        ErrorKind::InvalidExport(match crate::kcat::record(0, text.as_bytes()) {
+            Ok(_) => "kcat wrote it; use --input-format kcat".to_owned(),
+            Err(_) => json_problem(&error),
+        })
+    })
+}
+
 /// Whether the text begins with an exported record.
 pub fn is_export(text: &str) -> bool {
     let first = serde_json::Deserializer::from_str(text).into_iter::<Line<'_>>().next();
@@ -90,6 +102,7 @@ pub(crate) struct Export {
     held: Vec<(i64, Record)>,
     held_bytes: usize,
     pub schemas: Schemas,
+    pub settings: Option<BTreeMap<String, String>>,
 }
 
 impl Export {
@@ -101,9 +114,9 @@ impl Export {
         options: &Options,
         warnings: &mut Warnings,
     ) -> Result<Option<Record>, ErrorKind> {
-        let line: Line<'_> = serde_json::from_str(text)
-            .map_err(|error| ErrorKind::InvalidExport(json_problem(&error)))?;
+        let line = parse(text)?;
         line.schemas.into_iter().try_for_each(|definition| self.schemas.add(definition))?;
+        self.settings = self.settings.take().or(line.settings);
 
         if line.truncated {
             warnings.add(number, Warning::Truncated);

@@ -1,6 +1,6 @@
 //! Detects the input format and converts the input to records, line by line.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use headwater_schema::{AvroStyle, DecimalForms, JsonOptions};
 use serde::de::IgnoredAny;
@@ -10,7 +10,10 @@ use crate::escaped::EscapedRows;
 use crate::export::{Export, is_export};
 use crate::table::{Row, Table, TableCell, is_blank_row};
 use crate::text::Lines;
-use crate::{Error, ErrorKind, Format, KeySource, Options, Record, Schemas, Warning, csv, json};
+use crate::{
+    ColumnTypes, Error, ErrorKind, Format, KeySource, Options, Record, Schemas, Warning, csv, json,
+    kcat,
+};
 
 /// A unit of input, such as a line or CSV row, that becomes at most one record. It is encoded
 /// lazily, because the record can be much larger than the input.
@@ -63,9 +66,13 @@ impl Importer {
             options.format = Some(Format::Lines);
         }
         Self {
+            lines: if options.format == Some(Format::Kcat) {
+                Lines::of_bytes()
+            } else {
+                Lines::new()
+            },
             options,
             is_array: false,
-            lines: Lines::new(),
             values: json::Values::default(),
             delimiters: headwater_csv::DELIMITERS,
             rows: None,
@@ -143,6 +150,16 @@ impl Importer {
         &self.export.schemas
     }
 
+    /// The settings of the exported topic, if the lines so far have had them.
+    pub fn topic_settings(&self) -> Option<&BTreeMap<String, String>> {
+        self.export.settings.as_ref()
+    }
+
+    /// The result of [`crate::CellTypes::Infer`], once all input has been read.
+    pub fn column_types(&self) -> Result<ColumnTypes, Error> {
+        self.table.as_ref().map_or_else(|| Ok(ColumnTypes::default()), Table::column_types)
+    }
+
     /// Returns the warnings collected since the last call, with their line numbers.
     pub fn take_warnings(&mut self) -> &[(u64, Warning)] {
         self.warnings.take()
@@ -194,7 +211,15 @@ impl Importer {
         }
 
         match self.options.format {
-            Some(Format::Json | Format::AvroJson | Format::Export) => {
+            Some(Format::JsonArray) => {
+                for (number, array) in self.values.push(number, line)? {
+                    let elements = json::elements(number, &array);
+                    for (number, text) in elements.ok_or(ErrorKind::NotAnArray.at(number))? {
+                        self.items.push_back((number, Item::Text(json::compact(&text))));
+                    }
+                }
+            }
+            Some(Format::Json | Format::AvroJson | Format::Export | Format::Kcat) => {
                 for (number, value) in self.values.push(number, line)? {
                     let values = self
                         .records_in_array(number, &value)
@@ -242,7 +267,9 @@ impl Importer {
             self.options.value_schema.as_ref().is_some_and(|it| !it.codec.field_names().is_empty())
         };
         let is_list = value.starts_with('[')
-            && (self.is_array || self.options.format == Some(Format::Export) || expects_object());
+            && (self.is_array
+                || matches!(self.options.format, Some(Format::Export | Format::Kcat))
+                || expects_object());
         is_list.then(|| json::elements(line, value)).flatten()
     }
 
@@ -259,13 +286,10 @@ impl Importer {
             (Item::Text(text), _) if options.format == Some(Format::Export) => {
                 self.export.record(line, &text, options, warnings)
             }
+            (Item::Text(text), _) if options.format == Some(Format::Kcat) => {
+                kcat::record(line, &self.lines.bytes_of(&text)).map(Some)
+            }
             (Item::Text(text), _) => {
-                // `sqlite3 -json` writes a table so.
-                if options.value_schema.is_none() && text.starts_with("[{") && text.contains("\n{")
-                {
-                    warnings.add(line, Warning::ArrayAsRecord);
-                }
-
                 let record = self.record_of_text(line, &text)?;
                 self.check_decimals(line).map(|()| Some(record))
             }
@@ -273,13 +297,19 @@ impl Importer {
             (Item::Row { cells, .. }, table)
                 if options.format == Some(Format::Csv) && is_blank_row(&cells) =>
             {
-                if table.is_some() {
+                if table.is_some() && !options.infers_types() {
                     warnings.add(line, Warning::BlankRow);
                 }
                 Ok(None)
             }
             (Item::Row { cells, .. }, Some(table)) => {
-                table.record(line, cells, options, warnings).map(Some)
+                if options.infers_types() && table.is_header(&cells) {
+                    Ok(None)
+                } else if table.is_inferring() {
+                    table.observe(line, &cells, options).map(|()| None)
+                } else {
+                    table.record(line, cells, options, warnings).map(Some)
+                }
             }
             (Item::Row { cells, delimiter }, None) => {
                 self.table = Some(Table::new(line, &cells, delimiter, options, warnings)?);
@@ -294,7 +324,19 @@ impl Importer {
             self.warnings.add(line, Warning::UnusedSkippedColumns);
         }
 
-        let reads_export = self.options.format == Some(Format::Export);
+        if self.options.null_text.is_some() {
+            self.warnings.add(line, Warning::UnusedNullText);
+        }
+
+        let lists_objects =
+            text.strip_prefix('[').is_some_and(|it| it.trim_start().starts_with('{'));
+        let is_plain_json =
+            self.options.format == Some(Format::Json) && self.options.value_schema.is_none();
+        if lists_objects && is_plain_json && !self.is_array {
+            self.warnings.add(line, Warning::ArrayAsRecord);
+        }
+
+        let reads_export = matches!(self.options.format, Some(Format::Export | Format::Kcat));
         if reads_export && self.options.key_field().is_some() {
             self.warnings.add(line, Warning::UnusedKeyField);
         }
@@ -311,8 +353,10 @@ impl Importer {
                 && options.key_schema.as_ref().is_some_and(|it| it.encode("null").is_err())
         };
 
+        let is_null = |text: &str| options.null_marker.as_deref() == Some(text);
         let (key, value) = match &options.key {
             Some(KeySource::Separator(separator)) => match text.split_once(separator.as_str()) {
+                Some((key, value)) if is_null(key) => (None, value),
                 Some(("null", value)) if null_is_no_key() => (None, value),
                 Some((key, value)) => {
                     if matches!(key, "" | "null") {
@@ -336,7 +380,7 @@ impl Importer {
             None => (None, text),
         };
 
-        let value = Some(options.encode_value(value, decimals)?);
+        let value = (!is_null(value)).then(|| options.encode_value(value, decimals)).transpose()?;
         Ok(Record { line, key, value, ..Record::default() })
     }
 

@@ -89,6 +89,18 @@ pub(crate) fn elements(line: u64, text: &str) -> Option<Numbered> {
     Some(numbered(line, text, &serde_json::from_str::<Vec<&RawValue>>(text).ok()?))
 }
 
+/// Valid JSON without the white space between its tokens. Numbers and members stay as they are.
+#[must_use]
+pub fn compact(json: &str) -> String {
+    let (mut is_in_string, mut is_escaped) = (false, false);
+    let is_kept = |it: &char| {
+        is_in_string ^= *it == '"' && !is_escaped;
+        is_escaped = *it == '\\' && !is_escaped;
+        is_in_string || !it.is_ascii_whitespace()
+    };
+    json.chars().filter(is_kept).collect()
+}
+
 /// Converts a JSON value to text: a string is unquoted, and other values keep their JSON form.
 /// Returns `None` for null.
 pub(crate) fn text_of(json: &RawValue) -> Option<String> {

@@ -3,12 +3,16 @@
 
 use headwater_schema::{DecimalForms, DecimalSeparator, RecordCodec, RecordError, SchemaId};
 
-use crate::ErrorKind;
+use crate::{CellTypes, ErrorKind};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
     /// A JSON Lines download of the console, or the output of `consume --format json`.
     Export,
+    /// The output of `kcat -J`.
+    Kcat,
+    /// JSON arrays, each element of which is a value.
+    JsonArray,
     /// JSON values one after the other, or an array of them.
     Json,
     /// Like `Json`, in Avro's JSON encoding, as `kafka-avro-console-consumer` prints it.
@@ -55,9 +59,21 @@ pub struct Options {
     /// The text of an unquoted cell that stands for null.
     pub null_text: Option<String>,
     pub hex_cells: HexCells,
+    pub cell_types: CellTypes,
+    /// The text of a key or value that stands for null, in lines and in JSON.
+    pub null_marker: Option<String>,
 }
 
 impl Options {
+    /// Encodes a key that does not come from the input.
+    pub fn key_of(&self, text: &str) -> Result<Vec<u8>, ErrorKind> {
+        self.encode_key(text, &mut DecimalForms::default())
+    }
+
+    pub(crate) fn infers_types(&self) -> bool {
+        !matches!(self.cell_types, CellTypes::Strings)
+    }
+
     pub(crate) fn key_field(&self) -> Option<&str> {
         if let Some(KeySource::Field(name)) = &self.key { Some(name) } else { None }
     }

@@ -8,7 +8,8 @@ use headwater_schema::{DecimalSeparator, RowCell, RowEncoder};
 use serde_json::Value;
 
 use crate::error::Warnings;
-use crate::{ErrorKind, Format, HexCells, Options, Record, Warning};
+use crate::inference::{self, ColumnEvidence};
+use crate::{CellTypes, ColumnTypes, Error, ErrorKind, Format, HexCells, Options, Record, Warning};
 
 const DOWNLOAD_HEADER: [&str; 6] = ["partition", "offset", "timestamp", "key", "value", "headers"];
 const ESCAPES: [&str; 3] = ["\\t", "\\n", "\\\\"];
@@ -50,6 +51,8 @@ pub(crate) struct Table {
     /// The cells of the header row.
     header: Vec<String>,
     seen: SeenCells,
+    /// One entry for each column while types are being inferred, and otherwise none.
+    evidence: Vec<ColumnEvidence>,
 }
 
 /// The kinds of cells so far that together show that MySQL wrote a CSV file.
@@ -88,6 +91,14 @@ impl Table {
         let key_column = options.key_field().map(find).transpose()?;
         let skipped =
             options.skipped_columns.iter().map(|name| find(name)).collect::<Result<Vec<_>, _>>()?;
+
+        let mut evidence = Vec::new();
+        if let CellTypes::Infer { text_columns } = &options.cell_types {
+            evidence.resize(names.len(), ColumnEvidence::default());
+            for name in text_columns.iter().chain(&options.skipped_columns) {
+                evidence[find(name)?].is_text = true;
+            }
+        }
         skipped.iter().for_each(|column| names[*column].clear());
 
         if names == DOWNLOAD_HEADER {
@@ -120,6 +131,7 @@ impl Table {
             may_have_escapes: delimiter == '\t' && !is_escaped,
             header: header.iter().map(|it| it.text.clone()).collect(),
             seen: SeenCells::default(),
+            evidence,
         };
 
         let Some(schema) = &options.value_schema else {
@@ -146,6 +158,54 @@ impl Table {
         repeated.map_or(Ok(()), |name| Err(ErrorKind::DuplicateColumn(name.clone())))
     }
 
+    pub fn is_header(&self, cells: &[TableCell]) -> bool {
+        // Each of several concatenated files may begin with a byte order mark.
+        cells.iter().map(|it| it.text.trim_start_matches('\u{feff}')).eq(&self.header)
+    }
+
+    pub fn is_inferring(&self) -> bool {
+        !self.evidence.is_empty()
+    }
+
+    /// Adds a row to the evidence for [`Self::column_types`].
+    pub fn observe(
+        &mut self,
+        line: u64,
+        cells: &[TableCell],
+        options: &Options,
+    ) -> Result<(), ErrorKind> {
+        let is_bare = |it: &TableCell| it.notation == Notation::Bare && !it.text.is_empty();
+
+        // A title has no delimiter, so the one of the rows below it has not been detected.
+        let has_several_cells = match cells {
+            [only] => is_bare(only) && only.text.contains([';', '\t', '|']),
+            _ => !is_blank_row(&cells[1..]),
+        };
+        if has_several_cells && self.header[1..].iter().all(|it| it.trim().is_empty()) {
+            return Err(ErrorKind::Title);
+        }
+        if cells.len() != self.names.len() {
+            return Err(ErrorKind::RowWidth { cells: cells.len(), columns: self.names.len() });
+        }
+
+        // Quotes mark text, unless the cell needs them or the file has them around every cell.
+        let row = self.read(cells, options);
+        let has_bare_text =
+            cells.iter().zip(&row).any(|(cell, read)| is_bare(cell) && has_text(*read));
+        let quotes_mark_text = has_bare_text && options.format == Some(Format::Csv);
+        for ((evidence, cell), read) in self.evidence.iter_mut().zip(cells).zip(row) {
+            if let RowCell::Text(text) = read {
+                let is_quoted = cell.notation == Notation::Quoted && !text.contains([',', ' ']);
+                evidence.add(line, text, is_quoted && quotes_mark_text);
+            }
+        }
+        Ok(())
+    }
+
+    pub fn column_types(&self) -> Result<ColumnTypes, Error> {
+        inference::conclude(&self.names, &self.evidence, self.separator)
+    }
+
     pub fn record(
         &mut self,
         line: u64,
@@ -162,9 +222,7 @@ impl Table {
             cells.resize(self.names.len(), TableCell::default());
         }
 
-        // Each of several concatenated files may begin with a byte order mark.
-        let texts = cells.iter().map(|it| it.text.trim_start_matches('\u{feff}'));
-        if texts.eq(&self.header) {
+        if self.is_header(&cells) {
             warnings.add(line, Warning::RepeatedHeader);
         }
 
@@ -207,7 +265,7 @@ impl Table {
             return Ok(Record {
                 line,
                 key,
-                value: Some(self.object(&row).into_bytes()),
+                value: Some(self.object(&row, &options.cell_types).into_bytes()),
                 ..Record::default()
             });
         };
@@ -235,7 +293,8 @@ impl Table {
         options: &Options,
         warnings: &mut Warnings,
     ) {
-        let keeps_empty_cells = self.encoder.is_none() && options.null_text.is_none();
+        let keeps_empty_cells =
+            self.encoder.is_none() && options.null_text.is_none() && !options.infers_types();
 
         for (_, cell) in self.names.iter().zip(cells).filter(|(name, _)| !name.is_empty()) {
             if keeps_empty_cells && cell.notation == Notation::Bare && cell.text.is_empty() {
@@ -329,7 +388,10 @@ impl Table {
         row: &[RowCell<'_>],
         options: &Options,
     ) -> Vec<Warning> {
-        let is_text = |column| self.encoder.as_ref().is_none_or(|it| it.1.is_text_column(column));
+        let is_text = |column| match &options.cell_types {
+            CellTypes::Inferred(types) => types.is_text(column),
+            _ => self.encoder.as_ref().is_none_or(|it| it.1.is_text_column(column)),
+        };
 
         let is_base64 = |column, text: &str| {
             self.encoder.as_ref().is_some_and(|it| it.1.is_base64_column(column))
@@ -365,17 +427,18 @@ impl Table {
         Ok(key)
     }
 
-    fn object(&self, row: &[RowCell<'_>]) -> String {
-        let member = |(name, cell): (&String, &RowCell<'_>)| {
-            let value = match *cell {
-                RowCell::Null => Value::Null,
-                RowCell::Empty => Value::from(""),
-                RowCell::Text(text) => Value::from(text),
+    fn object(&self, row: &[RowCell<'_>], types: &CellTypes) -> String {
+        let member = |(column, (name, cell)): (usize, (&String, &RowCell<'_>))| {
+            let value = match (*cell, types) {
+                (RowCell::Null, _) | (RowCell::Empty, CellTypes::Inferred(_)) => "null".to_owned(),
+                (RowCell::Empty, _) => Value::from("").to_string(),
+                (RowCell::Text(text), CellTypes::Inferred(types)) => types.json(column, text),
+                (RowCell::Text(text), _) => Value::from(text).to_string(),
             };
             (!name.is_empty() || has_text(*cell))
                 .then(|| format!("{}:{value}", Value::from(name.as_str())))
         };
-        let members: Vec<_> = self.names.iter().zip(row).filter_map(member).collect();
+        let members: Vec<_> = self.names.iter().zip(row).enumerate().filter_map(member).collect();
         format!("{{{}}}", members.join(","))
     }
 }

@@ -1,7 +1,9 @@
 //! Decodes UTF-8 input, or UTF-16 with a byte order mark, and splits it into lines. Lines end with
 //! LF or CRLF, or with a lone CR if the first line does.
 
-use encoding_rs::{Decoder, DecoderResult, UTF_8};
+use std::borrow::Cow;
+
+use encoding_rs::{Decoder, DecoderResult, UTF_8, X_USER_DEFINED};
 
 use crate::{Error, ErrorKind, MAX_ITEM_BYTES};
 
@@ -38,6 +40,16 @@ impl Lines {
             ends_with_cr: None,
             count: 0,
         }
+    }
+
+    /// Lines of any bytes. Without a byte order mark, each byte becomes one character.
+    pub fn of_bytes() -> Self {
+        Self { decoder: X_USER_DEFINED.new_decoder(), ..Self::new() }
+    }
+
+    /// The bytes from which a part of the text was decoded; for UTF-16 input, its UTF-8.
+    pub fn bytes_of<'a>(&self, text: &'a str) -> Cow<'a, [u8]> {
+        self.decoder.encoding().encode(text).0
     }
 
     pub fn push(&mut self, bytes: &[u8], is_last: bool) {

@@ -51,12 +51,21 @@ pub enum Notice {
     NewSubject(String),
     /// The subject existed without an exported schema, which may be older than its other versions.
     NewLatestVersion(String),
+    /// The registry has the schema under another subject, and refuses it under the topic's.
+    NotShared { subject: String, id: SchemaId },
     /// There is no registry, or it does not show the schemas to this user.
     Unchecked,
     /// A key or value has eight bytes, and the topic's subject has no schema for it.
     MayBeLong { line: u64 },
     /// The export lacks the schema, and the id is of a JSON Schema outside the topic's subject.
     UnconfirmedId(SchemaId),
+}
+
+impl Notice {
+    /// Whether the user may have to act.
+    pub fn is_warning(&self) -> bool {
+        !matches!(self, Self::NewSubject(_))
+    }
 }
 
 impl fmt::Display for Notice {
@@ -69,6 +78,12 @@ impl fmt::Display for Notice {
                 f,
                 "The import registers an exported schema under {subject}, where it becomes the \
                  latest version."
+            ),
+            Self::NotShared { subject, id } => write!(
+                f,
+                "The registry does not accept the schema with id {id} under {subject}, so the \
+                 records depend on the original's subject. `headwater topics copy` copies all \
+                 versions."
             ),
             Self::MayBeLong { line } => write!(
                 f,

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_import::{SchemaDefinition, Schemas};
-use headwater_serdes::{Reference, Registration, RegistryClient, SchemaText, SchemaType};
+use headwater_serdes::{Reference, Registration, RegistryClient, SchemaId, SchemaText, SchemaType};
 
 use crate::subject::split_context;
 use crate::{ErrorKind, MAX_REFERENCE_DEPTH, Notice};
@@ -53,6 +53,40 @@ impl Registrar {
         let subject = self.existing_subject(name).await?.unwrap_or_else(|| name.to_owned());
         let placed = self.place(&subject, definition, schemas, 0).await?;
         Ok(placed.map(|(registration, _)| registration))
+    }
+
+    /// Gives a copy within one registry its own subject, so that the schema outlives the subject
+    /// of the original. The records keep their id, and are readable even if this fails.
+    pub async fn share(
+        &mut self,
+        name: &str,
+        id: SchemaId,
+        definition: &SchemaDefinition,
+        schemas: &Schemas,
+    ) {
+        let earlier_notices = self.notices.len();
+        let outcome = async {
+            let is_new = self.notices.contains(&Notice::NewSubject(name.to_owned()));
+            if !is_new && self.existing_subject(name).await?.is_some() {
+                return Ok(None);
+            }
+
+            // In another context, the same schema would get another id.
+            let owners = match id {
+                SchemaId::Id(id) => self.registry.usages(name, id).await?,
+                SchemaId::Guid(_) => Vec::new(),
+            };
+            let context = owners.first().map_or("", |(owner, _)| split_context(owner).0);
+            self.place(&format!("{context}{name}"), definition, schemas, 0).await
+        };
+
+        if let Err(error) = outcome.await {
+            self.notices.truncate(earlier_notices);
+            // A user who may only write could do nothing about it.
+            if !error.is_denied() {
+                self.notices.push(Notice::NotShared { subject: name.to_owned(), id });
+            }
+        }
     }
 
     async fn place(

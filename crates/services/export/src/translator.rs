@@ -215,11 +215,12 @@ impl Target {
         definition: &SchemaDefinition,
         schemas: &Schemas,
     ) -> Result<Replacement, ErrorKind> {
+        let subject = subject::for_topic(&definition.subject, content.topic, content.part);
         if matches!(meaning, Meaning::Schema(it) if has_definition(it, definition, schemas)) {
+            Box::pin(self.registrar.share(&subject, content.frame.id, definition, schemas)).await;
             return Ok(None);
         }
 
-        let subject = subject::for_topic(&definition.subject, content.topic, content.part);
         Box::pin(self.registrar.register(&subject, definition, schemas)).await
     }
 

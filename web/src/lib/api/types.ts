@@ -448,8 +448,8 @@ rate: number, sparkline: Array<number | null>, };
 
 export type NewRecord = {
 /**
- * The partition to produce to. If absent, it is chosen from the key's murmur2 hash, or
- * arbitrarily for a null key.
+ * The partition to produce to. If absent, the key chooses it as for the topic's producers, and
+ * a tombstone goes to every partition that has its key.
  */
 partition?: number, key: Input, value: Input, headers?: Array<NewHeader>, };
 
@@ -476,7 +476,7 @@ subject?: string,
  */
 original?: string, };
 
-export type Produced = { partition: number, offset: Int64, };
+export type Produced = { partition: number, offset: Int64, warning?: string, };
 
 export type RecordCheck = {
 /**
@@ -513,6 +513,10 @@ file_name?: string,
  * The text of an unquoted cell that means null.
  */
 null_text?: string,
+/**
+ * For a table without a schema: whether numbers and booleans are written as such.
+ */
+infer_types?: boolean,
 /**
  * When importing exported records: whether they keep their schema ids, whatever those mean in
  * this cluster's registry.
@@ -757,7 +761,7 @@ cursor: string, scanned: number, scanned_bytes: number, matched: number,
  * The number of records that could not be decoded, or for which the filter expression exceeded
  * its evaluation cost limit.
  */
-undecodable: number,
+undecodable: number, filter_warning?: string,
 /**
  * The timestamp of the last record that was scanned.
  */

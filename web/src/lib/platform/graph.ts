@@ -68,11 +68,12 @@ export function buildGraph(platform: Platform, groups: GroupSummary[], rates: Ra
 
   for (const { subject, state, inputs, outputs, group } of platform.jobs) {
     const isQuery = subject.kind === 'query'
+    const queryRole = /-\d+-CMV_/.test(group ?? '') ? 'View' : 'Query'
     const id = add({
       subject,
       state,
       tone: TONES[state],
-      role: isQuery ? 'Query' : group === null ? 'Source' : 'Sink',
+      role: isQuery ? queryRole : group === null ? 'Source' : 'Sink',
       address: (isQuery ? queryAddress : connectorAddress)(subject.name),
       figures: figures(groupRates.get(group), lags.get(group)),
     })

@@ -18,6 +18,6 @@ pub mod waiting;
 
 pub use grow::after_join;
 pub use headwater_health::{Member, View};
-pub use replicas::replicate;
+pub use replicas::{Surplus, replicate};
 pub use session::{CLAIM_PREFIX, Session};
 pub use voters::VOTERS;

@@ -6,12 +6,12 @@ use std::time::Duration;
 use headwater_client::admin::{ElectionType, TransactionFilter};
 use headwater_client::{ErrorCode, TopicPartition};
 use headwater_operations::loss::check_copyable;
-use headwater_operations::placement::plan;
+use headwater_operations::placement::{Move, plan};
 
 use super::session::Session;
 use crate::failure::Failure;
-use headwater_health::Placed;
 use headwater_health::words::{nodes, things};
+use headwater_health::{IntegrityReport, Placed, View};
 
 /// The maximum number of partitions in one admin request, because the controller rejects an
 /// operation that generates more than 10,000 metadata records.
@@ -34,15 +34,103 @@ pub async fn replicate(
              {wanted} cannot be reached because only {brokers} broker(s) are registered."
         )));
     }
-    if let Some(unknown) =
-        topics.iter().find(|name| view.partitions.iter().all(|it| it.name.topic != **name))
-    {
-        return Err(Failure(format!(
-            "There is no topic {unknown}. `headwater topics` lists them."
-        )));
-    }
+    require_topics(&view, topics)?;
     let is_meant = |it: &Placed| topics.is_empty() || topics.contains(&it.name.topic);
     reassign(session, None, |it| if is_meant(it) { wanted } else { 0 }).await
+}
+
+fn require_topics(view: &View, topics: &[String]) -> Result<(), Failure> {
+    match topics.iter().find(|name| view.partitions.iter().all(|it| it.name.topic != **name)) {
+        Some(unknown) => {
+            Err(Failure(format!("There is no topic {unknown}. `headwater topics` lists them.")))
+        }
+        None => Ok(()),
+    }
+}
+
+/// The replicas of some topics above a replication factor.
+#[derive(Default)]
+pub struct Surplus {
+    pub replicas: usize,
+    moves: Vec<Move>,
+}
+
+impl Surplus {
+    /// Each partition keeps replicas that are in sync: its preferred leader, and then those in
+    /// other racks and on the brokers that have kept the fewest.
+    pub async fn find(
+        session: &Session,
+        wanted: usize,
+        topics: &[String],
+    ) -> Result<Self, Failure> {
+        let view = session.view().await?;
+        require_topics(&view, topics)?;
+
+        let under_way = session.admin.list_partition_reassignments(None).await?;
+        if let Some((name, _)) = under_way.iter().find(|(it, _)| topics.contains(&it.topic)) {
+            return Err(Failure(format!(
+                "{name} is being reassigned. Try again when that has ended."
+            )));
+        }
+
+        // Only Headwater's brokers report damage.
+        let damaged = IntegrityReport::of(&session.admin, &view.brokers(), &[])
+            .await
+            .unwrap_or_default()
+            .damaged;
+        if let Some(name) = damaged.keys().find(|it| topics.contains(&it.topic)) {
+            return Err(Failure(format!(
+                "{name} has a damaged replica, which needs the others for its repair."
+            )));
+        }
+
+        let rack = |id: &i32| view.members.get(id).and_then(|member| member.rack.as_ref());
+        let mut loads = BTreeMap::<i32, usize>::new();
+        let mut surplus = Self::default();
+        for it in view
+            .partitions
+            .iter()
+            .filter(|it| topics.contains(&it.name.topic) && it.replicas.len() > wanted)
+        {
+            let mut kept = Vec::<i32>::new();
+            while kept.len() < wanted {
+                let free = it
+                    .replicas
+                    .iter()
+                    .filter(|id| it.isr.contains(id) && view.is_up(**id) && !kept.contains(*id));
+                let neighbors = |id| kept.iter().filter(|other| rack(other) == rack(id)).count();
+                let best =
+                    free.min_by_key(|id| (**id != it.replicas[0], neighbors(*id), loads.get(*id)));
+                let id = *best.ok_or_else(|| {
+                    Failure(format!("{} has fewer than {wanted} replicas in sync.", it.name))
+                })?;
+
+                *loads.entry(id).or_default() += usize::from(!kept.is_empty());
+                kept.push(id);
+            }
+
+            surplus.replicas += it.replicas.len() - wanted;
+            surplus.moves.push((it.name.clone(), kept));
+        }
+        Ok(surplus)
+    }
+
+    /// Deletes the replicas, and returns the number of changed partitions.
+    pub async fn remove(self, session: &Session) -> Result<usize, Failure> {
+        let names = BTreeSet::from_iter(self.moves.iter().map(|(name, _)| name.clone()));
+
+        for moves in self.moves.chunks(AT_ONCE) {
+            let moves = moves.iter().map(|(name, kept)| (name.clone(), Some(kept.clone())));
+            for (partition, outcome) in
+                session.admin.alter_partition_reassignments(moves.collect(), true).await?
+            {
+                outcome.map_err(|error| Failure::about(partition, error))?;
+            }
+        }
+
+        wait_for(session, &names).await?;
+        Ok(names.len())
+    }
 }
 
 /// Moves all replicas off a node, and returns their number.

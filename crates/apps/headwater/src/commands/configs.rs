@@ -10,6 +10,7 @@ use serde_json::json;
 
 use super::outcomes;
 use super::tiered::disable;
+use super::time::TIME_UNITS;
 use crate::failure::Failure;
 use crate::remote::admin::about_topic;
 use crate::terminal::OutputFormat;
@@ -17,6 +18,16 @@ use crate::terminal::OutputFormat;
 /// The DescribeConfigs `ConfigSource` codes for a value that is set directly on a topic (1) or on a
 /// group (8).
 const OWN_SOURCES: [i8; 2] = [1, 8];
+const SIZE_UNITS: [(&str, i64); 8] = [
+    ("kB", 1_000),
+    ("MB", 1_000_000),
+    ("GB", 1_000_000_000),
+    ("TB", 1_000_000_000_000),
+    ("KiB", 1 << 10),
+    ("MiB", 1 << 20),
+    ("GiB", 1 << 30),
+    ("TiB", 1 << 40),
+];
 
 #[derive(Debug, clap::Args)]
 pub struct ConfigArguments {
@@ -39,15 +50,21 @@ pub fn assignment(text: &str) -> Result<(String, String), &'static str> {
 /// Converts a value such as `3d` or `1GiB` to the unit in which its setting's name ends. Any other
 /// value is left for the broker to judge.
 fn without_unit(name: &str, value: &str) -> Option<String> {
-    let units: &[(&str, i64)] = match name.rsplit('.').next()? {
-        "ms" => &[("ms", 1), ("s", 1_000), ("m", 60_000), ("h", 3_600_000), ("d", 86_400_000)],
-        "bytes" => &[("KiB", 1 << 10), ("MiB", 1 << 20), ("GiB", 1 << 30), ("TiB", 1 << 40)],
+    let (amount, unit) = value.split_at(value.find(|it: char| !it.is_ascii_digit() && it != '.')?);
+    let (_, factor) = match name.rsplit('.').next()? {
+        // The letter case matters here, because 1M may mean a month.
+        "ms" => TIME_UNITS.into_iter().find(|(known, _)| *known == unit.trim())?,
+        "bytes" => {
+            SIZE_UNITS.into_iter().find(|(known, _)| known.eq_ignore_ascii_case(unit.trim()))?
+        }
         _ => return None,
     };
 
-    let (count, unit) = value.split_at(value.find(|it: char| !it.is_ascii_digit())?);
-    let (_, factor) = units.iter().find(|(known, _)| *known == unit)?;
-    Some(count.parse::<i64>().ok()?.checked_mul(*factor)?.to_string())
+    // Three digits after the point may be thousands.
+    let (whole, fraction) = amount.split_once('.').unwrap_or((amount, ""));
+    let scale = [1, 10, 100].get(fraction.len())?;
+    let scaled = [whole, fraction].concat().parse::<i64>().ok()?.checked_mul(factor)?;
+    (scaled % scale == 0).then(|| (scaled / scale).to_string())
 }
 
 impl ConfigArguments {
@@ -138,6 +155,11 @@ mod tests {
     fn times_and_sizes_may_have_units() {
         for (text, expected) in [
             ("retention.ms=3d", "259200000"),
+            ("retention.ms=2w", "1209600000"),
+            ("retention.ms=1M", "1M"),
+            ("retention.bytes=20MB", "20000000"),
+            ("retention.bytes=1.5 kib", "1536"),
+            ("retention.bytes=1.500MB", "1.500MB"),
             ("retention.ms=-1", "-1"),
             ("retention.ms=5", "5"),
             ("retention.bytes=2GiB", "2147483648"),

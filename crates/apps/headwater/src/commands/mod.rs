@@ -10,6 +10,7 @@ mod connectors;
 mod consume;
 mod demo;
 mod doctor;
+mod examples;
 mod flags;
 mod groups;
 mod help;
@@ -73,7 +74,7 @@ pub struct Cli {
 impl Cli {
     /// The whole command tree.
     fn definition() -> clap::Command {
-        help::with_headings(flags::with_synonyms(Self::command()))
+        help::with_headings(examples::with_examples(flags::with_synonyms(Self::command())))
     }
 
     /// Parses the process's arguments, and exits if they are invalid.
@@ -103,11 +104,13 @@ impl Cli {
     }
 
     /// Parses a command line such as `groups config` or `connectors repair`, whose subcommand lacks
-    /// its argument, with that word as the name of a group or a connector. The same goes for
-    /// `groups help`. Returns `error` for any other command line.
+    /// its argument, with that word as the name of a group, a connector or a topic. The same goes
+    /// for `groups help`. Returns `error` for any other command line.
     fn with_verb_as_name(words: &[OsString], error: clap::Error) -> Result<Self, clap::Error> {
         let lacks_argument = error.kind() == clap::error::ErrorKind::MissingRequiredArgument;
-        let command = words.iter().position(|word| word == "groups" || word == "connectors");
+        let command = words
+            .iter()
+            .position(|word| ["groups", "connectors", "topics"].iter().any(|it| word == it));
 
         for (index, word) in words.iter().enumerate().skip(command.unwrap_or(words.len()) + 1) {
             if !lacks_argument && word != "help" {
@@ -120,6 +123,12 @@ impl Cli {
             match &mut cli.command {
                 Command::Groups(it) if it.command.is_none() => it.usage_error = Some(error),
                 Command::Connectors(it) if it.command.is_none() && lacks_argument => {
+                    it.usage_error = Some(error);
+                }
+                Command::Topics(it)
+                    if it.command.is_none()
+                        && topics::VERBS_AS_NAMES.iter().any(|it| word == it) =>
+                {
                     it.usage_error = Some(error);
                 }
                 _ => continue,
@@ -149,7 +158,7 @@ pub enum Command {
     Storage(storage::StorageArguments),
     /// Grow, balance or shrink a cluster, or check whether a node can stop.
     Cluster(cluster::ClusterArguments),
-    /// List, describe, create, configure, replicate or delete topics.
+    /// List, describe, create, configure, count, copy, purge or delete topics.
     Topics(topics::TopicsArguments),
     /// Write each line of standard input as a record.
     Produce(produce::ProduceArguments),

@@ -2,7 +2,7 @@
 //! keeps all other files.
 
 use std::fs;
-use std::io::{self, BufRead as _, IsTerminal as _, Write as _};
+use std::io::{self, IsTerminal as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -123,12 +123,7 @@ fn confirm_deletion(folder: &Path, runs: bool) -> Result<bool, Failure> {
     }
     let first = if runs { "Stop the node and delete" } else { "Delete" };
     print(&format!("{first} all topics and records in {}? [y/N] ", folder.display()));
-    let mut answer = String::new();
-    io::stdin()
-        .lock()
-        .read_line(&mut answer)
-        .map_err(|error| Failure::about("standard input", error))?;
-    Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
+    crate::terminal::is_confirmed()
 }
 
 fn print(text: &str) {

@@ -4,12 +4,23 @@ use headwater_tools::java::parse_date_time;
 
 use crate::failure::Failure;
 
+pub const TIME_UNITS: [(&str, i64); 7] = [
+    ("ms", 1),
+    ("s", 1_000),
+    ("m", 60_000),
+    ("min", 60_000),
+    ("h", 3_600_000),
+    ("d", 86_400_000),
+    ("w", 604_800_000),
+];
+
 /// Parses the value of a command-line option as a time, in milliseconds since 1970.
 pub fn of_flag(flag: &str, text: Option<&str>, now_ms: i64) -> Result<Option<i64>, Failure> {
     let Some(text) = text else { return Ok(None) };
     let expected = || {
         Failure(format!(
-            "{flag} {text}: expected an age such as 2h, or a time such as 2030-01-31T08:00."
+            "{flag} {text}: expected an age such as 2h, a time such as 2030-01-31T08:00, or \
+             milliseconds since 1970."
         ))
     };
     parse_time(text, now_ms).map(Some).ok_or_else(expected)
@@ -18,7 +29,12 @@ pub fn of_flag(flag: &str, text: Option<&str>, now_ms: i64) -> Result<Option<i64
 /// Parses an age such as `5m`, or an ISO 8601 date with an optional time and zone, into
 /// milliseconds since 1970.
 fn parse_time(text: &str, now_ms: i64) -> Option<i64> {
-    for (unit, ms) in [('s', 1_000), ('m', 60_000), ('h', 3_600_000), ('d', 86_400_000)] {
+    // Other numbers are more likely offsets, dates, seconds or microseconds.
+    if text.len() == 13 && text.bytes().all(|it| it.is_ascii_digit()) {
+        return text.parse().ok();
+    }
+
+    for (unit, ms) in TIME_UNITS {
         if let Some(count) = text.strip_suffix(unit).and_then(|count| count.parse::<u32>().ok()) {
             return Some(now_ms - i64::from(count) * ms);
         }
@@ -44,6 +60,8 @@ mod tests {
             ("1970-01-02 00:01", Some(DAY_MS + 60_000)),
             ("1970-01-02T01:00:00.5+01:00", Some(DAY_MS + 500)),
             ("1970-01-02T00:00:01.002345Z", Some(DAY_MS + 1_002)),
+            ("1700000000123", Some(1_700_000_000_123)),
+            ("1700000000", None),
             ("-2h", None),
             ("yesterday", None),
             ("1970-02-30", None),

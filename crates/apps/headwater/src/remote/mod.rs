@@ -4,9 +4,11 @@ pub mod admin;
 pub mod connect;
 pub mod credentials;
 mod endpoint;
+pub mod open_transactions;
 pub mod platform;
 pub mod registry;
 pub mod servers;
+pub mod topic;
 pub mod watch;
 
 pub use endpoint::{Endpoint, connect, read};

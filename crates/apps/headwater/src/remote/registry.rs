@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use headwater_client::config::Properties;
-use headwater_serdes::RegistryClient;
+use headwater_serdes::{Builder, JsonClient, RegistryClient};
 
 use super::credentials;
 use super::servers::{self, ServerOption};
@@ -37,11 +37,20 @@ impl RegistryOption {
     /// Creates a client for the schema registry of the cluster that `server` selects; `None` if no
     /// registry is known.
     pub fn find(&self, server: &ServerOption) -> Result<Option<RegistryClient>, Failure> {
+        Ok(self.builder(server)?.map(Builder::build).transpose()?)
+    }
+
+    /// Like [`Self::find`], for the routes that the registry's client does not have.
+    pub fn find_api(&self, server: &ServerOption) -> Result<Option<JsonClient>, Failure> {
+        Ok(self.builder(server)?.map(|it| it.build_json("schema registry")).transpose()?)
+    }
+
+    fn builder(&self, server: &ServerOption) -> Result<Option<Builder>, Failure> {
         let file = server.command_config.as_deref();
         let mut properties = file.map(settings::read_client).transpose()?.unwrap_or_default();
         properties.extend(self.registry.clone().map(|url| (URL_SETTING.to_owned(), url)));
         let servers = servers::named(server.server.as_deref(), file)?;
-        find(properties, servers.as_deref())
+        builder(properties, servers.as_deref())
     }
 
     /// Like [`Self::find`], but fails if no registry is known.
@@ -60,9 +69,16 @@ impl RegistryOption {
 /// Otherwise uses the registry of one of this user's running nodes, from the cluster of `servers`
 /// or, if none are given, from the only running cluster.
 pub fn find(
-    mut properties: Properties,
+    properties: Properties,
     servers: Option<&[String]>,
 ) -> Result<Option<RegistryClient>, Failure> {
+    Ok(builder(properties, servers)?.map(Builder::build).transpose()?)
+}
+
+fn builder(
+    mut properties: Properties,
+    servers: Option<&[String]>,
+) -> Result<Option<Builder>, Failure> {
     let running = nodes::all_running().unwrap_or_default();
     let of_own_node = || {
         let node = match servers {
@@ -86,7 +102,7 @@ pub fn find(
     // many record keys happen to start with bytes that look like a schema id.
     let builder =
         RegistryClient::builder(&url).set("max.retries", "1").set("missing.id.cache.ttl.sec", "10");
-    Ok(Some(builder.properties(&properties).build()?))
+    Ok(Some(builder.properties(&properties)))
 }
 
 fn url_of(node: &Running) -> Option<String> {

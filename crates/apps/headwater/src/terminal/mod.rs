@@ -1,5 +1,6 @@
 //! Command output: log lines, and the format of reports.
 
+mod confirmation;
 mod log_json;
 pub mod logging;
 mod reporter;
@@ -9,6 +10,7 @@ use std::io::{self, Write as _};
 use serde_json::Value;
 
 use crate::failure::Failure;
+pub use confirmation::{Confirmation, is_confirmed};
 pub use reporter::Reporter;
 
 /// The format of a report on standard output.

@@ -153,7 +153,7 @@ fn a_fourth_node_gets_its_share_although_the_command_is_killed() {
 }
 
 /// Runs a command on a pseudo-terminal, and types one line.
-fn on_terminal(user: &User, words: &str, typed: &str) -> String {
+pub fn on_terminal(user: &User, words: &str, typed: &str) -> String {
     let terminal = user.folder.path().join("terminal");
     let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/terminal.c");
     let compiler = std::env::var("CC").unwrap_or_else(|_| "cc".to_owned());

@@ -62,6 +62,12 @@ fn a_group_is_reset_in_all_partitions_and_only_with_execute() {
     ]);
     assert_eq!(serde_json::from_str::<Value>(&plan).unwrap(), expected);
     assert_eq!(user.ok("consume t --group g"), "a\nb\n");
+
+    user.refused("groups reset g --to-offset 1 --execute", "t-1 has the offsets 0 to 0");
+    for position in ["--partition 0 --to-offset 1", "--shift-by -1"] {
+        user.ok(&format!("groups reset g {position} --execute"));
+        assert_eq!(user.ok("consume t --group g"), "b\n");
+    }
 }
 
 #[test]

@@ -28,7 +28,7 @@ pub struct Halt<'a> {
 }
 
 /// Names at this edit distance or more are not suggested.
-const TOO_FAR: usize = 7;
+pub(crate) const TOO_FAR: usize = 7;
 
 impl<'a> Halt<'a> {
     pub(super) fn new(chain: &[&'a Parser], reason: Reason, message: impl Into<String>) -> Self {
@@ -121,7 +121,7 @@ impl<'a> Halt<'a> {
 
 /// The weighted edit distance: a substitution costs 2, an insertion 1, a deletion 4 and a
 /// transposition 0.
-fn distance(from: &str, to: &str) -> usize {
+pub(crate) fn distance(from: &str, to: &str) -> usize {
     const OTHER: usize = 2;
     const MORE: usize = 1;
     const LESS: usize = 4;

@@ -20,6 +20,7 @@ mod wrap;
 
 pub use argument::{Argument, Count, Kind, option, positional};
 pub use halt::{Halt, Reason};
+pub(crate) use halt::{TOO_FAR, distance};
 pub use parse::parse;
 pub use parser::{Group, Parser};
 pub use values::{Value, Values};

@@ -6,6 +6,7 @@
 mod cause;
 mod probe;
 
+use std::cell::Cell;
 use std::convert::Infallible;
 use std::io::Write as _;
 use std::time::Duration;
@@ -15,8 +16,8 @@ use headwater_client::config::ClientConfig;
 use headwater_client::messages::metadata_request::{MetadataRequest, MetadataRequestTopic};
 use headwater_client::messages::metadata_response::MetadataResponse;
 use headwater_client::{Admin, ErrorKind, Producer, Target, TopicPartition};
-use headwater_runtime::Runtime;
 use headwater_runtime::sync::{Either, select2};
+use headwater_runtime::{Runtime, Tick};
 
 pub use cause::Cause;
 pub use probe::{Listener, probe};
@@ -29,6 +30,9 @@ const FIRST_INTERVAL: Duration = Duration::from_secs(2);
 const INTERVAL: Duration = Duration::from_secs(1);
 /// The maximum interval between attempts to diagnose a stalled command while no cause is found.
 const MAX_INTERVAL: Duration = Duration::from_secs(8);
+/// The controller replaces a leader that has stopped. One that is unreachable for this long is
+/// running, and so has a wrong address.
+const FAILOVER_TIMEOUT: Duration = Duration::from_secs(25);
 
 /// The topics that an operation depends on.
 #[derive(Clone, Debug)]
@@ -45,6 +49,8 @@ pub struct Watchdog {
     config: ClientConfig,
     topics: Topics,
     producer: Option<Producer>,
+    /// A leader that accepts no connection, with the first and the last time that this was seen.
+    unreachable_leader: Cell<Option<(i32, Tick, Tick)>>,
 }
 
 impl Watchdog {
@@ -56,7 +62,13 @@ impl Watchdog {
             request_timeout_ms: timeout_ms,
             ..config.clone()
         };
-        Self { runtime: runtime.clone(), config, topics, producer: None }
+        Self {
+            runtime: runtime.clone(),
+            config,
+            topics,
+            producer: None,
+            unreachable_leader: Cell::new(None),
+        }
     }
 
     /// Makes the watchdog also report the errors that `producer` retries.
@@ -143,13 +155,44 @@ impl Watchdog {
         let brokers = brokers(&admin.0, &metadata).await;
         let addresses: Vec<String> = brokers.iter().map(|(_, address)| address.clone()).collect();
         let quorum = admin.0.describe_quorum().await;
+        let is_up = probe::each(addresses, |address| probe::accepts(address, TIMEOUT)).await;
         if quorum.is_err_and(|error| error.kind() == ErrorKind::Timeout) {
-            let is_up = probe::each(addresses, |address| probe::accepts(address, TIMEOUT)).await;
             return Some(Cause::without_controller(&brokers, &is_up));
         }
+        if let Some(address) = self.wrong_address(&metadata, &brokers, &is_up) {
+            // The only broker may also have stopped since it responded.
+            return Some(self.listener_fault().await.unwrap_or(Cause::Advertised(address)));
+        }
+
         let refusal = self.producer.as_ref().and_then(Producer::last_refusal);
         Cause::in_topics(&metadata)
             .or(refusal.map(|(partition, error)| Cause::Refused { partition, error }))
+    }
+
+    /// The advertised address of a running broker that this client needs and cannot reach.
+    fn wrong_address(
+        &self,
+        metadata: &MetadataResponse,
+        brokers: &[(i32, String)],
+        is_up: &[bool],
+    ) -> Option<String> {
+        let earlier = self.unreachable_leader.take();
+        if !is_up.contains(&true) {
+            let (_, address) = brokers.first()?;
+            let has_responded = self.config.bootstrap.iter().any(|it| it.to_string() == *address);
+            return (!has_responded).then(|| address.clone());
+        }
+
+        let partitions = || metadata.topics.iter().flat_map(|topic| &topic.partitions);
+        let mut down = brokers.iter().zip(is_up).filter(|(_, is_up)| !**is_up).map(|it| it.0);
+        let (id, address) = down.find(|(id, _)| partitions().any(|it| it.leader_id == *id))?;
+
+        let now = self.runtime.now();
+        let earlier =
+            earlier.filter(|(other, _, last)| other == id && now - *last < FAILOVER_TIMEOUT);
+        let since = earlier.map_or(now, |(_, first, _)| first);
+        self.unreachable_leader.set(Some((*id, since, now)));
+        (now - since >= FAILOVER_TIMEOUT).then(|| address.clone())
     }
 
     fn metadata_request(&self) -> MetadataRequest {

@@ -7,6 +7,7 @@ use serde_json::json;
 use super::*;
 
 mod databases;
+mod inference;
 mod mistakes;
 
 fn schema(text: &str) -> Option<RegisteredSchema> {

@@ -15,8 +15,8 @@ use super::{ApiError, Int64};
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct NewRecord {
-    /// The partition to produce to. If absent, it is chosen from the key's murmur2 hash, or
-    /// arbitrarily for a null key.
+    /// The partition to produce to. If absent, the key chooses it as for the topic's producers, and
+    /// a tombstone goes to every partition that has its key.
     pub partition: Option<i32>,
     pub key: Input,
     pub value: Input,
@@ -84,6 +84,9 @@ pub enum Input {
 pub struct Produced {
     pub partition: i32,
     pub offset: Int64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub warning: Option<String>,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -124,6 +127,8 @@ pub struct ImportQuery {
     pub file_name: Option<String>,
     /// The text of an unquoted cell that means null.
     pub null_text: Option<String>,
+    /// For a table without a schema: whether numbers and booleans are written as such.
+    pub infer_types: Option<bool>,
     /// When importing exported records: whether they keep their schema ids, whatever those mean in
     /// this cluster's registry.
     pub keep_schema_ids: Option<bool>,

@@ -196,6 +196,9 @@ pub struct Progress {
     /// The number of records that could not be decoded, or for which the filter expression exceeded
     /// its evaluation cost limit.
     pub undecodable: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub filter_warning: Option<String>,
     /// The timestamp of the last record that was scanned.
     pub reached: Option<i64>,
     pub elapsed_ms: u64,

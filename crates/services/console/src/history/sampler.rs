@@ -31,12 +31,15 @@ const MAX_REST: Duration = Duration::from_secs(60);
 const MAX_TRACKS: usize = 100_000;
 const CLUSTER: (Scope, &str) = (Scope::Cluster, "");
 
+/// The end offset of every partition; `None` where it could not be read.
+type EndOffsets = HashMap<TopicPartition, Option<i64>>;
+
 struct Sampler {
     history: Arc<History>,
     /// The path of the history file; `None` until the file has been read.
     path: Option<PathBuf>,
     /// The time and the end offsets of the last sample, if it succeeded.
-    last: Option<(i64, HashMap<TopicPartition, i64>)>,
+    last: Option<(i64, EndOffsets)>,
 }
 
 pub(super) async fn run(history: Arc<History>, stop: CancellationToken) -> TaskResult {
@@ -119,8 +122,8 @@ impl Sampler {
         kafka: &Kafka,
         metadata: &MetadataResponse,
         times: RangeInclusive<i64>,
-        old_ends: &HashMap<TopicPartition, i64>,
-    ) -> HashMap<TopicPartition, i64> {
+        old_ends: &EndOffsets,
+    ) -> EndOffsets {
         let ends = kafka
             .offsets(&metadata.topics, OffsetSpec::Latest, IsolationLevel::ReadUncommitted)
             .await;
@@ -136,10 +139,12 @@ impl Sampler {
         let names: HashSet<_> = metadata.topics.iter().map(name_of).collect();
         store.retain(Scope::Topic, |name| names.contains(name));
 
+        // A partition that is newer than the last sample has grown from 0.
+        let old_end = |key: &TopicPartition| old_ends.get(key).copied().unwrap_or(Some(0));
         for topic in &metadata.topics {
             let resource = (Scope::Topic, name_of(topic));
             let growth = partitions_of(topic)
-                .filter_map(|key| Some((offset_in(&ends, &key)? - old_ends.get(&key)?).max(0)));
+                .filter_map(|key| Some((offset_in(&ends, &key)? - old_end(&key)?).max(0)));
             if let Some(growth) = growth.reduce(|a, b| a + b).filter(|_| seconds > 0.0) {
                 store.record(resource, "records_in", times.clone(), growth as f64 / seconds);
                 rates.insert(name_of(topic).to_owned(), growth as f64 / seconds);
@@ -177,7 +182,7 @@ impl Sampler {
 
         drop(store);
         lock(&history.recent).rates = rates;
-        ends.keys().filter_map(|key| Some((key.clone(), offset_in(&ends, key)?))).collect()
+        ends.keys().map(|key| (key.clone(), offset_in(&ends, key))).collect()
     }
 
     /// Records cluster throughput and latency, but only if all brokers report metrics. The

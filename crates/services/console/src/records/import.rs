@@ -3,8 +3,8 @@
 use headwater_client::Record;
 use headwater_export::SchemaTranslator;
 use headwater_import::{
-    DecimalSeparator, ExportedPartitions, Format, Importer, KeySource, Options, PartitionFit,
-    RegisteredSchema,
+    CellTypes, ColumnTypes, DecimalSeparator, ExportedPartitions, Format, Importer, KeySource,
+    Options, PartitionFit, RegisteredSchema,
 };
 use headwater_schema::Frame;
 use headwater_serdes::block_on;
@@ -44,18 +44,40 @@ pub(crate) struct Imported {
     pub(crate) preview: Vec<String>,
 }
 
+fn invalid(error: headwater_import::Error) -> ApiError {
+    ApiError::invalid(format!("Line {}: {}.", error.line, error.kind))
+}
+
+fn infer_types(
+    options: Options,
+    name: &str,
+    file: &[u8],
+) -> std::result::Result<ColumnTypes, headwater_import::Error> {
+    let cell_types = CellTypes::Infer { text_columns: Vec::new() };
+    let mut importer = Importer::of_named_file(Options { cell_types, ..options }, name, file);
+
+    // This reads all of a table, and only the first record of any other format.
+    importer.next_record()?;
+    importer.column_types()
+}
+
 impl Import {
     /// Blocks while it translates the schema ids of an export.
     pub(crate) fn read(mut self, file: &[u8]) -> Result<Imported> {
         let name = self.query.file_name.as_deref().unwrap_or_default();
-        let mut importer = Importer::of_named_file(self.options(), name, file);
+        let mut options = self.options();
+        let mut warnings = Vec::new();
+        if self.query.infer_types == Some(true) && self.value_schema.is_none() {
+            let types = infer_types(options.clone(), name, file).map_err(invalid)?;
+            warnings.clone_from(&types.warnings);
+            options.cell_types = CellTypes::Inferred(types);
+        }
+
+        let mut importer = Importer::of_named_file(options, name, file);
         let mut records = Vec::new();
         let mut bytes = 0;
 
-        while let Some(record) = importer
-            .next_record()
-            .map_err(|error| ApiError::invalid(format!("Line {}: {}.", error.line, error.kind)))?
-        {
+        while let Some(record) = importer.next_record().map_err(invalid)? {
             bytes +=
                 [&record.key, &record.value].into_iter().flatten().map(Vec::len).sum::<usize>();
             if records.len() == MAX_RECORDS || bytes > MAX_BYTES {
@@ -67,11 +89,8 @@ impl Import {
             records.push(record);
         }
 
-        let mut warnings: Vec<_> = importer
-            .take_warnings()
-            .iter()
-            .map(|(line, warning)| format!("Line {line} {warning}"))
-            .collect();
+        warnings
+            .extend(importer.take_warnings().iter().map(|(line, it)| format!("Line {line} {it}")));
         if records.is_empty() {
             return Err(ApiError::invalid(
                 format!("The file has no records. {}", warnings.join(" ")).trim_end(),

@@ -8,7 +8,7 @@ use headwater_base::{AclOperation, Resource};
 use headwater_client::Admin;
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_filter::Filter;
-use headwater_records::partitioner::partition_for_key;
+use headwater_topic_profile::Partitioner;
 
 use super::chunk::Source;
 use crate::api::{ApiError, Direction, FilterInfo, FilterKind, ScanQuery, Span};
@@ -60,9 +60,7 @@ fn partitions_of_key(key: &str, count: usize) -> BTreeSet<i32> {
     ];
     let encodings = integers.into_iter().flatten().chain([key.as_bytes().to_vec()]);
     let both = |bytes: Vec<u8>| {
-        let mut crc = flate2::Crc::new();
-        crc.update(&bytes);
-        [partition_for_key(&bytes, count as i32), (crc.sum() % count as u32) as i32]
+        [Partitioner::Murmur2, Partitioner::Crc32].map(|it| it.partition(&bytes, count as i32))
     };
     encodings.flat_map(both).collect()
 }

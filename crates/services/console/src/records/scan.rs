@@ -33,6 +33,8 @@ const FIRST_LOADS: usize = 32;
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
 /// The most keys that a scan for the latest values remembers, at 8 bytes each.
 const MAX_KEYS: usize = 3_000_000;
+/// The number of records in which the types of a filter's operands are checked.
+const TYPE_CHECKS: u64 = 100;
 
 /// The criteria for the records that a scan returns.
 #[derive(Clone)]
@@ -348,10 +350,7 @@ impl<'a> Scan<'a> {
             return ControlFlow::Continue(());
         }
 
-        let (is_match, is_undecodable) =
-            apply_filter(&selection.filter, decoder, partition, &entry, stored);
-        progress.undecodable += u64::from(is_undecodable);
-        if !is_match {
+        if !apply_filter(&selection.filter, decoder, partition, &entry, stored, progress) {
             return ControlFlow::Continue(());
         }
 
@@ -366,17 +365,17 @@ fn count(progress: &mut Progress, entry: &Entry) {
     progress.reached = Some(entry.timestamp);
 }
 
-/// Applies a filter to a record. Returns two flags: whether the record matches, and whether
-/// decoding or filter evaluation failed.
+/// Whether a record matches a filter. Problems with either are noted in `progress`.
 fn apply_filter(
     filter: &Filter,
     decoder: &mut Decoder,
     partition: i32,
     entry: &Entry,
     stored: Stored<'_>,
-) -> (bool, bool) {
+    progress: &mut Progress,
+) -> bool {
     if matches!(filter, Filter::All) {
-        return (true, false);
+        return true;
     }
 
     let key = filter.reads_key().then(|| decoder.convert(Part::Key, stored)).flatten();
@@ -402,6 +401,11 @@ fn apply_filter(
         size: stored.key.map_or(0, <[u8]>::len) + stored.value.map_or(0, <[u8]>::len),
     };
 
+    if progress.scanned <= TYPE_CHECKS && progress.filter_warning.is_none() {
+        progress.filter_warning = filter.type_warning(&record);
+    }
+
     let outcome = filter.matches(&record);
-    (outcome == Ok(true), outcome.is_err() || [&key, &value].contains(&&Some(Err(()))))
+    progress.undecodable += u64::from(outcome.is_err() || [&key, &value].contains(&&Some(Err(()))));
+    outcome == Ok(true)
 }

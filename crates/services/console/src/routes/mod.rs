@@ -8,6 +8,7 @@ mod connectors;
 mod dead_letters;
 mod findings;
 mod groups;
+mod keys;
 mod overview;
 mod produce;
 mod reassignment;

@@ -11,10 +11,10 @@ use headwater_client::admin::{ConfigResource, ResourceType};
 use headwater_client::{Admin, Record};
 use headwater_export::{Mode, SchemaTranslator};
 use headwater_import::{RegisteredSchema, retention_warning};
-use headwater_records::partitioner::partition_for_key;
 use headwater_schema::SchemaId;
 use headwater_serdes::{Part, topic_subject};
 
+use super::keys;
 use super::records::sources;
 use crate::api::*;
 use crate::clock::now_ms;
@@ -31,19 +31,28 @@ const MAX_REQUEST_BYTES: usize = 16 << 20;
 const MAX_COPIES: usize = 1_000;
 const MAX_COPIED_BYTES: usize = 64 << 20;
 
-fn partition_of(
-    topic: &TopicMetadata,
-    chosen: Option<i32>,
-    key: Option<&[u8]>,
-) -> Result<Option<i32>> {
-    let count = topic.partitions.len() as i32;
-    match chosen {
-        Some(index) if !(0..count).contains(&index) => Err(ApiError::invalid(format!(
+const INCOMPLETE_SEARCH: &str = "The topic could not be searched to its end, so other partitions may \
+                                 still have this key. `headwater topics delete-key` has no time limit.";
+
+/// Checks the chosen partitions, and gives each other key the one that the topic's producers would.
+async fn place(call: &Call, topic: &TopicMetadata, records: &mut [Record]) -> Result<()> {
+    let existing = 0..topic.partitions.len() as i32;
+    if let Some(index) =
+        records.iter().filter_map(|it| it.partition).find(|it| !existing.contains(it))
+    {
+        return Err(ApiError::invalid(format!(
             "The topic {} has no partition {index}.",
             name_of(topic)
-        ))),
-        _ => Ok(chosen.or(key.map(|key| partition_for_key(key, count.max(1))))),
+        )));
     }
+
+    if records.iter().any(|it| it.partition.is_none() && it.key.is_some()) {
+        let keys = keys::sample(call, topic).await;
+        for record in records.iter_mut().filter(|it| it.partition.is_none()) {
+            record.partition = record.key.as_ref().map(|key| keys.partition_for(key));
+        }
+    }
+    Ok(())
 }
 
 async fn encode_headers(call: &Call, record: &NewRecord) -> Result<Vec<(String, Option<Vec<u8>>)>> {
@@ -68,12 +77,15 @@ pub(super) async fn check(
 ) -> Result<Json<RecordCheck>> {
     let topic = call.kafka.topic(&name).await?;
     let key = encode(|| call.registry(), &topic_subject(&name, Part::Key), &record.key).await;
+    let mut trial = [Record {
+        partition: record.partition,
+        key: key.clone().unwrap_or_default(),
+        ..Record::default()
+    }];
+    place(&call, &topic, &mut trial).await?;
+
     Ok(Json(RecordCheck {
-        partition: partition_of(
-            &topic,
-            record.partition,
-            key.as_ref().ok().and_then(Option::as_deref),
-        )?,
+        partition: trial[0].partition,
         key_error: key.err().map(|error| error.message),
         value_error: encode(|| call.registry(), &topic_subject(&name, Part::Value), &record.value)
             .await
@@ -99,8 +111,38 @@ pub(super) async fn produce(
         headers: encode_headers(&call, &new).await?,
         ..Record::default()
     };
-    let outcome = send(&call, &name, vec![record]).await?;
-    Ok(Json(outcome.last.expect("a send without any success is an error")))
+
+    let (records, warning) = match &record {
+        Record { partition: None, key: Some(key), value: None, .. } => {
+            tombstones(&call, &name, key, &record).await?
+        }
+        _ => (vec![record], None),
+    };
+
+    let outcome = send(&call, &name, records).await?;
+    let last = outcome.last.expect("a send without any success is an error");
+    outcome.error.map_or(Ok(Json(Produced { warning, ..last })), Err)
+}
+
+/// A copy of a tombstone for each partition that has its key, and a warning if there may be others.
+async fn tombstones(
+    call: &Call,
+    name: &str,
+    key: &[u8],
+    tombstone: &Record,
+) -> Result<(Vec<Record>, Option<String>)> {
+    let topic = call.kafka.topic(name).await?;
+    call.kafka.require(&topic, AclOperation::Write)?;
+
+    let _permit = call.console.budget.scan().await?;
+    let found = keys::search(call, &topic, key.to_vec()).await;
+
+    let mut partitions = Vec::from_iter(found.partitions.into_iter().map(Some));
+    if partitions.is_empty() || found.is_incomplete {
+        partitions.push(None);
+    }
+    let records = partitions.into_iter().map(|partition| Record { partition, ..tombstone.clone() });
+    Ok((records.collect(), found.is_incomplete.then(|| INCOMPLETE_SEARCH.to_owned())))
 }
 
 pub(super) async fn copy(
@@ -217,8 +259,8 @@ async fn send(call: &Call, name: &str, mut records: Vec<Record>) -> Result<Produ
     let topic = call.kafka.topic(name).await?;
     call.kafka.require(&topic, AclOperation::Write)?;
 
+    place(call, &topic, &mut records).await?;
     for record in &mut records {
-        record.partition = partition_of(&topic, record.partition, record.key.as_deref())?;
         record.topic = name.to_owned();
     }
 
@@ -244,8 +286,11 @@ async fn send(call: &Call, name: &str, mut records: Vec<Record>) -> Result<Produ
         match delivery.await {
             Ok(written) => {
                 outcome.written += 1;
-                outcome.last =
-                    Some(Produced { partition: written.partition, offset: Int64(written.offset) });
+                outcome.last = Some(Produced {
+                    partition: written.partition,
+                    offset: Int64(written.offset),
+                    warning: None,
+                });
             }
             Err(error) => failure = failure.or(Some(error)),
         }

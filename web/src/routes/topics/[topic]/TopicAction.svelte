@@ -49,7 +49,7 @@
 {#snippet consequence()}
   {const readers = $derived(stats.readers.map(reader => groupLabel(frame.platform, reader.group)))}
   <p>
-    This deletes <b>{stats.records === null ? 'all records' : plural(stats.records, 'record')}</b>
+    This deletes <b>{stats.records === null ? 'all records' : `up to ${plural(stats.records, 'record')}`}</b>
     {size} in {plural(partitions, 'partition')}, and cannot be undone.
     {#if readers.length}<b>{plural(readers.length, 'group reads', 'groups read')} it:</b>
       <Text text={readers.slice(0, 5).join(', ')} />{readers.length > 5 ? ', …' : '.'}{:else if !isInternal}No group reads it.{/if}

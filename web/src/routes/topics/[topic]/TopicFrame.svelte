@@ -55,7 +55,7 @@
     return [
       owner && `owned by ${describeSubject(owner)}`,
       plural(details.data.partitions.length, 'partition'),
-      records !== null && plural(records, compacted ? 'offset' : 'record'),
+      records !== null && `${records ? 'up to ' : ''}${plural(records, 'record')}`,
       size_bytes !== null && `${tiers ? 'local ' : ''}${bytes(size_bytes)}`,
       tiers && `remote ${tierTotal(tiers, 'remote_bytes')}`,
       !!perSecond && rate(perSecond),

@@ -4,19 +4,24 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use headwater_client::ConsumedRecord;
 use headwater_serdes::Part;
-use serde_json::Value;
+use serde::de::IgnoredAny;
+use serde_json::{Value, json};
 
+use super::ConsumeArguments;
 use super::decoder::Decoder;
 use crate::failure::Failure;
+use crate::remote::topic::Settings;
 
 /// Formats a record as one JSON line. It concatenates strings, so that decoded values keep their
 /// field order and numeric precision.
 pub async fn line(
     record: &ConsumedRecord<'_>,
     decoder: &mut Decoder,
-    omit_bytes: bool,
+    arguments: &ConsumeArguments,
     partition_count: Option<usize>,
+    settings: Option<Settings>,
 ) -> Result<String, Failure> {
+    let omit_bytes = arguments.omit_bytes;
     if omit_bytes {
         decoder.warn_of_missing_registry(record);
     }
@@ -33,7 +38,8 @@ pub async fn line(
     for (name, part, bytes) in
         [("key", Part::Key, record.key()), ("value", Part::Value, record.value())]
     {
-        members.push(match decoder.json(record, part, bytes).await?.zip(bytes) {
+        let plain = || plain_json(bytes.filter(|_| arguments.parse_json)?);
+        members.push(match decoder.json(record, part, bytes).await?.or_else(plain).zip(bytes) {
             Some((json, _)) if omit_bytes => format!(r#""{name}":{json}"#),
             // Include the raw bytes too, because the decoded JSON lacks the schema id, the Protobuf
             // message type and unknown fields.
@@ -60,6 +66,7 @@ pub async fn line(
     if let Some(count) = partition_count.filter(|_| !omit_bytes) {
         members.push(format!(r#""partitionCount":{count}"#));
     }
+    members.extend(settings.map(|it| format!(r#""settings":{}"#, json!(it))));
     let schemas = decoder.take_definitions();
     if !schemas.is_empty() {
         let schemas = serde_json::to_string(&schemas).expect("a definition is JSON");
@@ -67,6 +74,12 @@ pub async fn line(
     }
 
     Ok(format!("{{{}}}", members.join(",")))
+}
+
+/// A JSON object or array on one line; `None` for other bytes.
+fn plain_json(bytes: &[u8]) -> Option<String> {
+    let text = str::from_utf8(bytes).ok().filter(|it| it.trim_start().starts_with(['{', '[']))?;
+    serde_json::from_str::<IgnoredAny>(text).ok().map(|_| headwater_import::compact(text))
 }
 
 /// Formats `bytes` as the JSON object member `name`. Bytes that are not UTF-8 are encoded in

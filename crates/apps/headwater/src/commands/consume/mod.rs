@@ -4,28 +4,31 @@
 mod decoder;
 mod follow;
 mod json;
+mod output;
 mod selection;
 
 use std::collections::{BTreeMap, VecDeque};
-use std::io::{self, IsTerminal as _, Write as _};
+use std::io::{self, IsTerminal as _};
 use std::process::ExitCode;
 use std::time::Duration;
 
 use headwater_client::admin::{CommittedOffset, IsolationLevel, OffsetSpec};
 use headwater_client::config::Properties;
-use headwater_client::{Admin, Batch, Consumer, ErrorCode, PartitionIndex, TopicPartition};
+use headwater_client::{Admin, Batch, ConsumedRecord, Consumer, ErrorCode, TopicPartition};
 use headwater_serdes::Part;
 use headwater_tools::diagnosis::Topics;
 
 use super::arguments::TopicArgument;
 use crate::failure::Failure;
-use crate::remote::admin::about_topic;
+use crate::remote::open_transactions::hidden_records;
 use crate::remote::registry::{self, RegistryOption};
 use crate::remote::servers::{ServerOption, ask};
+use crate::remote::topic::{self, Offsets, Settings, TopicSettings};
 use crate::remote::watch::Watch;
 use crate::terminal::OutputFormat;
-use decoder::Decoder;
+pub use decoder::Decoder;
 use follow::Follower;
+use output::Output;
 use selection::{Selection, SelectionArguments};
 
 /// Arguments of `consume`.
@@ -41,6 +44,18 @@ pub struct ConsumeArguments {
     /// Print each key and a tab before the value.
     #[arg(long)]
     pub keys: bool,
+    /// Print this text for a null key or value, as `produce --null-marker` reads it.
+    #[arg(long, value_name = "TEXT")]
+    pub null_marker: Option<String>,
+    /// Print no line break after a record, as for saving a binary value.
+    #[arg(long)]
+    pub no_newline: bool,
+    /// Print --format json with the topic's settings, for `produce --input-format export`.
+    #[arg(long, conflicts_with_all = ["omit_bytes", "parse_json", "no_newline"])]
+    pub export: bool,
+    /// Print --format json, with JSON objects and arrays as such and not as strings.
+    #[arg(long)]
+    pub parse_json: bool,
     /// Show the records of open and aborted transactions too.
     #[arg(long)]
     pub uncommitted: bool,
@@ -70,6 +85,7 @@ pub struct ConsumeArguments {
     /// The output format. JSON has the partition, offset, timestamp, key, value and headers of each
     /// record.
     #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
+    #[arg(default_value_ifs = [("export", "true", "json"), ("parse_json", "true", "json")])]
     pub format: OutputFormat,
     #[command(flatten)]
     pub selection: SelectionArguments,
@@ -86,14 +102,31 @@ const SILENCES_PER_DIAGNOSIS: u32 = 5;
 /// The factor by which `--tail` widens the offset range that it reads when it has found too few
 /// records.
 const TAIL_GROWTH: i64 = 16;
+/// The time limit of the check for records behind an open transaction.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(15);
 const ISOLATION_KEY: &str = "isolation.level";
 
-/// Offsets by partition.
-type Offsets = BTreeMap<TopicPartition, i64>;
+/// The output for one batch of records.
+#[derive(Default)]
+struct Lines {
+    text: Vec<u8>,
+    /// Where each line ends in the text.
+    ends: Vec<usize>,
+    /// With `--group`, the offset to commit after each line.
+    next_offsets: Vec<(TopicPartition, i64)>,
+}
 
 pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
-    if arguments.omit_bytes && arguments.format != OutputFormat::Json {
-        return Err(Failure::of("--omit-bytes needs --format json"));
+    let flags = [
+        ("--omit-bytes needs --format json", arguments.omit_bytes, OutputFormat::Json),
+        ("--export needs --format json", arguments.export, OutputFormat::Json),
+        ("--parse-json needs --format json", arguments.parse_json, OutputFormat::Json),
+        ("--null-marker needs --format text", arguments.null_marker.is_some(), OutputFormat::Text),
+    ];
+    if let Some((problem, ..)) =
+        flags.iter().find(|(_, is_set, format)| *is_set && *format != arguments.format)
+    {
+        return Err(Failure::of(problem));
     }
 
     let decodes_by_default = io::stdout().is_terminal() || arguments.format == OutputFormat::Json;
@@ -120,8 +153,9 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
         let selection =
             Selection::new(&arguments.selection, filter_decoder, runtime.wall_clock_ms())?;
 
-        let ends =
-            watch.run(end_offsets(&admin, arguments, isolation(arguments, &mut given))).await?;
+        let isolation = isolation(arguments, &mut given);
+        let ends = watch.run(end_offsets(&admin, arguments, isolation)).await?;
+        let stable_ends = ends.iter().map(|(it, end)| (it.partition.0, *end)).collect();
         let mut starts =
             watch.run(start_offsets(&admin, arguments, selection.since_ms, &ends)).await?;
         if !starts.is_empty() {
@@ -145,9 +179,11 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
             open: Offsets::new(),
             left,
             tombstones: 0,
+            settings: watch.run(exported_settings(&admin, arguments)).await?,
             // The records of selected partitions may also fit a smaller topic.
-            partition_count: Some(ends.len())
-                .filter(|count| *count > 1 && arguments.selection.partitions.is_empty()),
+            partition_count: Some(ends.len()).filter(|count| {
+                (*count > 1 || arguments.export) && arguments.selection.partitions.is_empty()
+            }),
         };
         if let Some(count) = arguments.selection.tail {
             starts = reader.find_tails(count, starts, &ends).await?;
@@ -157,9 +193,39 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
         reader
             .run(arguments.follow.then(|| Follower::new(&runtime, &consumer, &admin, arguments)))
             .await?;
+
+        // A group reads the rest later. A failure of this check does not affect the output.
+        let has_read_all = reader.left > 0 && !arguments.follow && arguments.group.is_none();
+        if has_read_all && isolation == IsolationLevel::ReadCommitted {
+            let check =
+                hidden_records(&runtime, &given, &admin, arguments.topic.name(), stable_ends);
+            if let Ok(Ok(Some(hidden))) =
+                runtime.timeout_at(runtime.now() + CHECK_TIMEOUT, check).await
+            {
+                eprintln!("Warning: {hidden}");
+            }
+        }
+
         consumer.close().await?;
         Ok(ExitCode::SUCCESS)
     })
+}
+
+async fn exported_settings(
+    admin: &Admin,
+    arguments: &ConsumeArguments,
+) -> Result<Option<Settings>, Failure> {
+    if !arguments.export {
+        return Ok(None);
+    }
+
+    match TopicSettings::read(admin, arguments.topic.name()).await {
+        Ok(settings) => Ok(Some(settings.portable())),
+        Err(failure) => Err(Failure(format!(
+            "{failure}\n--export needs DESCRIBE_CONFIGS. --format json exports without the \
+             settings."
+        ))),
+    }
 }
 
 struct Reader<'a> {
@@ -177,6 +243,8 @@ struct Reader<'a> {
     tombstones: u64,
     /// The partition count that an export states.
     partition_count: Option<usize>,
+    /// The settings that the first line of an export states.
+    settings: Option<Settings>,
 }
 
 impl Reader<'_> {
@@ -246,7 +314,9 @@ impl Reader<'_> {
         Ok(last)
     }
 
-    async fn run(mut self, mut follower: Option<Follower<'_>>) -> Result<(), Failure> {
+    async fn run(&mut self, mut follower: Option<Follower<'_>>) -> Result<(), Failure> {
+        let mut output = Output::new(io::stdout(), self.arguments.group.is_some());
+
         while self.left > 0 && (self.arguments.follow || !self.open.is_empty()) {
             let batch = match &mut follower {
                 Some(follower) => Some(follower.next_batch().await?),
@@ -258,15 +328,17 @@ impl Reader<'_> {
                 self.partition_count = Some(count);
             }
 
-            let (text, next_offsets) = self.format(&batch).await?;
-            let mut out = io::stdout();
-            match out.write_all(&text).and_then(|()| out.flush()) {
-                // A closed pipe, as with `head`, is not an error.
-                Err(error) if error.kind() == io::ErrorKind::BrokenPipe => break,
-                outcome => outcome.map_err(|error| Failure::about("standard output", error))?,
+            let lines = self.format(&batch).await?;
+            let arrived = output
+                .write(&lines.text, &lines.ends)
+                .map_err(|error| Failure::about("standard output", error))?;
+            if let Some(group) = self.arguments.group.as_ref().filter(|_| arrived > 0) {
+                let mut offsets = Offsets::new();
+                offsets.extend(lines.next_offsets.into_iter().take(arrived));
+                self.watch.run(commit(self.admin, group, offsets)).await?;
             }
-            if let Some(group) = &self.arguments.group {
-                self.watch.run(commit(self.admin, group, next_offsets)).await?;
+            if arrived < lines.ends.len() {
+                self.left = 0;
             }
         }
 
@@ -278,7 +350,7 @@ impl Reader<'_> {
         if (self.arguments.decode || is_keyed_copy) && self.tombstones > 0 {
             eprintln!(
                 "Warning: tombstones are shown without a value ({} of the records), so this output \
-                 cannot restore them. --format json keeps them.",
+                 cannot restore them. --null-marker or --export keeps them.",
                 self.tombstones
             );
         }
@@ -324,10 +396,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Formats a batch of consumed records as output lines. Also returns the next offset to read in
-    /// each partition.
-    async fn format(&mut self, batch: &Batch) -> Result<(Vec<u8>, Offsets), Failure> {
-        let mut text = Vec::new();
+    async fn format(&mut self, batch: &Batch) -> Result<Lines, Failure> {
+        let mut lines = Lines::default();
         let mut next_offsets = Offsets::new();
         for record in batch.records() {
             if self.left == 0 {
@@ -346,25 +416,70 @@ impl Reader<'_> {
             if !self.selection.contains(&record).await? {
                 continue;
             }
-            if self.arguments.format == OutputFormat::Json {
-                let omit_bytes = self.arguments.omit_bytes;
-                let line = json::line(&record, &mut self.decoder, omit_bytes, self.partition_count)
-                    .await?;
-                text.extend(line.as_bytes());
-            } else {
-                if self.arguments.keys {
-                    self.decoder.write(&record, Part::Key, &mut text).await?;
-                    text.push(b'\t');
-                }
-                self.decoder.write(&record, Part::Value, &mut text).await?;
-                self.tombstones += u64::from(record.value().is_none());
+
+            self.write_line(&record, &mut lines.text).await?;
+            lines.ends.push(lines.text.len());
+            if self.arguments.group.is_some() {
+                lines.next_offsets.push((record.place(), record.offset() + 1));
             }
-            text.push(b'\n');
             self.left -= 1;
         }
         self.open
             .retain(|partition, end| next_offsets.get(partition).is_none_or(|next| next < end));
-        Ok((text, next_offsets))
+        Ok(lines)
+    }
+
+    async fn write_line(
+        &mut self,
+        record: &ConsumedRecord<'_>,
+        text: &mut Vec<u8>,
+    ) -> Result<(), Failure> {
+        let arguments = self.arguments;
+        if arguments.format == OutputFormat::Json {
+            let line = json::line(
+                record,
+                &mut self.decoder,
+                arguments,
+                self.partition_count,
+                self.settings.take(),
+            );
+            text.extend(line.await?.as_bytes());
+        } else {
+            if arguments.keys {
+                self.write_part(record, Part::Key, text).await?;
+                text.push(b'\t');
+            }
+            self.write_part(record, Part::Value, text).await?;
+        }
+
+        text.extend((!arguments.no_newline).then_some(b'\n'));
+        Ok(())
+    }
+
+    async fn write_part(
+        &mut self,
+        record: &ConsumedRecord<'_>,
+        part: Part,
+        text: &mut Vec<u8>,
+    ) -> Result<(), Failure> {
+        let start = text.len();
+        self.decoder.write(record, part, text).await?;
+
+        let is_null = if part == Part::Key { record.key() } else { record.value() }.is_none();
+        match &self.arguments.null_marker {
+            Some(marker) if is_null => text.extend(marker.as_bytes()),
+            Some(marker) if text[start..] == *marker.as_bytes() => {
+                return Err(Failure(format!(
+                    "Offset {} of partition {} has the text of --null-marker. Choose another \
+                     marker.",
+                    record.offset(),
+                    record.partition
+                )));
+            }
+            Some(_) => {}
+            None => self.tombstones += u64::from(is_null && part == Part::Value),
+        }
+        Ok(())
     }
 }
 
@@ -431,14 +546,19 @@ async fn start_offsets(
         let end = ends[&partition];
         let first = Some(listed?.offset).filter(|first| (0..end).contains(first)).unwrap_or(end);
         let start = offset.unwrap_or(first).clamp(first, end);
-        if let Some(offset) = offset.filter(|offset| *offset != start) {
+        starts.insert(partition, start);
+    }
+
+    // A partition that is merely shorter than the others has nothing from that offset on.
+    if let Some(offset) = offset {
+        let highest = starts.iter().max_by_key(|(_, start)| **start);
+        if let Some((partition, start)) = highest.filter(|(_, start)| **start != offset) {
             eprintln!(
                 "Warning: partition {} is read from offset {start}, the nearest to {offset} in its \
                  range.",
                 partition.partition.0
             );
         }
-        starts.insert(partition, start);
     }
 
     Ok(starts)
@@ -450,24 +570,10 @@ async fn end_offsets(
     arguments: &ConsumeArguments,
     isolation: IsolationLevel,
 ) -> Result<Offsets, Failure> {
-    let topic = arguments.topic.name();
-    let described = admin.describe_topics(&[topic.to_owned()]).await?.into_iter().next();
-    let (_, described) = described.ok_or_else(|| Failure(format!("There is no topic {topic}.")))?;
-    let described = described.map_err(|error| about_topic(topic, &error))?;
-    let partition =
-        |index| TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) };
-    let selected = &arguments.selection.partitions;
-    if let Some(index) =
-        selected.iter().find(|index| !(0..described.partitions.len() as i32).contains(index))
-    {
-        return Err(Failure(format!("The topic {topic} has no partition {index}.")));
-    }
-    let asked = described
-        .partitions
-        .iter()
-        .filter(|it| selected.is_empty() || selected.contains(&it.index))
-        .map(|it| (partition(it.index), OffsetSpec::Latest))
-        .collect();
+    let described = topic::describe(admin, arguments.topic.name()).await?;
+    let partitions = topic::partitions(&described, &arguments.selection.partitions)?;
+
+    let asked = partitions.into_iter().map(|it| (it, OffsetSpec::Latest)).collect();
     let ends = admin.list_offsets(asked, isolation).await.into_iter();
     ends.map(|(partition, end)| Ok((partition, end?.offset))).collect()
 }

@@ -3,6 +3,7 @@
 use headwater_client::ConsumedRecord;
 use headwater_filter::{Data, Filter, Record};
 use headwater_serdes::Part;
+use headwater_topic_profile::integer_key;
 
 use super::decoder::Decoder;
 use crate::commands::time;
@@ -40,12 +41,17 @@ pub struct SelectionArguments {
     pub filter: Option<String>,
 }
 
+/// The number of records in which the types of a filter's operands are checked.
+const TYPE_CHECKS: u32 = 100;
+
 pub struct Selection {
     pub since_ms: Option<i64>,
     until_ms: Option<i64>,
     filter: Filter,
     decoder: Decoder,
     has_matched: bool,
+    type_checks_left: u32,
+    has_type_warning: bool,
     /// The field names in the first JSON object that the filter rejected; `None` until then.
     first_fields: Option<Vec<String>>,
 }
@@ -63,6 +69,8 @@ impl Selection {
                 .map_err(|error| Failure::about("--filter", error))?,
             decoder,
             has_matched: false,
+            type_checks_left: TYPE_CHECKS,
+            has_type_warning: false,
             first_fields: None,
         })
     }
@@ -70,7 +78,10 @@ impl Selection {
     /// Explains an empty result, because an expression with a misspelt field matches no record.
     pub fn warn_if_nothing_matched(&self) {
         let Some(fields) = self.first_fields.as_ref().filter(|_| !self.has_matched) else { return };
-        if matches!(self.filter, Filter::Expression(_)) && !fields.is_empty() {
+        if matches!(self.filter, Filter::Expression(_))
+            && !fields.is_empty()
+            && !self.has_type_warning
+        {
             let fields = fields.join(", ");
             eprintln!(
                 "Warning: --filter matched no record. The first value has the fields {:.500}.",
@@ -89,6 +100,15 @@ impl Selection {
             return Ok(is_in_range);
         }
 
+        let number = record
+            .key()
+            .filter(|_| self.filter.reads_key())
+            .and_then(integer_key)
+            .map(|it| it.to_string());
+        if matches!(&self.filter, Filter::Key(wanted) if Some(wanted) == number.as_ref()) {
+            return Ok(true);
+        }
+
         let key = self
             .decoder
             .json(record, Part::Key, record.key().filter(|_| self.filter.reads_key()))
@@ -97,6 +117,8 @@ impl Selection {
             .decoder
             .json(record, Part::Value, record.value().filter(|_| self.filter.reads_value()))
             .await?;
+        // As in the console, an expression sees a binary integer as its number.
+        let key = key.or(number.filter(|_| matches!(self.filter, Filter::Expression(_))));
 
         let seen = Record {
             key: key.as_deref().map(Data::Json).or(record.key().map(Data::Raw)).unwrap_or_default(),
@@ -118,6 +140,14 @@ impl Selection {
             ))
         };
         let is_match = self.filter.matches(&seen).map_err(too_costly)?;
+
+        if self.type_checks_left > 0 && !self.has_type_warning {
+            self.type_checks_left -= 1;
+            if let Some(warning) = self.filter.type_warning(&seen) {
+                self.has_type_warning = true;
+                eprintln!("Warning: in --filter, {warning}");
+            }
+        }
 
         self.has_matched |= is_match;
         if !self.has_matched && self.first_fields.as_ref().is_none_or(Vec::is_empty) {

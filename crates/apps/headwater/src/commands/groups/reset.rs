@@ -1,27 +1,37 @@
 //! `headwater groups reset`: moves the committed offsets of a group.
 
-use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use headwater_client::admin::{CommittedOffset, OffsetSpec};
-use headwater_client::{Admin, ErrorCode, PartitionIndex, TopicPartition};
+use headwater_client::{Admin, ErrorCode, TopicPartition};
 use headwater_tools::table::{Screen, Table};
 use serde_json::json;
 
 use crate::commands::time;
 use crate::failure::Failure;
-use crate::remote::admin::{READ_ALL, about_topic};
+use crate::remote::admin::about_topic;
+use crate::remote::topic::{self, Offsets};
 use crate::terminal::OutputFormat;
 
-type Offsets = BTreeMap<TopicPartition, i64>;
-
 #[derive(Debug, clap::Args)]
+#[command(
+    group(clap::ArgGroup::new("position").args(["to", "to_offset", "shift_by"]).required(true))
+)]
 pub struct ResetArguments {
     name: String,
     /// The new position: earliest, latest, an age such as 2h, or a time such as 2030-01-31T08:00.
     #[arg(long, value_name = "POSITION")]
-    to: String,
-    /// Reset all partitions of this topic; can be repeated. Default: the topics in which the group
+    to: Option<String>,
+    /// The offset of the next record to read.
+    #[arg(long, value_name = "OFFSET")]
+    to_offset: Option<i64>,
+    /// Skip this many offsets, or with a negative count go back, at most to the partition's end.
+    #[arg(long, allow_negative_numbers = true, value_name = "COUNT")]
+    shift_by: Option<i64>,
+    /// Only these partitions, such as 0,3.
+    #[arg(long = "partition", short, value_delimiter = ',', value_name = "PARTITION")]
+    partitions: Vec<i32>,
+    /// Reset this topic; can be repeated. Default: the topics in which the group
     /// has offsets.
     #[arg(long = "topic", value_name = "TOPIC")]
     topics: Vec<String>,
@@ -37,24 +47,24 @@ impl ResetArguments {
         now_ms: i64,
         format: OutputFormat,
     ) -> Result<ExitCode, Failure> {
-        let spec = match &*self.to {
-            "earliest" => OffsetSpec::Earliest,
-            "latest" => OffsetSpec::Latest,
-            text => {
-                let time_ms = time::of_flag("--to", Some(text), now_ms)?;
-                OffsetSpec::Timestamp(time_ms.unwrap_or_default().max(0))
-            }
-        };
-
         let mut old = Offsets::new();
         for (partition, committed) in admin.list_group_offsets(&self.name, None, false).await? {
             old.extend(committed?.map(|it| (partition, it.offset)));
         }
 
         let partitions = self.partitions(admin, &old).await?;
-        let mut new = list(admin, &partitions, OffsetSpec::Latest).await?;
-        // A partition without a record from that time on stays at its end.
-        new.extend(list(admin, &partitions, spec).await?.into_iter().filter(|it| it.1 >= 0));
+        let mut new = topic::offsets(admin, &partitions, OffsetSpec::Latest).await?;
+        match self.to.as_deref() {
+            Some(position) => {
+                // A partition without a record from that time on stays at its end.
+                let found = topic::offsets(admin, &partitions, spec_of(position, now_ms)?).await?;
+                new.extend(found.into_iter().filter(|(_, offset)| *offset >= 0));
+            }
+            None => {
+                let starts = topic::offsets(admin, &partitions, OffsetSpec::Earliest).await?;
+                new = self.by_number(&old, &starts, &new)?;
+            }
+        }
 
         if self.execute {
             self.commit(admin, &new).await?;
@@ -62,6 +72,39 @@ impl ResetArguments {
             eprintln!("Nothing was changed. --execute commits these offsets.");
         }
         print(&old, &new, format)
+    }
+
+    /// The new offsets for `--to-offset` and `--shift-by`.
+    fn by_number(
+        &self,
+        old: &Offsets,
+        starts: &Offsets,
+        ends: &Offsets,
+    ) -> Result<Offsets, Failure> {
+        let mut new = Offsets::new();
+        for (partition, &end) in ends {
+            let start = starts[partition].min(end);
+            let offset = match (self.to_offset, self.shift_by.zip(old.get(partition))) {
+                (Some(offset), _) if (start..=end).contains(&offset) => offset,
+                (Some(offset), _) => {
+                    return Err(Failure(format!(
+                        "{partition} has the offsets {start} to {end}, and not {offset}. --topic \
+                         and --partition select partitions."
+                    )));
+                }
+                (None, Some((shift, old))) => old.saturating_add(shift).clamp(start, end),
+                (None, None) => continue,
+            };
+            new.insert(partition.clone(), offset);
+        }
+
+        if new.is_empty() {
+            return Err(Failure(format!(
+                "Group {} has no committed offset to shift there.",
+                self.name
+            )));
+        }
+        Ok(new)
     }
 
     async fn partitions(
@@ -73,6 +116,9 @@ impl ResetArguments {
         if topics.is_empty() {
             topics.extend(committed.keys().map(|it| it.topic.clone()));
             topics.dedup();
+            if topics.len() > 1 && (self.to_offset.is_some() || !self.partitions.is_empty()) {
+                return Err(Failure(format!("Name one of {} with --topic.", topics.join(", "))));
+            }
         }
         if topics.is_empty() {
             let name = &self.name;
@@ -84,10 +130,7 @@ impl ResetArguments {
         let mut partitions = Vec::new();
         for (topic, described) in admin.describe_topics(&topics).await? {
             let described = described.map_err(|error| about_topic(&topic, &error))?;
-            partitions.extend(described.partitions.iter().map(|it| TopicPartition {
-                topic: topic.clone(),
-                partition: PartitionIndex(it.index),
-            }));
+            partitions.extend(topic::partitions(&described, &self.partitions)?);
         }
         Ok(partitions)
     }
@@ -108,14 +151,15 @@ impl ResetArguments {
     }
 }
 
-async fn list(
-    admin: &Admin,
-    partitions: &[TopicPartition],
-    spec: OffsetSpec,
-) -> Result<Offsets, Failure> {
-    let asked = partitions.iter().map(|it| (it.clone(), spec)).collect();
-    let listed = admin.list_offsets(asked, READ_ALL).await.into_iter();
-    listed.map(|(partition, it)| Ok((partition, it?.offset))).collect()
+fn spec_of(position: &str, now_ms: i64) -> Result<OffsetSpec, Failure> {
+    match position {
+        "earliest" => Ok(OffsetSpec::Earliest),
+        "latest" => Ok(OffsetSpec::Latest),
+        text => match time::of_flag("--to", Some(text), now_ms) {
+            Ok(time_ms) => Ok(OffsetSpec::Timestamp(time_ms.unwrap_or_default().max(0))),
+            Err(failure) => Err(Failure(format!("{failure} --to-offset takes an offset."))),
+        },
+    }
 }
 
 fn print(old: &Offsets, new: &Offsets, format: OutputFormat) -> Result<ExitCode, Failure> {

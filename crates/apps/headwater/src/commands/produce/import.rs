@@ -2,16 +2,24 @@
 //! before its first record is written: all of a file, and the current line of a pipe.
 
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, Seek as _, SeekFrom};
-use std::os::fd::AsFd as _;
+use std::io::{BufRead, Seek as _, SeekFrom};
 
-use headwater_client::Record;
+use headwater_client::admin::NewTopic;
+use headwater_client::{ErrorCode, Record};
 use headwater_export::{Mode, SchemaTranslator};
-use headwater_import::{ErrorKind, ExportedPartitions, Format, Importer, Options, PartitionFit};
+use headwater_health::words::things;
+use headwater_import::{
+    CellTypes, ErrorKind, ExportedPartitions, Format, Importer, Options, PartitionFit,
+    retention_warning,
+};
 
+use super::ProduceArguments;
+use super::conventions::Conventions;
+use super::input::{self, Stdin, about_input};
 use super::writer::Writer;
-use super::{BUFFER_BYTES, Input, ProduceArguments};
 use crate::failure::Failure;
+use crate::remote::admin::about_topic;
+use crate::remote::topic::{Settings, TopicSettings};
 
 /// The most input from a pipe whose records are held back for a topic with fewer partitions.
 const MAX_HELD_BYTES: usize = 64 << 20;
@@ -26,13 +34,14 @@ enum Pass {
 }
 
 /// Produces the records of the input, up to the first one that is refused.
-pub async fn run(
-    arguments: &ProduceArguments,
-    mut input: Input,
+pub async fn run<'a>(
+    arguments: &'a ProduceArguments,
     options: Options,
-    writer: &mut Writer<'_>,
+    conventions: Conventions<'a>,
+    writer: &'a mut Writer<'_>,
 ) -> Result<(), Failure> {
     let is_export = options.format == Some(Format::Export);
+    let is_kcat = options.format == Some(Format::Kcat);
     let mut import = Import {
         arguments,
         options,
@@ -43,6 +52,11 @@ pub async fn run(
         held: None,
         read_bytes: 0,
         oldest_ms: None,
+        conventions,
+        exported_settings: None,
+        topic_settings: None,
+        has_warned_of_retention: false,
+        has_warned_of_keys: false,
     };
 
     let translator = |mode| {
@@ -52,32 +66,32 @@ pub async fn run(
         })
     };
 
-    let file = if is_export { input_file().map_err(about_input)? } else { None };
+    // Only the end of the input decides the types of columns, and the partition count of kcat's.
+    let needs_two_passes = arguments.schema.infer_types || is_kcat;
+    let file = match input::regular_file().map_err(about_input)? {
+        None if needs_two_passes => Some(input::spool()?),
+        file => file.filter(|_| needs_two_passes || is_export),
+    };
+
     let mut needs_registration = false;
     if let Some(file) = &file {
         import.translator = translator(Mode::Check);
         import.read_ahead(file, Pass::Check).await?;
         import.check_topic().await?;
+        import.warn_of_moving_keys(true).await?;
         needs_registration = import.translator.as_ref().is_some_and(|it| it.changes_registry());
     }
 
     import.translator = translator(Mode::Register);
-    if let Some(file) = file.filter(|_| needs_registration) {
-        import.read_ahead(&file, Pass::Register).await?;
+    if let Some(file) = file.as_ref().filter(|_| needs_registration) {
+        import.read_ahead(file, Pass::Register).await?;
     }
 
-    import.read(&mut input, Pass::Write).await?;
+    match file {
+        Some(file) => import.read(&mut input::buffered(file), Pass::Write).await?,
+        None => import.read(&mut input::buffered(Stdin::open()), Pass::Write).await?,
+    }
     import.finish().await
-}
-
-/// Standard input, if it is a regular file and so can be read more than once.
-fn input_file() -> io::Result<Option<File>> {
-    let file = File::from(io::stdin().as_fd().try_clone_to_owned()?);
-    Ok(file.metadata()?.is_file().then_some(file))
-}
-
-fn about_input(error: io::Error) -> Failure {
-    Failure::about("standard input", error)
 }
 
 struct Import<'a, 'w> {
@@ -92,13 +106,19 @@ struct Import<'a, 'w> {
     held: Option<Vec<(u64, Record)>>,
     read_bytes: usize,
     oldest_ms: Option<i64>,
+    conventions: Conventions<'a>,
+    exported_settings: Option<Settings>,
+    /// Read before the first record that has a timestamp.
+    topic_settings: Option<TopicSettings>,
+    has_warned_of_retention: bool,
+    has_warned_of_keys: bool,
 }
 
 impl Import<'_, '_> {
     /// Reads the rest of the file, and returns to the position that it shares with standard input.
     async fn read_ahead(&mut self, mut file: &File, pass: Pass) -> Result<(), Failure> {
         let start = file.stream_position().map_err(about_input)?;
-        self.read(&mut BufReader::with_capacity(BUFFER_BYTES, file), pass).await?;
+        self.read(&mut input::buffered(file), pass).await?;
         file.seek(SeekFrom::Start(start)).map(drop).map_err(about_input)
     }
 
@@ -114,6 +134,11 @@ impl Import<'_, '_> {
 
             match next {
                 Ok(Some(record)) => self.accept(record, &importer, pass).await?,
+                Ok(None)
+                    if has_ended && matches!(self.options.cell_types, CellTypes::Infer { .. }) =>
+                {
+                    return self.adopt_types(&importer).await;
+                }
                 Ok(None) if has_ended => return self.writer.flush().await,
                 Ok(None) => {
                     self.writer.flush().await?;
@@ -138,6 +163,27 @@ impl Import<'_, '_> {
         }
     }
 
+    async fn adopt_types(&mut self, importer: &Importer) -> Result<(), Failure> {
+        let types = match importer.column_types() {
+            Ok(types) => types,
+            Err(error) => {
+                return self.writer.refuse(format!("{error} with --decimal-separator")).await;
+            }
+        };
+
+        if !types.is_empty() {
+            eprintln!("Columns: {types}");
+        }
+        for warning in &types.warnings {
+            eprintln!(
+                "Warning: {warning} --null-text reads such a cell as null, and --text-column \
+                 confirms the type."
+            );
+        }
+        self.options.cell_types = CellTypes::Inferred(types);
+        Ok(())
+    }
+
     async fn accept(
         &mut self,
         mut record: headwater_import::Record,
@@ -145,6 +191,11 @@ impl Import<'_, '_> {
         pass: Pass,
     ) -> Result<(), Failure> {
         self.partitions.add(&record);
+        self.oldest_ms = self.oldest_ms.into_iter().chain(record.timestamp).min();
+        if self.exported_settings.is_none() {
+            self.exported_settings = importer.topic_settings().cloned();
+        }
+
         if pass == Pass::Write && !self.has_checked_topic {
             self.check_topic().await?;
             if let Some(PartitionFit::Missing(_)) = self.fit().await? {
@@ -161,7 +212,9 @@ impl Import<'_, '_> {
         if let Some(translator) = &mut self.translator {
             let outcome = translator.translate(&mut record, importer.schemas()).await;
             if pass != Pass::Check {
-                translator.take_notices().iter().for_each(|it| eprintln!("Warning: {it}"));
+                for notice in translator.take_notices() {
+                    eprintln!("{}{notice}", if notice.is_warning() { "Warning: " } else { "" });
+                }
             }
             if let Err(error) = outcome {
                 let advice = "--keep-schema-ids imports the bytes as they are.";
@@ -170,11 +223,15 @@ impl Import<'_, '_> {
         }
 
         if pass == Pass::Write {
-            self.oldest_ms = self.oldest_ms.into_iter().chain(record.timestamp).min();
+            self.warn_of_retention().await?;
+            if record.key.is_some() && self.held.is_none() {
+                self.warn_of_moving_keys(false).await?;
+            }
+
             let (line, record) = (record.line, self.to_produce(record));
             match &mut self.held {
                 Some(held) => held.push((line, record)),
-                None => self.writer.send(line, record).await?,
+                None => self.conventions.send(self.writer, line, record).await?,
             }
         }
         Ok(())
@@ -195,25 +252,52 @@ impl Import<'_, '_> {
 
     /// Creates a missing topic like the exported one, and refuses one with too few partitions.
     async fn check_topic(&mut self) -> Result<(), Failure> {
-        let topic = self.arguments.topic.name();
         self.has_checked_topic = true;
+        if self.partitions.last_partition().is_some() && self.writer.is_topic_missing().await? {
+            self.create_topic().await?;
+        }
+        self.check_partitions().await
+    }
 
-        if self.options.format == Some(Format::Export) && self.writer.is_topic_missing().await? {
-            let count = self.partitions.declared_count().filter(|_| self.keeps_partitions());
-            if let Some(count) = count
-                && self.writer.create_topic(count).await?
-            {
-                eprintln!("Created topic {topic} with {count} partitions, as in the export.");
+    async fn create_topic(&mut self) -> Result<(), Failure> {
+        let topic = self.arguments.topic.name();
+        let is_kcat = self.options.format == Some(Format::Kcat);
+        let count = match self.partitions.last_partition() {
+            _ if !self.keeps_partitions() => None,
+            Some(last) if is_kcat => Some(last.saturating_add(1)),
+            _ => self.partitions.declared_count(),
+        };
+
+        let settings = self.exported_settings.clone();
+        let has_settings = settings.is_some();
+        let configs = settings.into_iter().flatten().map(|(name, it)| (name, Some(it))).collect();
+        if count.is_some() || has_settings {
+            let new_topic = NewTopic { partitions: count, configs, ..NewTopic::new(topic) };
+            match self.writer.create_topic(new_topic).await? {
+                Ok(()) => {
+                    let partitions = count.map(|it| things(it.unsigned_abs().into(), "partition"));
+                    let parts =
+                        partitions.into_iter().chain(has_settings.then(|| "the settings".into()));
+                    eprintln!(
+                        "Created topic {topic} with {}, as in the export.",
+                        Vec::from_iter(parts).join(" and ")
+                    );
+                }
+                Err(error) if has_settings && !error.is(ErrorCode::TopicAlreadyExists) => {
+                    return self.writer.refuse(about_topic(topic, &error)).await;
+                }
+                // The topic is left to the broker's automatic creation.
+                Err(_) => {}
             }
-
-            eprintln!(
-                "Warning: an export has no topic settings, so the new topic {topic} gets the \
-                 default retention. If the exported topic is compacted or keeps its records \
-                 longer, set that with `headwater topics config`."
-            );
         }
 
-        self.check_partitions().await
+        if !has_settings {
+            eprintln!(
+                "Only `consume --export` has settings, so the new topic {topic} gets the default \
+                 retention."
+            );
+        }
+        Ok(())
     }
 
     async fn check_partitions(&mut self) -> Result<(), Failure> {
@@ -235,36 +319,58 @@ impl Import<'_, '_> {
 
     async fn finish(mut self) -> Result<(), Failure> {
         for (line, record) in self.held.take().unwrap_or_default() {
-            self.writer.send(line, record).await?;
+            self.conventions.send(self.writer, line, record).await?;
         }
         self.writer.flush().await?;
-
-        let origin = match self.fit().await? {
-            Some(PartitionFit::KeysMove(count)) => Some(format!("As their topic had only {count}")),
-            Some(PartitionFit::KeysMayMove) => Some("If their topic had fewer".to_owned()),
-            _ => None,
-        };
-        if let Some(origin) = origin {
-            eprintln!(
-                "Warning: the records have kept their partitions. {origin}, later records with the \
-                 same keys go to other partitions. --repartition chooses partitions by key."
-            );
-        }
-
-        match self.oldest_ms.filter(|_| !self.arguments.schema.new_timestamps) {
-            Some(oldest_ms) => self.writer.check_retention(oldest_ms).await,
-            None => Ok(()),
-        }
+        self.warn_of_moving_keys(true).await
     }
 
-    fn to_produce(&self, mut imported: headwater_import::Record) -> Record {
+    async fn warn_of_moving_keys(&mut self, has_seen_all: bool) -> Result<(), Failure> {
+        let is_known = has_seen_all || self.partitions.declared_count().is_some();
+        let has_partitions = self.keeps_partitions() && self.partitions.last_partition().is_some();
+        if self.has_warned_of_keys || !is_known || !has_partitions {
+            return Ok(());
+        }
+
+        let origin = match self.partitions.fit(self.writer.partition_count(0).await?) {
+            PartitionFit::KeysMove(count) => format!("As their topic had only {count}"),
+            PartitionFit::KeysMayMove => "If their topic had fewer".to_owned(),
+            PartitionFit::Fits | PartitionFit::Missing(_) => return Ok(()),
+        };
+
+        self.has_warned_of_keys = true;
+        eprintln!(
+            "Warning: the records keep their partitions. {origin}, later records with the same \
+             keys go to other partitions. --repartition chooses partitions by key."
+        );
+        Ok(())
+    }
+
+    async fn warn_of_retention(&mut self) -> Result<(), Failure> {
+        let is_needed = !self.has_warned_of_retention && !self.arguments.schema.new_timestamps;
+        let Some(oldest_ms) = self.oldest_ms.filter(|_| is_needed) else { return Ok(()) };
+
+        if self.topic_settings.is_none() {
+            // This lets the broker create a missing topic.
+            self.writer.partition_count(0).await?;
+            self.topic_settings = Some(self.writer.settings().await?);
+        }
+
+        let age_ms = self.writer.now_ms() - oldest_ms;
+        if let Some(warning) =
+            retention_warning(age_ms, |name| self.topic_settings.as_ref()?.get(name))
+        {
+            self.has_warned_of_retention = true;
+            eprintln!("Warning: {warning} Raise it, or use --new-timestamps.");
+        }
+        Ok(())
+    }
+
+    fn to_produce(&self, imported: headwater_import::Record) -> Record {
         let arguments = self.arguments;
-        imported.headers.extend_from_slice(&arguments.headers);
         Record {
             topic: arguments.topic.name().to_owned(),
-            partition: arguments
-                .partition
-                .or(imported.partition.filter(|_| self.keeps_partitions())),
+            partition: imported.partition.filter(|_| self.keeps_partitions()),
             timestamp: imported.timestamp.filter(|_| !arguments.schema.new_timestamps),
             key: imported.key,
             value: imported.value,

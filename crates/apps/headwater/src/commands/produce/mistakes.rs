@@ -58,6 +58,23 @@ impl<'a> Mistakes<'a> {
     }
 }
 
+/// A warning if the first line shows that the input does not consist of lines to send.
+pub fn of_first_line(line: &[u8]) -> Option<&'static str> {
+    /// The first bytes of PNG, JPEG, PDF, ZIP and gzip files.
+    const SIGNATURES: [&[u8]; 5] =
+        [b"\x89PNG", b"\xFF\xD8\xFF", b"%PDF-", b"PK\x03\x04", b"\x1F\x8B\x08"];
+
+    if SIGNATURES.iter().any(|it| line.starts_with(it)) {
+        Some(
+            "begins a binary file, which is split into lines. --value-file sends it as one record.",
+        )
+    } else if str::from_utf8(line).is_ok_and(headwater_import::is_export) {
+        Some("is an exported record, but is written as text. --input-format export restores it.")
+    } else {
+        None
+    }
+}
+
 /// Returns true only the first time that the condition `holds` is met, and records that in `seen`.
 fn is_first(seen: &mut bool, holds: impl FnOnce() -> bool) -> bool {
     let is_first = !*seen && holds();

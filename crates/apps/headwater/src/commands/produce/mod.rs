@@ -1,15 +1,19 @@
 //! `headwater produce TOPIC`: each line of standard input is a record.
 
+mod conventions;
 mod import;
+mod input;
+mod keys;
 mod mistakes;
 mod schema;
 mod writer;
 
-use std::io::{self, BufRead as _, BufReader, IsTerminal as _, StdinLock};
+use std::fs::File;
+use std::io::{self, BufRead as _, IsTerminal as _, Read as _};
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use headwater_client::Record;
-use headwater_serdes::{Frame, Part, id_header};
 use serde_json::json;
 
 use super::arguments::TopicArgument;
@@ -17,9 +21,12 @@ use crate::failure::Failure;
 use crate::remote::registry::{self, RegistryOption};
 use crate::remote::servers::{ServerOption, ask};
 use crate::terminal::OutputFormat;
+use conventions::Conventions;
+use input::{Stdin, about_input};
+pub use keys::KeyEncoding;
 use mistakes::Mistakes;
 use schema::SchemaArguments;
-use writer::Writer;
+pub use writer::Writer;
 
 /// Arguments of `produce`.
 #[derive(Debug, clap::Args)]
@@ -31,6 +38,33 @@ pub struct ProduceArguments {
     /// The separator between the key and the value of a line.
     #[arg(long, value_name = "TEXT")]
     pub key_separator: Option<String>,
+    /// The key of every record.
+    #[arg(
+        long,
+        short,
+        conflicts_with_all = ["key_separator", "key_column"],
+        allow_negative_numbers = true
+    )]
+    pub key: Option<String>,
+    /// How the keys are encoded. Default: text.
+    #[arg(
+        long,
+        value_enum,
+        ignore_case = true,
+        conflicts_with = "key_schema",
+        value_name = "FORMAT"
+    )]
+    pub key_format: Option<KeyEncoding>,
+    /// A key or value with this text is null. A null value is a tombstone.
+    #[arg(long, value_name = "TEXT")]
+    pub null_marker: Option<String>,
+    /// Send this file, or with `-` all input, unchanged as one record. Can be repeated.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["key_separator", "null_marker"])]
+    #[arg(conflicts_with_all = ["key_column", "schema", "input_format", "infer_types"])]
+    pub value_file: Vec<PathBuf>,
+    /// Send records without a key to the partitions in turn, not in batches to one.
+    #[arg(long, conflicts_with = "partition")]
+    pub round_robin: bool,
     /// Add a header to each record. Can be repeated.
     #[arg(long = "header", short = 'H', value_name = "NAME=VALUE", value_parser = parse_header)]
     pub headers: Vec<Header>,
@@ -47,7 +81,6 @@ pub struct ProduceArguments {
 }
 
 type Header = (String, Option<Vec<u8>>);
-type Input = BufReader<StdinLock<'static>>;
 
 fn parse_header(text: &str) -> Result<Header, &'static str> {
     let (name, value) =
@@ -55,8 +88,8 @@ fn parse_header(text: &str) -> Result<Header, &'static str> {
     Ok((name.to_owned(), Some(value.into())))
 }
 
-/// The size of the input buffer. The lines of one read are produced together.
-const BUFFER_BYTES: usize = 1 << 20;
+/// The default of the brokers' `socket.request.max.bytes`, which no record can exceed.
+const MAX_FILE_BYTES: u64 = 100 << 20;
 
 /// Runs the command. All lines read are produced before it waits for more input, so Ctrl-C loses no
 /// line.
@@ -65,72 +98,81 @@ pub fn run(arguments: &ProduceArguments) -> Result<ExitCode, Failure> {
         registry::remove_settings(&mut given);
         let options = schema::import_options(arguments)?;
         let mut writer = Writer::new(runtime, given, arguments.topic.name())?;
-        if io::stdin().is_terminal() {
+        let key = arguments.key.as_deref().map(|key| match &options {
+            Some(options) => options.key_of(key).map_err(Failure::of),
+            None => Ok(key.into()),
+        });
+        let mut conventions = Conventions::new(arguments, key.transpose()?);
+
+        if io::stdin().is_terminal() && arguments.value_file.is_empty() {
             eprintln!("Each line is a record. Ctrl-D ends.");
         }
-        let input = BufReader::with_capacity(BUFFER_BYTES, io::stdin().lock());
         match options {
-            Some(options) => import::run(arguments, input, options, &mut writer).await?,
-            None => send_lines(arguments, input, &mut writer).await?,
+            _ if !arguments.value_file.is_empty() => {
+                writer = writer.of_records();
+                for (number, path) in (1..).zip(&arguments.value_file) {
+                    match read_value(path) {
+                        Ok(value) => {
+                            let record = Record::new(writer.topic, value);
+                            conventions.send(&mut writer, number, record).await?;
+                        }
+                        Err(error) => writer.refuse(Failure::about(path.display(), error)).await?,
+                    }
+                }
+            }
+            Some(options) => import::run(arguments, options, conventions, &mut writer).await?,
+            None => send_lines(arguments, conventions, &mut writer).await?,
         }
-        writer.close().await;
+
+        writer.finish().await?;
         arguments.format.print("", &json!({ "topic": writer.topic, "records": writer.lines }))?;
         Ok(ExitCode::SUCCESS)
     })
 }
 
+fn read_value(path: &Path) -> io::Result<Vec<u8>> {
+    let source: Box<dyn io::Read> =
+        if path == Path::new("-") { Box::new(Stdin::open()) } else { Box::new(File::open(path)?) };
+
+    let mut value = Vec::new();
+    if input::buffered(source).take(MAX_FILE_BYTES + 1).read_to_end(&mut value)? as u64
+        > MAX_FILE_BYTES
+    {
+        return Err(io::Error::other(format!("a record has at most {} MiB", MAX_FILE_BYTES >> 20)));
+    }
+    Ok(value)
+}
+
 async fn send_lines(
     arguments: &ProduceArguments,
-    mut input: Input,
+    mut conventions: Conventions<'_>,
     writer: &mut Writer<'_>,
 ) -> Result<(), Failure> {
     let mut mistakes = Mistakes::new(arguments.key_separator.as_deref());
     let mut line = Vec::new();
     let mut number = 0;
-    let mut may_need_schema = false;
+    let mut input = input::buffered(Stdin::open());
 
-    while input
-        .read_until(b'\n', &mut line)
-        .map_err(|error| Failure::about("standard input", error))?
-        > 0
-    {
+    while input.read_until(b'\n', &mut line).map_err(about_input)? > 0 {
         number += 1;
-        let record =
+        let mut record =
             record(arguments, if number == 1 { strip_byte_order_mark(&line)? } else { &line });
-        if number == 1 {
-            may_need_schema = Frame::read(
-                id_header(Part::Value, &arguments.headers),
-                record.value.as_deref().unwrap_or_default(),
-            )
-            .is_err();
-            if str::from_utf8(&line).is_ok_and(headwater_import::is_export) {
-                eprintln!(
-                    "Warning: line 1 is an exported record, but is written as text. --input-format \
-                     export restores it."
-                );
-            }
+        if let Some(warning) = (number == 1).then(|| mistakes::of_first_line(&line)).flatten() {
+            eprintln!("Warning: line 1 {warning}");
         }
-
         for warning in mistakes.check(&record) {
             eprintln!("Warning: line {number} {warning}");
         }
-        writer
-            .send(
-                number,
-                Record {
-                    partition: arguments.partition,
-                    headers: arguments.headers.clone(),
-                    ..record
-                },
-            )
-            .await?;
+
+        if let Some(marker) = &arguments.null_marker {
+            record.key.take_if(|it| it == marker.as_bytes());
+            record.value.take_if(|it| it == marker.as_bytes());
+        }
+        conventions.send(writer, number, record).await?;
 
         line.clear();
         if !input.buffer().contains(&b'\n') {
             writer.flush().await?;
-            if std::mem::take(&mut may_need_schema) {
-                schema::warn_if_registered(arguments);
-            }
         }
     }
 
@@ -178,6 +220,11 @@ mod tests {
             topic: TopicArgument::default(),
             format: OutputFormat::Text,
             key_separator: separator.map(str::to_owned),
+            key: None,
+            key_format: None,
+            null_marker: None,
+            value_file: Vec::new(),
+            round_robin: false,
             headers: Vec::new(),
             partition: None,
             schema: SchemaArguments::default(),

@@ -2,10 +2,10 @@
 //! resolves the schemas that they name.
 
 use std::path::Path;
-use std::sync::mpsc;
-use std::time::Duration;
 
-use headwater_import::{DecimalSeparator, Format, HexCells, KeySource, Options, RegisteredSchema};
+use headwater_import::{
+    CellTypes, DecimalSeparator, Format, HexCells, KeySource, Options, RegisteredSchema,
+};
 use headwater_serdes::{Part, SchemaId, Version, block_on, topic_subject};
 
 use super::ProduceArguments;
@@ -13,15 +13,15 @@ use crate::failure::Failure;
 use crate::schema_file::{SchemaFileOptions, has_schema_extension};
 
 const HEADING: &str = "Schemas and files";
-/// How long `produce` without a schema waits to learn whether the topic has one.
-const LOOKUP_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Arguments of `produce` about schemas and structured input.
 #[derive(Debug, Default, clap::Args)]
 #[command(next_help_heading = HEADING)]
 #[command(
     group(
-        clap::ArgGroup::new("structured").args(["schema", "key_schema", "input_format"]).multiple(true)
+        clap::ArgGroup::new("structured")
+            .args(["schema", "key_schema", "input_format", "infer_types"])
+            .multiple(true)
     )
 )]
 pub struct SchemaArguments {
@@ -44,6 +44,12 @@ pub struct SchemaArguments {
         value_name = "NAME"
     )]
     pub key_column: Option<String>,
+    /// Read CSV, and write columns of numbers and booleans as such. Codes such as 007 stay text.
+    #[arg(long, conflicts_with_all = ["schema", "key_separator"])]
+    pub infer_types: bool,
+    /// With --infer-types: keep this column as text. Can be repeated.
+    #[arg(long, requires = "infer_types", value_name = "NAME")]
+    pub text_column: Vec<String>,
     /// Leave a CSV column out of the value. Can be repeated.
     #[arg(long, requires = "structured", value_name = "NAME")]
     pub skip_column: Vec<String>,
@@ -72,10 +78,19 @@ pub struct SchemaArguments {
     pub file: SchemaFileOptions,
 }
 
+impl SchemaArguments {
+    /// Whether the input has whole records, with their keys and partitions.
+    pub fn restores_records(&self) -> bool {
+        matches!(self.input_format, Some(InputFormat::Export | InputFormat::Kcat))
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum InputFormat {
     /// JSON Lines, or with --schema also an array.
     Json,
+    /// A JSON array, each element of which is a record.
+    JsonArray,
     /// Avro's JSON encoding, as kafka-avro-console-consumer prints it.
     AvroJson,
     /// With a header row.
@@ -83,8 +98,10 @@ pub enum InputFormat {
     /// Tab-separated text with backslash escapes and a header row, from PostgreSQL's COPY or
     /// `mysql --batch`.
     DatabaseText,
-    /// The output of `consume --format json`, or a JSON Lines download of the console.
+    /// The output of `consume --export`, or a JSON Lines download of the console.
     Export,
+    /// The output of `kcat -J`.
+    Kcat,
 }
 
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
@@ -114,9 +131,19 @@ pub fn import_options(arguments: &ProduceArguments) -> Result<Option<Options>, F
         Some(InputFormat::DatabaseText) => Some(Format::Escaped),
         Some(InputFormat::Csv) => Some(Format::Csv),
         Some(InputFormat::Export) => Some(Format::Export),
+        Some(InputFormat::JsonArray) => Some(Format::JsonArray),
+        Some(InputFormat::Kcat) => Some(Format::Kcat),
+        None if given.infer_types => Some(Format::Csv),
         None if given.schema.is_none() && given.key_schema.is_none() => return Ok(None),
+        None if given.schema.is_none() && arguments.key.is_some() => Some(Format::Lines),
         None => None,
     };
+    refuse_unused_flags(arguments, format)?;
+
+    // The marker need not be JSON, so each line is one value.
+    let has_marked_lines =
+        arguments.null_marker.is_some() && matches!(format, None | Some(Format::Json));
+    let format = if has_marked_lines { Some(Format::Lines) } else { format };
 
     let separator =
         arguments.key_separator.clone().filter(|it| !it.is_empty()).map(KeySource::Separator);
@@ -125,9 +152,13 @@ pub fn import_options(arguments: &ProduceArguments) -> Result<Option<Options>, F
         eprintln!("Warning: --key-separator has no effect on this input format.");
     }
     let key = separator.or(given.key_column.clone().map(KeySource::Field));
-    if given.key_schema.is_some() && key.is_none() && format != Some(Format::Export) {
+    if given.key_schema.is_some()
+        && key.is_none()
+        && arguments.key.is_none()
+        && format != Some(Format::Export)
+    {
         return Err(Failure(
-            "--key-schema needs keys: add --key-separator or --key-column.".to_owned(),
+            "--key-schema needs keys: add --key, --key-separator or --key-column.".to_owned(),
         ));
     }
 
@@ -149,6 +180,11 @@ pub fn import_options(arguments: &ProduceArguments) -> Result<Option<Options>, F
             Sign::Point => DecimalSeparator::Point,
             Sign::Comma => DecimalSeparator::Comma,
         }),
+        cell_types: match given.infer_types {
+            true => CellTypes::Infer { text_columns: given.text_column.clone() },
+            false => CellTypes::Strings,
+        },
+        null_marker: arguments.null_marker.clone(),
         null_text: given.null_text.clone(),
         hex_cells: match given.hex_cells {
             None => HexCells::AssumedBytes,
@@ -156,6 +192,32 @@ pub fn import_options(arguments: &ProduceArguments) -> Result<Option<Options>, F
             Some(HexReading::Text) => HexCells::Text,
         },
     }))
+}
+
+fn refuse_unused_flags(
+    arguments: &ProduceArguments,
+    format: Option<Format>,
+) -> Result<(), Failure> {
+    let given = &arguments.schema;
+    let is_table = matches!(format, Some(Format::Csv | Format::Escaped));
+    let is_kcat = format == Some(Format::Kcat);
+
+    let flags = [
+        ("--infer-types", given.infer_types && !is_table),
+        (
+            "--null-marker",
+            arguments.null_marker.is_some() && (is_table || given.restores_records()),
+        ),
+        ("--schema", given.schema.is_some() && is_kcat),
+        (
+            "--key-separator",
+            arguments.key_separator.is_some() && (is_kcat || format == Some(Format::JsonArray)),
+        ),
+    ];
+    match flags.into_iter().find(|(_, is_unused)| *is_unused) {
+        Some((flag, _)) => Err(Failure(format!("{flag} does not apply to this input format."))),
+        None => Ok(()),
+    }
 }
 
 /// Resolves `name` to a registered schema: the latest version of that subject, or a schema file,
@@ -199,22 +261,4 @@ fn open(arguments: &ProduceArguments, part: Part, name: &str) -> Result<Register
         );
     }
     Ok(RegisteredSchema { id, codec })
-}
-
-/// Warns if plain text is being produced to a topic that has a registered value schema. A slow or
-/// failing schema registry is ignored, because producing plain text does not need it.
-pub fn warn_if_registered(arguments: &ProduceArguments) {
-    let Ok(Some(registry)) = arguments.registry.find(&arguments.server) else { return };
-    let subject = topic_subject(arguments.topic.name(), Part::Value);
-    let (sender, receiver) = mpsc::sync_channel(1);
-    std::thread::spawn(move || {
-        _ = sender.send(block_on(registry.version(&subject, Version::Latest)))
-    });
-    if let Ok(Ok(latest)) = receiver.recv_timeout(LOOKUP_TIMEOUT) {
-        eprintln!(
-            "Warning: the lines are written as text, although the topic has a schema. --schema {} \
-             encodes them.",
-            latest.subject
-        );
-    }
 }

@@ -2,14 +2,17 @@
 
 use std::cell::RefCell;
 use std::rc::Rc;
+use std::time::Duration;
 
-use headwater_client::admin::{ConfigResource, NewTopic, ResourceType};
-use headwater_client::config::Properties;
+use headwater_client::admin::NewTopic;
+use headwater_client::config::{ClientConfig, Properties};
 use headwater_client::{Admin, Error, ErrorCode, ErrorKind, Producer, Record, Runtime};
-use headwater_import::retention_warning;
+use headwater_runtime::Tick;
 use headwater_tools::diagnosis::Topics;
+use headwater_topic_profile::KeySample;
 
 use crate::failure::Failure;
+use crate::remote::topic::{self, TopicSettings};
 use crate::remote::watch::Watch;
 
 /// The default of `max.request.size`.
@@ -19,6 +22,11 @@ const DEFAULT_BUFFER_MEMORY: usize = 32 << 20;
 /// An upper bound of the bytes that a batch adds to the key and the value of its only record.
 const BATCH_OVERHEAD_BYTES: usize = 128;
 const REQUEST_SIZE_KEY: &str = "max.request.size";
+/// How long a partition count is used to choose partitions.
+const MAX_COUNT_AGE: Duration = Duration::from_secs(5);
+/// How long a broker may take to learn of a new topic.
+const PROPAGATION_TIMEOUT: Duration = Duration::from_secs(10);
+const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A producer that fails fast if records cannot be written, and accepts records as large as the
 /// topic allows.
@@ -33,6 +41,12 @@ pub struct Writer<'a> {
     pub lines: u64,
     /// 0 until a record names its partition.
     partition_count: i32,
+    counted_at: Tick,
+    /// What the messages call a record: a line, unless the input has none.
+    unit: &'static str,
+    has_created_topic: bool,
+    /// The settings that a new topic gets after its records.
+    deferred_settings: Vec<(String, Option<String>)>,
 }
 
 impl<'a> Writer<'a> {
@@ -41,6 +55,7 @@ impl<'a> Writer<'a> {
         let watch = Watch::new(&runtime, &given, Topics::Named(vec![topic.to_owned()]))?
             .of_producer(&producer);
         Ok(Self {
+            counted_at: runtime.now(),
             runtime,
             given,
             topic,
@@ -49,7 +64,29 @@ impl<'a> Writer<'a> {
             failures: Rc::default(),
             lines: 0,
             partition_count: 0,
+            unit: "line",
+            has_created_topic: false,
+            deferred_settings: Vec::new(),
         })
+    }
+
+    /// Makes the messages count records instead of lines.
+    pub fn of_records(self) -> Self {
+        Self { unit: "record", ..self }
+    }
+
+    /// Runs admin requests under the watchdog.
+    async fn administer<T>(
+        &self,
+        work: impl AsyncFnOnce(&Admin) -> Result<T, Failure>,
+    ) -> Result<T, Failure> {
+        // The warnings would be about the producer's settings.
+        let (config, _) = ClientConfig::from_properties(&self.given)?;
+        let admin = Admin::new(&self.runtime, config);
+
+        let outcome = self.watch.run(work(&admin)).await;
+        admin.close();
+        outcome
     }
 
     /// Fails the command because of invalid input, after flushing the records from the preceding
@@ -57,44 +94,116 @@ impl<'a> Writer<'a> {
     pub async fn refuse(&self, problem: impl std::fmt::Display) -> Result<(), Failure> {
         self.flush().await?;
         let written = if self.lines == 0 {
-            "Nothing was written."
+            "Nothing was written.".to_owned()
         } else {
-            "The lines before it were written."
+            format!("The {}s before it were written.", self.unit)
         };
         Err(Failure(format!("{problem}\n{written}")))
     }
 
-    pub async fn close(&self) {
+    /// Waits until all records are written, and closes the producer.
+    pub async fn finish(&mut self) -> Result<(), Failure> {
+        self.flush().await?;
         self.producer.close().await;
+
+        let settings = std::mem::take(&mut self.deferred_settings);
+        if settings.is_empty() {
+            return Ok(());
+        }
+        let outcome = self
+            .administer(async |admin| topic::configure(admin, self.topic, settings).await)
+            .await;
+        outcome.map_err(|failure| {
+            Failure(format!(
+                "{failure}\nAll records were written, but the settings \
+                             message.timestamp.* are missing."
+            ))
+        })
     }
 
     pub async fn is_topic_missing(&self) -> Result<bool, Failure> {
-        let admin = Admin::from_properties(&self.runtime, &self.given)?;
-        let describe = async {
+        self.administer(async |admin| {
             let described = admin.describe_topics(&[self.topic.to_owned()]).await?.pop();
             Ok(described.is_some_and(|(_, topic)| {
                 topic.is_err_and(|error| error.is(ErrorCode::UnknownTopicOrPartition))
             }))
-        };
-
-        let outcome = self.watch.run(describe).await;
-        admin.close();
-        outcome
+        })
+        .await
     }
 
-    /// Creates the topic, and returns whether it did. Without the right to do so, the topic is left
-    /// to the broker's automatic creation.
-    pub async fn create_topic(&self, partitions: i32) -> Result<bool, Failure> {
-        let admin = Admin::from_properties(&self.runtime, &self.given)?;
-        let create = async {
-            let topic = NewTopic { partitions: Some(partitions), ..NewTopic::new(self.topic) };
-            let created = admin.create_topics(vec![topic], false).await?.pop();
-            Ok(created.is_some_and(|(_, outcome)| outcome.is_ok()))
-        };
+    /// Creates the topic, and returns the broker's answer. The settings that would refuse or
+    /// replace old timestamps are left to [`Self::finish`].
+    pub async fn create_topic(
+        &mut self,
+        mut topic: NewTopic,
+    ) -> Result<Result<(), Error>, Failure> {
+        let deferred =
+            topic.configs.extract_if(.., |(name, _)| name.starts_with("message.timestamp."));
+        let deferred = deferred.collect();
 
-        let outcome = self.watch.run(create).await;
-        admin.close();
-        outcome
+        let create = async |admin: &Admin| Ok(admin.create_topics(vec![topic], false).await?);
+        let (_, outcome) = self.administer(create).await?.swap_remove(0);
+        if outcome.is_ok() {
+            self.has_created_topic = true;
+            self.deferred_settings = deferred;
+        }
+        Ok(outcome.map(drop))
+    }
+
+    /// The topic's settings; none if it does not exist or the user may not read them.
+    pub async fn settings(&self) -> Result<TopicSettings, Failure> {
+        let deadline = self.runtime.now() + PROPAGATION_TIMEOUT;
+        self.administer(async |admin| {
+            loop {
+                match TopicSettings::request(admin, self.topic).await {
+                    Err(error)
+                        if error.is(ErrorCode::UnknownTopicOrPartition)
+                            && self.has_created_topic
+                            && self.runtime.now() < deadline =>
+                    {
+                        self.runtime.sleep(RETRY_INTERVAL).await;
+                    }
+                    outcome => return Ok(outcome.unwrap_or_default()),
+                }
+            }
+        })
+        .await
+    }
+
+    /// Samples the topic's keys; `None` if they cannot be read. Any fault that also prevents the
+    /// write is left for the producer to report.
+    pub async fn newest_keys(&self) -> Result<Option<KeySample>, Failure> {
+        self.administer(async |admin| {
+            let Ok(topic) = topic::describe(admin, self.topic).await else { return Ok(None) };
+            let sample = topic::newest_keys(&self.runtime, &self.given, &topic).await;
+
+            if let Err(failure) = &sample
+                && topic.partitions.len() > 1
+            {
+                eprintln!(
+                    "Warning: the topic's partitioner is unknown, so murmur2 is used. {failure}"
+                );
+            }
+            Ok(sample.unwrap_or_default())
+        })
+        .await
+    }
+
+    /// Whether the user's properties decide where a key goes.
+    pub fn has_own_partitioner(&self) -> bool {
+        ["partitioner.class", "partitioner.ignore.keys"]
+            .iter()
+            .any(|it| self.given.contains_key(*it))
+    }
+
+    pub fn now_ms(&self) -> i64 {
+        self.runtime.wall_clock_ms()
+    }
+
+    /// The partition count, with the partitions that were added while the command runs.
+    pub async fn current_partition_count(&mut self) -> Result<i32, Failure> {
+        let is_stale = self.runtime.now() >= self.counted_at + MAX_COUNT_AGE;
+        self.partition_count(if is_stale { i32::MAX } else { 0 }).await
     }
 
     /// The topic's partition count. It is read again unless the topic is known to have `partition`.
@@ -105,6 +214,7 @@ impl<'a> Writer<'a> {
                 .run(async { Ok(self.producer.partitions_for(self.topic).await?) })
                 .await?;
             self.partition_count = topic.partitions.len() as i32;
+            self.counted_at = self.runtime.now();
         }
         Ok(self.partition_count)
     }
@@ -138,12 +248,12 @@ impl<'a> Writer<'a> {
             self.watch.run(async { Ok(self.producer.send_with(record, settled).await) }).await?;
         match sent {
             Err(error) if error.kind() == ErrorKind::RecordTooLarge => {
-                self.flush().await?;
-                Err(Failure(format!(
-                    "line {line}: {error}\nThe lines before it were written. Unless \
-                     --command-config sets {REQUEST_SIZE_KEY}, the limit is the topic's \
-                     max.message.bytes."
-                )))
+                let problem = format!(
+                    "{} {line}: {error}\nUnless --command-config sets {REQUEST_SIZE_KEY}, the \
+                     limit is the topic's max.message.bytes.",
+                    self.unit
+                );
+                self.refuse(problem).await
             }
             sent => {
                 self.lines += 1;
@@ -158,43 +268,26 @@ impl<'a> Writer<'a> {
             Ok(())
         };
         self.watch.run(flushed).await?;
-        check(&self.failures.borrow(), self.lines)
+        self.check()
     }
 
-    pub async fn check_retention(&self, oldest_ms: i64) -> Result<(), Failure> {
-        let admin = Admin::from_properties(&self.runtime, &self.given)?;
-        let wanted = vec![(ConfigResource::new(ResourceType::Topic, self.topic), None)];
-        let mut described = admin.describe_configs(wanted, false, false).await;
-        admin.close();
-        let settings = described.pop().and_then(|(_, settings)| settings.ok()).unwrap_or_default();
-        let age_ms = self.runtime.wall_clock_ms() - oldest_ms;
-        let warning = retention_warning(age_ms, |name| {
-            settings.iter().find(|it| it.name == name)?.value.as_deref()
-        });
-        if let Some(warning) = warning {
-            eprintln!("Warning: {warning} Raise it, or use --new-timestamps.");
-        }
-        Ok(())
+    /// Fails if any record so far could not be produced. The message has the first error.
+    pub fn check(&self) -> Result<(), Failure> {
+        let failures = self.failures.borrow();
+        let Some(first) = failures.first() else { return Ok(()) };
+        Err(Failure(format!(
+            "{first:#}\n{} of {} {}s were not written.",
+            failures.len(),
+            self.lines,
+            self.unit
+        )))
     }
 
     /// Replaces the producer by one whose `max.request.size` is the topic's `max.message.bytes`,
     /// where that is larger.
     async fn adopt_topic_limit(&mut self) -> Result<(), Failure> {
         self.flush().await?;
-        let admin = Admin::from_properties(&self.runtime, &self.given)?;
-        let asked = (
-            ConfigResource::new(ResourceType::Topic, self.topic),
-            Some(vec!["max.message.bytes".to_owned()]),
-        );
-        let mut described = self
-            .watch
-            .run(async { Ok(admin.describe_configs(vec![asked], false, false).await) })
-            .await?;
-        admin.close();
-        // Use the default request size if the topic does not exist yet or the user may not describe
-        // it.
-        let limit =
-            described.pop().and_then(|(_, settings)| settings.ok()?.pop()?.value?.parse().ok());
+        let limit = self.settings().await?.get("max.message.bytes").and_then(|it| it.parse().ok());
         let limit: usize = limit.unwrap_or(0).max(DEFAULT_REQUEST_BYTES);
         let mut given = self.given.clone();
         given.insert(REQUEST_SIZE_KEY.to_owned(), limit.to_string());
@@ -202,19 +295,8 @@ impl<'a> Writer<'a> {
             .entry("buffer.memory".to_owned())
             .or_insert_with(|| limit.max(DEFAULT_BUFFER_MEMORY).to_string());
         self.producer.close().await;
-        *self = Self { lines: self.lines, ..Self::new(self.runtime.clone(), given, self.topic)? };
+        Self { given: self.given, producer: self.producer, watch: self.watch, .. } =
+            Self::new(self.runtime.clone(), given, self.topic)?;
         Ok(())
-    }
-}
-
-/// Fails if any record could not be produced. The message has the first error and the number of
-/// failed records.
-fn check(failures: &[Error], lines: u64) -> Result<(), Failure> {
-    match failures {
-        [] => Ok(()),
-        [first, ..] => Err(Failure(format!(
-            "{first:#}\n{} of {lines} lines were not written.",
-            failures.len()
-        ))),
     }
 }

@@ -31,6 +31,8 @@ pub struct Health {
     pub roles: String,
     /// The node's listeners; known only if the current OS user runs the node.
     pub listeners: Vec<String>,
+    /// An advertised address, if no broker can be reached at its own.
+    pub unreachable_address: Option<String>,
     pub uptime_s: Option<f64>,
     pub quorum: Option<Quorum>,
     pub cluster: Cluster,
@@ -117,6 +119,7 @@ impl Health {
                 }
                 (self.nodes, self.leaderless) = (other.nodes, other.leaderless);
                 self.unknown = other.unknown;
+                self.unreachable_address = other.unreachable_address;
                 self.tiers = other.tiers.or(self.tiers.take());
                 self.integrity.of_cluster = other.integrity.of_cluster;
             }

@@ -39,12 +39,25 @@ pub fn look(bootstrap: &str, given: &Properties, timeout: Duration) -> Result<He
         let broker = Broker { admin: Admin::from_properties(&runtime, &given)?, bootstrap };
         broker.health().await
     })?;
+    health.unreachable_address = unreachable_address(&health.nodes.view, bootstrap);
     if health.nodes.view.members.len() > 1 && health.quorum.is_some() {
         probe_brokers(&mut health, timeout);
     }
     silent.retain(|id| health.nodes.view.is_up(*id));
     health.unknown.extend(Unknown::list(silent, Vec::new()));
     Ok(health)
+}
+
+/// An advertised address, if none accepts connections although `bootstrap` does.
+fn unreachable_address(view: &View, bootstrap: &str) -> Option<String> {
+    const TIMEOUT: Duration = Duration::from_millis(500);
+
+    let brokers =
+        view.members.iter().filter_map(|(id, it)| Some((*id, it.broker.as_ref()?.to_string())));
+    let mut brokers = Vec::from_iter(brokers);
+    let is_unreachable = brokers.iter().all(|(_, address)| address != bootstrap)
+        && probe::unreachable(&brokers, TIMEOUT).len() == brokers.len();
+    brokers.pop().filter(|_| is_unreachable).map(|(_, address)| address)
 }
 
 /// Probes the brokers and marks unreachable ones as down, so that the status shows a failure before

@@ -161,6 +161,14 @@ pub fn run(arguments: &StatusArguments) -> Result<ExitCode, Failure> {
     }
     health.judge();
 
+    // This is not a finding, because inside a container it is normal.
+    if let Some(address) = &health.unreachable_address {
+        eprintln!(
+            "Clients on this machine cannot reach {address}, which the cluster advertises \
+             (advertised.listeners)."
+        );
+    }
+
     let text = match arguments.format {
         OutputFormat::Json => json::text(&health),
         OutputFormat::Text => {

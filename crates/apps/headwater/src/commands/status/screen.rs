@@ -79,6 +79,7 @@ mod tests {
             cluster_id: "4L6g3nShT-eMCtK--X86sw".to_owned(),
             roles: "broker,controller".to_owned(),
             listeners: vec!["PLAINTEXT://127.0.0.1:9092".to_owned()],
+            unreachable_address: None,
             uptime_s: Some(93_600.0),
             quorum: Some(Quorum { leader: 1, epoch: 7, high_watermark: 120_400, is_active: true }),
             cluster: Cluster {

@@ -1,6 +1,7 @@
 //! Every writer of record files with every reader, between two clusters whose registries give the
 //! same ids to different schemas. The target must read the records that the source was given.
 
+mod everyday_tasks;
 mod generator;
 mod random_records;
 
@@ -33,7 +34,7 @@ impl Cluster {
 
     fn http(&self, method: &str, path: &str, body: &str) -> (bool, String) {
         let url = format!("http://{}:9021{path}", self.0.host);
-        let kind = if path.ends_with("/import") { "octet-stream" } else { "json" };
+        let kind = if path.contains("/import") { "octet-stream" } else { "json" };
         let response =
             http::request(method, &url, &[format!("Content-Type: application/{kind}")], body);
         (response.status == 200, response.body)

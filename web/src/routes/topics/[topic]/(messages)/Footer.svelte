@@ -48,6 +48,7 @@
   <p class="clip" role="status" aria-busy={scanning || live}>
     {#if start}<b>{query.filter ? plural(rows, 'match', 'matches') : plural(rows, query.latest ? 'key' : 'record')}</b>
       {extent}{/if}
+    {#if progress.warning}<span class="warn">· {progress.warning}</span>{/if}
     {#if progress.undecodable}<span class="warn">· {count(progress.undecodable)} could not be decoded</span>{/if}
   </p>
   {#if scanning}

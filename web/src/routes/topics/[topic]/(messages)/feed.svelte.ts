@@ -28,7 +28,7 @@ export class Feed {
   /** From the first scan's start event. */
   start = $state.raw<{ direction: Direction; filter: FilterInfo; total: number; key_partitions: number[] | null }>()
   /** Sums over all scans. */
-  progress = $state({ scanned: 0, undecodable: 0, elapsedMs: 0, matched: 0, reached: null as number | null })
+  progress = $state({ scanned: 0, undecodable: 0, elapsedMs: 0, matched: 0, warning: '', reached: null as number | null })
   /** The first rows, from which columns are chosen. */
   sample = $state.raw<Row[]>([])
   error = $state.raw<Failure>()
@@ -86,6 +86,7 @@ export class Feed {
     edge.cursor = progress.cursor
     this.progress.scanned = before.scanned + progress.scanned
     this.progress.undecodable = before.undecodable + progress.undecodable
+    this.progress.warning = progress.filter_warning ?? before.warning
     this.progress.elapsedMs = before.elapsedMs + progress.elapsed_ms
     if (edge === this.bottom) this.progress.reached = progress.reached ?? before.reached
     if (event.type === 'end') edge.state = ({ limit: 'more', budget: 'paused', exhausted: 'exhausted' } as const)[event.reason]

@@ -9,6 +9,9 @@ export function parseRecordKey(text: string): RecordId | undefined {
   return offset ? { partition: Number(partition), offset } : undefined
 }
 
+/** Before a record's place in the parameter `produce`, this opens the form with a tombstone for its key. */
+export const DELETE_PREFIX = 'delete:'
+
 export const FORMAT_NAMES: Record<Format, string> = {
   null: 'Null',
   empty: 'Empty',

@@ -31,6 +31,7 @@
   let skipColumns = $state('')
   let decimalSeparator = $state<DecimalSign | ''>('')
   let nullText = $state('')
+  let inferTypes = $state(false)
   let keepSchemaIds = $state(false)
   let keepPartitions = $state(true)
   let keepTimestamps = $state(true)
@@ -46,6 +47,7 @@
     format: format || undefined,
     file_name: file?.name,
     null_text: nullText,
+    infer_types: inferTypes,
     keep_schema_ids: keepSchemaIds,
     key_field: keyField.trim(),
     schema_id: useSchema ? schema?.outline.id : undefined,
@@ -114,7 +116,12 @@
     <Field label="Columns to leave out" hint="Separated by commas.">
       <input class="mono" bind:value={skipColumns} placeholder="None" />
     </Field>
-    {#if schema && useSchema}
+    {#if !(schema && useSchema)}
+      <label class="inline">
+        <input type="checkbox" bind:checked={inferTypes} /> Write numbers and booleans as such; codes like 007 stay text
+      </label>
+    {/if}
+    {#if inferTypes || (schema && useSchema)}
       <Field label="Decimal separator">
         <select bind:value={decimalSeparator}>
           <option value="">Detect</option>

@@ -1,4 +1,4 @@
-<!-- @component The produce form: empty, from the schema's example, or a copy of a record. It stays open after sending. -->
+<!-- @component The produce form: empty, from the schema's example, or a record's copy or tombstone. It stays open after sending. -->
 <script lang="ts">
   import X from '@lucide/svelte/icons/x'
   import { page } from '$app/state'
@@ -10,7 +10,7 @@
   import Load from '$lib/ui/Load.svelte'
   import Sheet from '$lib/ui/Sheet.svelte'
   import Text from '$lib/ui/Text.svelte'
-  import { parseRecordKey, recordKey } from '../(messages)/records'
+  import { DELETE_PREFIX, parseRecordKey, recordKey } from '../(messages)/records'
   import { useTopic } from '../context'
   import { copyDraft, inputOf, isUnedited, newDraft, type Draft } from './draft'
   import DraftField from './DraftField.svelte'
@@ -26,12 +26,13 @@
   let produced = $state<Produced>()
 
   async function initialForm(key: string, signal: AbortSignal): Promise<Form> {
-    const id = parseRecordKey(key)
+    const isDeletion = key.startsWith(DELETE_PREFIX)
+    const id = parseRecordKey(key.replace(DELETE_PREFIX, ''))
     if (id) {
       const { key, value, headers } = await topic.api.record(id, {}, signal)
       return {
         key: copyDraft(key),
-        value: copyDraft(value),
+        value: isDeletion ? { type: 'null', text: '' } : copyDraft(value),
         headers: headers.map(header => ({ name: header.name, value: copyDraft(header.value) })),
       }
     }
@@ -67,6 +68,12 @@
   )
   const invalid = $derived(!check.pending && !!(check.data?.key_error || check.data?.value_error || check.data?.headers_error))
   const target = $derived(check.data?.partition ?? null)
+  const hint = $derived.by(() => {
+    if (partition !== null) return ''
+    if (target === null) return 'Any partition.'
+    const deletesKey = form?.value.type === 'null' && keptPartition === undefined
+    return deletesKey ? 'Every partition that has this key.' : `This key goes to partition ${target}.`
+  })
 
   async function send() {
     produced = await topic.api.produce(record!)
@@ -121,10 +128,7 @@
         {/each}
         {#if check.data?.headers_error}<p class="bad" role="alert"><Text text={check.data.headers_error} /></p>{/if}
       </div>
-      <Field
-        label="Partition"
-        hint={partition !== null ? '' : target === null ? 'Any partition.' : `This key goes to partition ${target}.`}
-      >
+      <Field label="Partition" {hint}>
         <input
           type="number"
           min="0"
@@ -133,6 +137,7 @@
           placeholder={keptPartition === undefined ? 'By the key' : 'That of the original'}
         />
       </Field>
+      {#if produced?.warning}<p class="warn" role="alert">{produced.warning}</p>{/if}
     {/if}
   </Load>
   {#snippet status()}

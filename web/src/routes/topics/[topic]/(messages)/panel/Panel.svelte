@@ -16,7 +16,7 @@
   import Text from '$lib/ui/Text.svelte'
   import { copy } from '$lib/ui/toasts.svelte'
   import { useTopic } from '../../context'
-  import { describeSchema, FORMAT_NAMES, parseRecordKey, recordAsJson, recordKey } from '../records'
+  import { describeSchema, DELETE_PREFIX, FORMAT_NAMES, parseRecordKey, recordAsJson, recordKey } from '../records'
   import Comparison from './Comparison.svelte'
   import Contents from './Contents.svelte'
   import Facts from './Facts.svelte'
@@ -145,6 +145,13 @@
             forbidden={topic.forbidden('WRITE')}
             onclick={() => setParameters({ produce: recordKey(id) }, true)}
           />
+          {#if record.key.base64 !== null}
+            <ActionButton
+              label="Delete this key"
+              forbidden={topic.forbidden('WRITE')}
+              onclick={() => setParameters({ produce: DELETE_PREFIX + recordKey(id) }, true)}
+            />
+          {/if}
           <button
             type="button"
             class="button"

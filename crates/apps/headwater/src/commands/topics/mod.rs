@@ -1,12 +1,21 @@
 //! `headwater topics`: lists, describes and changes topics.
 
+mod context;
+mod copy;
+mod count;
+mod delete_key;
+mod details;
+mod estimates;
+mod purge;
+mod replicate;
+mod subjects;
+
 use std::collections::BTreeMap;
+use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
 use headwater_client::admin::{AclResourceType, NewPartitions, NewTopic, OffsetSpec, ResourceType};
-use headwater_client::config::Properties;
-use headwater_client::{Admin, PartitionIndex, Runtime, TopicPartition};
-use headwater_platform::SubjectKind;
+use headwater_client::{Admin, PartitionIndex, TopicPartition};
 use headwater_tools::table::{Cell, Screen, Table};
 use serde_json::json;
 
@@ -14,17 +23,22 @@ use super::arguments::refuse_name_before_verb;
 use super::configs::{self, ConfigArguments};
 use super::internal::{Listing, read_report};
 use super::outcomes;
-use crate::cluster::{Session, replicate};
 use crate::failure::Failure;
 use crate::launch::first_topics::{self, FirstTopic};
 use crate::remote::admin::{READ_ALL, about_topic};
+use crate::remote::registry::{self, RegistryOption};
 use crate::remote::servers::{ServerOption, ask};
+use crate::remote::topic;
 use crate::remote::watch::Watch;
 use crate::terminal::OutputFormat;
+use context::Context;
 use headwater_health::words::things;
+use replicate::{MIN_ISR, warn_of_min_isr};
 
-const MARKERS_NOTE: &str = "RECORDS includes transaction markers. A SQL query writes none after \
-                            SET 'processing.guarantee' = 'at_least_once'.\n";
+const ESTIMATES_NOTE: &str =
+    "~ includes compacted records or transaction markers. `headwater topics count` is exact.\n";
+/// The subcommands whose names, without further arguments, also describe a topic of that name.
+pub const VERBS_AS_NAMES: [&str; 4] = ["count", "purge", "delete-key", "copy"];
 
 /// Arguments of `topics`.
 #[derive(Debug, clap::Args)]
@@ -42,6 +56,9 @@ pub struct TopicsArguments {
     /// What to change; without it topics are listed.
     #[command(subcommand)]
     pub command: Option<TopicsCommand>,
+    /// Set if the name is one of [`VERBS_AS_NAMES`]. It is shown unless there is such a topic.
+    #[arg(skip)]
+    pub usage_error: Option<clap::Error>,
 }
 
 /// Changes of topics.
@@ -75,7 +92,12 @@ pub enum TopicsCommand {
         #[command(flatten)]
         config: ConfigArguments,
         /// Add partitions until the topic has this many.
-        #[arg(long, short, value_name = "COUNT", value_parser = clap::value_parser!(i32).range(1..))]
+        #[arg(
+            long,
+            short,
+            value_name = "COUNT",
+            value_parser = clap::value_parser!(i32).range(1..)
+        )]
         partitions: Option<i32>,
     },
     /// Show the leader, the replicas and the ISR of each partition.
@@ -83,15 +105,25 @@ pub enum TopicsCommand {
     Describe {
         /// The topics; without names, all except the internal ones.
         names: Vec<String>,
+        /// Also show offsets, sizes, the partitioner, the key format and the subjects.
+        #[arg(long)]
+        details: bool,
+        #[command(flatten)]
+        registry: RegistryOption,
     },
-    /// Give partitions more replicas, and wait until these are in sync.
-    Replicate {
-        /// The minimum number of replicas of each partition.
-        #[arg(value_parser = clap::value_parser!(u16).range(1..))]
-        replicas: u16,
-        /// The topics; without names, all, including the internal ones.
+    /// Count the committed records of topics exactly, by reading them.
+    Count {
+        #[arg(required = true)]
         names: Vec<String>,
     },
+    /// Create a topic with the settings, schemas and committed records of another.
+    Copy(copy::CopyArguments),
+    /// Give partitions more replicas, or with --lower fewer, and wait until these are in sync.
+    Replicate(replicate::ReplicateArguments),
+    /// Delete the records of a topic, and keep the topic.
+    Purge(purge::PurgeArguments),
+    /// Write a tombstone to every partition that has a key.
+    DeleteKey(delete_key::DeleteKeyArguments),
     /// Delete topics with all their records.
     Delete {
         /// Their names.
@@ -103,42 +135,55 @@ pub enum TopicsCommand {
 pub fn run(arguments: &TopicsArguments) -> Result<ExitCode, Failure> {
     refuse_name_before_verb(arguments.name.as_ref(), arguments.command.is_some())?;
     let implied = match &arguments.name {
-        Some(name) => TopicsCommand::Describe { names: vec![name.clone()] },
+        Some(name) => TopicsCommand::Describe {
+            names: vec![name.clone()],
+            details: false,
+            registry: RegistryOption::default(),
+        },
         None => TopicsCommand::List { all: arguments.all },
     };
     let command = arguments.command.as_ref().unwrap_or(&implied);
-    ask(&arguments.server, async |runtime, given| {
-        Watch::of_cluster(&runtime, &given)?
-            .run(execute(command, &arguments.server, arguments.format, &runtime, given))
-            .await
-    })
+    let outcome = ask(&arguments.server, async |runtime, mut given| {
+        registry::remove_settings(&mut given);
+        let watch = Watch::of_cluster(&runtime, &given)?;
+        let admin = Admin::from_properties(&runtime, &given)?;
+        let context =
+            Context { runtime, given, admin, server: &arguments.server, format: arguments.format };
+        watch.run(Box::pin(execute(command, &context))).await
+    });
+
+    match (outcome, &arguments.usage_error) {
+        (Err(_), Some(error)) => error.exit(),
+        (outcome, _) => outcome,
+    }
 }
 
-async fn execute(
-    command: &TopicsCommand,
-    server: &ServerOption,
-    format: OutputFormat,
-    runtime: &Runtime,
-    given: Properties,
-) -> Result<ExitCode, Failure> {
-    let admin = Admin::from_properties(runtime, &given)?;
+async fn execute(command: &TopicsCommand, context: &Context<'_>) -> Result<ExitCode, Failure> {
+    let (admin, format) = (&context.admin, context.format);
     match command {
-        TopicsCommand::List { all } => list(&admin, server, *all, format).await,
+        TopicsCommand::List { all } => list(admin, context.server, *all, format).await,
         TopicsCommand::Config { config, partitions } => {
             if let Some(total) = *partitions {
                 // Partitions cannot be removed again.
                 if config.has_changes() {
-                    config.validate_for_topic(&admin).await?;
+                    config.validate_for_topic(admin).await?;
                 }
-                add_partitions(&admin, &config.name, total).await?;
+                add_partitions(context, &config.name, total).await?;
                 if !config.has_changes() {
                     let outcome = std::iter::once((config.name.clone(), Ok(())));
                     return report_outcomes("Configured", format, outcome);
                 }
             }
-            config.run(&admin, ResourceType::Topic, format).await
+            config.run(admin, ResourceType::Topic, format).await
         }
-        TopicsCommand::Describe { names } => describe(&admin, names, format).await,
+        TopicsCommand::Describe { names, details, registry } => {
+            let names = if names.is_empty() { all_names(admin).await? } else { names.clone() };
+            if *details {
+                details::run(context, &names, registry).await
+            } else {
+                describe(admin, &names, format).await
+            }
+        }
         TopicsCommand::Create { topics, partitions, replication_factor, config } => {
             let wanted = topics.iter().map(|(name, own)| NewTopic {
                 partitions: own.or(*partitions),
@@ -151,37 +196,49 @@ async fn execute(
             });
 
             let made = admin.create_topics(wanted.collect(), false).await?;
+            if replication_factor.is_some() && config.iter().all(|(name, _)| name != MIN_ISR) {
+                for topic in made.iter().filter_map(|(_, outcome)| outcome.as_ref().ok()) {
+                    let inherited = topic.configs.iter().flatten().find(|it| it.name == MIN_ISR);
+                    let min_isr = inherited.and_then(|it| it.value.as_deref());
+                    warn_of_min_isr(&topic.name, topic.replication_factor.into(), min_isr);
+                }
+            }
+
             report_outcomes(
                 "Created",
                 format,
                 made.into_iter().map(|(name, outcome)| (name, outcome.map(drop))),
             )
         }
-        TopicsCommand::Replicate { replicas, names } => {
-            let session = Session::open(runtime, given, format == OutputFormat::Json).await?;
-            let moved = replicate(&session, usize::from(*replicas), names).await?;
-            let text = format!(
-                "{moved} partitions have got new replicas; now all have {replicas} or more.\n"
-            );
-            format.print(&text, &json!({ "changedPartitions": moved, "replicas": replicas }))?;
-            Ok(ExitCode::SUCCESS)
-        }
+        TopicsCommand::Count { names } => count::run(context, names).await,
+        TopicsCommand::Copy(arguments) => arguments.run(context).await,
+        TopicsCommand::Replicate(arguments) => arguments.run(context).await,
+        TopicsCommand::Purge(arguments) => arguments.run(context).await,
+        TopicsCommand::DeleteKey(arguments) => arguments.run(context).await,
         TopicsCommand::Delete { names } => {
             report_outcomes("Deleted", format, admin.delete_topics(names).await?.into_iter())
         }
     }
 }
 
-async fn add_partitions(admin: &Admin, topic: &str, total: i32) -> Result<(), Failure> {
+async fn add_partitions(context: &Context<'_>, topic: &str, total: i32) -> Result<(), Failure> {
+    let Context { runtime, given, admin, .. } = context;
+    // The controller decides whether the topic exists; a broker may not know a new one yet.
+    if let Ok(described) = topic::describe(admin, topic).await
+        && described.partitions.len() < total as usize
+        && let keys = topic::newest_keys(runtime, given, &described).await.unwrap_or_default()
+        && keys.is_none_or(|it| it.distinct_keys() > 0)
+    {
+        eprintln!(
+            "Warning: with {total} partitions, new records of {topic} may go to other partitions \
+             than earlier ones with the same keys."
+        );
+    }
+
     let wanted = NewPartitions { topic: topic.to_owned(), total, assignments: None };
     for (_, outcome) in admin.create_partitions(vec![wanted], false).await? {
         outcome.map_err(|error| about_topic(topic, &error))?;
     }
-
-    eprintln!(
-        "Warning: {topic} now has {total} partitions, so new records may go to other partitions \
-         than earlier ones with the same keys."
-    );
     Ok(())
 }
 
@@ -208,11 +265,10 @@ async fn describe(
     names: &[String],
     format: OutputFormat,
 ) -> Result<ExitCode, Failure> {
-    let names = if names.is_empty() { all_names(admin).await? } else { names.to_vec() };
     let ids = |ids: &[i32]| ids.iter().map(i32::to_string).collect::<Vec<_>>().join(",");
     let mut table = Table::new(&["TOPIC", "PARTITION", "LEADER", "REPLICAS", "ISR"]);
     let mut partitions = Vec::new();
-    for (name, described) in admin.describe_topics(&names).await? {
+    for (name, described) in admin.describe_topics(names).await? {
         for it in described.map_err(|error| about_topic(&name, &error))?.partitions {
             let leader = it.leader.map_or("none".to_owned(), |id| id.to_string());
             table.row([
@@ -227,7 +283,7 @@ async fn describe(
             }));
         }
     }
-    format.print(&text(table.render(Screen::of_process()), &names), &partitions.into())?;
+    format.print(&text(table.render(Screen::of_process()), names), &partitions.into())?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -244,6 +300,7 @@ async fn list(
     let names = all_names(admin).await?;
     let mut topics: BTreeMap<String, (usize, Option<i64>)> = BTreeMap::new();
     let (mut led, mut offline) = (Vec::new(), Vec::new());
+    let mut online = Vec::new();
 
     for (topic, described) in admin.describe_topics(&names).await? {
         // Skip a topic that was deleted in the meantime.
@@ -255,6 +312,7 @@ async fn list(
         }
         let is_online = described.partitions.iter().all(|it| it.leader.is_some());
         topics.insert(topic, (described.partitions.len(), is_online.then_some(0)));
+        online.extend(is_online.then_some(described));
     }
 
     for (end, sign) in [(OffsetSpec::Latest, 1), (OffsetSpec::Earliest, -1)] {
@@ -265,25 +323,28 @@ async fn list(
         }
     }
 
-    // The report is empty unless the output is a terminal.
-    let report = read_report(server);
-    let has_results =
-        report.jobs().any(|it| it.subject.kind == SubjectKind::Query && !it.outputs.is_empty());
-    let note = if has_results { MARKERS_NOTE } else { "" };
+    // A pipe gets plain numbers.
+    let marks_estimates = format == OutputFormat::Text && std::io::stdout().is_terminal();
+    online.retain(|it| marks_estimates && topics[&it.name].1 > Some(0));
+    let estimated = estimates::estimated_topics(admin, &online).await;
 
     let mut listing = Listing::new(
         AclResourceType::Topic,
         &["TOPIC", "PARTITIONS", "RECORDS"],
         shows_all,
-        report,
+        read_report(server),
     );
     let mut listed = Vec::new();
     for (topic, (partitions, records)) in topics {
         listed.push(json!({ "topic": topic, "partitions": partitions, "records": records }));
-        let records = records.map_or("?".to_owned(), |sum| sum.to_string());
+        let mark = if estimated.contains(&topic) { "~" } else { "" };
+        let records = records.map_or("?".to_owned(), |sum| format!("{mark}{sum}"));
         listing.row(&topic, [partitions.to_string(), records].map(Cell::from));
     }
-    format.print(&text(listing.render(Screen::of_process()) + note, &names), &listed.into())?;
+
+    let table = listing.render(Screen::of_process());
+    let note = if table.contains('~') { ESTIMATES_NOTE } else { "" };
+    format.print(&text(table + note, &names), &listed.into())?;
 
     match offline.first() {
         None => Ok(ExitCode::SUCCESS),

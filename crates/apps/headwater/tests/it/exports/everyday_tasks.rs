@@ -1,0 +1,234 @@
+//! The rarer cases of the everyday tasks. The manual's page of them is a test of the common ones.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_client::Record;
+use headwater_client::config::properties;
+use headwater_client::producer::TransactionalProducer;
+use headwater_topic_profile::Partitioner;
+use serde_json::{Value, json};
+
+use super::Cluster;
+use crate::membership::{User, succeeded};
+use crate::operations::on_terminal;
+
+impl Cluster {
+    fn sql(&self, statements: &str) -> String {
+        succeeded(self.0.command("sql --format csv").arg(statements).spawn().unwrap())
+    }
+
+    /// The partitions of the keys whose last record in that partition has a value.
+    fn live_keys(&self, topic: &str) -> BTreeSet<(String, i64)> {
+        let mut last = BTreeMap::new();
+        for record in self.decoded(topic) {
+            let key = record[1].as_str().map_or_else(|| record[1].to_string(), str::to_owned);
+            last.insert((key, record[0].as_i64().unwrap()), record[2].is_null());
+        }
+        last.into_iter().filter(|(_, is_deleted)| !is_deleted).map(|it| it.0).collect()
+    }
+
+    fn produce_in_console(&self, topic: &str, key: &str, value: &Value) {
+        let record = json!({"key": {"type": "text", "text": key}, "value": value});
+        let (is_ok, body) =
+            self.http("POST", &format!("/api/topics/{topic}/records"), &record.to_string());
+        assert!(is_ok, "{body}");
+    }
+}
+
+#[test]
+fn every_manual_write_follows_the_partitioner_and_a_deletion_reaches_every_partition() {
+    let cluster = Cluster::start();
+    let crc32 = |key: &str, count| i64::from(Partitioner::Crc32.partition(key.as_bytes(), count));
+    cluster.0.ok("topics create t:50 -c cleanup.policy=compact");
+    for key in ["a", "b", "c"] {
+        cluster.produce(&format!("t --key {key} -p {}", crc32(key, 50)), "{}");
+    }
+
+    assert_eq!(cluster.pipe("produce t --key command", "{}"), (true, String::new()));
+    cluster.produce_in_console("t", "console", &json!({"type": "text", "text": "{}"}));
+    cluster.sql(
+        "CREATE TABLE t (k STRING PRIMARY KEY, n INT) WITH (KAFKA_TOPIC='t', VALUE_FORMAT='JSON'); \
+         INSERT INTO t VALUES ('sql', 1);",
+    );
+    let keys = ["a", "b", "c", "command", "console", "sql"];
+    let placed = |keys: &[&str], count| {
+        BTreeSet::from_iter(keys.iter().map(|it| (it.to_string(), crc32(it, count))))
+    };
+    assert_eq!(cluster.live_keys("t"), placed(&keys, 50));
+
+    cluster.0.ok("topics copy t seven --partitions 7");
+    assert_eq!(cluster.live_keys("seven"), placed(&keys, 7));
+
+    cluster.produce("t -p 0 --key-separator =", "a={}\nb={}");
+    cluster
+        .0
+        .refused("topics delete-key t a", "2 records in 2 partitions of the topic t. Add --yes");
+    cluster.0.ok("topics delete-key t a --yes");
+    cluster.produce_in_console("t", "b", &json!({"type": "null"}));
+    assert_eq!(cluster.live_keys("t"), placed(&keys[2..], 50));
+    cluster.0.refused("topics delete-key t a --yes", "has no value");
+}
+
+#[test]
+fn keys_and_values_in_another_encoding_are_found_and_warned_of() {
+    let cluster = Cluster::start();
+    cluster.produce("longs --key 1001 --key-format int64", "x");
+    assert_eq!(cluster.0.ok("consume longs --filter key:1001"), "x\n");
+    assert_eq!(cluster.0.ok("consume longs --filter key>1000"), "x\n");
+    assert!(cluster.pipe("produce longs --key 1001", "y").1.contains("--key-format int64"));
+    assert!(cluster.0.ok("topics delete-key longs 1001 --yes").contains("with 2 records"));
+
+    // The same key under two schema ids is two keys for compaction.
+    for kind in ["int", "long"] {
+        let schema =
+            json!({"type": "record", "name": "K", "fields": [{"name": "id", "type": kind}]});
+        cluster.register("t-key", &json!({"schema": schema.to_string()}));
+        cluster.produce(r#"t --key-schema t-key --key {"id":7}"#, "x");
+    }
+    cluster.0.ok(r#"topics delete-key t {"id":7} --yes"#);
+    assert!(cluster.0.ok("topics count t --format json").contains(r#""tombstones":2"#));
+
+    cluster.register("t-value", &json!({"schema": "\"string\""}));
+    headwater_testkit::wait_until("the registry responds in time", || {
+        let (_, output) = cluster.pipe("produce t --input-format csv --key-column id", "id,n\n1,2");
+        output.contains("--key-schema t-key --schema t-value")
+    });
+}
+
+#[test]
+fn a_copy_outlives_its_source_and_the_subject_of_that() {
+    let cluster = Cluster::start();
+    cluster.0.ok("topics create t:2 -c retention.ms=-1 -c message.timestamp.type=LogAppendTime");
+    cluster.register("t-value", &json!({"schema": "\"int\""}));
+    cluster.produce("t --schema t-value -p 1 -H a=b", "1");
+
+    let export = cluster.0.ok("consume t --export");
+    let (is_ok, output) = cluster.pipe("produce imported --input-format export", &export);
+    assert!(is_ok && !output.contains("Warning"), "{output}");
+
+    assert!(cluster.http("PUT", "/registry/config/t-value", r#"{"compatibility":"NONE"}"#).0);
+    for (schema, value) in [("\"boolean\"", "true"), ("\"double\"", "1.5")] {
+        cluster.register("t-value", &json!({"schema": schema}));
+        cluster.produce("t --schema t-value -p 1", value);
+    }
+    assert!(cluster.http("DELETE", "/registry/subjects/t-value/versions/2", "").0);
+    cluster.0.ok("topics copy t copy");
+    cluster.0.refused("topics copy t copy", "already exists");
+
+    let records = cluster.0.ok("consume t --format json --omit-bytes");
+    let settings = cluster.0.ok("topics config t");
+    cluster.0.ok("topics delete t");
+    cluster.0.ok("schemas delete t-value --permanent");
+
+    assert_eq!(
+        cluster.0.ok("consume copy --format json --omit-bytes"),
+        records.replace("\"t\"", "\"copy\"")
+    );
+    assert_eq!(cluster.http("GET", "/registry/subjects/copy-value/versions", "").1, "[1,3]");
+    assert_eq!(cluster.latest_schema("imported-value"), "\"int\"");
+    cluster.0.until("topics config copy", &settings);
+    cluster.0.until("topics config imported", &settings);
+}
+
+#[test]
+fn the_first_export_with_settings_stays_readable() {
+    let cluster = Cluster::start();
+    cluster.produce("t --input-format export", include_str!("settings.jsonl"));
+
+    assert_eq!(cluster.decoded("t"), [json!([1, "ann", "Oslo"])]);
+    assert!(
+        cluster.0.ok("consume t --export").contains(r#""settings":{"cleanup.policy":"compact"}"#)
+    );
+}
+
+#[test]
+fn a_purge_asks_and_leaves_a_compacted_topic_with_its_settings() {
+    let cluster = Cluster::start();
+    let user = &cluster.0;
+    user.ok("topics create purge -c cleanup.policy=compact -c retention.ms=5");
+    cluster.produce("purge --key-separator = --null-marker -", "a=1\nb=-\nc=");
+    assert_eq!(user.ok("consume purge --keys --null-marker NULL"), "a\t1\nb\tNULL\nc\t\n");
+    user.refused("consume purge --null-marker 1", "Choose another marker");
+
+    assert_eq!(user.ok("topics purge"), user.ok("topics describe purge"));
+    assert!(on_terminal(user, "topics", "").contains("~3"));
+    assert!(!user.ok("topics").contains('~'));
+
+    let settings = user.ok("topics config purge");
+    assert!(user.ok("topics purge purge --before 1d").contains("no records to delete"));
+    user.refused("topics purge purge --before-offset 4 --yes", "ends at offset 3");
+    assert!(on_terminal(user, "topics purge purge", "n").contains("Nothing was changed"));
+    assert!(on_terminal(user, "topics purge purge", "y").contains("Deleted up to 3 records"));
+
+    // Other systems' terminals refuse such a line themselves.
+    if cfg!(target_os = "linux") {
+        let output = on_terminal(user, "produce purge --key k", &"x".repeat(4_200));
+        assert!(output.contains("this line was not written"), "{output}");
+    }
+    assert_eq!(user.ok("consume purge"), "");
+    user.until("topics config purge", &settings);
+}
+
+#[test]
+fn numbers_that_were_imported_as_text_are_named() {
+    let cluster = Cluster::start();
+    let file = "code,n\n007,9.4\n012,35.6\n";
+    cluster.produce("t --input-format csv", file);
+
+    for query in
+        ["SELECT MAX(n) FROM t", "SELECT n FROM t ORDER BY n", "SELECT code FROM t ORDER BY n"]
+    {
+        assert_eq!(cluster.sql(query).matches("has numbers as text").count(), 1, "{query}");
+    }
+    assert_eq!(cluster.sql("SELECT MAX(code) AS m FROM t"), "M\n012\n");
+    assert!(cluster.0.ok("consume t --filter value.n!=0").contains("Write double(value.n)"));
+    let (_, scan) = cluster.http("GET", "/api/topics/t/records?filter=value.n%3E30", "");
+    assert!(scan.contains("Write double(value.n)"), "{scan}");
+
+    cluster.create("typed");
+    assert!(cluster.http("POST", "/api/topics/typed/import?infer_types=true", file).0);
+    assert_eq!(
+        cluster.0.ok("consume typed --filter value.n>30"),
+        "{\"code\":\"012\",\"n\":35.6}\n"
+    );
+}
+
+#[test]
+fn records_behind_an_open_transaction_are_not_left_out_silently() {
+    let cluster = Cluster::start();
+    cluster.produce("t", "before");
+
+    let server = format!("{}:9092", cluster.0.host);
+    let settings = properties([
+        ("bootstrap.servers", &*server),
+        ("transactional.id", "crashed"),
+        ("transaction.timeout.ms", "900000"),
+    ]);
+    headwater_client::run(async |runtime| {
+        let mut producer = TransactionalProducer::from_properties(&runtime, &settings).await?;
+        let transaction = producer.begin().await?;
+        transaction.send(Record::new("t", "open")).await?;
+        // Dropping the transaction would abort it.
+        std::mem::forget(transaction);
+        Ok::<_, headwater_client::Error>(())
+    })
+    .unwrap();
+    assert_eq!(cluster.0.ok("consume t"), "before\n");
+
+    cluster.produce("t", "behind");
+    for command in ["consume t --export", "topics count t"] {
+        cluster.0.until(command, "open transaction at offset 1 of t-0");
+    }
+    cluster.0.refused("topics copy t copy", "Nothing was copied");
+}
+
+#[test]
+fn a_wrong_advertised_address_is_named() {
+    let user = User::with_own_address();
+    user.ok("start --background --data node --listen HOST:9092 --services off --override \
+             advertised.listeners=PLAINTEXT://HOST:9099");
+    succeeded(user.spawn("topics create t -s HOST:9092"));
+
+    user.refused("consume t -s HOST:9092", ":9099, which cannot be reached from here");
+    assert!(user.ok("status -s HOST:9092").contains(":9099, which the cluster advertises"));
+}
