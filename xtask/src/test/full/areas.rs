@@ -103,6 +103,16 @@ pub(super) const AREAS: &[Area] = &[
         },
     },
     Area {
+        name: "tasks",
+        what: "the thirty everyday tasks on a node and through each node of a secured cluster, on \
+               topics of Java and of librdkafka",
+        build: &[RELEASE],
+        parts: Parts::Named {
+            names: &["java", "librdkafka"],
+            run: "for node in node 1 2 3; do conformance/scenarios/docs/run --tasks $node $part || exit; done",
+        },
+    },
+    Area {
         name: "features",
         what: "Connect and the demo without the optional connectors, as the default install has them",
         build: &[

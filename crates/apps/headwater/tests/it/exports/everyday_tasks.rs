@@ -75,6 +75,7 @@ fn keys_and_values_in_another_encoding_are_found_and_warned_of() {
     cluster.produce("longs --key 1001 --key-format int64", "x");
     assert_eq!(cluster.0.ok("consume longs --filter key:1001"), "x\n");
     assert_eq!(cluster.0.ok("consume longs --filter key>1000"), "x\n");
+    assert_eq!(cluster.0.ok("consume longs --filter key.size()>4"), "x\n");
     assert!(cluster.pipe("produce longs --key 1001", "y").1.contains("--key-format int64"));
     assert!(cluster.0.ok("topics delete-key longs 1001 --yes").contains("with 2 records"));
 
@@ -118,6 +119,7 @@ fn a_copy_outlives_its_source_and_the_subject_of_that() {
     let records = cluster.0.ok("consume t --format json --omit-bytes");
     let settings = cluster.0.ok("topics config t");
     cluster.0.ok("topics delete t");
+    cluster.0.ok("schemas delete t-value");
     cluster.0.ok("schemas delete t-value --permanent");
 
     assert_eq!(
@@ -225,9 +227,10 @@ fn records_behind_an_open_transaction_are_not_left_out_silently() {
 #[test]
 fn a_wrong_advertised_address_is_named() {
     let user = User::with_own_address();
-    user.ok("start --background --data node --listen HOST:9092 --services off --override \
-             advertised.listeners=PLAINTEXT://HOST:9099");
-    succeeded(user.spawn("topics create t -s HOST:9092"));
+    let start = "start --background --data node --listen HOST:9092 --services off";
+    user.ok(&format!("{start} --topic t"));
+    user.ok("stop --data node");
+    user.ok(&format!("{start} --override advertised.listeners=PLAINTEXT://HOST:9099"));
 
     user.refused("consume t -s HOST:9092", ":9099, which cannot be reached from here");
     assert!(user.ok("status -s HOST:9092").contains(":9099, which the cluster advertises"));
