@@ -1,0 +1,126 @@
+//! The bodies of the requests with which Connect checks a database, and generates the settings of a
+//! connector for it. The types that can hold a password do not implement `Debug`.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+/// The connector setting with the token that marks what the connector creates in its database.
+pub const OWNER: &str = "headwater.owner";
+/// The connector setting with the id of the only Kafka cluster in which the connector runs.
+pub const OWNER_CLUSTER: &str = "headwater.owner.cluster";
+
+/// The body of `POST /provisioning/source`.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct SourceRequest {
+    pub connector: String,
+    /// A random token of 8 to 32 lower-case letters and digits.
+    pub owner: String,
+    /// The database's URL, which can have variables. Without it, the connector must exist.
+    pub url: Option<String>,
+    pub topic_prefix: String,
+    /// The tables to capture, in addition to those that an existing connector captures.
+    pub tables: Vec<TableName>,
+}
+
+/// The body of `POST /provisioning/sink`.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct SinkRequest {
+    pub connector: String,
+    /// A random token of 8 to 32 lower-case letters and digits.
+    pub owner: String,
+    /// The database's URL, which can have variables. Without it, the connector must exist.
+    pub url: Option<String>,
+    pub topic: String,
+    pub table: TableName,
+    pub rows: Rows,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TableName {
+    /// PostgreSQL's schema or MySQL's database; by default that of the connection.
+    pub schema: Option<String>,
+    pub name: String,
+}
+
+/// What the records of a sink's topic hold.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Rows {
+    /// The rows of a table that a source connector captures. The sink follows its migrations.
+    Captured { connector: String, table: TableName },
+    /// Rows with these columns. A missing field is NULL, and other fields are ignored.
+    Declared { columns: Vec<Column>, key_format: Format, value_format: Format },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+pub enum Format {
+    Avro,
+    /// JSON without a schema.
+    Json,
+    /// A key of one column, as Kafka's serializer for its type writes it.
+    Kafka,
+    /// A text key that only identifies a row. The sink stores a digest in place of a long one.
+    RowId,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Column {
+    /// The column's name in the database.
+    pub name: String,
+    /// The name of its field in the records.
+    pub field: String,
+    #[serde(rename = "type")]
+    pub column_type: ColumnType,
+    pub is_key: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ColumnType {
+    Boolean,
+    Integer,
+    Bigint,
+    Double,
+    /// A column without a scale has another one for each value.
+    Decimal {
+        precision: Option<u32>,
+        scale: Option<i32>,
+    },
+    String,
+    Bytes,
+    Date,
+    Time,
+    Timestamp,
+    Array(Box<ColumnType>),
+    /// A map from strings to values of this type.
+    Map(Box<ColumnType>),
+    Struct(Vec<(String, ColumnType)>),
+}
+
+/// The response to both requests. Neither creates anything.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct Plan {
+    /// The database's address, without credentials.
+    pub database: String,
+    /// All settings of a new connector, or those to change in an existing one.
+    pub config: BTreeMap<String, String>,
+    /// The requested tables of a source, in the request's order.
+    pub tables: Vec<SourceTable>,
+    /// The settings with which to create the topics of those tables, each with one partition.
+    pub topic_settings: BTreeMap<String, String>,
+    /// Sentences for the user about columns that are left out.
+    pub notes: Vec<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SourceTable {
+    pub schema: String,
+    pub name: String,
+    pub topic: String,
+    /// The fields of the records' values, in the table's order. They include the key's columns.
+    pub columns: Vec<Column>,
+    /// The fields of the records' keys, in the key's order.
+    pub key_fields: Vec<String>,
+}
