@@ -214,6 +214,17 @@ impl RegistryConverter {
         selected.map_err(failure)
     }
 
+    async fn register(&self, subject: &str, schema: &SchemaText) -> headwater_serdes::Result<i32> {
+        let Options { normalizes, allows_incompatible, .. } = self.options;
+        match self.client.register(subject, schema, normalizes).await {
+            Err(headwater_serdes::Error::Refused { status: 409, .. }) if allows_incompatible => {
+                self.client.set_compatibility_level(subject, "NONE").await?;
+                Ok(self.client.register(subject, schema, normalizes).await?.id)
+            }
+            outcome => Ok(outcome?.id),
+        }
+    }
+
     async fn select(&self, topic: &str, text: &str) -> headwater_serdes::Result<Target> {
         let client = &self.client;
         let normalizes = self.options.normalizes;
@@ -227,9 +238,7 @@ impl RegistryConverter {
         })?;
 
         let (id, is_strict) = match self.options.selection {
-            Selection::Register => {
-                (client.register(&subject, own.source(), normalizes).await?.id, None)
-            }
+            Selection::Register => (self.register(&subject, own.source()).await?, None),
             Selection::Lookup => {
                 (client.lookup(&subject, own.source(), normalizes).await?.registration.id, None)
             }

@@ -62,6 +62,9 @@ settings! {
         _client: ClientConfig = ClientConfig::declaration();
         /// Whether new schemas are registered.
         registers: bool = boolean("auto.register.schemas").default(true).low();
+        /// Whether the converter sets a subject's compatibility to NONE when the registry refuses a
+        /// new schema, as it does after many migrations of a captured table.
+        allows_incompatible: bool = boolean("allow.incompatible.schemas").default(false).low();
         /// Whether schemas are normalized when they are registered or looked up.
         normalizes: bool = boolean("normalize.schemas").default(false).low();
         /// Whether records are written with the subject's latest schema version. Applies only if
@@ -195,6 +198,7 @@ pub(crate) struct Options {
     pub selection: Selection,
     pub strategy: SubjectNameStrategy,
     pub normalizes: bool,
+    pub allows_incompatible: bool,
     pub json: json::Options,
     pub scrubs_names: bool,
     pub uses_full_names: bool,
@@ -236,6 +240,7 @@ impl Options {
                 StrategyClass::TopicRecord => SubjectNameStrategy::TopicRecord,
             },
             normalizes: config.normalizes,
+            allows_incompatible: config.allows_incompatible,
             json: json::Options {
                 replace_null_with_default: !config.keeps_nulls,
                 numeric_decimals: json.decimal_format == Some(DecimalFormat::Numeric),

@@ -284,4 +284,11 @@ impl RegistryClient {
             self.get(format!("/config/{}?defaultToGlobal=true", path_segment(subject))).await?;
         Ok(config.compatibility_level)
     }
+
+    /// Sets the compatibility level of a subject, such as `NONE`.
+    pub async fn set_compatibility_level(&self, subject: &str, level: &str) -> Result<()> {
+        let path = format!("/config/{}", path_segment(subject));
+        let body = serde_json::json!({ "compatibility": level }).to_string();
+        self.call::<serde::de::IgnoredAny>(Method::PUT, path, body).await.map(drop)
+    }
 }
