@@ -202,6 +202,9 @@ settings! {
         has_context_headers: bool = boolean("extended.headers.enabled").default(true).low();
         /// Whether a column's comment becomes its field's documentation.
         has_comments: bool = boolean("include.schema.comments").default(false).low();
+        /// Whether schemas leave out the columns' defaults, so that no consumer can put one in place
+        /// of NULL.
+        omits_defaults: bool = boolean("headwater.omit.column.defaults").default(false).low();
         /// What separates the parts of a topic name.
         topic_delimiter: String = topic_part("topic.delimiter").default(".").low();
         /// The last part of the transaction topic's name.

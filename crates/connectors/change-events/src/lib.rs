@@ -25,6 +25,7 @@ pub mod gaps;
 pub mod kafka_signals;
 mod mappers;
 mod patterns;
+pub mod provisioning;
 mod settings;
 mod signals;
 pub mod time;

@@ -32,6 +32,10 @@ pub fn null_default_warning(properties: &Properties) -> Option<String> {
     const JSON: (&str, &str) = ("value.converter.replace.null.with.default", "false");
     const REGISTRY: (&str, &str) = ("value.converter.ignore.default.for.nullables", "true");
     let given = |name: &str| properties.get(name).map(|value| value.trim());
+    if given("headwater.omit.column.defaults").is_some_and(|it| it.eq_ignore_ascii_case("true")) {
+        return None;
+    }
+
     let class = given("value.converter").unwrap_or_default().rsplit('.').next().unwrap_or_default();
     let missing = |(name, value): (&str, &str)| {
         (!given(name).is_some_and(|given| given.eq_ignore_ascii_case(value)))

@@ -220,3 +220,46 @@ impl Rows<'_> {
         Ok(Some(row.unwrap_raw().into_iter().zip(&self.is_binary).map(cell).collect()))
     }
 }
+
+/// Quotes the result of `CURRENT_USER()` for a GRANT statement.
+#[must_use]
+pub fn quote_account(account: &str) -> String {
+    let (user, host) = account.rsplit_once('@').unwrap_or((account, "%"));
+    [user, host].map(|part| crate::Dialect::MySql.quote(part)).join("@")
+}
+
+/// The result of SHOW GRANTS, which includes the privileges of the user's active roles.
+pub struct Grants(pub Vec<String>);
+
+impl Grants {
+    /// Whether the user has one of these privileges on a table. With an empty `table` it must be one
+    /// on the whole database, and with an empty `database` a global one.
+    #[must_use]
+    pub fn has_any(&self, privileges: &[&str], database: &str, table: &str) -> bool {
+        let applies = |scope: &str| match scope.replace(['`', '"'], "").rsplit_once('.') {
+            Some(("*", "*")) => true,
+            Some((pattern, "*")) => {
+                !database.is_empty() && is_like(database.as_bytes(), pattern.as_bytes())
+            }
+            names => names == Some((database, table)),
+        };
+
+        let grants = self.0.iter().filter_map(|it| it.strip_prefix("GRANT ")?.split_once(" ON "));
+        grants
+            .filter(|(_, rest)| rest.split_once(" TO ").is_some_and(|(scope, _)| applies(scope)))
+            .flat_map(|(list, _)| list.split(", "))
+            .any(|granted| granted == "ALL PRIVILEGES" || privileges.contains(&granted))
+    }
+}
+
+/// A grant names its database by a pattern of LIKE.
+fn is_like(text: &[u8], pattern: &[u8]) -> bool {
+    match (pattern, text) {
+        ([b'%', rest @ ..], _) => (0..=text.len()).any(|start| is_like(&text[start..], rest)),
+        ([b'\\', wanted, rest @ ..], [found, text @ ..]) => wanted == found && is_like(text, rest),
+        ([wanted, rest @ ..], [found, text @ ..]) => {
+            [*found, b'_'].contains(wanted) && is_like(text, rest)
+        }
+        _ => pattern.is_empty() && text.is_empty(),
+    }
+}

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use percent_encoding::percent_decode_str;
 
-use crate::{Address, Database, Error, Password, Result, ServerSettings, TlsMode};
+use crate::{Address, Database, Dialect, Error, Password, Result, ServerSettings, TlsMode};
 
 /// Turns the name of a file into the path to open, or says why the file is not allowed.
 pub type ResolveFile<'a> = &'a dyn Fn(&Path) -> headwater_connect_data::Result<PathBuf>;
@@ -63,6 +63,32 @@ impl Database {
                  with or without jdbc: before it",
             )),
         }
+    }
+}
+
+impl ServerSettings {
+    /// Parses the URL of a server of this dialect. A `password` replaces that of the URL.
+    ///
+    /// # Errors
+    /// As for [`Database::parse`], or the URL is that of another kind of database or has no user.
+    pub fn parse(
+        url: &str,
+        dialect: Dialect,
+        password: Option<Password>,
+        resolve: ResolveFile<'_>,
+    ) -> Result<Self> {
+        let server = match (Database::parse(url, resolve)?, dialect) {
+            (Database::Postgres(server), Dialect::Postgres)
+            | (Database::MySql(server), Dialect::MySql) => server,
+            _ => return Err(Error::fatal("the URL is that of another kind of database")),
+        };
+
+        if server.user.is_empty() {
+            return Err(Error::fatal(
+                "the database URL must name a user, as in //USER@HOST/DATABASE",
+            ));
+        }
+        Ok(Self { password: password.or(server.password), ..server })
     }
 }
 

@@ -8,6 +8,7 @@ use headwater_connect_data::{ConfigDef, Properties, Result};
 
 use crate::context::Context;
 use crate::problem::Problem;
+use crate::provisioning::Provisioner;
 use crate::sink::SinkConnector;
 use crate::source::SourceConnector;
 
@@ -68,6 +69,11 @@ pub trait Connector: Send + Sync {
         _context: &Context,
     ) -> Result<Vec<Properties>> {
         Ok(vec![Properties::new()])
+    }
+
+    /// Lets the worker configure the connector from a database's URL. `None` if it cannot.
+    fn provisioner(&self) -> Option<&dyn Provisioner> {
+        None
     }
 
     /// How often the worker calls `task_configs` again, for example to find new tables. Tasks

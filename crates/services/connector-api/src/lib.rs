@@ -31,6 +31,7 @@ pub mod gaps;
 mod numbers;
 mod offsets;
 mod problem;
+pub mod provisioning;
 mod put;
 pub mod reporter;
 mod signals;

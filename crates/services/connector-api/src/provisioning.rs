@@ -1,0 +1,160 @@
+//! Lets the worker configure a connector from a database's URL, and remove what it has created.
+//!
+//! Such a connector has a random token in its setting [`OWNER`]. Everything that it creates in the
+//! database has that token in its name or comment, so nothing is adopted or removed by mistake.
+
+use async_trait::async_trait;
+use headwater_connect_data::json::{self, Members, Options};
+use headwater_connect_data::{ConnectError, Properties, Result, Schema};
+
+use crate::context::Context;
+
+/// The setting with the connector's token.
+pub const OWNER: &str = "headwater.owner";
+/// The sink's setting with the [`Column`]s of the table that it owns.
+pub const TABLE_COLUMNS: &str = "headwater.table.columns";
+/// The sink's setting that lets its table follow the schemas of the records.
+pub const FOLLOWS_MIGRATIONS: &str = "headwater.table.follows.migrations";
+/// The sink's setting that says whether a text key is JSON.
+pub const JSON_KEYS: &str = "headwater.table.json.keys";
+/// The parameter of a field's schema in which a change event has the name of the column.
+pub const COLUMN_NAME: &str = "__debezium.source.column.name";
+
+/// The database work of a connector that the worker configures.
+#[async_trait]
+pub trait Provisioner: Sync {
+    /// The schemes of the URLs that the connector accepts, without `jdbc:`.
+    fn schemes(&self) -> &'static [&'static str];
+
+    /// The names of the settings for the URL and for the password.
+    fn connection_settings(&self) -> [&'static str; 2];
+
+    /// The connector's other settings, as far as they do not depend on the database's state.
+    fn settings(&self, owner: &str) -> Properties;
+
+    /// Checks whether the connector can read or write these tables. It changes nothing.
+    async fn inspect(
+        &self,
+        properties: &Properties,
+        tables: &[TableName],
+        context: &Context,
+    ) -> Result<Inspection>;
+
+    /// Called before each start of a sink's task. `has_offsets` says that the task will skip
+    /// records, because it has written them before.
+    async fn prepare(
+        &self,
+        _properties: &Properties,
+        _has_offsets: bool,
+        _context: &Context,
+    ) -> Result<()> {
+        Ok(())
+    }
+
+    /// Removes what the stopped connector has created in the database, if it still exists.
+    async fn remove(&self, _properties: &Properties, _context: &Context) -> Result<()> {
+        Ok(())
+    }
+}
+
+/// The name of a table, without quotes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TableName {
+    /// PostgreSQL's schema or MySQL's database; `None` for that of the connection.
+    pub schema: Option<String>,
+    /// The name within the schema.
+    pub name: String,
+}
+
+/// The result of [`Provisioner::inspect`].
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Inspection {
+    /// The settings to add or replace.
+    pub settings: Properties,
+    /// The schema and the name of each requested table of a source, as the database spells them.
+    pub tables: Vec<(String, String)>,
+    /// Sentences on what keeps the connector from working.
+    pub refusals: Vec<String>,
+    /// The statements with which an administrator can remove causes of refusals.
+    pub statements: Vec<String>,
+    /// Sentences on what the connector leaves out.
+    pub notes: Vec<String>,
+}
+
+impl Inspection {
+    /// Adds or replaces a setting.
+    pub fn set(&mut self, name: &str, value: impl Into<String>) {
+        self.settings.insert(name.to_owned(), value.into());
+    }
+
+    /// Adds a refusal with the statement that removes its cause.
+    pub fn require(&mut self, refusal: impl Into<String>, statement: impl Into<String>) {
+        let statement = statement.into();
+        self.refusals.push(refusal.into());
+        if !self.statements.contains(&statement) {
+            self.statements.push(statement);
+        }
+    }
+}
+
+/// A column of a table, with the field that has its values.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Column {
+    /// The name in the database.
+    pub name: String,
+    /// The name in the records.
+    pub field: String,
+    /// The type of its values.
+    pub schema: Schema,
+    /// Whether it is part of the primary key.
+    pub is_key: bool,
+}
+
+impl Column {
+    /// Formats the value of [`TABLE_COLUMNS`].
+    ///
+    /// # Errors
+    /// A schema has an invalid default.
+    pub fn format_list(columns: &[Self]) -> Result<String> {
+        let mut entries = Vec::new();
+        for Self { name, field, schema, is_key } in columns {
+            let mut text = Vec::new();
+            json::write_schema(&mut text, Some(schema), Options::default())?;
+
+            let schema = String::from_utf8_lossy(&text);
+            let [name, field] = [name, field].map(|it| serde_json::Value::from(it.as_str()));
+            entries.push(format!(
+                r#"{{"name":{name},"field":{field},"key":{is_key},"schema":{schema}}}"#
+            ));
+        }
+        Ok(format!("[{}]", entries.join(",")))
+    }
+
+    /// Parses the value of [`TABLE_COLUMNS`].
+    ///
+    /// # Errors
+    /// The text is not such a list.
+    pub fn parse_list(text: &str) -> Result<Vec<Self>> {
+        let column = |entry: &Members<'_>| {
+            Some(Self {
+                name: entry.typed("name")?,
+                field: entry.typed("field")?,
+                schema: json::read_schema(entry.get("schema")?, Options::default()).ok()??,
+                is_key: entry.typed("key")?,
+            })
+        };
+
+        let entries: Option<Vec<Members<'_>>> = serde_json::from_str(text).ok();
+        entries.and_then(|entries| entries.iter().map(column).collect()).ok_or_else(|| {
+            ConnectError::config(
+                "Expected a JSON array of objects with name, field, key and schema",
+            )
+        })
+    }
+}
+
+/// Builds settings from pairs of names and values.
+pub fn properties<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> Properties {
+    pairs.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
+}
