@@ -208,11 +208,20 @@ impl Catalog {
     /// Reads a table's definition from the system catalogs, as visible to this connection. A
     /// dropped table has no columns.
     pub async fn define(&mut self, id: TableId) -> Result<TableDefinition> {
+        self.define_columns(id, "true").await
+    }
+
+    /// Like [`Self::define`], with only the columns that satisfy a condition on `pg_attribute`.
+    async fn define_columns(&mut self, id: TableId, condition: &str) -> Result<TableDefinition> {
+        // `pg_get_expr` locks the table that it is given. Only a generated column's expression needs
+        // one, because a default cannot name a column.
         let oid = id.oid;
         let sql = format!(
-            "SELECT attname, atttypid, atttypmod, attnotnull OR typnotnull, pg_get_expr(adbin, adrelid), col_description(attrelid, attnum)
+            "SELECT attname, atttypid, atttypmod, attnotnull OR typnotnull,
+                    pg_get_expr(adbin, CASE attgenerated WHEN '' THEN 0 ELSE adrelid END), col_description(attrelid, attnum)
              FROM pg_attribute JOIN pg_type t ON t.oid = atttypid LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
-             WHERE attrelid = {oid} AND attnum > 0 AND NOT attisdropped ORDER BY attnum"
+             WHERE attrelid = {oid} AND attnum > 0 AND NOT attisdropped AND {condition}
+             ORDER BY attnum"
         );
 
         let mut columns = Vec::new();
@@ -253,7 +262,9 @@ impl Catalog {
         id: TableId,
         relation: &Relation<'_>,
     ) -> Result<TableDefinition> {
-        let mut table = self.define(id).await?;
+        let names = Vec::from_iter(relation.columns.iter().map(|column| literal(column.name)));
+        let is_streamed = format!("attname = ANY(ARRAY[{}]::name[])", names.join(", "));
+        let mut table = self.define_columns(id, &is_streamed).await?;
 
         let mut columns = Vec::new();
         for column in &relation.columns {
@@ -398,8 +409,8 @@ impl Catalog {
     }
 }
 
-/// Awaits a query for a table's definition, and shows a long wait in the task's status. PostgreSQL
-/// locks a table to print its defaults, and a later change cannot be sent before this one.
+/// Awaits a query that may need a table's lock, and shows a long wait in the task's status. A later
+/// change cannot be sent before the one that needs the result.
 pub async fn showing_wait<T>(query: impl Future<Output = T>, id: &TableId, context: &Context) -> T {
     let mut query = pin!(query);
     if let Ok(outcome) = tokio::time::timeout(SILENT_WAIT, &mut query).await {

@@ -153,6 +153,7 @@ pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Pr
     if settings.streams() {
         let toasted = setup
             .captured()
+            .filter(|_| !settings.config.reselects_unchanged)
             .filter(|table| table.has_toast_values && table.replica_identity != "FULL");
         warn(
             "unavailable.value.placeholder",

@@ -30,6 +30,7 @@ mod inspection;
 mod migrations;
 mod offset;
 mod origins;
+mod provisioning;
 mod publication;
 mod session;
 mod settings;

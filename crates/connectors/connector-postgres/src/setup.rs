@@ -10,7 +10,7 @@ use tracing::info;
 use crate::catalog::{Catalog, TableEntry};
 use crate::publication::{CREATED_BY_CONNECTOR, Member, Publication};
 use crate::settings::{PublicationMode, ReplicaIdentity, Settings};
-use crate::wire::{identifier, literal};
+use crate::wire::{NO_WAIT, identifier, literal};
 
 /// The database's current tables and publication.
 pub struct Setup<'a> {
@@ -33,6 +33,8 @@ pub enum SetupPhase {
 
 pub struct Plan {
     statements: Vec<String>,
+    /// Statements with the same effect, each of which locks at most one table.
+    steps: Vec<String>,
     /// The PostgreSQL publication as it will be after the planned setup statements have run.
     pub publication: Publication,
 }
@@ -64,19 +66,23 @@ impl<'a> Setup<'a> {
     /// Executes the SQL statements that this setup phase needs in the source database, then reloads
     /// the tables and the publication.
     pub async fn apply(&mut self, catalog: &mut Catalog, phase: SetupPhase) -> Result<()> {
-        let statements = self.plan(phase)?.statements;
+        let Plan { statements, steps, .. } = self.plan(phase)?;
         if statements.is_empty() {
             return Ok(());
         }
 
-        // A periodic check often meets a migration. If it held one table's lock while it waited for
-        // another's, PostgreSQL could end a deadlock by aborting that migration.
+        // One transaction leaves nothing behind if it fails. But if it held one table's lock while it
+        // waited for another's, PostgreSQL could end a deadlock by aborting a migration.
         let sql = statements.join("; ");
-        let transactions = match phase {
-            SetupPhase::Start => std::slice::from_ref(&sql),
-            SetupPhase::Interval => &statements[..],
+        let outcome = match phase {
+            SetupPhase::Start => match catalog.connection.query(&format!("{NO_WAIT}; {sql}")).await
+            {
+                Err(error) if error.is_retriable() => execute(catalog, &steps).await,
+                outcome => outcome.map(drop),
+            },
+            SetupPhase::Interval => execute(catalog, &steps).await,
         };
-        let outcome = execute(catalog, transactions).await;
+
         let new_tables = self.new_tables.clone();
         *self = Self { new_tables, ..Self::read(catalog, self.settings).await? };
         match outcome {
@@ -129,8 +135,9 @@ impl<'a> Setup<'a> {
                     .push(format!("ALTER TABLE {} REPLICA IDENTITY {identity}", table.id.quoted()));
             }
         }
+        let steps = [statements.clone(), plan.steps].concat();
         statements.extend(plan.statements);
-        Ok(Plan { statements, ..plan })
+        Ok(Plan { statements, steps, ..plan })
     }
 
     fn create(&self, phase: SetupPhase) -> Result<Plan> {
@@ -153,7 +160,8 @@ impl<'a> Setup<'a> {
             publication.has_all_tables = blocks_none;
         }
 
-        let tables = match (mode, table_list(self.add_captured(&mut publication, phase))) {
+        let added = self.add_captured(&mut publication, phase);
+        let tables = match (mode, table_list(added.iter().copied())) {
             (PublicationMode::Disabled, _) => {
                 return Err(ConnectError::fatal(format!(
                     "The publication {name} does not exist, and publication.autocreate.mode is \
@@ -172,12 +180,18 @@ impl<'a> Setup<'a> {
         };
 
         let name = identifier(name);
-        let creation = format!(
-            "CREATE PUBLICATION {name} {tables} WITH ({}); COMMENT ON PUBLICATION {name} IS {}",
-            options(&publication),
-            literal(CREATED_BY_CONNECTOR)
+        let creation = |tables: &str| {
+            format!(
+                "CREATE PUBLICATION {name} {tables} WITH ({}); COMMENT ON PUBLICATION {name} IS {}",
+                options(&publication),
+                literal(CREATED_BY_CONNECTOR)
+            )
+        };
+        let mut steps = vec![creation(if added.is_empty() { &tables } else { "" })];
+        steps.extend(
+            each_table("ADD", &added).iter().map(|it| format!("ALTER PUBLICATION {name} {it}")),
         );
-        Ok(Plan { statements: vec![creation], publication })
+        Ok(Plan { statements: vec![creation(&tables)], steps, publication })
     }
 
     fn repair(&self, existing: &Publication, phase: SetupPhase) -> Result<Plan> {
@@ -211,21 +225,17 @@ impl<'a> Setup<'a> {
             let unused = self.tables.iter().filter(|it| {
                 !self.settings.captures(&it.id) && publication.tables.remove(&it.id.oid).is_some()
             });
-            clauses.extend(table_list(unused).map(|names| format!("DROP TABLE {names}")));
+            clauses.extend(each_table("DROP", &Vec::from_iter(unused)));
         }
 
         let added = self.add_captured(&mut publication, phase);
-        let lists = match phase {
-            SetupPhase::Start => Vec::from_iter(table_list(added)),
-            SetupPhase::Interval => added.into_iter().filter_map(|it| table_list([it])).collect(),
-        };
-        clauses.extend(lists.iter().map(|names| format!("ADD TABLE {names}")));
+        clauses.extend(each_table("ADD", &added));
 
-        let statements = clauses
+        let statements: Vec<_> = clauses
             .iter()
             .map(|clause| format!("ALTER PUBLICATION {} {clause}", identifier(name)))
             .collect();
-        Ok(Plan { statements, publication })
+        Ok(Plan { steps: statements.clone(), statements, publication })
     }
 
     /// Adds missing captured tables to a publication that the connector manages, and returns the
@@ -322,13 +332,18 @@ async fn execute(catalog: &mut Catalog, transactions: &[String]) -> Result<()> {
     Ok(())
 }
 
+/// A clause of ALTER PUBLICATION for each table.
+fn each_table(verb: &str, tables: &[&TableEntry]) -> Vec<String> {
+    tables.iter().map(|table| format!("{verb} TABLE ONLY {}", table.id.quoted())).collect()
+}
+
 pub fn table_list<'a>(tables: impl IntoIterator<Item = &'a TableEntry>) -> Option<String> {
     let names: Vec<_> =
         tables.into_iter().map(|table| format!("ONLY {}", table.id.quoted())).collect();
     (!names.is_empty()).then(|| names.join(", "))
 }
 
-fn options(publication: &Publication) -> String {
+pub fn options(publication: &Publication) -> String {
     let mut options = format!("publish = '{}'", publication.operations.join(","));
     options.extend(publication.is_via_root.then_some(", publish_via_partition_root = true"));
     options.extend(

@@ -208,6 +208,7 @@ impl Snapshot {
         };
 
         info!(table = %entry.id, "reading a table for the snapshot");
+        self.catalog.connection.query("SAVEPOINT scan").await?;
         let own_query = self.settings.common.snapshot_queries.get(&entry.id.to_string());
         if own_query.is_none() {
             lock(&mut self.catalog.connection, &entry.id).await?;
@@ -264,6 +265,10 @@ impl Snapshot {
     /// takes its locks only when it runs.
     async fn end_scan(&mut self) -> Result<()> {
         check_unchanged(&mut self.catalog.connection, &self.tables[self.next_table].id).await?;
+
+        // The rollback releases the table's lock and keeps the snapshot. If the lock were held during a
+        // wait for the next table, PostgreSQL could end a deadlock by aborting a migration.
+        self.catalog.connection.query("ROLLBACK TO scan; RELEASE scan").await?;
         (self.scan, self.next_table) = (None, self.next_table + 1);
         Ok(())
     }

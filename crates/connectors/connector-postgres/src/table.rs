@@ -304,6 +304,7 @@ impl Builder<'_> {
         }
         let default =
             column.default.as_ref().and_then(|text| default_value(text, &column.pg_type, &kind));
+        let default = default.filter(|_| !self.settings.common.events.omits_defaults);
         let schema = schema.default_value(default.clone()).build();
 
         if schema.schema_type() != SchemaType::String

@@ -7,6 +7,7 @@ use headwater_change_events::definitions::{
     EventsConfig, FailureMode, HeartbeatConfig, IncrementalConfig, KafkaSignalConfig,
     SkippedOperations, SnapshotConfig, TableLists, TopicPrefix, refused, topic_part,
 };
+use headwater_change_events::provisioning::URL;
 use headwater_change_events::time::TimeMode;
 use headwater_change_events::values::{BinaryMode, DecimalMode};
 use headwater_change_events::{Mappers, Patterns, UnavailableValue};
@@ -51,6 +52,8 @@ settings! {
         key_file: Option<FilePath> = string("database.sslkey");
         /// The password of the client's key.
         key_password: Secret = password("database.sslpassword");
+        /// A URL that replaces the settings of the host, the port, the user, the database and TLS.
+        url: Option<String> = string(URL).low();
         /// SQL to run on each new connection. Write ;; for a semicolon within a statement.
         initial_statements: Option<String> = string("database.initial.statements").low();
     }
@@ -147,6 +150,9 @@ settings! {
         placeholder: UnavailableValue = string("unavailable.value.placeholder")
             .default("__debezium_unavailable_value")
             .low();
+        /// Whether an unchanged TOAST value is read from the table, so that no event has the
+        /// marker. An update of a row that has been deleted since then has no event.
+        reselects_unchanged: bool = boolean("headwater.reselect.unchanged.values").default(false);
         /// Whether a column value that cannot be converted to its schema type is replaced with null
         /// or fails the task.
         conversion_failures: FailureMode = string("event.converting.failure.handling.mode")

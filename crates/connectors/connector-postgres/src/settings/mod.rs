@@ -2,10 +2,11 @@
 
 mod definitions;
 
+use headwater_change_events::provisioning::URL;
 use headwater_change_events::{CommonSettings, Filter};
 use headwater_connect_data::{ConfigProblem, Properties, Result, Secret};
 use headwater_connector_api::{Context, FilePath, Problem};
-use headwater_database::{Address, Password, ServerSettings, TlsSettings};
+use headwater_database::{Address, Dialect, Password, ServerSettings, TlsSettings};
 
 use definitions::{
     ConnectionConfig, FlushMode, HstoreMode, IntervalMode, OffsetMismatch, PostgresConfig,
@@ -93,6 +94,19 @@ fn server(config: &ConnectionConfig, context: &Context) -> Result<ServerSettings
     let password = |secret: &Secret| {
         Some(secret.expose_verbatim()).filter(|text| !text.is_empty()).map(Password::new)
     };
+    let application_name = format!("headwater {}", context.connector_name());
+
+    if let Some(url) = &config.url {
+        let resolve = |path: &std::path::Path| context.allowed_path(path);
+        let mut server =
+            ServerSettings::parse(url, Dialect::Postgres, password(&config.password), &resolve)
+                .map_err(|error| Problem::error(URL, format!("Invalid URL: {error}")))?;
+        if server.database.is_empty() {
+            server.database.clone_from(&server.user);
+        }
+        return Ok(ServerSettings { application_name, ..server });
+    }
+
     Ok(ServerSettings {
         addresses: vec![Address {
             host: config.host.trim_matches(['[', ']']).to_owned(),
@@ -109,7 +123,7 @@ fn server(config: &ConnectionConfig, context: &Context) -> Result<ServerSettings
             key: file(&config.key_file)?,
             key_password: password(&config.key_password),
         },
-        application_name: format!("headwater {}", context.connector_name()),
+        application_name,
         ..ServerSettings::default()
     })
 }

@@ -9,7 +9,7 @@ use headwater_change_events::{Batch, Change, Operation, gaps};
 use headwater_connect_data::{ConnectError, Result, SchemaAndValue, StructTemplate, Value};
 use headwater_connector_api::now_us;
 
-use super::rows::{complete_from_old, reread_unchanged};
+use super::rows::{changes_key, complete_from_old, reread_unchanged};
 use crate::catalog::{Relatives, TableDefinition, TableId, showing_wait};
 use crate::events::transaction_block;
 use crate::incremental::Incremental;
@@ -99,6 +99,11 @@ impl Changes {
             has_warned_of_toast: false,
             has_metadata: settings.common.events.has_transaction_metadata,
         }
+    }
+
+    /// The time since the commit of the last transaction that was read.
+    pub fn lag_ms(&self) -> i64 {
+        self.source.xid.map_or(0, |_| (now_us() - self.source.time_us).max(0) / 1000)
     }
 
     pub async fn read_chunk(&mut self, session: &mut Session) -> Result<()> {
@@ -369,12 +374,22 @@ impl Changes {
         let mut new: Option<Vec<Cell<'_>>> = new;
         if let Some(new) = new.as_mut().filter(|new| new.contains(&Cell::Unchanged)) {
             complete_from_old(new, old.as_deref());
-            missing.extend(match superseded {
-                Some(values) => values,
+            let values = match superseded.filter(|_| !session.settings.config.reselects_unchanged) {
                 None => {
                     reread_unchanged(table, old.as_deref(), new, self.source.xid, session).await?
                 }
-            });
+                values => values,
+            };
+            match values {
+                Some(values) => missing.extend(values),
+                // No later event deletes the row's former key.
+                None if changes_key(table, old.as_deref(), new) => {
+                    let rows = (old.as_deref(), None);
+                    return self.send_row(&captured, RowOperation::Delete, rows, session, batch);
+                }
+                None => return Ok(()),
+            }
+
             for (index, value) in &missing {
                 new[*index] = value.as_deref().map_or(Cell::Null, Cell::Text);
             }

@@ -94,6 +94,7 @@ impl Stream {
         self.changes.read_chunk(session).await?;
 
         let was_in_transaction = self.is_in_transaction();
+        let mut has_changes = was_in_transaction;
         while !batch.is_full() {
             if !self.is_in_transaction() {
                 self.changes.send_chunk(session, batch)?;
@@ -106,6 +107,7 @@ impl Stream {
 
             match self.replication.buffered()? {
                 Some(ReplicationMessage::Data { lsn, payload }) => {
+                    has_changes = true;
                     batch.bytes += payload.len();
                     self.changes.apply(lsn, pgoutput::parse(&payload)?, session, batch).await?;
                 }
@@ -121,6 +123,7 @@ impl Stream {
             }
         }
 
+        session.context.set_gauge("lag_ms", if has_changes { self.changes.lag_ms() } else { 0 });
         self.heartbeat(session, batch).await?;
         let Position { complete, .. } = self.changes.position;
 
