@@ -2,7 +2,9 @@
 //! task, and altering source offsets.
 
 use headwater_change_events::partition;
+use headwater_change_events::provisioning::replaced_by_url;
 use headwater_connect_data::{ConfigDef, ConnectError, Properties, Result};
+use headwater_connector_api::provisioning::Provisioner;
 use headwater_connector_api::tables::SourceTables;
 use headwater_connector_api::{
     Connector, Context, Problem, SourceConnector, SourceOffsets, SourceTask, async_trait,
@@ -32,6 +34,14 @@ impl Connector for BinlogConnector {
 
     fn config_def(&self) -> ConfigDef {
         config_def(*self)
+    }
+
+    fn implied_settings(&self, properties: &Properties) -> Properties {
+        replaced_by_url(properties, &["database.hostname", "database.user"])
+    }
+
+    fn provisioner(&self) -> Option<&dyn Provisioner> {
+        Some(self)
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {

@@ -3,16 +3,23 @@
 
 use std::collections::BTreeSet;
 
-use headwater_change_events::{list, null_default_warning, unmatched_entries_warning};
+use headwater_change_events::{gaps, list, null_default_warning, unmatched_entries_warning};
 use headwater_connect_data::{ConnectError, Result};
-use headwater_connector_api::{Context, Problem};
+use headwater_connector_api::provisioning::OWNER;
+use headwater_connector_api::{Context, Problem, now_us};
 
+use crate::ddl::cascades;
 use crate::log_filter::LogFilter;
+use crate::schema::TableId;
 use crate::server::{Connection, Server};
+use crate::session::Session;
 use crate::settings::Settings;
 
 const AFTER_A_GAP: &str = "A connector that has already run then needs a repair for the changes \
     that it has missed.";
+
+pub const CASCADE_REMEDY: &str = "Create that key again without ON DELETE and ON UPDATE, and let the \
+    application or a trigger change the rows.";
 
 pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
     let mut connection = Connection::open(settings).await?;
@@ -146,21 +153,25 @@ async fn column_warnings(
     Ok(warnings)
 }
 
-fn server_problems(settings: &Settings, server: &Server) -> Vec<Problem> {
-    let required = [
+/// The server's variables that prevent change capture, each with the value that it needs.
+pub fn wrong_variables(server: &Server) -> Vec<(&'static str, &'static str)> {
+    let mut required = vec![
         ("log_bin", "ON"),
         ("binlog_format", "ROW"),
         ("binlog_row_image", "FULL"),
         ("binlog_row_value_options", ""),
         ("log_bin_compress", "OFF"),
     ];
+    required.retain(|(name, expected)| !["", expected].contains(&server.variable(name)));
+    required
+}
 
+fn server_problems(settings: &Settings, server: &Server) -> Vec<Problem> {
     let mut problems = Vec::new();
-    // A snapshot without streaming needs only a binlog position, so it checks only that the binlog
-    // is enabled.
-    for (name, expected) in &required[..if settings.streams() { required.len() } else { 1 }] {
-        let found = server.variable(name);
-        if !found.is_empty() && found != *expected {
+    for (name, expected) in wrong_variables(server) {
+        // A snapshot without streaming needs only a binlog position.
+        if settings.streams() || name == "log_bin" {
+            let found = server.variable(name);
             let message = format!(
                 "The server has {name}={found}, and change capture needs {name}='{expected}'."
             );
@@ -203,9 +214,6 @@ async fn table_warnings(
     settings: &Settings,
     server: &Server,
 ) -> Result<Vec<Problem>> {
-    const CASCADES: &str = "SELECT constraint_schema, table_name FROM \
-                            information_schema.referential_constraints WHERE delete_rule IN \
-                            ('CASCADE', 'SET NULL') OR update_rule IN ('CASCADE', 'SET NULL')";
     const UNSIGNED: &str = "SELECT table_schema, table_name FROM information_schema.columns WHERE \
                             column_type LIKE 'bigint%unsigned%'";
 
@@ -225,10 +233,10 @@ async fn table_warnings(
     }
 
     // Each table has its own warning, so that a new cascade changes the task's status.
-    for id in captured(connection.rows(CASCADES).await?) {
+    for id in cascading_tables(connection, settings, server).await? {
         let message = format!(
             "A foreign key of {id} cascades. The binary log may lack the rows that a cascade \
-             changes, and they then have no events."
+             changes, and they then have no events. {CASCADE_REMEDY}"
         );
         warnings.push(Problem::warning("table.include.list", message));
     }
@@ -244,4 +252,52 @@ async fn table_warnings(
     }
 
     Ok(warnings)
+}
+
+/// The captured tables with a foreign key that changes their rows.
+async fn cascading_tables(
+    connection: &mut Connection,
+    settings: &Settings,
+    server: &Server,
+) -> Result<Vec<TableId>> {
+    const CHILDREN: &str = "SELECT DISTINCT table_schema, table_name FROM \
+                            information_schema.key_column_usage WHERE referenced_table_name IS NOT \
+                            NULL ORDER BY 1, 2";
+
+    let mut tables = Vec::new();
+    for [database, name] in connection.rows(CHILDREN).await? {
+        let id = server.table_id(&database, &name);
+        if !settings.captures(&id) {
+            continue;
+        }
+
+        match connection.definition(&id).await {
+            Ok((sql, _)) if !cascades(&sql).is_empty() => tables.push(id),
+            Err(error) if error.is_retriable() => return Err(error),
+            // The table may have been dropped meanwhile.
+            _ => {}
+        }
+    }
+    Ok(tables)
+}
+
+/// A source of SQL refuses cascades when it is created, so one that a migration adds is a gap.
+pub async fn report_cascades(connection: &mut Connection, session: &Session) -> Result<()> {
+    let Session { settings, server, context, .. } = session;
+    if !settings.config.properties.contains_key(OWNER) || server.logs_cascades() {
+        return Ok(());
+    }
+
+    for id in cascading_tables(connection, settings, server).await? {
+        let cause =
+            format!("A foreign key of {id} cascades, and the rows that it changes have no events.");
+        let remedy = format!(
+            "{CASCADE_REMEDY} Then run headwater connectors verify {} --repair, and acknowledge this \
+             gap.",
+            context.connector_name()
+        );
+        let gap = gaps::undelivered(&id, cause).with_remedy(remedy);
+        context.report_gap(gap.at(format_args!("time {} µs", now_us())));
+    }
+    Ok(())
 }

@@ -33,6 +33,7 @@ mod inspection;
 mod key_range;
 mod log_filter;
 mod offset;
+mod provisioning;
 mod reader;
 mod representation;
 mod schema;

@@ -24,7 +24,8 @@ const VARIABLES: &str = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version'
                          'binlog_transaction_compression', 'lower_case_table_names', \
                          'character_set_server', 'collation_server', 'server_uuid', \
                          'log_slave_updates', 'log_replica_updates', 'wsrep_on', \
-                         'binlog_row_metadata', 'explicit_defaults_for_timestamp')";
+                         'binlog_row_metadata', 'explicit_defaults_for_timestamp', \
+                         'innodb_native_foreign_keys')";
 
 pub fn driver_error(error: mysql_async::Error) -> ConnectError {
     headwater_database::Error::from(error).into()
@@ -228,6 +229,11 @@ impl Server {
     /// files a position refers to.
     pub fn identity(&self) -> &str {
         self.variable(if self.is_mariadb { "server_id" } else { "server_uuid" })
+    }
+
+    /// Whether the binlog has the rows that a foreign key changes, as it does from MySQL 9.6 on.
+    pub fn logs_cascades(&self) -> bool {
+        self.variable("innodb_native_foreign_keys") == "OFF"
     }
 
     /// Whether a locking read can have MySQL's clause `FOR SHARE NOWAIT`.

@@ -309,7 +309,10 @@ impl Builder<'_> {
         let absent =
             default.clone().or_else(|| kind.epoch(&schema)).filter(|_| column.is_required).into();
         (
-            schema.to_builder().default_value(default).build(),
+            schema
+                .to_builder()
+                .default_value(default.filter(|_| !common.events.omits_defaults))
+                .build(),
             Field { column: index, kind, mapper, absent },
         )
     }

@@ -84,6 +84,8 @@ impl Task {
             context,
         });
 
+        inspection::report_cascades(&mut connection, &session).await?;
+
         let phase = match startup::begin(connection, &session, stored, &mut schemas).await? {
             (offset, Some(snapshot)) => Phase::Snapshot(snapshot, offset),
             (offset, None) => Phase::BeforeStream(offset),

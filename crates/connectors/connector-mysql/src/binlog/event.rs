@@ -67,17 +67,21 @@ pub struct Query {
 impl Query {
     /// Decodes the SQL text of this binlog query event, and returns it with the parsed statement.
     pub fn statement(&self, server: &Server) -> (Cow<'_, str>, Statement) {
-        let charset = |collation| server.charsets.get(&collation).map_or("", String::as_str);
-        let sql = Charset::named(charset(self.client_collation)).decode(&self.sql);
+        let charset = server.charsets.get(&self.client_collation).map_or("", String::as_str);
+        let sql = Charset::named(charset).decode(&self.sql);
         let sql = sql.unwrap_or_else(|| String::from_utf8_lossy(&self.sql));
-        let session = Session {
+        let statement = Statement::parse(&sql, self.session(server));
+        (sql, statement)
+    }
+
+    /// The settings of the session that has run the statement.
+    pub fn session<'a>(&'a self, server: &'a Server) -> Session<'a> {
+        Session {
             database: &self.database,
             sql_mode: self.sql_mode,
-            server_charset: charset(self.server_collation),
+            server_charset: server.charsets.get(&self.server_collation).map_or("", String::as_str),
             folds_names: server.folds_names,
-        };
-        let statement = Statement::parse(&sql, session);
-        (sql, statement)
+        }
     }
 }
 

@@ -10,12 +10,14 @@ mod columns;
 mod effects;
 mod lexer;
 mod parser;
+mod references;
 mod tables;
 
 pub use effects::Migration;
 use lexer::Lexer;
 pub use lexer::SqlMode;
 use parser::Parser;
+pub use references::{cascades, written_table};
 
 use crate::schema::{Column, TableId};
 

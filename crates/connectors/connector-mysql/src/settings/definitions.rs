@@ -6,6 +6,7 @@ use headwater_change_events::definitions::{
     EventsConfig, FailureMode, HeartbeatConfig, IncrementalConfig, KafkaSignalConfig,
     SkippedOperations, SnapshotConfig, TableLists, TopicPrefix, refused, topic_part,
 };
+use headwater_change_events::provisioning::URL;
 use headwater_change_events::time::TimeMode;
 use headwater_change_events::values::{BinaryMode, DecimalMode};
 use headwater_change_events::{Mappers, Patterns};
@@ -56,6 +57,8 @@ settings! {
         key_store: Option<FilePath> = string("database.ssl.keystore");
         /// The password of the key store.
         key_store_password: Secret = password("database.ssl.keystore.password").low();
+        /// A URL that replaces the settings of the host, the port, the user, the database and TLS.
+        url: Option<String> = string(URL).low();
         /// SQL to run on each new connection. Write ;; for a semicolon within a statement.
         initial_statements: Option<String> = string("database.initial.statements").low();
         /// How long connecting may take.

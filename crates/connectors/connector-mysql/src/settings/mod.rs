@@ -2,10 +2,11 @@
 
 mod definitions;
 
+use headwater_change_events::provisioning::URL;
 use headwater_change_events::{CommonSettings, Filter};
 use headwater_connect_data::{ConfigProblem, Properties, Result, Secret};
 use headwater_connector_api::{Context, FilePath, Problem};
-use headwater_database::{Address, Password, ServerSettings, TlsSettings};
+use headwater_database::{Address, Dialect, Password, ServerSettings, TlsSettings};
 
 use definitions::{BinlogConfig, ConnectionConfig, UnsignedMode};
 pub use definitions::{LockingMode, SnapshotMode, config_def};
@@ -22,6 +23,8 @@ pub struct Settings {
     pub config: BinlogConfig,
     pub common: CommonSettings,
     pub server: ServerSettings,
+    /// The database that the URL names. Connections do not select it, which would need a privilege.
+    pub url_database: Option<String>,
     pub modes: Modes,
     databases: Filter,
 }
@@ -33,9 +36,12 @@ impl Settings {
         context: &Context,
     ) -> Result<Self, Problem> {
         let config = BinlogConfig::declaration(class).parse(properties)?;
+        let mut server = server(&config.connection, context)?;
+
         Ok(Self {
             class,
-            server: server(&config.connection, context)?,
+            url_database: Some(std::mem::take(&mut server.database)).filter(|it| !it.is_empty()),
+            server,
             modes: Modes {
                 decimal: config.decimal_mode,
                 time: config.time_mode,
@@ -117,6 +123,12 @@ fn server(config: &ConnectionConfig, context: &Context) -> Result<ServerSettings
     let password = |secret: &Secret| {
         Some(secret.expose_verbatim()).filter(|text| !text.is_empty()).map(Password::new)
     };
+    if let Some(url) = &config.url {
+        let resolve = |path: &std::path::Path| context.allowed_path(path);
+        return ServerSettings::parse(url, Dialect::MySql, password(&config.password), &resolve)
+            .map_err(|error| Problem::error(URL, format!("Invalid URL: {error}")));
+    }
+
     Ok(ServerSettings {
         addresses: vec![Address {
             host: config.host.trim_matches(['[', ']']).to_owned(),

@@ -12,7 +12,7 @@ use super::tables::Tables;
 use super::transactions::Transactions;
 use super::unlogged::{CatalogCheck, corrected};
 use crate::binlog::{Message, Query, Rows, TableMap, extent, malformed, time_us};
-use crate::ddl::Statement;
+use crate::ddl::{Statement, written_table};
 use crate::events::Source;
 use crate::history::Schemas;
 use crate::offset::Offset;
@@ -233,10 +233,7 @@ impl Changes {
                 self.incremental.table_changed(id);
                 return self.truncate(id, schemas, batch);
             }
-            Statement::ChangeRows
-                if session.settings.captures(&TableId::of_database(&query.database))
-                    || names_captured_table(&sql, schemas, &session) =>
-            {
+            Statement::ChangeRows if may_change_captured_table(&sql, query, schemas, &session) => {
                 let cause = "A session whose binlog_format is not ROW has changed rows. Those \
                              changes have no events.";
                 self.reporter().report(gaps::of_all_tables("logged-statement", cause.to_owned()));
@@ -357,6 +354,26 @@ impl Changes {
             &mut batch.records,
         );
     }
+}
+
+/// Whether a logged statement may have written a captured table. One that writes only a table of
+/// another database has not, although it can read captured ones, as pt-table-checksum does.
+fn may_change_captured_table(
+    sql: &str,
+    query: &Query,
+    schemas: &Schemas,
+    session: &Session,
+) -> bool {
+    let Session { settings, server, .. } = session;
+    // Within a captured table's database, the written table may be a view or have a trigger.
+    let is_unrelated = |written: TableId| {
+        !settings.captures(&written)
+            && !schemas.tables().any(|id| id.database == written.database && settings.captures(id))
+    };
+
+    !written_table(sql, query.session(server)).is_some_and(is_unrelated)
+        && (settings.captures(&TableId::of_database(&query.database))
+            || names_captured_table(sql, schemas, session))
 }
 
 /// Whether the SQL statement mentions a captured table as `DATABASE.TABLE`. Such a name applies

@@ -196,6 +196,7 @@ impl Stream {
         let mut connection = Connection::open(settings).await?;
         let server = Server::inspect(&mut connection).await?;
         if has_ddl {
+            inspection::report_cascades(&mut connection, &self.session).await?;
             let problems = inspection::problems(&mut connection, settings, &server).await?;
             return inspection::report(problems, context);
         }

@@ -1,0 +1,210 @@
+//! Checks a server for a source that the worker configures. That source creates nothing there.
+
+use headwater_change_events::provisioning::{self, INCLUDED_TABLES, add_to_list, find_table};
+use headwater_connect_data::{Properties, Result};
+use headwater_connector_api::provisioning::{Inspection, Provisioner, TableName};
+use headwater_connector_api::{Context, async_trait};
+use headwater_database::mysql::{Grants, quote_account};
+
+use crate::class::BinlogConnector;
+use crate::ddl::cascades;
+use crate::inspection::{CASCADE_REMEDY, log_problems, wrong_variables};
+use crate::schema::{TableId, quoted};
+use crate::server::{Connection, Server};
+use crate::settings::Settings;
+
+#[async_trait]
+impl Provisioner for BinlogConnector {
+    fn schemes(&self) -> &'static [&'static str] {
+        match self {
+            Self::MySql => &["mysql"],
+            Self::MariaDb => &["mariadb"],
+        }
+    }
+
+    fn connection_settings(&self) -> [&'static str; 2] {
+        provisioning::CONNECTION_SETTINGS
+    }
+
+    fn settings(&self, owner: &str) -> Properties {
+        let server_id = server_id(owner).to_string();
+        let own = [
+            ("database.server.id", server_id.as_str()),
+            ("include.schema.changes", "false"),
+            ("bigint.unsigned.handling.mode", "precise"),
+            ("enable.time.adjuster", "false"),
+        ];
+        provisioning::settings(&own)
+    }
+
+    async fn inspect(
+        &self,
+        properties: &Properties,
+        wanted: &[TableName],
+        context: &Context,
+    ) -> Result<Inspection> {
+        let settings = Settings::parse(*self, properties, context)?;
+        let mut connection = Connection::open(&settings).await?;
+        let server = Server::inspect(&mut connection).await?;
+        let [user] = connection.row("SELECT CURRENT_USER()").await?;
+        let grants = Grants(connection.rows::<1>("SHOW GRANTS").await?.concat());
+        let account = quote_account(&user);
+        let mut inspector =
+            Inspector { connection, server, account, grants, found: Inspection::default() };
+
+        inspector.check_server();
+        let tables = inspector.find(wanted, &settings).await?;
+        for id in &tables {
+            inspector.check_table(id).await?;
+        }
+        if !properties.contains_key(INCLUDED_TABLES) {
+            inspector.choose_locking(&tables);
+        }
+
+        // The log's filters can be read only with the privileges that were just checked.
+        let Inspector { mut connection, server, mut found, .. } = inspector;
+        if found.refusals.is_empty() {
+            let planned = properties.clone().into_iter().chain(found.settings.clone()).collect();
+            let settings = Settings::parse(*self, &planned, context)?;
+            let problems = log_problems(&mut connection, &settings, &server).await?;
+            found
+                .refusals
+                .extend(problems.into_iter().filter(|it| !it.is_warning).map(|it| it.message));
+        }
+        Ok(found)
+    }
+}
+
+/// A replica id that is as random as the token, and above the small numbers that people choose.
+fn server_id(owner: &str) -> u32 {
+    let hash =
+        owner.bytes().fold(0_u32, |hash, byte| hash.wrapping_mul(131).wrapping_add(byte.into()));
+    hash | 1 << 31
+}
+
+struct Inspector {
+    connection: Connection,
+    server: Server,
+    /// The connector's user, as GRANT names it.
+    account: String,
+    grants: Grants,
+    found: Inspection,
+}
+
+impl Inspector {
+    fn check_server(&mut self) {
+        let scope = if self.server.is_mariadb { "GLOBAL" } else { "PERSIST" };
+        for (name, expected) in wrong_variables(&self.server) {
+            let refusal = format!("The server needs {name}='{expected}' in its configuration.");
+            match name {
+                "log_bin" => self.found.refusals.push(refusal + " Then restart it."),
+                _ => self.found.require(refusal, format!("SET {scope} {name} = '{expected}'")),
+            }
+        }
+
+        if !(self.grants.has_any(&["REPLICATION SLAVE", "REPLICATION REPLICA"], "", "")
+            && self.grants.has_any(&["REPLICATION CLIENT", "BINLOG MONITOR", "SUPER"], "", ""))
+        {
+            self.found.require(
+                "The user may not read the binary log.",
+                format!("GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO {}", self.account),
+            );
+        }
+    }
+
+    async fn find(&mut self, wanted: &[TableName], settings: &Settings) -> Result<Vec<TableId>> {
+        let all = self.connection.tables(&self.server).await?;
+        let names = Vec::from_iter(all.iter().map(|(id, _)| (&*id.database, &*id.name)));
+
+        let mut tables = Vec::new();
+        for table in wanted {
+            let Some(database) = table.schema.as_ref().or(settings.url_database.as_ref()) else {
+                let name = &table.name;
+                self.found
+                    .refusals
+                    .push(format!("Name the database of {name}, here or in the URL."));
+                continue;
+            };
+            let Some(index) = find_table(table, settings.url_database.as_slice(), &names) else {
+                self.require_select(&self.server.table_id(database, &table.name));
+                continue;
+            };
+
+            let id = &all[index].0;
+            add_to_list(
+                &mut self.found,
+                &settings.config.properties,
+                INCLUDED_TABLES,
+                &id.to_string(),
+            );
+            self.found.tables.push((id.database.to_string(), id.name.to_string()));
+            tables.push(id.clone());
+        }
+        Ok(tables)
+    }
+
+    /// The server hides the tables for which a user has no privilege.
+    fn require_select(&mut self, id: &TableId) {
+        let scope = format!("{}.*", quoted(&id.database));
+        match self.grants.has_any(&["SELECT"], &id.database, "") {
+            true => self
+                .found
+                .refusals
+                .push(format!("There is no table {id}. A view cannot be captured.")),
+            false => self.found.require(
+                format!("The table {id} does not exist, or the user may not read it."),
+                format!("GRANT SELECT ON {scope} TO {}", self.account),
+            ),
+        }
+    }
+
+    async fn check_table(&mut self, id: &TableId) -> Result<()> {
+        match self.connection.run(&format!("SELECT * FROM {} LIMIT 0", id.quoted())).await {
+            Err(error) if !error.is_retriable() => {
+                self.require_select(id);
+                return Ok(());
+            }
+            outcome => outcome?,
+        }
+
+        let (sql, definition) = self.connection.definition(id).await?;
+        let is_required = |name: &String| {
+            definition.position(name).is_some_and(|it| definition.columns[it].is_required)
+        };
+        if definition.key.is_empty() || !definition.key.iter().all(is_required) {
+            self.found.refusals.push(format!(
+                "The table {id} cannot be captured: it has no primary key. Add one with ALTER \
+                 TABLE … ADD PRIMARY KEY."
+            ));
+        }
+
+        for name in cascades(&sql) {
+            if !self.server.logs_cascades() {
+                self.found.refusals.push(format!(
+                    "The table {id} cannot be captured: its foreign key {name} cascades, and the \
+                     binary log lacks the rows that a cascade changes. {CASCADE_REMEDY}"
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Without GTIDs, only a lock gives a snapshot its position. Such a snapshot never starts again
+    /// by itself, because it blocks writers.
+    fn choose_locking(&mut self, tables: &[TableId]) {
+        if self.server.has_gtids {
+            return self.found.set("snapshot.locking.mode", "none");
+        }
+
+        self.found.set("snapshot.mode", "initial");
+        for id in tables {
+            let scope = format!("{}.*", quoted(&id.database));
+            if !self.grants.has_any(&["LOCK TABLES", "RELOAD"], &id.database, "") {
+                self.found.require(
+                    format!("Without gtid_mode=ON, the snapshot must briefly lock {id}."),
+                    format!("GRANT LOCK TABLES ON {scope} TO {}", self.account),
+                );
+            }
+        }
+    }
+}
