@@ -41,6 +41,16 @@ pub(super) struct ColumnDefinition {
     details: String,
 }
 
+impl ColumnDefinition {
+    /// Like `type_name`, which is empty on SQLite because a type's name does not limit its values.
+    pub(super) fn declared_type(&self) -> &str {
+        match self.type_name.as_str() {
+            "" => self.details.split(' ').next().unwrap_or_default(),
+            name => name,
+        }
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Triggers {
     None,
@@ -168,8 +178,8 @@ impl Queries {
                  FROM information_schema.columns WHERE table_schema = {schema} AND table_name = {name}"
             ),
             Dialect::Sqlite => format!(
-                "SELECT name, '', 0, 0, dflt_value IS NOT NULL, type || `notnull` || pk || hidden \
-                 FROM pragma_table_xinfo({name})"
+                "SELECT name, '', 0, 0, dflt_value IS NOT NULL, type || ' ' || `notnull` || pk || \
+                 hidden FROM pragma_table_xinfo({name})"
             ),
         }
     }

@@ -81,6 +81,18 @@ fn has_form(text: &str, form: &str) -> bool {
     text.len() >= form.len() && text.bytes().zip(form.bytes()).all(matches)
 }
 
+/// Whether an integer column of this width stores the text, and prints it unchanged.
+pub(super) fn is_integer_text(text: &str, bits: u8) -> bool {
+    let number = text.parse::<i64>().ok().filter(|number| number.to_string() == text);
+    number.is_some_and(|number| matches!(number >> (bits - 1), 0 | -1))
+}
+
+/// Whether a column of UUIDs accepts the text.
+pub(super) fn is_uuid_text(text: &str) -> bool {
+    let mut digits = text.bytes().filter(|byte| !b"{-}".contains(byte));
+    digits.clone().count() == 32 && digits.all(|byte| byte.is_ascii_hexdigit())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

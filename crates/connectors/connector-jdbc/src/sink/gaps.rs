@@ -133,3 +133,8 @@ fn gap(subject: GapSubject, kind: &str, cause: String, partition: &Partition, of
 fn verification(context: &Context) -> String {
     format!("To find the rows, run: headwater connectors verify {}", context.connector_name())
 }
+
+/// What to do if records cannot be written because they have another key than their table.
+pub(super) const CHANGED_KEY_REMEDY: &str = "If the source's primary key has changed, give this table the \
+    same key by the same migration, and restart the task. If the new key's values exist only in the \
+    source, drop this table instead, restart the task, and repair the source's gaps.";

@@ -10,7 +10,7 @@ use headwater_connector_api::{Context, Partition, SinkRecord};
 use headwater_database::{Cell, Column, ColumnType, Dialect, Table, TableName};
 
 use super::catalog::{ColumnDefinition, Definition, Triggers};
-use super::coercion::is_coerced;
+use super::coercion::{is_coerced, is_integer_text, is_uuid_text};
 use super::event::is_change_event;
 use super::settings::{InsertMode, KeyMode, Settings};
 use super::types::{LogicalType, loses_precision, sql_type};
@@ -166,6 +166,8 @@ pub(super) struct Layout {
     pub avoids_upsert: bool,
     /// Whether columns are left out because the record has only markers for their values.
     pub is_partial: bool,
+    /// Whether the key of these change events has other columns than the table's primary key.
+    pub has_other_key: bool,
 }
 
 impl Layout {
@@ -179,6 +181,7 @@ impl Layout {
             triggers: Triggers::None,
             avoids_upsert: false,
             is_partial: false,
+            has_other_key: false,
         }
     }
 
@@ -354,6 +357,10 @@ impl Mapping {
             && !layout.conflicts_only_by_key(&definition.unique_indexes);
 
         let key = &layout.columns[..layout.key_count];
+        let uses_primary_key = key.len() == table.primary_key.len()
+            && key.iter().all(|name| table.primary_key.contains(name));
+        layout.has_other_key = !uses_primary_key && !key.is_empty() && is_change_event(record);
+
         Ok(Self {
             key_schema: key_schema(record, settings).cloned(),
             row_schema: row.map(Struct::schema).cloned(),
@@ -363,8 +370,7 @@ impl Mapping {
             },
             may_widen: settings.adds_columns && is_change_event(record),
             columns,
-            uses_primary_key: key.len() == table.primary_key.len()
-                && key.iter().all(|name| table.primary_key.contains(name)),
+            uses_primary_key,
             layout: Arc::new(layout),
         })
     }
@@ -380,7 +386,7 @@ impl Mapping {
                 context.warn(format!("{message}: {}.", list(&names)));
             }
         };
-        if settings.dialect() != Dialect::Sqlite && !self.may_widen {
+        if settings.dialect() != Dialect::Sqlite && !self.may_widen && settings.owned.is_none() {
             warn(
                 "The database rounds values in columns that are less precise than their fields",
                 |it| loses_precision(&it.field.schema, it.column.column_type),
@@ -440,6 +446,24 @@ impl Mapping {
     ) -> impl Iterator<Item = (&'a Binding, Misfit)> {
         let cells = self.written(change);
         cells.filter_map(move |(it, cell)| Some((it, it.capacity(dialect).misfit(cell)?)))
+    }
+
+    /// The key column of integers or UUIDs that schema evolution must turn into text, because the
+    /// source has done so and this record's key has no exact value in it.
+    pub(super) fn key_needing_text(&self, record: &Record) -> Option<&str> {
+        let key = record.key.value.as_struct().filter(|_| self.may_widen)?;
+        let needs_text = |it: &&Binding| {
+            let Origin::KeyField(index) = it.field.origin else { return false };
+            let Value::String(text) = &key.values()[index] else { return false };
+            match it.column.column_type {
+                ColumnType::Integer(bits) => !is_integer_text(text, bits),
+                _ => it.definition.type_name == "uuid" && !is_uuid_text(text),
+            }
+        };
+        self.columns[..self.layout.key_count]
+            .iter()
+            .find(needs_text)
+            .map(|it| it.column.name.as_str())
     }
 
     /// The columns that schema evolution must widen before `change` is written, with their types.

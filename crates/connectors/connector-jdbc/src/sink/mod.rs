@@ -10,7 +10,10 @@ mod gaps;
 mod geometry;
 mod losses;
 mod mapping;
+mod owned;
+mod owned_table;
 mod plan;
+mod restructuring;
 mod settings;
 mod statement;
 mod tables;
@@ -27,6 +30,7 @@ mod writer;
 use std::time::{Duration, Instant};
 
 use headwater_connect_data::{ConfigDef, ConnectError, Properties, Record, Result, SchemaAndValue};
+use headwater_connector_api::provisioning::Provisioner;
 use headwater_connector_api::tables::SinkTables;
 use headwater_connector_api::{Connector, Context, Problem, SinkConnector, SinkTask, async_trait};
 use headwater_database::{Connection, Database};
@@ -60,6 +64,10 @@ macro_rules! sink_connector {
 
             fn passes_on(&self, setting: &str) -> bool {
                 setting.starts_with("connection.")
+            }
+
+            fn provisioner(&self) -> Option<&dyn Provisioner> {
+                ($flavor == Flavor::Confluent).then_some(&owned::TableProvisioner)
             }
 
             fn config_def(&self) -> ConfigDef {

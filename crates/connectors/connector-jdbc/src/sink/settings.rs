@@ -6,6 +6,7 @@ use headwater_connector_api::{Context, Problem};
 use headwater_database::{Database, Dialect};
 use jiff::tz::TimeZone;
 
+use super::owned_table::{OwnedConfig, OwnedTable};
 use crate::connection::{self, ConnectionConfig, Zone};
 
 const JAVA_CLASS: &str = "it names a Java class";
@@ -137,6 +138,7 @@ settings! {
         );
         .ignore(&["max.retries", "retry.backoff.ms", "table.types", "trim.sensitive.log"]);
         .ignore(&["timestamp.precision.mode", "mssql.*"]);
+        owned: OwnedConfig = OwnedConfig::declaration();
     }
 }
 
@@ -200,6 +202,7 @@ pub(super) struct Settings {
     pub keeps_truncated_rows: bool,
     pub unavailable_value: UnavailableValue,
     pub table_format: String,
+    pub owned: Option<OwnedTable>,
     pub creates_tables: bool,
     pub adds_columns: bool,
     pub replaces_null: bool,
@@ -220,8 +223,11 @@ impl Settings {
         context: &Context,
     ) -> Result<Self, Problem> {
         let config = SinkConfig::declaration(flavor).parse(properties)?;
-        let settings =
+        let mut settings =
             Self::new(flavor, &config, connection::database(&config.connection, context)?);
+        if let Some(ConfluentConfig { owned, .. }) = &config.confluent {
+            settings.owned = OwnedTable::parse(owned, &settings.table_format, settings.dialect())?;
+        }
 
         let key_mode = flavor.key_mode();
         let key_fields = flavor.key_fields();
@@ -290,6 +296,7 @@ impl Settings {
             unavailable_value: UnavailableValue::parse(marker)
                 .unwrap_or_else(|| UnavailableValue::new(marker.into())),
             table_format: table_format.value.clone(),
+            owned: None,
             creates_tables: evolves || confluent.is_some_and(|it| it.creates_tables),
             adds_columns: evolves || confluent.is_some_and(|it| it.adds_columns),
             replaces_null,

@@ -10,6 +10,7 @@ use tracing::info;
 
 use super::alteration::Alteration;
 use super::catalog::key_collation;
+use super::gaps::CHANGED_KEY_REMEDY;
 use super::mapping::Field;
 use super::settings::Settings;
 use super::types::{LogicalType, MYSQL_TEXT_KEY, sql_type};
@@ -76,7 +77,9 @@ impl Tables {
 
             let missing = format!("The table {name} has no column {:?}", field.name);
             if field.is_key {
-                return Err(ConnectError::data(format!("{missing} for the primary key.")));
+                return Err(ConnectError::data(format!(
+                    "{missing} for the primary key. {CHANGED_KEY_REMEDY}"
+                )));
             }
             if !settings.adds_columns {
                 return Err(ConnectError::data(format!(

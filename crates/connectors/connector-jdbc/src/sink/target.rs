@@ -6,8 +6,10 @@ use headwater_database::{Connection, TableName};
 use tracing::info;
 
 use super::catalog::{Definition, cascade_warning};
+use super::event::is_change_event;
 use super::gaps::{outdated_default, partial_key};
 use super::mapping::{Field, Mapping, fields};
+use super::restructuring::{Shape, Step};
 use super::settings::{InsertMode, KeyMode, Settings};
 use super::tables::Tables;
 
@@ -77,6 +79,44 @@ impl Target {
         settings: &Settings,
     ) -> Option<&Mapping> {
         self.mappings.iter().find(|it| it.fits(record, row, settings))
+    }
+
+    /// The steps that an owned table needs for a record with new schemas. Another table gets an empty
+    /// list if the record has another key, which may stop the task.
+    pub(super) async fn steps_before(
+        &self,
+        record: &Record,
+        row: Option<&Struct>,
+        tables: &mut Tables,
+        connection: &mut Connection,
+        settings: &Settings,
+    ) -> Result<Option<Vec<Step>>> {
+        if !is_change_event(record) || settings.key_mode != KeyMode::RecordKey {
+            return Ok(None);
+        }
+
+        let fields = fields(record, row, settings)?;
+        if settings.owned.is_some() {
+            let columns = fields.iter().map(|it| (it.name.as_str(), &it.schema, it.is_key));
+            let shape = Shape::new(columns.collect(), connection).await?;
+            let mut steps = shape.steps_from(connection, &self.table).await?;
+
+            // The tombstones of a TRUNCATE can have any earlier key, which needs only its columns.
+            if row.is_none() {
+                steps.retain(|step| matches!(step, Step::AddColumn { .. }));
+            }
+            return Ok(Some(steps).filter(|steps| !steps.is_empty()));
+        }
+
+        let Some(table) = tables.find(connection, &self.table, settings).await? else {
+            return Ok(None);
+        };
+        let mut key = fields.iter().filter(|field| field.is_key);
+        let is_primary = |it: &Field| {
+            table.column(&it.name).is_some_and(|it| table.primary_key.contains(&it.name))
+        };
+        let has_key = key.clone().count() == table.primary_key.len() && key.all(is_primary);
+        Ok((!has_key).then(Vec::new))
     }
 
     /// Makes the mapping for the schemas of a record, after creating the table or adding columns.

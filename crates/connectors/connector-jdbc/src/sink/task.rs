@@ -1,12 +1,12 @@
 //! The JDBC sink task, which maps consumed records to table rows and writes them to the database.
 
 use std::collections::hash_map::Entry;
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use headwater_connect_data::{ErrorKind, Result};
+use headwater_connect_data::{ConnectError, ErrorKind, Result};
 use headwater_connector_api::{
     Context, Durable, Flush, PutContext, SinkRecord, SinkTask, TopicInfo, async_trait,
 };
@@ -21,8 +21,10 @@ use super::gaps::{
     coerced_values, dropped_table, rounded_values, unordered_truncate, unresolved_tombstone,
 };
 use super::losses::Losses;
-use super::mapping::Change;
+use super::mapping::{Change, Mapping};
+use super::owned::Conformer;
 use super::plan::{may_move, plan};
+use super::restructuring::{self, Step};
 use super::settings::{InsertMode, Settings};
 use super::tables::Tables;
 use super::target::Target;
@@ -53,6 +55,7 @@ pub(super) struct Task {
     context: Context,
     connection: Connection,
     targets: HashMap<Route, Target>,
+    conformer: Option<Conformer>,
     tombstones: Tombstones,
     deferral: Deferral,
     /// The partition count of each consumed topic. It is known only with `truncate.enabled`.
@@ -68,12 +71,13 @@ pub(super) struct Task {
 
 impl Task {
     pub(super) async fn start(settings: Settings, context: Context) -> Result<Self> {
-        let connection = match settings.creates_tables {
+        let mut connection = match settings.creates_tables {
             true => Connection::open_or_create(&settings.database).await?,
             false => Connection::open(&settings.database).await?,
         };
         info!(dialect = ?connection.dialect(), "connected to the target database");
         Ok(Self {
+            conformer: Conformer::open(&settings, &mut connection).await?,
             settings,
             context,
             connection,
@@ -99,18 +103,20 @@ impl Task {
         self.batch += 1;
         let has_old_mappings = !self.targets.is_empty();
 
-        let tables = Tables::new(self.context.clone());
-        let mut batch = Batch { records, tables, losses: Losses::default() };
-        let mut changes = Vec::with_capacity(records.len());
-        for index in 0..records.len() {
-            match self.change(index, &mut batch).await {
-                Ok(change) => changes.extend(change),
-                Err(error) if error.kind() == ErrorKind::Data => {
-                    put.report(index, error.message())?
-                }
-                Err(error) => return Err(error),
-            }
+        if let Some(owned) = self.settings.owned.as_ref().filter(|_| !records.is_empty()) {
+            owned.require(&mut self.connection).await?;
         }
+
+        let (conformed, invalid) =
+            self.conformer.as_mut().map(|it| it.conform_all(records)).unzip();
+        let mut batch = Batch {
+            records: conformed.as_deref().unwrap_or(records),
+            invalid: invalid.unwrap_or_default(),
+            restructured: None,
+            tables: Tables::new(self.context.clone()),
+            losses: Losses::default(),
+        };
+        let changes = self.convert(&mut batch, put).await?;
 
         match self.apply(&changes, put).await {
             // Make the error retriable, because the cached table definition may be stale. The
@@ -125,6 +131,47 @@ impl Task {
                 Ok(self.deferral.durable(records))
             }
         }
+    }
+
+    /// Converts the batch's records, and returns the changes that are not written yet. The changes
+    /// before a record with another key or type are written first, and acknowledged so that a restarted
+    /// task does not meet them in a table that has been altered.
+    async fn convert(
+        &mut self,
+        batch: &mut Batch<'_>,
+        put: &mut PutContext,
+    ) -> Result<Vec<Change>> {
+        let mut changes = Vec::with_capacity(batch.records.len());
+        let mut index = 0;
+        while index < batch.records.len() {
+            match self.change(index, batch).await {
+                Ok(Some(Action::Write(change))) => changes.push(change),
+                Ok(Some(Action::Restructure(table, steps))) => {
+                    self.apply(&std::mem::take(&mut changes), put).await?;
+                    put.acknowledge(if self.deferral.is_empty() { index } else { 0 });
+                    self.restructure(&table, &steps).await?;
+
+                    batch.tables = Tables::new(self.context.clone());
+                    batch.restructured = Some(index);
+                    continue;
+                }
+                Ok(None) => {}
+                Err(error) if error.kind() == ErrorKind::Data => {
+                    put.report(index, error.message())?
+                }
+                Err(error) => return Err(error),
+            }
+            index += 1;
+        }
+        Ok(changes)
+    }
+
+    async fn restructure(&mut self, table: &TableName, steps: &[Step]) -> Result<()> {
+        restructuring::apply(&mut self.connection, table, steps).await?;
+        for target in self.targets.values_mut().filter(|target| target.table == *table) {
+            target.refresh(&mut self.connection, &self.settings).await?;
+        }
+        Ok(())
     }
 
     /// Writes new changes, and then retries the deferred ones.
@@ -149,7 +196,11 @@ impl Task {
 
     /// Converts the record at `index` to a row change, first creating or altering the table if
     /// necessary.
-    async fn change(&mut self, index: usize, batch: &mut Batch<'_>) -> Result<Option<Change>> {
+    async fn change(&mut self, index: usize, batch: &mut Batch<'_>) -> Result<Option<Action>> {
+        if let Some(error) = batch.invalid.remove(&index) {
+            return Err(error);
+        }
+
         let source = &batch.records[index];
         let Some(event) = self.event(source, &mut batch.losses)? else { return Ok(None) };
         let Some(route) = self.route(source, batch).await? else { return Ok(None) };
@@ -188,7 +239,16 @@ impl Task {
             if self.partition_counts.get(&*source.partition.topic).is_some_and(|count| *count > 1) {
                 context.report_gap(unordered_truncate(source, &target.table, context));
             }
-            return Ok(Some(Change::truncate(index, source, target.table.clone())));
+            return Ok(Some(Action::Write(Change::truncate(index, source, target.table.clone()))));
+        }
+
+        let may_restructure = batch.restructured != Some(index);
+        if known.is_none()
+            && may_restructure
+            && let Some(steps) =
+                target.steps_before(record, row, &mut batch.tables, connection, settings).await?
+        {
+            return Ok(Some(Action::Restructure(target.table.clone(), steps)));
         }
 
         let mut mapping = match known {
@@ -197,6 +257,11 @@ impl Task {
                 target.map(source, row, &mut batch.tables, connection, settings, context).await?
             }
         };
+        if let Some(column) = mapping.key_needing_text(record).filter(|_| may_restructure) {
+            let step = restructuring::key_to_text(connection, column.to_owned()).await?;
+            return Ok(Some(Action::Restructure(target.table.clone(), vec![step])));
+        }
+
         let mut change = mapping.change(index, source, row, settings)?;
 
         let narrow = mapping.columns_to_widen(&change, settings.dialect());
@@ -210,14 +275,7 @@ impl Task {
             change = mapping.change(index, source, row, settings)?;
         }
 
-        for column in mapping.rounded_columns(&change, settings.dialect()) {
-            batch.losses.rounded_values += 1;
-            context.report_gap(rounded_values(&change.layout.table, &column));
-        }
-        for (column, sql_type) in mapping.coerced_columns(&change, settings.dialect()) {
-            batch.losses.coerced_values += 1;
-            context.report_gap(coerced_values(&change.layout.table, &column, &sql_type));
-        }
+        batch.count_changed_values(mapping, &change, settings, context);
         batch.losses.replaced_nulls +=
             i64::from(row.is_some_and(|row| mapping.replaces_null(row, settings)));
 
@@ -228,7 +286,7 @@ impl Task {
         if !relaxed.is_empty() {
             target.refresh(connection, settings).await?;
         }
-        Ok(Some(change))
+        Ok(Some(Action::Write(change)))
     }
 
     /// The operation that the settings allow for a record; `None` if the record is skipped.
@@ -302,8 +360,38 @@ impl Task {
 /// The records of one `put`, and what their conversion has found.
 struct Batch<'a> {
     records: &'a [SinkRecord],
+    /// The errors of the records that do not fit an owned table, by index.
+    invalid: BTreeMap<usize, ConnectError>,
+    /// The index of the last record for which a table was restructured.
+    restructured: Option<usize>,
     tables: Tables,
     losses: Losses,
+}
+
+impl Batch<'_> {
+    fn count_changed_values(
+        &mut self,
+        mapping: &Mapping,
+        change: &Change,
+        settings: &Settings,
+        context: &Context,
+    ) {
+        for column in mapping.rounded_columns(change, settings.dialect()) {
+            self.losses.rounded_values += 1;
+            context.report_gap(rounded_values(&change.layout.table, &column));
+        }
+        for (column, sql_type) in mapping.coerced_columns(change, settings.dialect()) {
+            self.losses.coerced_values += 1;
+            context.report_gap(coerced_values(&change.layout.table, &column, &sql_type));
+        }
+    }
+}
+
+/// What a record needs next.
+enum Action {
+    Write(Change),
+    /// The earlier changes must be written, and then the table altered by these steps, if any.
+    Restructure(TableName, Vec<Step>),
 }
 
 /// Awaits `work`, and warns if it takes long. Database locks give no other sign of a wait.

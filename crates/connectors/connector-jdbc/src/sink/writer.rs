@@ -5,12 +5,12 @@ use std::collections::HashSet;
 use std::slice;
 use std::time::{Duration, Instant};
 
-use headwater_connect_data::{ErrorKind, Result};
+use headwater_connect_data::{ConnectError, ErrorKind, Result};
 use headwater_connector_api::{Context, PutContext};
 use headwater_database::{self as database, Cell, Connection, Dialect, TableName, is_conflict};
 
 use super::deferral::{Deferral, row_id};
-use super::gaps::partial_row;
+use super::gaps::{CHANGED_KEY_REMEDY, partial_row};
 use super::mapping::{Change, Layout, Operation};
 use super::plan::plan;
 use super::settings::InsertMode;
@@ -159,7 +159,17 @@ impl<'a> Writer<'a> {
         let mut incomplete = Vec::new();
         for group in &groups {
             let failure = |error: database::Error| {
-                error.context(format_args!("Cannot write to the table {}", group[0].layout.table))
+                let Layout { table, has_other_key, .. } = &*group[0].layout;
+                let error = ConnectError::from(
+                    error.context(format_args!("Cannot write to the table {table}")),
+                );
+                match *has_other_key && !error.is_retriable() {
+                    true => {
+                        ConnectError::new(error.kind(), format!("{error}. {CHANGED_KEY_REMEDY}"))
+                            .with_source(error)
+                    }
+                    false => error,
+                }
             };
             if self.inserts_partial_row(group).await.map_err(failure)? {
                 incomplete.push(group[0]);

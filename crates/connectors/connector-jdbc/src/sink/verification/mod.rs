@@ -19,6 +19,7 @@ use tokio::sync::mpsc::Sender;
 
 use super::event::{Event, SOURCE_FIELD, table_name};
 use super::mapping::{Change, Layout, Operation};
+use super::owned::Conformer;
 use super::settings::{Flavor, KeyMode, Settings};
 use super::tombstones::Tombstones;
 use staging::{Staged, Staging};
@@ -32,6 +33,7 @@ const REJECTED: Value = Value::Boolean(false);
 
 pub(super) struct Targets {
     settings: Settings,
+    conformer: Option<Conformer>,
     connection: Connection,
     tables: HashMap<TableName, VerifiedTable>,
     tombstones: Tombstones,
@@ -48,8 +50,16 @@ enum Conversion {
 #[async_trait]
 impl SinkTables for Targets {
     async fn effects(&mut self, records: &[SinkRecord]) -> Result<Vec<Effect>> {
+        let (conformed, invalid) =
+            self.conformer.as_mut().map(|it| it.conform_all(records)).unzip();
+        let records = conformed.as_deref().unwrap_or(records);
+
         let mut conversions = Vec::with_capacity(records.len());
         for index in 0..records.len() {
+            if invalid.as_ref().is_some_and(|invalid| invalid.contains_key(&index)) {
+                conversions.push(Conversion::Other(Effect::Invalid));
+                continue;
+            }
             conversions.push(match self.convert(index, records).await {
                 Err(error) if error.kind() == ErrorKind::Data => Conversion::Other(Effect::Invalid),
                 other => other?,
@@ -149,8 +159,10 @@ impl Targets {
         settings.truncates = !settings.keeps_truncated_rows;
         settings.replaces_null &= properties.contains_key("replace.null.with.default");
 
+        let mut connection = Connection::open(&settings.database).await?;
         Ok(Self {
-            connection: Connection::open(&settings.database).await?,
+            conformer: Conformer::open(&settings, &mut connection).await?,
+            connection,
             settings,
             tables: HashMap::new(),
             tombstones: Tombstones::default(),

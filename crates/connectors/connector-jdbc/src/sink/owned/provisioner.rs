@@ -1,0 +1,222 @@
+//! Checks the database of an owned table, and creates and drops that table.
+
+use headwater_connect_data::{ConnectError, Properties, Result};
+use headwater_connector_api::provisioning::{self, Inspection, Provisioner, properties};
+use headwater_connector_api::{Context, async_trait};
+use headwater_database::{Connection, Database, Dialect, ErrorKind, TableName, mysql};
+
+use crate::connection::URL;
+use crate::sink::owned_table::{OwnedTable, Ownership};
+use crate::sink::restructuring::{self, Shape};
+use crate::sink::settings::{Flavor, Settings};
+
+const TABLE: &str = "table.name.format";
+
+/// Configures Confluent's class of the sink.
+pub(in crate::sink) struct TableProvisioner;
+
+#[async_trait]
+impl Provisioner for TableProvisioner {
+    fn schemes(&self) -> &'static [&'static str] {
+        &["postgresql", "postgres", "mysql", "mariadb", "sqlite"]
+    }
+
+    fn connection_settings(&self) -> [&'static str; 2] {
+        [URL, "connection.password"]
+    }
+
+    fn settings(&self, _owner: &str) -> Properties {
+        properties([
+            ("insert.mode", "upsert"),
+            ("pk.mode", "record_key"),
+            ("delete.enabled", "true"),
+            ("auto.create", "true"),
+            ("auto.evolve", "true"),
+            ("replace.null.with.default", "false"),
+        ])
+    }
+
+    async fn inspect(
+        &self,
+        properties: &Properties,
+        tables: &[provisioning::TableName],
+        context: &Context,
+    ) -> Result<Inspection> {
+        let [provisioning::TableName { schema, name }] = tables else {
+            return Err(ConnectError::config("A sink writes one table."));
+        };
+        let mut name = TableName { schema: schema.clone(), name: name.clone() };
+        let mut properties = properties.clone();
+        properties.insert(TABLE.to_owned(), Dialect::Postgres.quote_table(&name));
+        let (database, table) = parse(&properties, context)?;
+
+        let mut found = Inspection::default();
+        if let Some(mut connection) = connect_for_check(&database, &name, &mut found).await? {
+            let ownership = table.ownership(&mut connection).await?;
+            match (ownership, database.dialect()) {
+                (Ownership::Foreign, _) => found.refusals.push(format!(
+                    "The table {name} exists, and this sink has not created it. Drop or rename it, \
+                     or give the sink another table."
+                )),
+                (_, Dialect::Postgres) => {
+                    check_schema(&mut connection, &mut name, &mut found).await?
+                }
+                (_, Dialect::MySql) => check_grants(&mut connection, &name, &mut found).await?,
+                (_, Dialect::Sqlite) => {}
+            }
+        }
+
+        found.set(TABLE, Dialect::Postgres.quote_table(&name));
+        Ok(found)
+    }
+
+    async fn prepare(
+        &self,
+        properties: &Properties,
+        has_offsets: bool,
+        context: &Context,
+    ) -> Result<()> {
+        let (database, table) = parse(properties, context)?;
+        let connection = &mut Connection::open_or_create(&database).await?;
+        let columns = table.columns.iter().map(|it| (it.name.as_str(), &it.schema, it.is_key));
+        let shape = Shape::new(columns.collect(), connection).await?;
+
+        if !has_offsets && table.ownership(connection).await? == Ownership::Missing {
+            restructuring::run(connection, &shape.create_table(&table.name, &table.marker)).await?;
+        }
+        table.require(connection).await?;
+
+        if !table.follows_migrations {
+            let steps = shape.steps_from(connection, &table.name).await?;
+            restructuring::apply(connection, &table.name, &steps).await?;
+        }
+        Ok(())
+    }
+
+    async fn remove(&self, properties: &Properties, context: &Context) -> Result<()> {
+        let (database, table) = parse(properties, context)?;
+        if matches!(&database, Database::Sqlite(path) if !path.exists()) {
+            return Ok(());
+        }
+
+        let connection = &mut Connection::open(&database).await?;
+        if table.ownership(connection).await? == Ownership::Own {
+            let sql = format!("DROP TABLE {}", database.dialect().quote_table(&table.name));
+            restructuring::run(connection, &sql).await?;
+        }
+        Ok(())
+    }
+}
+
+fn parse(properties: &Properties, context: &Context) -> Result<(Database, OwnedTable)> {
+    let Settings { database, owned, .. } = Settings::parse(Flavor::Confluent, properties, context)?;
+    let missing = || ConnectError::config("headwater.owner needs headwater.table.columns.");
+    Ok((database, owned.ok_or_else(missing)?))
+}
+
+/// Returns `None` after a refusal, and for a SQLite file that the task will create.
+async fn connect_for_check(
+    database: &Database,
+    table: &TableName,
+    found: &mut Inspection,
+) -> Result<Option<Connection>> {
+    match database {
+        Database::Sqlite(_) if table.schema.is_some() => {
+            found.refusals.push(format!("SQLite has no schemas, so it cannot have {table}."));
+        }
+        Database::Sqlite(path) if !path.exists() => {
+            let missing = path.parent().filter(|directory| !directory.is_dir());
+            found
+                .refusals
+                .extend(missing.map(|it| format!("There is no directory {}.", it.display())));
+        }
+        Database::MySql(server) if server.database.is_empty() && table.schema.is_none() => {
+            found.refusals.push(format!("Name the database of {table}, here or in the URL."));
+        }
+        Database::MySql(server) => match Connection::open(database).await {
+            // If the user may connect without the database, it is missing or needs privileges.
+            Err(error) if error.kind() != ErrorKind::Outage => {
+                let mut server = server.clone();
+                let name = Dialect::MySql.quote(&std::mem::take(&mut server.database));
+                let connection = &mut Connection::open(&Database::MySql(server)).await?;
+                found.require(
+                    format!("The database {name} does not exist, or the user may not use it."),
+                    format!("CREATE DATABASE IF NOT EXISTS {name}"),
+                );
+                found.statements.push(grant(connection, &name).await?);
+            }
+            outcome => return Ok(Some(outcome?)),
+        },
+        _ => return Ok(Some(Connection::open(database).await?)),
+    }
+    Ok(None)
+}
+
+/// Checks the privileges on PostgreSQL, and qualifies the table's name so that it does not depend on
+/// a later search path.
+async fn check_schema(
+    connection: &mut Connection,
+    table: &mut TableName,
+    found: &mut Inspection,
+) -> Result<()> {
+    let dialect = Dialect::Postgres;
+    let user = dialect.quote(&text(connection, "SELECT current_user").await?);
+    let default = text(connection, "SELECT coalesce(current_schema(), 'public')").await?;
+    let schema = table.schema.get_or_insert(default);
+
+    let sql = format!(
+        "SELECT has_schema_privilege(oid, 'USAGE') AND has_schema_privilege(oid, 'CREATE') FROM \
+         pg_namespace WHERE nspname = {}",
+        dialect.literal(&schema.as_str().into())
+    );
+    let quoted = dialect.quote(schema);
+    match connection.query(&sql).await?.concat().first() {
+        None => found.require(
+            format!("There is no schema {schema}."),
+            format!("CREATE SCHEMA {quoted} AUTHORIZATION {user}"),
+        ),
+        Some(is_allowed) if !is_allowed.is_true() => found.require(
+            format!("The user may not create a table in the schema {schema}."),
+            format!("GRANT USAGE, CREATE ON SCHEMA {quoted} TO {user}"),
+        ),
+        Some(_) => {}
+    }
+
+    if text(connection, "SHOW transaction_read_only").await? == "on" {
+        found.refusals.push("The database is read-only.".to_owned());
+    }
+    Ok(())
+}
+
+/// The privileges that the sink needs on MySQL.
+const PRIVILEGES: [&str; 6] = ["SELECT", "INSERT", "UPDATE", "DELETE", "CREATE", "ALTER"];
+
+async fn check_grants(
+    connection: &mut Connection,
+    table: &TableName,
+    found: &mut Inspection,
+) -> Result<()> {
+    let default = text(connection, "SELECT DATABASE()").await?;
+    let database = table.schema.as_ref().unwrap_or(&default);
+    let rows = connection.query("SHOW GRANTS").await?.concat();
+    let grants = mysql::Grants(rows.into_iter().filter_map(|cell| cell.into_text()).collect());
+
+    if !PRIVILEGES.iter().all(|privilege| grants.has_any(&[privilege], database, &table.name)) {
+        let statement = grant(connection, &Dialect::MySql.quote(database)).await?;
+        found.require(format!("The user may not create and write the table {table}."), statement);
+    }
+    Ok(())
+}
+
+/// Also grants what a verification and the removal of the table need.
+async fn grant(connection: &mut Connection, quoted_database: &str) -> Result<String> {
+    let account = mysql::quote_account(&text(connection, "SELECT CURRENT_USER()").await?);
+    let privileges = PRIVILEGES.join(", ");
+    Ok(format!(
+        "GRANT {privileges}, DROP, CREATE TEMPORARY TABLES ON {quoted_database}.* TO {account}"
+    ))
+}
+
+async fn text(connection: &mut Connection, sql: &str) -> Result<String> {
+    Ok(connection.query_cell(sql).await?.into_text().unwrap_or_default())
+}

@@ -1,0 +1,338 @@
+//! Gives records the column names of an owned table, and also its types if those are declared.
+
+use std::collections::{BTreeMap, HashMap};
+
+use headwater_change_events::Adjustment;
+use headwater_connect_data::json::{self, Members, Options};
+use headwater_connect_data::{
+    BigDecimal, ConnectError, Field, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaCache,
+    SchemaType, Struct, Value, decimal_from_bytes,
+};
+use headwater_connector_api::SinkRecord;
+use headwater_connector_api::provisioning::{COLUMN_NAME, Column};
+use headwater_database::Connection;
+
+use crate::sink::owned_table::OwnedTable;
+use crate::sink::settings::Settings;
+use crate::sink::types::LogicalType;
+use crate::time::{self, DAY, MILLISECOND, Nanos};
+
+pub(in crate::sink) enum Conformer {
+    Captured(ColumnNames),
+    Declared { key: Projection, value: Projection, has_json_keys: bool },
+}
+
+impl Conformer {
+    /// `None` if the sink owns no table.
+    pub(in crate::sink) async fn open(
+        settings: &Settings,
+        connection: &mut Connection,
+    ) -> Result<Option<Self>> {
+        let Some(owned) = &settings.owned else { return Ok(None) };
+        if !owned.follows_migrations {
+            return Ok(Some(Self::declared(owned)));
+        }
+
+        // Keys do not name their columns, and a delete can be a task's first record.
+        let mut names = ColumnNames::default();
+        for column in connection.table(&owned.name).await?.into_iter().flat_map(|it| it.primary_key)
+        {
+            for adjustment in [Adjustment::Avro, Adjustment::AvroUnicode] {
+                names.by_field.insert(adjustment.field_name(&column), column.clone());
+            }
+        }
+        Ok(Some(Self::Captured(names)))
+    }
+
+    fn declared(OwnedTable { columns, has_json_keys, .. }: &OwnedTable) -> Self {
+        let [key, value] = [true, false].map(|is_key| Projection::new(columns, is_key));
+        Self::Declared { key, value, has_json_keys: *has_json_keys }
+    }
+
+    /// Returns a record for each record, and by index the errors of those that do not fit the table.
+    pub(in crate::sink) fn conform_all(
+        &mut self,
+        records: &[SinkRecord],
+    ) -> (Vec<SinkRecord>, BTreeMap<usize, ConnectError>) {
+        let mut records = records.to_vec();
+        let outcomes = records.iter_mut().map(|record| self.conform(record)).enumerate();
+        let errors =
+            outcomes.filter_map(|(index, outcome)| Some((index, outcome.err()?))).collect();
+        (records, errors)
+    }
+
+    fn conform(&mut self, SinkRecord { record, .. }: &mut SinkRecord) -> Result<()> {
+        let (key, value, has_json_keys) = match self {
+            Self::Declared { key, value, has_json_keys } => (key, value, *has_json_keys),
+            Self::Captured(names) => {
+                names.rename(&mut record.value)?;
+                return names.rename(&mut record.key);
+            }
+        };
+
+        // The record is no longer a change event whose schema the table should follow.
+        record.headers.clear();
+        record.key = match record.key.value.as_str() {
+            Some(text) if has_json_keys => key.read_key(Input::Json(text))?,
+            _ => key.read_key(Input::Value(&record.key.value, record.key.schema.as_ref()))?,
+        };
+        record.value = match &record.value.value {
+            Value::Null => SchemaAndValue::NULL,
+            Value::String(text) if text.trim() == "null" => SchemaAndValue::NULL,
+            Value::String(text) => value.read(Input::Json(text))?,
+            other => value.read(Input::Value(other, None))?,
+        };
+        Ok(())
+    }
+}
+
+/// Restores the column names that a source has adjusted for Avro.
+#[derive(Default)]
+pub(in crate::sink) struct ColumnNames {
+    by_field: HashMap<String, String>,
+    schemas: SchemaCache<Schema>,
+}
+
+impl ColumnNames {
+    fn rename(&mut self, data: &mut SchemaAndValue) -> Result<()> {
+        let Some(original) = data.value.as_struct().map(|it| it.schema().clone()) else {
+            return Ok(());
+        };
+        if self.schemas.get(&original).is_none() {
+            self.learn(&original);
+        }
+
+        let schema = self.schemas.get_or_try_insert(&original, || {
+            let renamed = original.fields().iter().map(|Field { name, schema }| Field {
+                name: self
+                    .by_field
+                    .get(&**name)
+                    .map_or_else(|| name.clone(), |it| it.as_str().into()),
+                schema: schema.clone(),
+            });
+            SchemaBuilder::structure().fields(renamed).try_build()
+        })?;
+        if let Value::Struct(fields) = std::mem::take(&mut data.value) {
+            *data = Struct::from_values(schema.clone(), fields.into_values()).into();
+        }
+        Ok(())
+    }
+
+    fn learn(&mut self, schema: &Schema) {
+        for Field { name, schema } in schema.fields() {
+            let Some(column) = schema.parameter(COLUMN_NAME) else { continue };
+            if self.by_field.insert(name.to_string(), column.to_owned()).as_deref() != Some(column)
+            {
+                self.schemas = SchemaCache::default();
+            }
+        }
+    }
+}
+
+/// The declared columns of a key or of a value.
+pub(in crate::sink) struct Projection {
+    schema: Schema,
+    /// The field from which each column is read.
+    fields: Vec<String>,
+}
+
+impl Projection {
+    fn new(columns: &[Column], is_key: bool) -> Self {
+        let columns = columns.iter().filter(|column| column.is_key == is_key);
+        let field =
+            |it: &Column| Field { name: it.name.as_str().into(), schema: it.schema.clone() };
+        Self {
+            schema: SchemaBuilder::structure().fields(columns.clone().map(field)).build(),
+            fields: columns.map(|column| column.field.clone()).collect(),
+        }
+    }
+
+    /// A key of one column need not be wrapped in a struct.
+    fn read_key(&self, input: Input<'_>) -> Result<SchemaAndValue> {
+        match self.schema.fields() {
+            [only]
+                if only.schema.schema_type() == SchemaType::Struct || input.members().is_none() =>
+            {
+                self.build([Some(input)])
+            }
+            _ => self.read(input),
+        }
+    }
+
+    fn read(&self, input: Input<'_>) -> Result<SchemaAndValue> {
+        let members = input
+            .members()
+            .ok_or_else(|| ConnectError::data("Expected a struct or a JSON object."))?;
+        self.build(self.fields.iter().map(|field| member(&members, field)))
+    }
+
+    fn build<'a>(
+        &self,
+        inputs: impl IntoIterator<Item = Option<Input<'a>>>,
+    ) -> Result<SchemaAndValue> {
+        let values =
+            self.schema.fields().iter().zip(inputs).map(|(Field { name, schema }, input)| {
+                input.map_or(Some(Value::Null), |input| input.convert(schema)).ok_or_else(|| {
+                    ConnectError::data(format!(
+                        "The value does not have the type of the column {name:?}."
+                    ))
+                })
+            });
+        Ok(Struct::from_values(self.schema.clone(), values.collect::<Result<_>>()?).into())
+    }
+}
+
+/// A part of a record. JSON stays text until its type is known, so that no number is rounded.
+#[derive(Clone, Copy)]
+enum Input<'a> {
+    Value(&'a Value, Option<&'a Schema>),
+    Json(&'a str),
+}
+
+/// Finds a member as SQL does: by its exact name, or else ignoring case.
+fn member<'a>(members: &[(String, Input<'a>)], wanted: &str) -> Option<Input<'a>> {
+    let exact = members.iter().find(|(name, _)| name == wanted);
+    let similar = || members.iter().find(|(name, _)| name.eq_ignore_ascii_case(wanted));
+    exact.or_else(similar).map(|(_, input)| *input)
+}
+
+impl Input<'_> {
+    fn members(self) -> Option<Vec<(String, Self)>> {
+        match self {
+            Self::Json(text) => {
+                let members = Members::parse(text).ok()??;
+                Some(
+                    members
+                        .iter()
+                        .map(|(name, text)| (name.to_owned(), Self::Json(text)))
+                        .collect(),
+                )
+            }
+            Self::Value(Value::Struct(fields), _) => {
+                Some(Vec::from_iter(fields.iter().map(|(it, value)| {
+                    (it.name.to_string(), Self::Value(value, Some(&it.schema)))
+                })))
+            }
+            Self::Value(Value::Map(entries), schema) => {
+                let schema = schema.and_then(Schema::value_schema);
+                entries
+                    .iter()
+                    .map(|(key, value)| {
+                        Some((key.as_str()?.to_owned(), Self::Value(value, schema)))
+                    })
+                    .collect()
+            }
+            Self::Value(..) => None,
+        }
+    }
+
+    fn items(self) -> Option<Vec<Self>> {
+        match self {
+            Self::Json(text) => {
+                let items: Vec<&serde_json::value::RawValue> = serde_json::from_str(text).ok()?;
+                Some(items.into_iter().map(|item| Self::Json(item.get())).collect())
+            }
+            Self::Value(Value::Array(items), schema) => {
+                let schema = schema.and_then(Schema::value_schema);
+                Some(items.iter().map(|item| Self::Value(item, schema)).collect())
+            }
+            Self::Value(..) => None,
+        }
+    }
+
+    /// The same value in the type `target`; `None` if it has no such form.
+    fn convert(self, target: &Schema) -> Option<Value> {
+        match (self, target.schema_type()) {
+            (Self::Json("null") | Self::Value(Value::Null, _), _) => Some(Value::Null),
+            (_, SchemaType::Array) => {
+                let items = self.items()?.into_iter().map(|it| it.convert(target.value_schema()?));
+                items.collect::<Option<_>>().map(Value::Array)
+            }
+            (_, SchemaType::Map) => {
+                let entry = |(key, it): (String, Self)| {
+                    Some((key.into(), it.convert(target.value_schema()?)?))
+                };
+                self.members()?.into_iter().map(entry).collect::<Option<_>>().map(Value::map)
+            }
+            (_, SchemaType::Struct) => {
+                let members = self.members()?;
+                let values = target.fields().iter().map(|Field { name, schema }| {
+                    member(&members, name).map_or(Some(Value::Null), |it| it.convert(schema))
+                });
+                Some(Struct::from_values(target.clone(), values.collect::<Option<_>>()?).into())
+            }
+            (Self::Json(text), SchemaType::Bytes) if target.logical().is_none() => {
+                json::read(text, Some(target), Options::default()).ok()
+            }
+            (Self::Json(text), _) => {
+                let text = serde_json::from_str(text).unwrap_or_else(|_| text.to_owned());
+                scalar(&text.into(), LogicalType::Plain, target)
+            }
+            (Self::Value(value, schema), _) => {
+                scalar(value, schema.map_or(LogicalType::Plain, LogicalType::of), target)
+            }
+        }
+    }
+}
+
+fn scalar(value: &Value, meaning: LogicalType, target: &Schema) -> Option<Value> {
+    let in_units = |unit: Nanos, default_unit: Nanos| {
+        i64::try_from(nanos(value, meaning, default_unit)?.div_euclid(unit)).ok()
+    };
+
+    Some(match (LogicalType::of(target), target.schema_type()) {
+        (LogicalType::Date, _) => Value::Date(in_units(DAY, DAY)?.try_into().ok()?),
+        (LogicalType::LocalTimestamp(_), _) if value.as_str() == Some("infinity") => {
+            i64::MAX.into()
+        }
+        (LogicalType::LocalTimestamp(_), _) if value.as_str() == Some("-infinity") => {
+            i64::MIN.into()
+        }
+        (LogicalType::Time(unit) | LogicalType::LocalTimestamp(unit), _) => {
+            in_units(unit, MILLISECOND)?.into()
+        }
+        _ if value.has_type_of(target) => value.clone(),
+        (LogicalType::Decimal { .. }, _) => text(value)?.parse::<BigDecimal>().ok()?.into(),
+        (_, SchemaType::Boolean) => Value::Boolean(text(value)?.parse().ok()?),
+        (_, SchemaType::Int32) => Value::Int32(text(value)?.parse().ok()?),
+        (_, SchemaType::Int64) => Value::Int64(text(value)?.parse().ok()?),
+        (_, SchemaType::Float64) => Value::Float64(text(value)?.parse().ok()?),
+        (_, SchemaType::String) => text(value)?.into(),
+        _ => return None,
+    })
+}
+
+/// A date or a time in nanoseconds. A number without a logical type counts `default_unit`s.
+fn nanos(value: &Value, meaning: LogicalType, default_unit: Nanos) -> Option<Nanos> {
+    let unit = match meaning {
+        LogicalType::Date => DAY,
+        LogicalType::Time(unit) | LogicalType::LocalTimestamp(unit) => unit,
+        _ => default_unit,
+    };
+
+    match (value.epoch_ms(), value.as_i64().or_else(|| value.as_str()?.parse().ok())) {
+        (Some(ms), _) => Some(Nanos::from(ms) * MILLISECOND),
+        (_, Some(count)) => Some(Nanos::from(count) * unit),
+        _ => {
+            let text = value.as_str()?;
+            let time_of_day =
+                || time::parse_time(text.trim_end_matches('Z')).filter(|_| text.contains(':'));
+            time::parse_timestamp(text).or_else(time_of_day)
+        }
+    }
+}
+
+fn text(value: &Value) -> Option<String> {
+    Some(match (value, value.get("value"), value.get("scale")) {
+        (Value::String(text), ..) => text.to_string(),
+        (Value::Boolean(flag), ..) => flag.to_string(),
+        (Value::Float32(number), ..) => number.to_string(),
+        (Value::Float64(number), ..) => number.to_string(),
+        (Value::Decimal(number), ..) => number.to_plain_string(),
+        // This is Debezium's decimal with a variable scale.
+        (_, Some(Value::Bytes(bytes)), Some(Value::Int32(scale))) => {
+            decimal_from_bytes(bytes, *scale).to_string()
+        }
+        _ => value.as_i64()?.to_string(),
+    })
+}
