@@ -364,6 +364,7 @@ pub(super) const ROWS: &[Row] = &[
             "axum",
             "base64",
             "jiff",
+            "percent-encoding",
             "serde",
             "serde_json",
             "tempfile",

@@ -44,6 +44,12 @@ pub(crate) async fn run(
     let mut backoff = Backoff::default();
     loop {
         let round = async {
+            if stored.target == TargetState::Started
+                && worker.is_of_other_cluster(connector.properties()).await?
+            {
+                status.set_state(RunState::Paused);
+            }
+
             // Fence old producers first, so that existing tasks can run even if an outage of the
             // external system prevents generating new task configurations.
             fence(&worker, &name, &connector).await?;

@@ -54,6 +54,7 @@ mod loggers;
 mod metrics;
 mod partial_keys;
 mod pipeline;
+mod provisioning;
 mod rest;
 mod retry;
 mod settings;

@@ -6,8 +6,9 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use headwater_client::shared::{BaseConfig, ClientThread, SharedAdmin};
-use headwater_connect_data::{ConnectError, Result};
+use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::gaps::GapLedger;
+use headwater_host::platform::provisioning::OWNER_CLUSTER;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
@@ -228,6 +229,23 @@ impl Worker {
             .set_all(&settings.overrides)
             .build()
             .map_err(connect_error)
+    }
+
+    /// The name of a sink's consumer group, with an admin client for it.
+    pub(crate) fn sink_group(&self, connector: &ConnectorConfig) -> Result<(SharedAdmin, String)> {
+        let mut settings = ClientSettings::new(&self.base, &self.config, connector, "consumer")?;
+        let group = settings.overrides.remove("group.id").unwrap_or_default();
+        Ok((self.connector_admin(connector)?, group))
+    }
+
+    pub(crate) async fn cluster_id(&self) -> Result<String> {
+        Ok(self.admin.describe_cluster().await.map_err(connect_error)?.id)
+    }
+
+    /// Whether a connector was restored or mirrored from the cluster that owns its slot or table.
+    pub(crate) async fn is_of_other_cluster(&self, connector: &Properties) -> Result<bool> {
+        let Some(owner) = connector.get(OWNER_CLUSTER) else { return Ok(false) };
+        Ok(owner.trim() != self.cluster_id().await?)
     }
 
     pub(crate) fn connector_offsets(

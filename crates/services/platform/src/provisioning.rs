@@ -61,7 +61,7 @@ pub enum Format {
     Json,
     /// A key of one column, as Kafka's serializer for its type writes it.
     Kafka,
-    /// A text key that only identifies a row. The sink stores a digest in place of a long one.
+    /// The text key of a materialized view.
     RowId,
 }
 

@@ -14,6 +14,8 @@ use headwater_connect_data::{
 use headwater_connector_api::Plugin;
 
 pub(crate) const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
+pub(crate) const TRUNCATE_AS_TOMBSTONES: &str = "headwater.truncate.as.tombstones";
+
 /// The most tasks of one connector.
 const MAX_TASKS: i64 = 1000;
 
@@ -51,6 +53,10 @@ settings! {
                 "Which worker runs a new connector. With auto, the Java worker runs it if a class \
                  is not built in."
             ));
+        .define(string("headwater.owner").checked_by(check_owner).low().display_name("Owner")
+            .doc("The token that marks what a source or sink of SQL creates in its database."));
+        .define(string("headwater.owner.cluster").low().display_name("Owner's cluster")
+            .doc("The id of the only cluster in which the connector runs. Elsewhere it is paused."));
         .ignore(&["tasks.max.enforce", "*.plugin.version"]);
         .refuse(&["plugin.path"], "it can be set only in the worker's own settings.");
         .group("Transforms");
@@ -95,6 +101,14 @@ choices! {
 settings! {
     #[derive(Default)]
     pub(crate) struct SourceConfig(properties: &Properties) {
+        .group("Common");
+        /// Whether a captured table's truncate event is replaced by a tombstone for each key in its
+        /// topic. No other table or producer may write to that topic.
+        expands_truncates: bool = boolean(TRUNCATE_AS_TOMBSTONES).default(false).low()
+            .display_name("Truncate as tombstones");
+        .define(list("headwater.output.topics").low().display_name("Output topics")
+            .doc("The topics that the console shows for the source before they have records."));
+
         .group("Exactly Once Support");
         .define(string("exactly.once.support").default("requested").one_of(&["requested", "required"])
             .display_name("Exactly once support")
@@ -212,6 +226,13 @@ fn check_name(name: &str) -> Result<()> {
             illegal.join(", ")
         ))),
         _ => Ok(()),
+    }
+}
+
+fn check_owner(token: &str) -> Result<()> {
+    match token.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit()) {
+        true if (8..=32).contains(&token.len()) => Ok(()),
+        _ => Err(ConnectError::config("A token has 8 to 32 lower-case letters and digits")),
     }
 }
 

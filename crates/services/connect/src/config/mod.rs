@@ -1,5 +1,6 @@
 //! Resolves and validates a connector's configuration for use by its tasks.
 
+mod captured_tables;
 pub(crate) mod common;
 pub(crate) mod secrets;
 pub(crate) mod selection;

@@ -81,6 +81,7 @@ impl Validation {
             Plugin::Sink(_) => check_topics(&resolved, &mut found),
         }
         check_overrides(worker, &resolved, &mut found);
+        found.extend(super::captured_tables::problems(plugin, &resolved));
         found.extend(selection::check(&resolved));
         found.extend(signal_cluster_warning(&resolved));
         found.extend(unknown::problems(plugin, &definition, &resolved));

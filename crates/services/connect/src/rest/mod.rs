@@ -8,6 +8,7 @@ mod gaps;
 mod java;
 mod offsets;
 mod plugins;
+mod provisioning;
 mod report;
 mod status;
 mod verification;
@@ -21,7 +22,7 @@ use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
 use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::Response;
-use axum::routing::{get, post, put};
+use axum::routing::{delete, get, post, put};
 use headwater_host::{AclOperation, Caller, HttpError, Resource};
 use serde_json::Value;
 
@@ -69,6 +70,9 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
         ("/connectors/{name}/fence", put(internal)),
         ("/connectors/{name}/tasks/{task}/status", get(status::task)),
         ("/connectors/{name}/tasks/{task}/restart", post(status::restart_task)),
+        ("/provisioning/source", post(provisioning::source)),
+        ("/provisioning/sink", post(provisioning::sink)),
+        ("/provisioning/connectors/{name}", delete(provisioning::remove)),
     ];
 
     let mut router = Router::new().route("/", get(admin::root));

@@ -22,7 +22,7 @@ use serde_json::Value;
 use tokio::time::timeout;
 
 use super::{Result, State, bad_request, connector_not_found, find, json_body};
-use crate::clients::{ClientSettings, connect_error};
+use crate::clients::connect_error;
 use crate::config::ConnectorConfig;
 use crate::instance::Instance;
 use crate::leader;
@@ -55,7 +55,7 @@ pub(super) async fn get(instance: State, Path(name): Path<String>) -> Result<Jso
                     .collect()
             }
             Plugin::Sink(_) => {
-                let (admin, group) = sink_group(&worker, &connector)?;
+                let (admin, group) = worker.sink_group(&connector)?;
                 let entry = |(key, offset): (TopicPartition, i64)| PartitionOffset {
                     offset: to_sorted(&SinkOffset { kafka_offset: offset.into() }),
                     partition: to_sorted(&SinkPartition {
@@ -193,7 +193,7 @@ async fn modify_sink(
     connector: &ConnectorConfig,
     changes: Option<BTreeMap<TopicPartition, Option<i64>>>,
 ) -> Result<(), ConnectError> {
-    let (admin, group) = sink_group(worker, connector)?;
+    let (admin, group) = worker.sink_group(connector)?;
     let modify = admin.run(async move |admin| {
         let Some(changes) = changes else {
             return admin.delete_groups(&[group]).await.into_iter().try_for_each(|(_, it)| it);
@@ -279,7 +279,7 @@ fn sink_changes(changes: &[PartitionOffset]) -> Result<BTreeMap<TopicPartition, 
 /// brokers do not respond.
 pub(super) async fn lag(worker: &Worker, stored: &StoredConnector) -> Option<i64> {
     let connector = ConnectorConfig::read_sink(&worker.config, &stored.config)?;
-    let (admin, group) = sink_group(worker, &connector).ok()?;
+    let (admin, group) = worker.sink_group(&connector).ok()?;
     let pattern =
         java::full_match_regex(connector.sink.topics_regex.as_deref().unwrap_or_default()).ok()?;
 
@@ -317,16 +317,6 @@ pub(super) async fn lag(worker: &Worker, stored: &StoredConnector) -> Option<i64
     };
 
     timeout(LAG_TIMEOUT, measure).await.ok()?
-}
-
-fn sink_group(
-    worker: &Worker,
-    connector: &ConnectorConfig,
-) -> Result<(SharedAdmin, String), ConnectError> {
-    let group = ClientSettings::new(&worker.base, &worker.config, connector, "consumer")?
-        .overrides
-        .remove("group.id");
-    Ok((worker.connector_admin(connector)?, group.unwrap_or_default()))
 }
 
 async fn committed_offsets(

@@ -8,18 +8,22 @@
 //! | `gaps.rs` | stores the task's gaps and the outcomes of their repairs |
 //! | `recreated_topics.rs` | reports a gap if a topic of the task gets a new id |
 //! | `table_topics.rs` | the gaps that the topics of captured tables cause by their earlier records or their compaction |
+//! | `truncation.rs` | the tombstones that replace a truncate event |
+//! | `ownership.rs` | pauses a connector of another cluster, and has a sink create its own table |
 //! | `signals.rs` | reads a source's signal topic |
 //! | `verification/` | compares a connector's tables with its topics, and repairs a source's topics |
 //! | `topic_creation.rs` | `topic.creation.*` |
 
 mod bulk;
 mod gaps;
+mod ownership;
 mod recreated_topics;
 mod signals;
 mod sink;
 mod source;
 mod table_topics;
 mod topic_creation;
+mod truncation;
 pub(crate) mod verification;
 mod writer;
 
@@ -127,7 +131,11 @@ impl Task {
                 idle_since: None,
                 is_connector_retrying: false,
             };
+            let Some(prepared) = self.unless_stopped(ownership::prepare(&attempt)).await else {
+                break;
+            };
             let outcome = match connector.plugin {
+                _ if prepared.is_err() => prepared,
                 Plugin::Source(source) => source::run(&mut attempt, source).await,
                 Plugin::Sink(sink) => sink::run(&mut attempt, sink, &mut throttle).await,
             };
@@ -135,6 +143,12 @@ impl Task {
             // A connector may report a gap in the call that fails.
             let stored = attempt.store_gaps().await;
             if let Err(error) = outcome.and(stored) {
+                // The leader fences a stopped task's producer without waiting for it. That is no outage.
+                if error.is_retriable() && self.is_replaced() {
+                    stop_requested(&mut self.command.clone()).await;
+                    break;
+                }
+
                 backoff.has_failed_after_start |= attempt.has_started;
                 let delay = backoff.after(&connector, error, &self.status, Instant::now())?;
                 self.status.set_state(if self.command() == Command::Pause {
@@ -148,6 +162,16 @@ impl Task {
 
         tracing::info!("the task has stopped");
         Ok(())
+    }
+
+    /// Whether the connector has other tasks by now, or none. The herder then stops this one.
+    fn is_replaced(&self) -> bool {
+        let version = self
+            .worker
+            .configs
+            .table
+            .read(|it| Some(it.connectors.get(&self.id.connector)?.tasks_version));
+        version != Some(self.version)
     }
 
     fn command(&self) -> Command {

@@ -5,7 +5,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_connect_data::{ConnectError, Result};
+use headwater_connect_data::{ConnectError, Record, Result};
 use headwater_connector_api::{
     Boundary, Fields, RecordFailure, SourceBatch, SourceConnector, SourceOffsets, SourceTask,
 };
@@ -14,6 +14,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::recreated_topics::TopicWatch;
 use super::signals::Signals;
 use super::topic_creation::TopicCreation;
+use super::truncation::LiveKeys;
 use super::writer::{Batch, Event, Writer};
 use super::{Attempt, Command, stop_in_time, stop_requested, table_topics};
 use crate::capture::{run_id, truncated_table};
@@ -44,11 +45,7 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
             // Check that this task configuration is still current, because the leader may have
             // fenced its generation before this producer got its epoch.
             worker.configs.table.refresh().await.map_err(connect_error)?;
-            let version = worker
-                .configs
-                .table
-                .read(|it| Some(it.connectors.get(&task.id.connector)?.tasks_version));
-            if version != Some(task.version) {
+            if task.is_replaced() {
                 std::future::pending::<()>().await;
             }
         }
@@ -306,6 +303,11 @@ impl Running<'_, '_> {
             let topic = Arc::clone(&record.topic);
             let may_truncate = has_tables && record.key.value.is_null();
             let truncated = may_truncate.then(|| truncated_table(&record)).flatten();
+            if truncated.is_some() && self.attempt.connector.source.expands_truncates {
+                self.write_tombstones(std::mem::take(&mut encoded), record).await?;
+                continue;
+            }
+
             match self.pipeline.encode(index, record, &mut encoded).await {
                 Ok(()) => {
                     if let Some(table) = truncated {
@@ -339,6 +341,27 @@ impl Running<'_, '_> {
         let Some(failure) = failures.first() else { return Ok(()) };
         self.source.wait(self.attempt.store_repairs(&repairs, Some(&failure.message))).await??;
         self.source.rejected(&failures).await
+    }
+
+    /// Commits the `earlier` records of a batch, and then writes a tombstone for each key that the
+    /// topic of a truncate event has. The batch's offsets follow, so a restarted task repeats this.
+    async fn write_tombstones(&mut self, earlier: EncodedRecords, event: Record) -> Result<()> {
+        let batch = |encoded, confirm| Batch {
+            encoded,
+            confirm,
+            is_boundary: Some(true),
+            ..Batch::default()
+        };
+        self.write(batch(earlier, false)).await?;
+        self.write(batch(EncodedRecords::default(), true)).await?;
+
+        tracing::info!(topic = %event.topic, "deleting the keys of a truncated table");
+        let mut keys = self.source.wait(LiveKeys::read(self.attempt, event.topic)).await??;
+        while let Some(tombstones) = keys.next_tombstones(&event.headers).await? {
+            self.write(batch(tombstones, false)).await?;
+            self.source.keep_alive().await?;
+        }
+        Ok(())
     }
 
     /// Replaces the truncate event that was encoded last with a gap if its topic is compacted,

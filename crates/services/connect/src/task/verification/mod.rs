@@ -29,7 +29,7 @@ mod old_records;
 mod repair;
 mod results;
 mod sink;
-mod sorter;
+pub(super) mod sorter;
 mod source;
 mod spool;
 mod topics;

@@ -92,7 +92,7 @@ impl<T: Ord + DeserializeOwned> Iterator for Merge<T> {
 }
 
 /// Sorts items of which only one buffer is in memory.
-pub(super) struct Sorter<T> {
+pub(crate) struct Sorter<T> {
     buffer: Vec<T>,
     bytes: usize,
     runs: Runs,
@@ -106,30 +106,30 @@ impl<T> Default for Sorter<T> {
 
 impl<T: Ord + Serialize + DeserializeOwned> Sorter<T> {
     /// Adds an item that owns `heap_bytes`, and returns whether to [spill](Self::spill) now.
-    pub(super) fn push(&mut self, item: T, heap_bytes: usize) -> bool {
+    pub(crate) fn push(&mut self, item: T, heap_bytes: usize) -> bool {
         self.bytes += size_of::<T>() + heap_bytes;
         self.buffer.push(item);
         self.bytes >= RUN_BYTES
     }
 
     /// Like [`Self::push`], for a caller that may block.
-    pub(super) fn add(&mut self, item: T, heap_bytes: usize) -> Result<()> {
+    pub(crate) fn add(&mut self, item: T, heap_bytes: usize) -> Result<()> {
         if self.push(item, heap_bytes) { self.spill() } else { Ok(()) }
     }
 
-    pub(super) fn spill(&mut self) -> Result<()> {
+    pub(crate) fn spill(&mut self) -> Result<()> {
         self.bytes = 0;
         self.runs.add(std::mem::take(&mut self.buffer))
     }
 
-    pub(super) fn sorted(mut self) -> Result<impl Iterator<Item = Result<T>>> {
+    pub(crate) fn sorted(mut self) -> Result<impl Iterator<Item = Result<T>>> {
         self.spill()?;
         self.runs.merge()
     }
 }
 
 /// Runs blocking I/O on temporary files.
-pub(super) async fn on_disk<T: Send + 'static>(
+pub(crate) async fn on_disk<T: Send + 'static>(
     work: impl FnOnce() -> Result<T> + Send + 'static,
 ) -> headwater_connect_data::Result<T> {
     let outcome = tokio::task::spawn_blocking(work).await.unwrap_or_else(|error| Err(error.into()));

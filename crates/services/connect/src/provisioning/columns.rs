@@ -1,0 +1,106 @@
+//! Converts between Connect's schemas and the column types of the provisioning requests.
+
+use headwater_connect_data::{Field, Logical, Schema, SchemaBuilder, SchemaType, Value};
+use headwater_connector_api::provisioning::{self as api, COLUMN_NAME};
+use headwater_connector_api::tables::CapturedTable;
+use headwater_host::platform::provisioning::{Column, ColumnType, SourceTable};
+
+/// The scale that a sink declares for decimals without one. Only MySQL needs it, and has no larger.
+const OPEN_SCALE: i32 = 30;
+
+fn fields(value: Option<&Value>) -> &[Field] {
+    value.and_then(Value::as_struct).map_or(&[], |it| it.schema().fields())
+}
+
+pub(super) fn captured(CapturedTable { blank, .. }: &CapturedTable) -> Vec<api::Column> {
+    let column = |Field { name, schema }: &Field| api::Column {
+        name: schema.parameter(COLUMN_NAME).unwrap_or(name).to_owned(),
+        field: name.to_string(),
+        schema: schema.clone(),
+        is_key: blank.key.value.get(name).is_some(),
+    };
+    fields(blank.value.value.get("after")).iter().map(column).collect()
+}
+
+pub(super) fn describe(schema: String, name: String, table: &CapturedTable) -> SourceTable {
+    let column = |api::Column { name, field, schema, is_key }| Column {
+        name,
+        field,
+        column_type: column_type(&schema),
+        is_key,
+    };
+    SourceTable {
+        schema,
+        name,
+        topic: table.blank.topic.to_string(),
+        columns: captured(table).into_iter().map(column).collect(),
+        key_fields: fields(Some(&table.blank.key.value))
+            .iter()
+            .map(|it| it.name.to_string())
+            .collect(),
+    }
+}
+
+pub(super) fn declared(column: &Column) -> api::Column {
+    let Column { name, field, column_type, is_key } = column.clone();
+    api::Column { name, field, schema: schema(&column_type), is_key }
+}
+
+fn column_type(schema: &Schema) -> ColumnType {
+    if let Some(Logical::Decimal { scale }) = schema.logical() {
+        let precision =
+            schema.parameter("connect.decimal.precision").and_then(|it| it.parse().ok());
+        return ColumnType::Decimal { precision, scale: Some(scale) };
+    }
+
+    let items = || Box::new(schema.value_schema().map_or(ColumnType::String, column_type));
+    let name = schema.name().and_then(|name| name.rsplit('.').next()).unwrap_or_default();
+    match (name, schema.schema_type()) {
+        ("VariableScaleDecimal", _) => ColumnType::Decimal { precision: None, scale: None },
+        ("Date", _) => ColumnType::Date,
+        ("Time" | "MicroTime" | "ZonedTime", _) => ColumnType::Time,
+        ("Timestamp" | "MicroTimestamp" | "ZonedTimestamp", _) => ColumnType::Timestamp,
+        (_, SchemaType::Boolean) => ColumnType::Boolean,
+        (_, SchemaType::Int8 | SchemaType::Int16 | SchemaType::Int32) => ColumnType::Integer,
+        (_, SchemaType::Int64) => ColumnType::Bigint,
+        (_, SchemaType::Float32 | SchemaType::Float64) => ColumnType::Double,
+        (_, SchemaType::String) => ColumnType::String,
+        (_, SchemaType::Bytes) => ColumnType::Bytes,
+        (_, SchemaType::Array) => ColumnType::Array(items()),
+        (_, SchemaType::Map) => ColumnType::Map(items()),
+        (_, SchemaType::Struct) => ColumnType::Struct(
+            schema
+                .fields()
+                .iter()
+                .map(|it| (it.name.to_string(), column_type(&it.schema)))
+                .collect(),
+        ),
+    }
+}
+
+fn schema(column_type: &ColumnType) -> Schema {
+    let builder = match column_type {
+        ColumnType::Boolean => SchemaBuilder::new(SchemaType::Boolean),
+        ColumnType::Integer => SchemaBuilder::new(SchemaType::Int32),
+        ColumnType::Bigint => SchemaBuilder::new(SchemaType::Int64),
+        ColumnType::Double => SchemaBuilder::new(SchemaType::Float64),
+        ColumnType::Decimal { scale, .. } => SchemaBuilder::decimal(scale.unwrap_or(OPEN_SCALE)),
+        ColumnType::String => SchemaBuilder::new(SchemaType::String),
+        ColumnType::Bytes => SchemaBuilder::new(SchemaType::Bytes),
+        ColumnType::Date => SchemaBuilder::date(),
+        ColumnType::Time => {
+            SchemaBuilder::new(SchemaType::Int64).name("io.debezium.time.MicroTime")
+        }
+        ColumnType::Timestamp => {
+            SchemaBuilder::new(SchemaType::Int64).name("io.debezium.time.MicroTimestamp")
+        }
+        ColumnType::Array(items) => SchemaBuilder::array(schema(items)),
+        ColumnType::Map(values) => SchemaBuilder::map(Schema::string(), schema(values)),
+        ColumnType::Struct(fields) => SchemaBuilder::structure().fields(
+            fields
+                .iter()
+                .map(|(name, it)| Field { name: name.as_str().into(), schema: schema(it) }),
+        ),
+    };
+    builder.optional().build()
+}

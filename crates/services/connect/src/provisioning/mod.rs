@@ -1,0 +1,318 @@
+//! Generates the settings of a source or a sink from a database's URL, after checking the database.
+//!
+//! The connector's [`Provisioner`] does the database's part. This module chooses the records' format,
+//! so that a source's topics suit SQL and the sink: flat rows in Avro, with tombstones as deletes.
+
+mod columns;
+mod url;
+
+use std::collections::BTreeMap;
+
+use headwater_connect_data::{ConnectError, ErrorKind, Properties, Result};
+use headwater_connector_api::provisioning::{
+    self as api, FOLLOWS_MIGRATIONS, JSON_KEYS, OWNER, Provisioner, TABLE_COLUMNS, properties,
+};
+use headwater_connector_api::tables::{CapturedTable, Listing};
+use headwater_connector_api::{Fields, Plugin};
+use headwater_host::platform::provisioning::{
+    Column, ColumnType, Format, OWNER_CLUSTER, Plan, Rows, SinkRequest, SourceRequest, TableName,
+};
+
+use crate::config::common::TRUNCATE_AS_TOMBSTONES;
+use crate::config::{ConnectorConfig, variables};
+use crate::worker::Worker;
+
+const AVRO: &str = "io.confluent.connect.avro.AvroConverter";
+const TEXT: &str = "org.apache.kafka.connect.storage.StringConverter";
+const MAX_RECORD_BYTES: &str = "33554432";
+
+/// Tombstones stay for 100 years, so that a consumer misses no delete however long it was away.
+const TOPIC_SETTINGS: [(&str, &str); 3] = [
+    ("cleanup.policy", "compact"),
+    ("delete.retention.ms", "3153600000000"),
+    ("max.message.bytes", MAX_RECORD_BYTES),
+];
+
+const SOURCE_SETTINGS: &[(&str, &str)] = &[
+    ("transforms", "row"),
+    ("transforms.row.type", "io.debezium.transforms.ExtractNewRecordState"),
+    ("transforms.row.delete.tombstone.handling.mode", "tombstone"),
+    ("transforms.row.replace.null.with.default", "false"),
+    (TRUNCATE_AS_TOMBSTONES, "true"),
+    ("key.converter", AVRO),
+    ("key.converter.allow.incompatible.schemas", "true"),
+    ("value.converter", AVRO),
+    ("value.converter.allow.incompatible.schemas", "true"),
+    ("value.converter.ignore.default.for.nullables", "true"),
+    ("producer.override.max.request.size", MAX_RECORD_BYTES),
+    ("producer.override.buffer.memory", "67108864"),
+    // A migration can change a key's bytes. Only one partition then keeps its records in order.
+    ("topic.creation.default.partitions", "1"),
+    ("topic.creation.default.replication.factor", "-1"),
+];
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Direction {
+    Source,
+    Sink,
+}
+
+/// The settings of a connector while they are generated.
+pub(crate) struct Draft<'a> {
+    worker: &'a Worker,
+    is_new: bool,
+    /// The stored settings that the plan does not repeat, because they include the password.
+    unchanged: Properties,
+    plan: Plan,
+}
+
+impl<'a> Draft<'a> {
+    pub(crate) fn of_stored(worker: &'a Worker, stored: Properties) -> Self {
+        Self { worker, is_new: false, unchanged: stored, plan: Plan::default() }
+    }
+
+    /// An existing connector keeps all its `stored` settings but the URL and the password.
+    pub(crate) async fn of_url(
+        worker: &'a Worker,
+        direction: Direction,
+        (name, owner): (&str, &str),
+        url: &str,
+        stored: Option<Properties>,
+    ) -> Result<Self> {
+        let (url, password) = url::split_password(url.trim())?;
+        let (resolved, problems) =
+            variables::resolve(&worker.config, &properties([("url", &*url)]));
+        if let Some(problem) = problems.into_iter().next() {
+            return Err(problem.into());
+        }
+
+        let (class, provisioner) =
+            find_provisioner(worker, direction, &url::scheme(&resolved["url"]))?;
+        let is_new = stored.is_none();
+        let mut config = stored.unwrap_or_else(|| provisioner.settings(owner));
+        if is_new {
+            let cluster = worker.cluster_id().await?;
+            config.extend(properties([
+                ("name", name),
+                ("connector.class", class),
+                ("headwater.worker", "native"),
+                ("gaps.auto.repair", "true"),
+                (OWNER, owner),
+                (OWNER_CLUSTER, &cluster),
+            ]));
+        }
+
+        let database = url::without_credentials(&url);
+        let [url_setting, password_setting] = provisioner.connection_settings().map(str::to_owned);
+        config.remove(&password_setting);
+        config.extend(password.map(|password| (password_setting, password)));
+        config.insert(url_setting, url);
+
+        let plan = Plan { database, config, ..Plan::default() };
+        Ok(Self { worker, is_new, unchanged: Properties::new(), plan })
+    }
+
+    pub(crate) async fn into_source(mut self, request: &SourceRequest) -> Result<Plan> {
+        let is_new = self.is_new;
+        if is_new && request.tables.is_empty() {
+            return Err(ConnectError::config("A source needs at least one table."));
+        }
+        if is_new {
+            self.set(SOURCE_SETTINGS);
+            self.set(&[("topic.prefix", &request.topic_prefix)]);
+            for (name, value) in TOPIC_SETTINGS {
+                self.set(&[(&format!("topic.creation.default.{name}"), value)]);
+            }
+        }
+
+        let names = self.inspect(&request.tables).await?;
+        let listing = match list(self.worker, &self.connector()?).await {
+            // Two columns have the same field name, as names without Latin letters often do.
+            Err(error) if error.kind() == ErrorKind::Data && is_new => {
+                self.set(&[("field.name.adjustment.mode", "avro_unicode")]);
+                list(self.worker, &self.connector()?).await?
+            }
+            outcome => outcome?,
+        };
+        require_own_topics(&listing)?;
+
+        for (schema, name) in names {
+            let table = find_table(&listing, &format!("{schema}.{name}"))?;
+            let omitted =
+                listing.omissions.iter().filter(|it| it.starts_with(&format!("{}.", table.name)));
+            let omitted = omitted.filter_map(|it| Some(it.split_once(" was not compared")?.0));
+            self.plan.notes.extend(omitted.map(|it| {
+                format!("The column {it} is left out, because its type is not supported.")
+            }));
+            self.plan.tables.push(columns::describe(schema, name, table));
+        }
+        Ok(Plan { topic_settings: properties(TOPIC_SETTINGS), ..self.plan })
+    }
+
+    pub(crate) async fn into_sink(mut self, request: &SinkRequest) -> Result<Plan> {
+        let columns = match &request.rows {
+            Rows::Captured { connector, table } => {
+                self.set(&[
+                    (FOLLOWS_MIGRATIONS, "true"),
+                    ("key.converter", AVRO),
+                    ("value.converter", AVRO),
+                ]);
+                self.captured_columns(connector, table).await?
+            }
+            Rows::Declared { columns, key_format, value_format } => {
+                self.set(&converters(columns, *key_format, *value_format)?);
+                columns.iter().map(columns::declared).collect()
+            }
+        };
+
+        self.set(&[
+            ("topics", &request.topic),
+            ("consumer.override.isolation.level", "read_committed"),
+            (TABLE_COLUMNS, &api::Column::format_list(&columns)?),
+        ]);
+        self.inspect(std::slice::from_ref(&request.table)).await?;
+        Ok(self.plan)
+    }
+
+    fn set(&mut self, settings: &[(&str, &str)]) {
+        self.plan.config.extend(properties(settings.iter().copied()));
+    }
+
+    fn connector(&self) -> Result<ConnectorConfig> {
+        let all = self.unchanged.clone().into_iter().chain(self.plan.config.clone()).collect();
+        ConnectorConfig::read(&self.worker.config, &all)
+    }
+
+    /// Checks the database, and returns its spelling of a source's tables.
+    async fn inspect(&mut self, tables: &[TableName]) -> Result<Vec<(String, String)>> {
+        let connector = self.connector()?;
+        let context = connector.context(&self.worker.config);
+        let tables = Vec::from_iter(
+            tables
+                .iter()
+                .cloned()
+                .map(|TableName { schema, name }| api::TableName { schema, name }),
+        );
+        let outcome =
+            provisioner(&connector)?.inspect(connector.properties(), &tables, &context).await;
+        let found = outcome.map_err(|error| scrubbed(&connector, &error))?;
+
+        // These texts have names from the catalog, and no secret. Hiding a name that equals the
+        // password would break the statements, and reveal that password.
+        if !found.refusals.is_empty() {
+            let mut lines = found.refusals;
+            lines.extend(
+                (!found.statements.is_empty()).then(|| "An administrator must run:".to_owned()),
+            );
+            lines.extend(found.statements.iter().map(|statement| format!("  {statement};")));
+            return Err(ConnectError::config(lines.join("\n")));
+        }
+
+        self.plan.config.extend(found.settings);
+        self.plan.notes.extend(found.notes);
+        Ok(found.tables)
+    }
+
+    async fn captured_columns(&self, source: &str, table: &TableName) -> Result<Vec<api::Column>> {
+        let stored = self.worker.configs.table.read(|it| it.connectors.get(source).cloned());
+        let stored =
+            stored.ok_or_else(|| ConnectError::config(format!("Connector {source} not found")))?;
+
+        let listing =
+            list(self.worker, &ConnectorConfig::read(&self.worker.config, &stored.config)?).await?;
+        let name = format!("{}.{}", table.schema.as_deref().unwrap_or_default(), table.name);
+        find_table(&listing, &name).map(columns::captured)
+    }
+}
+
+pub(crate) fn provisioner(connector: &ConnectorConfig) -> Result<&'static dyn Provisioner> {
+    let provisioner = connector.plugin.connector().provisioner();
+    provisioner.ok_or_else(|| ConnectError::config(format!("This connector cannot have {OWNER}.")))
+}
+
+pub(crate) fn scrubbed(connector: &ConnectorConfig, error: &ConnectError) -> ConnectError {
+    ConnectError::new(error.kind(), connector.secrets.scrub(error.message()))
+}
+
+fn find_provisioner(
+    worker: &Worker,
+    direction: Direction,
+    scheme: &str,
+) -> Result<(&'static str, &'static dyn Provisioner)> {
+    let plugins = worker.config.plugins.iter();
+    let plugins =
+        plugins.filter(|it| matches!(it, Plugin::Source(_)) == (direction == Direction::Source));
+    let all = Vec::from_iter(
+        plugins.filter_map(|it| Some((it.connector().class(), it.connector().provisioner()?))),
+    );
+
+    all.iter().copied().find(|(_, it)| it.schemes().contains(&scheme)).ok_or_else(|| {
+        let schemes = Vec::from_iter(all.iter().flat_map(|(_, it)| it.schemes()).copied());
+        ConnectError::config(match schemes.is_empty() {
+            true => "This build has no connector for databases.".to_owned(),
+            false => format!("The URL must have one of these schemes: {}.", schemes.join(", ")),
+        })
+    })
+}
+
+async fn list(worker: &Worker, connector: &ConnectorConfig) -> Result<Listing> {
+    let tables = match connector.plugin {
+        Plugin::Source(source) => source.tables(),
+        Plugin::Sink(_) => None,
+    };
+    let tables = tables.ok_or_else(|| {
+        ConnectError::config(format!("Connector {} captures no tables.", connector.name()))
+    })?;
+
+    let context = connector.context(&worker.config);
+    let listing = tables.list_at(connector.properties(), &context, &Fields::new()).await;
+    listing.map_err(|error| scrubbed(connector, &error))
+}
+
+fn find_table<'a>(listing: &'a Listing, name: &str) -> Result<&'a CapturedTable> {
+    let table = listing.tables.iter().find(|table| table.name == name);
+    table.ok_or_else(|| ConnectError::config(format!("The source has no table {name}.")))
+}
+
+/// A topic's name has an underscore for each character that it cannot have.
+fn require_own_topics(listing: &Listing) -> Result<()> {
+    let mut tables = BTreeMap::new();
+    for CapturedTable { name, blank, .. } in &listing.tables {
+        if let Some(other) = tables.insert(blank.topic.replace('.', "_"), name) {
+            return Err(ConnectError::config(format!(
+                "The tables {other} and {name} would share the topic {}. Use a source for each.",
+                blank.topic
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// The sink parses JSON itself, because a converter without a schema would round decimals.
+fn converters(
+    columns: &[Column],
+    key: Format,
+    value: Format,
+) -> Result<[(&'static str, &'static str); 3]> {
+    let key_types = Vec::from_iter(columns.iter().filter(|it| it.is_key).map(|it| &it.column_type));
+    let key_converter = match (key, &key_types[..]) {
+        (Format::Avro, _) => AVRO,
+        (Format::Json, _) => TEXT,
+        (Format::RowId | Format::Kafka, [ColumnType::String]) => TEXT,
+        (Format::Kafka, [ColumnType::Integer]) => "IntegerConverter",
+        (Format::Kafka, [ColumnType::Bigint | ColumnType::Timestamp]) => "LongConverter",
+        (Format::Kafka, [ColumnType::Double]) => "DoubleConverter",
+        (Format::Kafka, [ColumnType::Bytes]) => "ByteArrayConverter",
+        _ => return Err(ConnectError::config("The key's format cannot hold its columns.")),
+    };
+    let value_converter = match value {
+        Format::Avro => AVRO,
+        Format::Json => TEXT,
+        _ => return Err(ConnectError::config("A sink reads values in AVRO or JSON.")),
+    };
+    Ok([
+        ("key.converter", key_converter),
+        (JSON_KEYS, if key == Format::Json { "true" } else { "false" }),
+        ("value.converter", value_converter),
+    ])
+}

@@ -1,0 +1,140 @@
+//! The requests with which SQL plans its sources and sinks, and removes them.
+
+use std::time::Duration;
+
+use axum::Json;
+use axum::body::Bytes;
+use axum::extract::Path;
+use axum::http::StatusCode;
+use headwater_connect_data::{ConnectError, Properties};
+use headwater_connector_api::Plugin;
+use headwater_host::HttpError;
+use headwater_host::platform::json::from_object;
+use headwater_host::platform::provisioning::{OWNER, Plan, SinkRequest, SourceRequest};
+use serde::de::DeserializeOwned;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::{
+    Parameters, Result, State, bad_request, connector_not_found, connectors, json_body, offsets,
+};
+use crate::config::ConnectorConfig;
+use crate::provisioning::{Direction, Draft, provisioner, scrubbed};
+use crate::worker::Worker;
+
+/// How long the database work of one request may take.
+const DATABASE_TIMEOUT: Duration = Duration::from_secs(25);
+/// How long a removal is repeated, because a slot stays in use for a moment after its task.
+const REMOVAL_RETRY_TIME: Duration = Duration::from_secs(5);
+const REMOVAL_PAUSE: Duration = Duration::from_millis(200);
+
+pub(super) async fn source(instance: State, body: Bytes) -> Result<Json<Plan>> {
+    let request: SourceRequest = parse(&body)?;
+    let SourceRequest { connector, owner, url, .. } = &request;
+
+    instance.prepare_files_directory();
+    let worker = instance.for_writing().await?;
+    let draft = draft(&worker, Direction::Source, connector, owner, url.as_deref()).await?;
+    in_time(draft.into_source(&request)).await.map(Json)
+}
+
+pub(super) async fn sink(instance: State, body: Bytes) -> Result<Json<Plan>> {
+    let request: SinkRequest = parse(&body)?;
+    let SinkRequest { connector, owner, url, .. } = &request;
+
+    instance.prepare_files_directory();
+    let worker = instance.for_writing().await?;
+    let draft = draft(&worker, Direction::Sink, connector, owner, url.as_deref()).await?;
+    in_time(draft.into_sink(&request)).await.map(Json)
+}
+
+/// The connector is deleted last, so that a repeated request still has its URL and password.
+pub(super) async fn remove(
+    instance: State,
+    Path(name): Path<String>,
+    parameters: Parameters,
+) -> Result<StatusCode> {
+    let owner = parameters
+        .all("owner")
+        .next()
+        .ok_or_else(|| bad_request("The parameter owner is missing."))?;
+    let worker = instance.for_writing().await?;
+    let Some(stored) = stored(&worker, &name).await?.filter(|it| has_owner(it, owner)) else {
+        return Ok(StatusCode::NO_CONTENT);
+    };
+
+    let is_source = matches!(connectors::plugin(&worker.config, &stored), Some(Plugin::Source(_)));
+    let changes_database = (is_source || parameters.flag("drop_table") == Some(true))
+        && parameters.flag("keep_database") != Some(true)
+        && !in_time(worker.is_of_other_cluster(&stored)).await?;
+
+    connectors::stop(instance.clone(), Path(name.clone())).await?;
+    if changes_database {
+        let connector = ConnectorConfig::read(&worker.config, &stored).map_err(bad_request)?;
+        worker.await_stopped_tasks(&name).await;
+        in_time(remove_from_database(&worker, &connector)).await?;
+    }
+
+    // A provider may no longer have the password, and then the offsets cannot be found either.
+    if ConnectorConfig::read(&worker.config, &stored).is_ok() {
+        drop(offsets::reset(instance.clone(), Path(name.clone())).await?);
+    }
+    connectors::delete(instance, Path(name)).await
+}
+
+async fn remove_from_database(
+    worker: &Worker,
+    connector: &ConnectorConfig,
+) -> Result<(), ConnectError> {
+    let context = connector.context(&worker.config);
+    let deadline = Instant::now() + REMOVAL_RETRY_TIME;
+    loop {
+        match provisioner(connector)?.remove(connector.properties(), &context).await {
+            Err(error) if error.is_retriable() && Instant::now() < deadline => {
+                sleep(REMOVAL_PAUSE).await
+            }
+            outcome => return outcome.map_err(|error| scrubbed(connector, &error)),
+        }
+    }
+}
+
+/// The parser's own message is not used, because it could quote the URL.
+fn parse<T: DeserializeOwned>(body: &Bytes) -> Result<T> {
+    from_object(&json_body(body)?)
+        .ok_or_else(|| bad_request("A field of the request is missing or not valid."))
+}
+
+async fn stored(worker: &Worker, name: &str) -> Result<Option<Properties>> {
+    worker.configs.table.refresh().await?;
+    Ok(worker.configs.table.read(|it| Some(Properties::clone(&it.connectors.get(name)?.config))))
+}
+
+fn has_owner(config: &Properties, owner: &str) -> bool {
+    config.get(OWNER).is_some_and(|stored| stored == owner)
+}
+
+async fn draft<'a>(
+    worker: &'a Worker,
+    direction: Direction,
+    name: &str,
+    owner: &str,
+    url: Option<&str>,
+) -> Result<Draft<'a>> {
+    match (stored(worker, name).await?, url) {
+        (Some(stored), _) if !has_owner(&stored, owner) => {
+            Err(HttpError::new(StatusCode::CONFLICT, format!("Connector {name} already exists")))
+        }
+        (stored, Some(url)) => {
+            in_time(Draft::of_url(worker, direction, (name, owner), url, stored)).await
+        }
+        (Some(stored), None) => Ok(Draft::of_stored(worker, stored)),
+        (None, None) => Err(connector_not_found(name)),
+    }
+}
+
+async fn in_time<T>(work: impl Future<Output = Result<T, ConnectError>>) -> Result<T> {
+    let seconds = DATABASE_TIMEOUT.as_secs();
+    let outcome = timeout(DATABASE_TIMEOUT, work).await;
+    outcome
+        .map_err(|_| bad_request(format!("The database did not respond within {seconds} s.")))?
+        .map_err(bad_request)
+}
