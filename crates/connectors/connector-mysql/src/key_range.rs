@@ -46,7 +46,10 @@ impl KeyRange {
                 | Family::Address { .. } => Form::Text,
                 _ => return None,
             };
-            column.is_required.then(|| (quoted(&column.name), form))
+
+            // A primary key's column stays NOT NULL after a MODIFY that does not say so.
+            let is_primary = table.unique_indexes.is_empty() && table.key.contains(&column.name);
+            (column.is_required || is_primary).then(|| (quoted(&column.name), form))
         };
 
         let names = surrogate_key
