@@ -75,9 +75,9 @@ impl OwnedTable {
         let name = literal(&self.name.name);
         let sql = match dialect {
             Dialect::Postgres => format!(
-                "SELECT coalesce(obj_description(oid, 'pg_class'), '') FROM pg_class WHERE oid = \
-                 to_regclass({})",
-                literal(&dialect.quote_table(&self.name))
+                "SELECT coalesce(obj_description(c.oid, 'pg_class'), '') FROM pg_class c JOIN \
+                 pg_namespace n ON n.oid = relnamespace WHERE nspname = {} AND relname = {name}",
+                self.name.schema.as_deref().map_or("current_schema()".to_owned(), literal)
             ),
             Dialect::MySql => format!(
                 "SELECT table_comment FROM information_schema.tables WHERE table_schema = {} AND \

@@ -99,13 +99,11 @@ impl Target {
         if settings.owned.is_some() {
             let columns = fields.iter().map(|it| (it.name.as_str(), &it.schema, it.is_key));
             let shape = Shape::new(columns.collect(), connection).await?;
-            let mut steps = shape.steps_from(connection, &self.table).await?;
+            let steps = shape.steps_from(connection, &self.table).await?;
 
-            // The tombstones of a TRUNCATE can have any earlier key, which needs only its columns.
-            if row.is_none() {
-                steps.retain(|step| matches!(step, Step::AddColumn { .. }));
-            }
-            return Ok(Some(steps).filter(|steps| !steps.is_empty()));
+            // The tombstones of a TRUNCATE can have any earlier key, whose columns the table still has.
+            let is_due = |step: &Step| row.is_some() || matches!(step, Step::AddColumn { .. });
+            return Ok(Some(steps).filter(|steps| steps.iter().any(is_due)));
         }
 
         let Some(table) = tables.find(connection, &self.table, settings).await? else {

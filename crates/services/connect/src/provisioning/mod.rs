@@ -168,6 +168,8 @@ impl<'a> Draft<'a> {
         self.set(&[
             ("topics", &request.topic),
             ("consumer.override.isolation.level", "read_committed"),
+            // The brokers would create a missing topic without compaction.
+            ("consumer.override.allow.auto.create.topics", "false"),
             (TABLE_COLUMNS, &api::Column::format_list(&columns)?),
         ]);
         self.inspect(std::slice::from_ref(&request.table)).await?;

@@ -45,28 +45,30 @@ impl Provisioner for TableProvisioner {
         let [provisioning::TableName { schema, name }] = tables else {
             return Err(ConnectError::config("A sink writes one table."));
         };
-        let mut name = TableName { schema: schema.clone(), name: name.clone() };
+        let name = TableName { schema: schema.clone(), name: name.clone() };
         let mut properties = properties.clone();
         properties.insert(TABLE.to_owned(), Dialect::Postgres.quote_table(&name));
-        let (database, table) = parse(&properties, context)?;
+        let (database, mut table) = parse(&properties, context)?;
 
         let mut found = Inspection::default();
         if let Some(mut connection) = connect_for_check(&database, &name, &mut found).await? {
-            let ownership = table.ownership(&mut connection).await?;
-            match (ownership, database.dialect()) {
-                (Ownership::Foreign, _) => found.refusals.push(format!(
+            match database.dialect() {
+                Dialect::Postgres => {
+                    check_schema(&mut connection, &mut table.name, &mut found).await?
+                }
+                Dialect::MySql => check_grants(&mut connection, &name, &mut found).await?,
+                Dialect::Sqlite => {}
+            }
+
+            if table.ownership(&mut connection).await? == Ownership::Foreign {
+                found.refusals.push(format!(
                     "The table {name} exists, and this sink has not created it. Drop or rename it, \
                      or give the sink another table."
-                )),
-                (_, Dialect::Postgres) => {
-                    check_schema(&mut connection, &mut name, &mut found).await?
-                }
-                (_, Dialect::MySql) => check_grants(&mut connection, &name, &mut found).await?,
-                (_, Dialect::Sqlite) => {}
+                ));
             }
         }
 
-        found.set(TABLE, Dialect::Postgres.quote_table(&name));
+        found.set(TABLE, Dialect::Postgres.quote_table(&table.name));
         Ok(found)
     }
 
