@@ -117,3 +117,15 @@ class Worker(Process):
     def stop_connector(self, name: str) -> None:
         self.request("PUT", f"/connectors/{name}/stop")
         eventually(lambda: must(not self.request("GET", f"/connectors/{name}/status")["tasks"], f"{name} still has a task"), 120)
+
+
+class Node(Worker):
+    """The Connect service of a whole node, which also has a broker, the registry and SQL. Connectors may use the files in `directory`."""
+
+    def __init__(self, directory: Path) -> None:
+        Process.__init__(self, directory / "node.log")
+        self.bootstrap, self.id = f"127.0.0.1:{free_port()}", f"127.0.0.1:{free_port()}"
+        self.url = f"http://{self.id}/connect"
+        self.command = [HEADWATER, "start", "--data", str(directory / "data"), "--listen", self.bootstrap, "--services", self.id,
+                        f"--override=headwater.connect.allowed.paths={directory}", "--override=group.initial.rebalance.delay.ms=0"]
+        self.environment = {}

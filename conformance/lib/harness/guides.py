@@ -10,3 +10,10 @@ def example(page: str, connector_class: str) -> dict[str, str]:
     configs = [json.loads(block)["config"] for block in re.findall(r"```json\n(.*?)```", text, re.DOTALL)]
     [config] = [it for it in configs if it["connector.class"] == connector_class]
     return dict(config)
+
+
+def properties(page: str, setting: str) -> dict[str, str]:
+    """The block of `NAME=VALUE` lines that has this setting."""
+    text = (CONFORMANCE.parent / "docs/connectors" / page).read_text()
+    [block] = [it for it in re.findall(r"```properties\n(.*?)```", text, re.DOTALL) if setting in it]
+    return dict(line.split("=", 1) for line in block.splitlines())

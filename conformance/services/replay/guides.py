@@ -1,6 +1,6 @@
 """The connectors' settings. They are read from the guides, so that the replay tests what users are told."""
 from harness.connect import JSON_CONVERTER
-from harness.guides import example
+from harness.guides import example, properties
 
 
 def source_settings(port: int) -> dict[str, str]:
@@ -22,3 +22,8 @@ def sink_settings(port: int) -> dict[str, str]:
         "connection.url": f"jdbc:postgresql://127.0.0.1:{port}/postgres", "connection.username": "postgres",
         # This only shortens the wait for new topics.
         "consumer.override.metadata.max.age.ms": "500"}
+
+
+def avro_settings() -> dict[str, str]:
+    """What both the source and the sink get in place of JSON."""
+    return properties("converters.md", "allow.incompatible.schemas")

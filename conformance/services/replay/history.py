@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from contents import Judge, Session, Tables, differences, is_converted
-from guides import sink_settings, source_settings
+from guides import avro_settings, sink_settings, source_settings
 from harness.connect import Worker
 from harness.paths import HEADWATER
 from harness.results import eventually, must, wait_for
@@ -104,9 +104,20 @@ class Replay:
         self.write_rows()
 
         self.worker.start()
+        self.create_pipeline()
+        self.await_equal_copy("the start")
+
+    def create_pipeline(self) -> None:
         self.worker.put(SOURCE, source_settings(self.port))
         self.worker.put(SINK, sink_settings(self.port))
-        self.await_equal_copy("the start")
+
+    def add_tables(self, tables: Tables) -> set[str]:
+        """Returns the new tables that had to be added by name. The guides' connectors find them by themselves."""
+        return set()
+
+    def connectors(self) -> list[str]:
+        """The connectors that can have a gap or a failure."""
+        return [SOURCE, SINK]
 
     def require_planted_faults_noticed(self) -> None:
         for fault in PLANTED_FAULTS:
@@ -122,6 +133,7 @@ class Replay:
 
         # Rows that were written before this check could cause gaps for which the migration is not to blame.
         self.await_catalog_check()
+        affected |= self.add_tables(after)
         self.empty_tables.pop(migration, None)
         self.write_rows()
         self.await_equal_copy(migration)
@@ -186,7 +198,7 @@ class Replay:
     def require_no_gap(self, migration: str) -> None:
         self.worker.must_run()
         open_gaps = []
-        for connector in SOURCE, SINK:
+        for connector in self.connectors():
             self.worker.must_not_have_failed(connector)
             for gap in self.worker.request("GET", f"/connectors/{connector}/gaps")["gaps"]:
                 self.gaps[connector, gap["id"]] = gap
@@ -206,8 +218,9 @@ class Replay:
         is_forced = "repair" in command and "--force" in f"{gap['remedy']} {gap['repair_error']}"
         self.headwater(*command, *["--force"] * is_forced)
 
-    def headwater(self, *arguments: str) -> str:
-        done = subprocess.run([HEADWATER, *arguments, "--url", self.worker.url], capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+    def headwater(self, *arguments: str, service: str = "connect") -> str:
+        url = f"http://{self.worker.id}/{service}"
+        done = subprocess.run([HEADWATER, *arguments, "--url", url], capture_output=True, text=True, timeout=PATIENCE_S, check=False)
         # Not an AssertionError, which `eventually` would retry.
         if done.returncode != 0:
             raise RuntimeError(f"headwater {shlex.join(arguments)} has failed: {done.stdout} {done.stderr}")
@@ -215,3 +228,49 @@ class Replay:
 
     def say(self, text: str) -> None:
         print(f"# {self.name}: {text}\n", end="", flush=True)
+
+
+class AvroReplay(Replay):
+    def create_pipeline(self) -> None:
+        for name, settings in (SOURCE, source_settings(self.port)), (SINK, sink_settings(self.port)):
+            self.worker.put(name, {key: value for key, value in settings.items() if ".converter" not in key} | avro_settings())
+
+
+class SqlReplay(Replay):
+    """One source, and a sink for each table, from statements without options."""
+
+    def create_pipeline(self) -> None:
+        self.database = f"'postgresql://postgres@127.0.0.1:{self.port}/postgres'"
+        self.listed = {"first"}
+        self.sql(f'CREATE SOURCE `{SOURCE}` FROM {self.database} FOR TABLES (`first` AS t_first);', self.create_sink("first"))
+
+        # This only shortens the wait for the next check of the catalog.
+        self.worker.request("PATCH", f"/connectors/{SOURCE}/config", {"status.update.interval.ms": "500"})
+
+    def create_sink(self, table: str) -> str:
+        return f"CREATE SINK copy_{table} FROM t_{table} INTO {self.database} TABLE `copy`.`{table}`;"
+
+    def sql(self, *statements: str) -> None:
+        self.headwater("sql", "-e", " ".join(statements), service="sql")
+
+    def add_tables(self, tables: Tables) -> set[str]:
+        new = sorted(tables.keys() - self.listed)
+        if new:
+            self.sql(f"ALTER SOURCE `{SOURCE}` ADD TABLES ({', '.join(f'`{it}` AS t_{it}' for it in new)});", *map(self.create_sink, new))
+            self.listed.update(new)
+            self.await_catalog_check()
+        return set(new)
+
+    def connectors(self) -> list[str]:
+        statuses = [it["status"] for it in self.worker.request("GET", "/connectors?expand=status").values()]
+        return [it["name"] for it in statuses if it["name"] == SOURCE or it.get("gaps") or [task["state"] for task in it["tasks"]] != ["RUNNING"]]
+
+    def attend(self, migration: str, connector: str, gap: Gap) -> None:
+        """A source lists its tables, so creating, renaming or dropping one always takes a command. That is not counted."""
+        was_attended = migration in self.outcome.attended
+        super().attend(migration, connector, gap)
+        if "was dropped or renamed" in gap["cause"] and table_of(gap) not in self.tables and not was_attended:
+            self.outcome.attended.remove(migration)
+
+
+REPLAYS = {"json": Replay, "avro": AvroReplay, "sql": SqlReplay}

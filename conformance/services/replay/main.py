@@ -6,11 +6,10 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from contents import Session
-from harness.broker import Broker
-from harness.connect import Worker
+from harness.connect import Node
 from harness.databases import PostgreSQL
 from harness.results import Checks, Failed, must
-from history import HERE, Outcome, Replay
+from history import HERE, REPLAYS, Outcome, Replay
 
 UNATTENDED_SHARE = 0.98
 
@@ -20,18 +19,13 @@ class UnsyncedPostgreSQL(PostgreSQL):
         return [*super().command(), "-c", "fsync=off"]
 
 
-def prepare(name: str, work: Path, servers: contextlib.ExitStack) -> Replay:
-    """Gives an application a database, a broker and a worker of its own, which end with `servers`."""
+def prepare(pipeline: str, name: str, work: Path, servers: contextlib.ExitStack) -> Replay:
+    """Gives an application a database and a node of its own, which end with `servers`."""
     work.mkdir()
     database = servers.enter_context(UnsyncedPostgreSQL())
     session = servers.enter_context(contextlib.closing(Session(database)))
 
-    broker = Broker("headwater", str(work / "broker"), settings=["group.initial.rebalance.delay.ms=0"])
-    servers.callback(broker.kill)
-    broker.start()
-
-    worker = servers.enter_context(Worker("headwater", broker.bootstrap, work, name, {"offset.flush.interval.ms": 200}, connectors=[]))
-    return Replay(name, database.port, session, worker)
+    return REPLAYS[pipeline](name, database.port, session, servers.enter_context(Node(work)))
 
 
 def require_no_false_gap(outcomes: list[Outcome]) -> None:
@@ -47,14 +41,14 @@ def require_unattended_share(outcomes: list[Outcome]) -> None:
 
 def main() -> int:
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))
-    work = Path(sys.argv[1])
-    pythons = dict(argument.split("=", 1) for argument in sys.argv[2:])
+    work, pipeline = Path(sys.argv[1]), sys.argv[2]
+    pythons = dict(argument.split("=", 1) for argument in sys.argv[3:])
 
     # The replays mostly wait, so they run at the same time. After a signal, the end of their servers ends them.
     checks = Checks()
     outcomes = []
     with ThreadPoolExecutor(len(pythons)) as threads, contextlib.ExitStack() as servers:
-        replays = {name: threads.submit(prepare(name, work / name, servers).run, python, work / name) for name, python in pythons.items()}
+        replays = {name: threads.submit(prepare(pipeline, name, work / name, servers).run, python, work / name) for name, python in pythons.items()}
         for name, replay in replays.items():
             with contextlib.suppress(Failed):
                 outcomes.append(checks.check(name, replay.result))
