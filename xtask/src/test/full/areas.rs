@@ -291,7 +291,19 @@ pub(super) const AREAS: &[Area] = &[
         what: "the migration histories of three public applications through change capture and the \
                JDBC sink, compared with the source database after each migration",
         build: &[RELEASE],
-        parts: Parts::Named { names: &["all"], run: "conformance/services/replay/run $part" },
+        parts: Parts::Named {
+            names: &["json", "avro", "sql"],
+            run: "conformance/services/replay/run $part all",
+        },
+    },
+    Area {
+        name: "provisioning",
+        what: "the connectors that SQL's sources and sinks generate, on each database",
+        build: &[RELEASE],
+        parts: Parts::Named {
+            names: &["postgresql", "mariadb", "mysql"],
+            run: "conformance/services/provisioning/run $part",
+        },
     },
     Area {
         name: "jdbc",

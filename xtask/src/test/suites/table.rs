@@ -532,6 +532,11 @@ pub const SUITES: &[Suite] = &[
         run: "conformance/services/postgres/run events && conformance/services/postgres/run outages",
         ..DEFAULTS
     },
+    Suite {
+        name: "provisioning",
+        run: "conformance/services/provisioning/run postgresql",
+        ..DEFAULTS
+    },
     Suite { name: "quorum", run: "conformance/oracles/quorum/run", ..BROKER },
     Suite {
         name: "mixed",
