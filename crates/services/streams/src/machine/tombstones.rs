@@ -4,12 +4,22 @@
 //! and offsets are missing among them. Record timestamps cannot show that age, because producers
 //! choose them, so the task commits the time up to which it has read everything.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The committed time is rounded down to this fraction of the retention, so that the offsets of an
 /// idle task rarely change.
 const STEPS_PER_RETENTION: i64 = 32;
 const MAX_PRODUCERS: usize = 1_000;
+
+/// The place of a transactional record among those of its producer.
+#[derive(Clone, Copy)]
+pub(crate) struct Origin {
+    pub(crate) producer_id: i64,
+    pub(crate) producer_epoch: i16,
+    /// The offset and the sequence number with which the record's batch began.
+    pub(crate) base_offset: i64,
+    pub(crate) base_sequence: i32,
+}
 
 /// Watches one compacted partition that is read as a table.
 pub(crate) struct TombstoneWatch {
@@ -22,6 +32,8 @@ pub(crate) struct TombstoneWatch {
     next_offset: Option<i64>,
     /// The transactional producers whose marker can explain a missing offset.
     producers: BTreeSet<i64>,
+    /// The epoch and the next sequence number of each transactional producer.
+    sequences: BTreeMap<i64, (i16, i32)>,
     /// Whether nothing has been read since the task resumed, possibly just before a marker.
     has_resumed: bool,
 }
@@ -34,27 +46,31 @@ impl TombstoneWatch {
             goal: None,
             next_offset: offset,
             producers: BTreeSet::new(),
+            sequences: BTreeMap::new(),
             has_resumed: true,
         }
     }
 
-    /// Takes the offsets of newly fetched records, each with its producer if that is
+    /// Takes the offsets of newly fetched records, each with its origin if it is
     /// transactional. Returns the first offset at which a tombstone may have expired.
     pub(crate) fn observe(
         &mut self,
-        records: impl Iterator<Item = (i64, Option<i64>)>,
+        records: impl Iterator<Item = (i64, Option<Origin>)>,
         position: i64,
         end_offset: Option<i64>,
         now_ms: i64,
     ) -> Option<i64> {
         let mut missing = None;
-        for (offset, producer) in records {
+        for (offset, origin) in records {
+            let producer = origin.map(|it| it.producer_id);
             self.caught_up_ms.get_or_insert(now_ms);
             if std::mem::take(&mut self.has_resumed) {
                 self.producers.extend(producer);
             }
 
-            missing = missing.or(self.skip_to(offset));
+            let lacks_predecessor = origin.is_some_and(|it| self.lacks_predecessor(offset, it));
+            missing =
+                missing.or(self.next_offset.filter(|_| lacks_predecessor)).or(self.skip_to(offset));
             self.next_offset = Some(offset + 1);
             if self.producers.len() < MAX_PRODUCERS {
                 self.producers.extend(producer);
@@ -74,6 +90,25 @@ impl TombstoneWatch {
         missing.filter(|_| self.is_overdue(now_ms))
     }
 
+    /// Whether the record that its producer wrote before this one is missing. A marker takes an offset
+    /// but no sequence number, and is never inside a batch.
+    fn lacks_predecessor(&mut self, offset: i64, origin: Origin) -> bool {
+        let Origin { producer_id, producer_epoch, base_offset, base_sequence } = origin;
+        let sequence_at =
+            |offset: i64| base_sequence.wrapping_add((offset - base_offset) as i32) & i32::MAX;
+
+        let last = self.sequences.insert(producer_id, (producer_epoch, sequence_at(offset + 1)));
+        if self.sequences.len() > MAX_PRODUCERS {
+            self.sequences.pop_first();
+        }
+        match last {
+            Some((epoch, next)) => {
+                sequence_at(offset) > if epoch == producer_epoch { next } else { 0 }
+            }
+            None => self.next_offset.is_some_and(|next| offset > next.max(base_offset)),
+        }
+    }
+
     fn is_overdue(&self, now_ms: i64) -> bool {
         self.caught_up_ms.is_some_and(|ms| now_ms - ms > self.retention_ms)
     }
@@ -81,7 +116,11 @@ impl TombstoneWatch {
     /// Returns the first skipped offset, unless transaction markers can explain all of them.
     fn skip_to(&mut self, offset: i64) -> Option<i64> {
         let next = self.next_offset.replace(offset)?;
-        (offset - next > self.producers.len() as i64).then_some(next)
+        let open_transactions = self.producers.len() as i64;
+        if offset - next == open_transactions {
+            self.producers.clear();
+        }
+        (offset - next > open_transactions).then_some(next)
     }
 
     /// Returns the time to commit together with `offset`.
@@ -105,7 +144,11 @@ mod tests {
 
     /// Resumes at offset 10, where the task had caught up at the time 100.
     fn resume(offsets: &[i64], producer: Option<i64>, end: i64, now_ms: i64) -> Option<i64> {
-        let records = offsets.iter().map(|offset| (*offset, producer));
+        let records = offsets.iter().zip(0..).map(|(&base_offset, base_sequence)| {
+            let origin =
+                |producer_id| Origin { producer_id, producer_epoch: 0, base_offset, base_sequence };
+            (base_offset, producer.map(origin))
+        });
         TombstoneWatch::new(RETENTION_MS, Some(10), Some(100)).observe(
             records,
             end,
@@ -128,6 +171,34 @@ mod tests {
     fn transaction_markers_are_no_loss() {
         assert_eq!(resume(&[11, 13, 14], Some(7), 16, 9_999), None);
         assert_eq!(resume(&[10, 14], Some(7), 16, 9_999), Some(11));
+    }
+
+    #[test]
+    fn one_removed_record_of_a_transaction_is_no_marker() {
+        // A record is its offset, its producer and epoch, and its batch's offset and sequence.
+        let cases: [(&[_], _); 7] = [
+            (&[(11, 7, 0, 10, 5)], Some(10)),
+            (&[(10, 7, 0, 10, 5), (12, 7, 0, 10, 5)], Some(11)),
+            (&[(10, 7, 0, 10, 5), (12, 7, 0, 12, 7)], Some(11)),
+            (&[(10, 7, 0, 10, 5), (12, 8, 0, 12, 0), (15, 8, 1, 15, 0)], Some(13)),
+            (&[(10, 7, 0, 8, 5), (12, 7, 0, 12, 8)], None),
+            (&[(10, 7, 0, 10, 5), (12, 7, 1, 12, 0)], None),
+            (&[(10, 7, 0, 10, i32::MAX), (11, 8, 0, 11, 0), (14, 7, 0, 14, 0)], None),
+        ];
+
+        for (records, expected) in cases {
+            let end = records[records.len() - 1].0 + 2;
+            let fetched = records.iter().map(
+                |&(offset, producer_id, producer_epoch, base_offset, base_sequence)| {
+                    (
+                        offset,
+                        Some(Origin { producer_id, producer_epoch, base_offset, base_sequence }),
+                    )
+                },
+            );
+            let mut watch = TombstoneWatch::new(RETENTION_MS, Some(10), Some(100));
+            assert_eq!(watch.observe(fetched, end, Some(end), 9_999), expected, "{records:?}");
+        }
     }
 
     #[test]

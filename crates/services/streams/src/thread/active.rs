@@ -23,7 +23,7 @@ use crate::instance::Instance;
 use crate::lookup::{self, LogRanges};
 use crate::machine::assignment::TaskId;
 use crate::machine::commit::CommitInfo;
-use crate::machine::tombstones::TombstoneWatch;
+use crate::machine::tombstones::{Origin, TombstoneWatch};
 use crate::state::{BufferedStore, StoreStatus};
 
 /// A stream task yields to the other tasks after this time, or after `TURN_OUTPUT_BYTES` of output.
@@ -328,7 +328,13 @@ impl ActiveTask {
             if let Some(watch) = &mut input.tombstones {
                 let records = batch.records.records().map(|record| {
                     let info = record.batch_info();
-                    (record.offset(), info.is_transactional.then_some(info.producer_id))
+                    let origin = Origin {
+                        producer_id: info.producer_id,
+                        producer_epoch: info.producer_epoch,
+                        base_offset: info.base_offset,
+                        base_sequence: info.base_sequence,
+                    };
+                    (record.offset(), info.is_transactional.then_some(origin))
                 });
                 let now_ms = instance.runtime.wall_clock_ms();
                 if let Some(offset) = watch.observe(records, position, batch.end_offset, now_ms) {
