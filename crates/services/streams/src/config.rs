@@ -14,6 +14,7 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::machine::assignment::Endpoint;
 use crate::machine::join::TopicDefaults;
 use crate::machine::route::Upstream;
+use crate::machine::transaction_timeout::TransactionTimeout;
 use crate::pool::Placement;
 
 const MAX_THREADS: usize = 1_024;
@@ -138,6 +139,7 @@ pub(crate) struct Clients {
     pub(crate) consumer: Properties,
     pub(crate) restore_consumer: Properties,
     pub(crate) producer: Properties,
+    pub(crate) transaction_timeout: TransactionTimeout,
 }
 
 /// A copy of `properties` with this `client.id`.
@@ -312,6 +314,7 @@ impl Clients {
         let timeout = unread
             .at_least("producer.transaction.timeout.ms", 0)?
             .map_or(timeout, Duration::from_millis);
+        let max_timeout = unread.duration("transaction.timeout.max.ms", 0)?;
 
         let [admin, consumers, main, restore, producer] =
             ["admin.", "consumer.", "main.consumer.", "restore.consumer.", "producer."]
@@ -338,6 +341,7 @@ impl Clients {
             restore_consumer: client(RESTORE_DEFAULTS, &[&consumers, &restore]),
             producer: client(PRODUCER_DEFAULTS, &[&producer]),
             base: base_config(&common, connection)?,
+            transaction_timeout: TransactionTimeout::new(timeout, max_timeout),
             admin,
         };
         let committed = ("isolation.level", "read_committed");
@@ -354,9 +358,6 @@ impl Clients {
                 return Err(Error::new(ErrorKind::Config, message));
             }
             clients.consumer.extend(properties([committed]));
-            clients
-                .producer
-                .insert("transaction.timeout.ms".to_owned(), timeout.as_millis().to_string());
         }
 
         Ok(clients)

@@ -37,6 +37,8 @@ const DEFAULT_AHEAD_MS: i64 = 3_600_000;
 /// results.
 const RETENTION_IDLE_TIMEOUT_MS: u64 = 60_000;
 const TRANSACTION_MARGIN_MS: usize = 10_000;
+/// One record of a view can change very many rows. This is the default `max.poll.interval.ms`.
+const MAX_VIEW_TRANSACTION_MS: usize = 300_000;
 const IDLE_ENABLE: &str = "ksql.streams.watermark.idle.enable";
 
 /// Why a persistent query is not running on this server.
@@ -168,6 +170,9 @@ fn settings(query: &PersistentQuery, properties: &Properties, limits: WriteLimit
         "transaction.timeout.ms",
         &(number(properties, "commit.interval.ms").unwrap_or(0) + TRANSACTION_MARGIN_MS),
     );
+    if query.plan.is_view() {
+        set("transaction.timeout.max.ms", &MAX_VIEW_TRANSACTION_MS);
+    }
     set("consumer.isolation.level", &"read_committed");
     set("close.timeout.ms", &CLOSE_TIMEOUT_MS);
     for (name, value) in properties {

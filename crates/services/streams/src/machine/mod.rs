@@ -6,3 +6,4 @@ pub(crate) mod join;
 pub(crate) mod member;
 pub(crate) mod route;
 pub(crate) mod tombstones;
+pub(crate) mod transaction_timeout;

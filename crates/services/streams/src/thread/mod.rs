@@ -24,6 +24,7 @@ use headwater_runtime::sync::{Either, select2};
 use crate::error::Result;
 use crate::instance::Instance;
 use crate::machine::member::Member;
+use crate::machine::transaction_timeout::TransactionTimeout;
 use output::ThreadProducer;
 pub use unusable::is_misplaced;
 use worker::Worker;
@@ -44,9 +45,10 @@ pub(crate) async fn run(instance: &Arc<Instance>, index: usize) -> Result<()> {
     let runtime = &instance.runtime;
     let link = &instance.threads[index];
     let mut delays = Delays::new(MIN_BACKOFF, MAX_BACKOFF);
+    let mut timeout = instance.config.clients.transaction_timeout;
     loop {
         let began = runtime.now();
-        let outcome = run_session(instance, index).await;
+        let outcome = run_session(instance, index, &mut timeout).await;
         instance.publish_thread(index, false, Vec::new());
         match outcome {
             Err(error) if error.is_temporary() && instance.is_stopping() => {
@@ -65,20 +67,38 @@ pub(crate) async fn run(instance: &Arc<Instance>, index: usize) -> Result<()> {
     }
 }
 
-/// Processes with one producer until the instance stops or an error occurs.
-async fn run_session(instance: &Arc<Instance>, index: usize) -> Result<()> {
+/// Processes with one set of tasks until the instance stops or an error occurs.
+async fn run_session(
+    instance: &Arc<Instance>,
+    index: usize,
+    timeout: &mut TransactionTimeout,
+) -> Result<()> {
+    let connect = async |timeout: Duration| match select2(
+        instance.stopping(),
+        ThreadProducer::connect(instance, index, timeout),
+    )
+    .await
+    {
+        Either::First(()) => Ok(None),
+        Either::Second(producer) => producer.map(Some),
+    };
+
     instance.threads[index].member().polled(instance.runtime.now().as_millis());
-    let mut producer =
-        match select2(instance.stopping(), ThreadProducer::connect(instance, index)).await {
-            Either::First(()) => return Ok(()),
-            Either::Second(producer) => producer?,
-        };
+    let Some(mut producer) = connect(timeout.current()).await? else { return Ok(()) };
     let mut worker = Worker::new(instance, index)?;
     while !instance.is_stopping() {
         worker.reconcile();
-        worker
+        let outcome = worker
             .run_until_commit(producer.begin(instance.runtime.random_u64() as u32).await?)
-            .await?;
+            .await;
+        let has_changed = instance.config.exactly_once
+            && timeout.observe(instance.runtime.now() - worker.clean_at);
+        outcome?;
+
+        // The coordinator learns a timeout only from a new producer.
+        if has_changed && let Some(new) = connect(timeout.current()).await? {
+            producer = new;
+        }
     }
     Ok(())
 }

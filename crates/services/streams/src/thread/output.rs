@@ -6,6 +6,7 @@ use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
+use std::time::Duration;
 
 use headwater_client::consumer::{GroupMetadata, Offsets};
 use headwater_client::producer::{Header, RecordRef, Transaction, TransactionalProducer};
@@ -26,7 +27,11 @@ pub(super) enum ThreadProducer {
 impl ThreadProducer {
     /// Creates a stream thread's producer. With exactly-once processing, this also completes or
     /// aborts any transaction that the thread's previous producer left open.
-    pub(super) async fn connect(instance: &Arc<Instance>, index: usize) -> Result<ThreadProducer> {
+    pub(super) async fn connect(
+        instance: &Arc<Instance>,
+        index: usize,
+        timeout: Duration,
+    ) -> Result<ThreadProducer> {
         let clients = &instance.config.clients;
         let number = index + 1;
         let mut overrides = with_client_id(
@@ -57,6 +62,7 @@ impl ThreadProducer {
             instance.state.process_id
         );
         overrides.insert("transactional.id".to_owned(), id);
+        overrides.insert("transaction.timeout.ms".to_owned(), timeout.as_millis().to_string());
         let producer =
             clients.base.local_transactional_producer(&instance.runtime, &overrides).await?;
         Ok(ThreadProducer::ExactlyOnce(producer))

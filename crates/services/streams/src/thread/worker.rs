@@ -48,6 +48,8 @@ pub(super) struct Worker {
     watermarks: Watermarks,
     recommit_at: Tick,
     last_work_at: Tick,
+    /// When the tasks last had nothing to commit. The current transaction is not older.
+    pub(super) clean_at: Tick,
     /// The active tasks, in the order in which they run next.
     active: VecDeque<ActiveTask>,
     /// The global stores; empty until all global tables are loaded.
@@ -102,6 +104,7 @@ impl Worker {
             admin,
             active: VecDeque::new(),
             last_work_at: instance.runtime.now(),
+            clean_at: instance.runtime.now(),
             globals: Vec::new(),
             is_running: false,
             publish_at: Tick::default(),
@@ -170,6 +173,7 @@ impl Worker {
         let consumer = Rc::clone(&self.consumer);
         let restore_consumer = Rc::clone(&self.opening.consumer);
         let commit_at = runtime.now() + instance.config.commit_interval;
+        self.clean_at = runtime.now();
 
         while !self.must_pause()? {
             let fetched = consumer.next_fetch();
@@ -208,6 +212,9 @@ impl Worker {
                         select3(fetched, restore_fetched, link.wake_thread.notified()),
                     )
                     .await;
+            }
+            if !needs_commit {
+                self.clean_at = runtime.now();
             }
         }
 

@@ -141,3 +141,35 @@ async fn mistakes_in_the_topics_are_named() {
         "{error}"
     );
 }
+
+#[tokio::test]
+async fn a_record_that_outlasts_the_transaction_timeout_raises_it() {
+    let cluster = Cluster::start(&[("lines", 1), ("copies", 1)]);
+    cluster.write_lines(&["slow"]).await;
+    let slowly = |line: String| {
+        std::thread::sleep(std::time::Duration::from_millis(1_100));
+        line
+    };
+    let app = Builder::new("app");
+    app.stream(&text_topic("lines")).map_values(slowly).to(&text_topic("copies"));
+
+    let application = cluster
+        .application(app.build().unwrap())
+        .exactly_once()
+        .set("transaction.timeout.ms", 1_000)
+        .set("transaction.timeout.max.ms", 60_000);
+    let running = application.start().await.unwrap();
+    assert_eq!(copies(&cluster, 1).await, ["slow"]);
+
+    let admin = cluster.admin();
+    let is_raised = async || {
+        let described = admin.run(async |admin| {
+            let listed = admin.list_transactions(&Default::default()).await.unwrap();
+            let ids = Vec::from_iter(listed.into_iter().map(|it| it.transactional_id));
+            admin.describe_transactions(&ids).await
+        });
+        described.await.unwrap().into_iter().any(|(_, it)| it.unwrap().timeout_ms > 3_000)
+    };
+    eventually(true, is_raised).await;
+    running.close().await.unwrap();
+}
