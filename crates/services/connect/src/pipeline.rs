@@ -28,6 +28,20 @@ pub(crate) struct StageError {
 }
 
 impl StageError {
+    /// Explains an unreadable key that ends with the start of a time window around its record.
+    fn naming_window(self, key: Option<&[u8]>, timestamp_ms: i64) -> Self {
+        const MAX_WINDOW_MS: i64 = 366 * 86_400_000;
+        let starts_ms = timestamp_ms.saturating_sub(MAX_WINDOW_MS)..=timestamp_ms;
+        let start_ms = key.and_then(<[u8]>::last_chunk).map(|it| i64::from_be_bytes(*it));
+        if !self.is_fault_of_record() || !start_ms.is_some_and(|it| starts_ms.contains(&it)) {
+            return self;
+        }
+
+        let hint = "The key seems to end with a time window, which no converter reads. In SQL, use \
+                    a materialized view that groups by DATE_TRUNC or DATE_BIN";
+        Self { error: self.error.context(hint), ..self }
+    }
+
     /// Whether the record itself caused the error, and so may be skipped. An outage, a refused
     /// authentication or an invalid setting would fail every record.
     pub(crate) fn is_fault_of_record(&self) -> bool {
@@ -176,7 +190,9 @@ impl Pipeline {
         consumed: &ConsumedRecord<'_>,
     ) -> StageResult<Option<Record>> {
         consume_budget().await;
-        let key = deserialize(&mut self.key, consumed, consumed.key()).await?;
+        let key = deserialize(&mut self.key, consumed, consumed.key()).await;
+        let key =
+            key.map_err(|failure| failure.naming_window(consumed.key(), consumed.timestamp()))?;
         let value = deserialize(&mut self.value, consumed, consumed.value()).await?;
         let mut record = Record::new(Arc::clone(topic), key, value);
         for (name, bytes) in consumed.headers() {

@@ -81,7 +81,10 @@ impl Encoder<'_> {
     fn plain(self, value: &Value, schema: &Schema, column: ColumnType) -> Result<Cell, Refusal> {
         Ok(match value {
             Value::String(text) if self.dialect == Dialect::Postgres && text.contains('\0') => {
-                return Err("PostgreSQL cannot store the NUL character in text");
+                return Err(
+                    "PostgreSQL cannot store the NUL character in text, such as the key of a \
+                     windowed table has",
+                );
             }
             Value::String(text) => Cell::from(&**text),
             Value::Boolean(flag) if column == ColumnType::Text => Cell::Text(flag.to_string()),
