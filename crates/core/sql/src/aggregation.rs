@@ -3,10 +3,12 @@
 
 mod direct;
 
+use std::convert::Infallible;
 use std::sync::Arc;
 
 use headwater_topology::{Cause, Window};
 
+use crate::ast::{Comparison, Literal};
 use crate::builtins::aggregate::{with_positions, without_limit, without_rounding};
 use crate::builtins::{self, Aggregator, Body, Call};
 use crate::error::{Error, Result, ValueError};
@@ -15,6 +17,7 @@ use crate::expr::{Expr, Op};
 use crate::format::internal::max_size;
 use crate::host::Host;
 use crate::plan::{Aggregate, Step};
+use crate::types::Type;
 use crate::value::{Row, Value, row_bytes};
 use crate::warning::WarningCode;
 use direct::DirectUpdate;
@@ -73,16 +76,27 @@ impl EmptyResults {
 
 /// Whether the steps after an aggregation give the same result for a SUM or AVG of no values,
 /// whether that is 0 or NULL. `index` is the position of the call.
-fn is_guarded(aggregate: &Aggregate, index: usize, later_steps: &[Step]) -> bool {
+fn is_guarded(
+    aggregate: &Aggregate,
+    index: usize,
+    later_steps: &[Step],
+    host: &Arc<dyn Host>,
+) -> bool {
     let is_count =
         |it: &Expr| function_name(it) == "COUNT" && it.args == aggregate.calls[index].args;
     let count = aggregate.calls.iter().position(is_count).map(|it| aggregate.keys.len() + it);
-    let tests_count = |expr: &Expr| count.is_some_and(|count| expr.columns().contains(&count));
-    let is_exposed = |expr: &Expr| exposes(expr, aggregate.keys.len() + index, &tests_count);
+    let without_values = |condition: &Expr| {
+        let zero = |part: &Expr| {
+            (part.as_column()? == count?).then(|| Expr::literal(Literal::BigInt(0), Type::BigInt))
+        };
+        let Ok(condition) = condition.rewrite(&mut |part| Ok::<_, Infallible>(zero(part)));
+        holds(&condition, host)
+    };
+    let is_exposed = |expr: &Expr| exposes(expr, aggregate.keys.len() + index, &without_values);
 
     for step in later_steps {
         match step {
-            Step::Filter(having) if tests_count(having) => return true,
+            Step::Filter(having) if without_values(having) == Some(false) => return true,
             Step::Filter(having) if !is_exposed(having) => {}
             Step::Project(columns) => return !columns.iter().any(is_exposed),
             _ => break,
@@ -91,8 +105,16 @@ fn is_guarded(aggregate: &Aggregate, index: usize, later_steps: &[Step]) -> bool
     false
 }
 
-/// Whether `expr` uses the column `sum` outside `COALESCE(sum, 0)` and a CASE on its count.
-fn exposes(expr: &Expr, sum: usize, tests_count: &dyn Fn(&Expr) -> bool) -> bool {
+/// The value of a condition, if that does not depend on the row.
+fn holds(condition: &Expr, host: &Arc<dyn Host>) -> Option<bool> {
+    let value = |expr: &Expr| eval::constant(expr, host)?.as_bool();
+    let is_false = condition.conjuncts().into_iter().any(|it| value(it) == Some(false));
+    if is_false { Some(false) } else { value(condition) }
+}
+
+/// Whether `expr` uses the column `sum` of a group without values, other than in `COALESCE(sum, 0)`.
+/// `without_values` evaluates a condition for such a group.
+fn exposes(expr: &Expr, sum: usize, without_values: &dyn Fn(&Expr) -> Option<bool>) -> bool {
     let is_zero = |mut expr: &Expr| {
         while expr.op == Op::Cast {
             expr = &expr.args[0];
@@ -102,7 +124,17 @@ fn exposes(expr: &Expr, sum: usize, tests_count: &dyn Fn(&Expr) -> bool) -> bool
 
     match (&expr.op, &expr.args[..]) {
         (Op::Column(index, _), _) => *index == sum,
-        (Op::Case { .. }, [condition, ..]) if tests_count(condition) => false,
+        (&Op::Case { has_operand }, args) => {
+            let (tested, branches) = args.split_at(1 + usize::from(has_operand));
+            let equality =
+                Expr::new(Op::Compare(Comparison::Equal), Type::Boolean, tested.to_vec());
+            let reached = match without_values(if has_operand { &equality } else { &tested[0] }) {
+                Some(true) => &branches[..1],
+                Some(false) => &branches[1..],
+                None => args,
+            };
+            reached.iter().any(|arg| exposes(arg, sum, without_values))
+        }
         (_, [first, default])
             if expr.is_call_of(&["COALESCE", "IFNULL"])
                 && first.as_column().is_some()
@@ -110,7 +142,7 @@ fn exposes(expr: &Expr, sum: usize, tests_count: &dyn Fn(&Expr) -> bool) -> bool
         {
             false
         }
-        (_, args) => args.iter().any(|arg| exposes(arg, sum, tests_count)),
+        (_, args) => args.iter().any(|arg| exposes(arg, sum, without_values)),
     }
 }
 
@@ -156,7 +188,7 @@ impl Compiled {
             )));
         }
         let can_overflow = function.is_some_and(|it| ["SUM", "SUM_LIST"].contains(&it.name))
-            && call.ty != crate::types::Type::Double;
+            && call.ty != Type::Double;
         Ok(Compiled {
             aggregator,
             direct_update: DirectUpdate::of(function_name(call), &call.args),
@@ -200,7 +232,7 @@ impl Aggregate {
         // The sum that AVG keeps of integers is exact up to 2^53.
         let is_inexact = |call: &Expr| {
             without_rounding(function_name(call), &call.ty).is_some()
-                && (function_name(call) != "AVG" || call.args[0].ty == crate::types::Type::Double)
+                && (function_name(call) != "AVG" || call.args[0].ty == Type::Double)
         };
         self.of_table && self.calls.iter().any(is_inexact)
     }
@@ -233,8 +265,8 @@ impl Aggregation {
 
     /// Turns off the warning for each SUM and AVG whose 0 the `later_steps` do not let through.
     pub fn trust_guarded_sums(&mut self, aggregate: &Aggregate, later_steps: &[Step]) {
-        if let Some(EmptyResults { calls, .. }) = &mut self.empty_results {
-            calls.retain(|(index, ..)| !is_guarded(aggregate, *index, later_steps));
+        if let Some(EmptyResults { calls, host, .. }) = &mut self.empty_results {
+            calls.retain(|(index, ..)| !is_guarded(aggregate, *index, later_steps, host));
         }
     }
 

@@ -11,7 +11,7 @@ use crate::types::Type;
 pub use view::ViewDefinition;
 
 /// A parsed SQL statement. [`Planner::plan`](crate::Planner::plan) handles the variants up to and
-/// including `Select`; the others need no planning.
+/// including `PostgresSelect`; the others need no planning.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Statement {
     Create(Create),
@@ -54,6 +54,8 @@ pub enum Statement {
     /// ACKNOWLEDGE with a query id.
     Acknowledge(String),
     Select(Box<Query>),
+    /// A history query with PostgreSQL's rules.
+    PostgresSelect(Box<ViewDefinition>),
     Show {
         what: Listing,
         extended: bool,
@@ -118,7 +120,8 @@ impl Statement {
     /// The streams, tables and topics whose columns the statement refers to.
     pub fn relations(&self) -> Vec<&Name> {
         let (target, query) = match self {
-            Statement::Create(Create { view: Some(view), .. }) => {
+            Statement::Create(Create { view: Some(view), .. })
+            | Statement::PostgresSelect(view) => {
                 return view.inputs.iter().collect();
             }
             Statement::Create(create) => {

@@ -22,6 +22,11 @@ pub fn of_views() -> impl Iterator<Item = &'static str> {
     crate::expr::postgres::FUNCTIONS.iter().map(|function| function.name)
 }
 
+/// The aggregate functions of materialized views.
+pub fn aggregates_of_views() -> impl Iterator<Item = &'static str> {
+    crate::expr::postgres::AGGREGATES.iter().copied()
+}
+
 /// Evaluates the example in a SQL function's documentation, and returns the result as text. The
 /// rows of a table function are shown as an array.
 pub fn run_example(function: &Function, host: &Arc<dyn Host>) -> Result<String> {

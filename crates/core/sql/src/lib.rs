@@ -69,7 +69,7 @@ pub use runtime::{
     WriteLimits,
 };
 pub use source::{Column, ColumnRole, KeyWindow, Source, SourceKind, TimestampColumn};
-pub use types::{Field, Type};
+pub use types::{Field, PostgresType, Type};
 pub use value::{JavaDouble, Row, Value};
 pub use warning::{Severity, Warning, WarningCode};
 

@@ -127,11 +127,13 @@ impl Source {
         if part == Part::Key { &self.key_format } else { &self.value_format }
     }
 
-    /// The definition with which a query writes the topic. A view writes timestamps as text.
+    /// The definition with which a query writes the topic. A view writes times as text.
     pub(crate) fn as_written(&self) -> Source {
         let mut written = self.clone();
-        for column in
-            written.columns.iter_mut().filter(|it| self.is_view && it.ty == Type::Timestamp)
+        for column in written
+            .columns
+            .iter_mut()
+            .filter(|it| self.is_view && matches!(it.ty, Type::Time | Type::Timestamp))
         {
             column.ty = Type::String;
         }

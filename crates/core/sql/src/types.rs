@@ -28,6 +28,19 @@ pub enum Type {
     Array(Box<Type>),
     Map(Box<Type>, Box<Type>),
     Struct(Vec<Field>),
+    /// A type of an expression in the PostgreSQL dialect. No column of a table or result has it.
+    Postgres(PostgresType),
+}
+
+/// The types that only the PostgreSQL dialect has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum PostgresType {
+    Real,
+    Interval,
+    Jsonb,
+    TimestampTz,
+    /// TIMESTAMP WITHOUT TIME ZONE. A [`Type::Timestamp`] can stand for either kind.
+    LocalTimestamp,
 }
 
 /// A field of a struct, or a column of a result.
@@ -111,6 +124,11 @@ impl Type {
             Type::Array(_) => "ARRAY",
             Type::Map(..) => "MAP",
             Type::Struct(_) => "STRUCT",
+            Type::Postgres(PostgresType::Real) => "REAL",
+            Type::Postgres(PostgresType::Interval) => "INTERVAL",
+            Type::Postgres(PostgresType::Jsonb) => "JSONB",
+            Type::Postgres(PostgresType::TimestampTz) => "TIMESTAMPTZ",
+            Type::Postgres(PostgresType::LocalTimestamp) => "TIMESTAMP",
         }
     }
 

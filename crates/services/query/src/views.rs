@@ -80,13 +80,13 @@ async fn check_input(server: &Server, state: &State, input: &Source) -> Result<(
         )));
     }
 
-    let is_timestamp = |ty: &Type| *ty == Type::Timestamp;
+    let is_time = |ty: &Type| matches!(ty, Type::Time | Type::Timestamp);
     let formats = [input.key_format.format, input.value_format.format];
     if formats.contains(&Format::ProtobufNoSr)
-        && input.columns.iter().any(|column| column.ty.contains(&is_timestamp))
+        && input.columns.iter().any(|column| column.ty.contains(&is_time))
     {
         return Err(Failure::statement(format!(
-            "A view cannot read {name}, because a TIMESTAMP in the format PROTOBUF_NOSR would lose \
+            "A view cannot read {name}, because a time in the format PROTOBUF_NOSR would lose \
              its microseconds."
         )));
     }

@@ -1,4 +1,4 @@
-//! The syntax tree of a materialized view's query, which has PostgreSQL's grammar.
+//! The syntax tree of a query in PostgreSQL's grammar.
 
 use std::sync::Arc;
 
@@ -6,13 +6,13 @@ use super::{Direction, JoinKind, Literal, Name};
 use crate::error::Position;
 use crate::types::Type;
 
-/// What follows the name in CREATE MATERIALIZED VIEW.
+/// What follows the name in CREATE MATERIALIZED VIEW, or a SELECT with PostgreSQL's rules.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ViewDefinition {
     /// New names for the first columns of the query.
     pub(crate) columns: Vec<Name>,
     pub(crate) query: Query,
-    /// The streams, tables and views that the query names.
+    /// The streams, tables and views that the query may refer to.
     pub(crate) inputs: Vec<Name>,
 }
 
@@ -29,7 +29,15 @@ pub(crate) type SortKey = (Expr, Direction);
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Body {
     Select(Box<Select>),
-    Union { branches: Box<[Query; 2]>, is_all: bool },
+    SetOperation { operator: SetOperator, branches: Box<[Query; 2]>, is_all: bool },
+    Values(Vec<Vec<Expr>>),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum SetOperator {
+    Union,
+    Intersect,
+    Except,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -39,8 +47,65 @@ pub(crate) struct Select {
     pub items: Vec<SelectItem>,
     pub from: Vec<FromItem>,
     pub filter: Option<Expr>,
-    pub group_by: Vec<Expr>,
+    pub group_by: GroupBy,
     pub having: Option<Expr>,
+    pub windows: Vec<(String, Window)>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct GroupBy {
+    pub keys: Vec<Expr>,
+    /// The positions of the keys of each grouping set. A plain GROUP BY has one set.
+    pub sets: Vec<Vec<usize>>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Window {
+    /// The window of the WINDOW clause that this one extends.
+    pub base: Option<Name>,
+    pub partition: Vec<Expr>,
+    pub order: Vec<SortKey>,
+    pub frame: Option<Box<Frame>>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Frame {
+    /// Whether the frame has ROWS instead of RANGE.
+    pub counts_rows: bool,
+    pub bounds: [FrameBound; 2],
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum FrameBound {
+    Unbounded,
+    CurrentRow,
+    Offset { distance: Expr, precedes: bool },
+}
+
+/// The name of a stream, table, view or topic.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct InputName {
+    pub schema: Option<String>,
+    pub name: Name,
+    /// All parts in their original case, as a topic would have them.
+    pub spelling: String,
+}
+
+impl InputName {
+    /// The names that the input can have in the catalog, which has no schemas. The first one that
+    /// exists counts.
+    pub fn candidates(&self) -> Vec<String> {
+        let name = &self.name.text;
+        let qualified = self
+            .schema
+            .iter()
+            .flat_map(|schema| [self.spelling.clone(), format!("{schema}_{name}")]);
+        let written = qualified.chain([name.clone()]);
+        let mut names: Vec<_> =
+            written.flat_map(|it| [it.clone(), it.to_uppercase().replace(' ', "_")]).collect();
+        names.dedup();
+        names
+    }
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -52,14 +117,18 @@ pub(crate) enum SelectItem {
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum FromItem {
-    Input(Name, Alias),
+    Input(Box<InputName>, Alias),
     /// A subquery, or the query of WITH that a name refers to.
     Subquery(Arc<Query>, Alias),
+    Lateral(Box<Query>, Alias),
+    /// A function that returns rows.
+    Function(Box<Expr>, Alias),
     Join {
         sides: Box<[FromItem; 2]>,
         kind: JoinKind,
         on: Option<Box<Expr>>,
-        using: Vec<Name>,
+        /// `None` for a NATURAL JOIN.
+        using: Option<Vec<Name>>,
     },
 }
 
@@ -82,8 +151,8 @@ pub(crate) struct Expr {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum ExprKind {
     Literal(Literal),
-    /// The text of an INTERVAL constant.
-    Interval(String),
+    /// A list of values in parentheses.
+    Row,
     Column {
         relation: Option<String>,
         name: String,
@@ -95,8 +164,8 @@ pub(crate) enum ExprKind {
     /// A function, with its name in upper case.
     Call(String),
     Aggregate(Box<AggregateCall>),
-    /// `ROW_NUMBER() OVER (…)`, whose arguments are the expressions of PARTITION BY.
-    RowNumber(Vec<SortKey>),
+    /// OVER, whose only argument is the call before it.
+    Window(Box<Window>),
     /// A cast, and PostgreSQL's internal name of the type, which can become a column's name.
     Cast(CastTarget, &'static str),
     /// CASE, whose arguments are the optional operand, pairs of WHEN and THEN, and the ELSE.
@@ -121,14 +190,19 @@ pub(crate) enum CastTarget {
     Numeric,
     /// VARCHAR with a length.
     Varchar(i32),
+    SmallInt,
+    /// A type that is captured as text, with the function that gives a value that form.
+    Textual(&'static str),
+    Array(Box<CastTarget>),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum SubqueryKind {
     Scalar,
     Exists,
-    /// The expression's only argument is the value that IN looks for.
-    In,
+    /// ANY with this comparison, which is `=` for IN. The expression's only argument is the left
+    /// operand.
+    Any(&'static str),
 }
 
 impl Expr {

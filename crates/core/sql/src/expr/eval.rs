@@ -307,10 +307,9 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
         Op::Map => Kind::Map,
         Op::Struct => Kind::Struct,
         Op::Postgres(name) => {
-            let &postgres::Function { body, takes_nulls, .. } = postgres::find(name)
+            let function = postgres::find(name)
                 .ok_or_else(|| Error::new(format!("There is no function {name}.")))?;
-            let ty = expr.ty.clone();
-            let body: Bound = Box::new(move |args| body(args, &ty));
+            let (body, takes_nulls) = (function.bind(expr)?, function.takes_nulls);
             Kind::Call { body, takes_nulls, is_concatenation: false, overflows: None }
         }
         Op::RowNumber { .. } => return Err(Error::new("ROW_NUMBER is not allowed here.")),

@@ -253,6 +253,7 @@ impl fmt::Display for Expr {
             Op::Cast => write!(f, "CAST({} AS {})", args[0], self.ty),
             Op::Array => write!(f, "ARRAY[{}]", joined(args, ", ")),
             Op::Map | Op::Struct => write!(f, "{}({})", self.ty.base_name(), joined(args, ", ")),
+            Op::Postgres(name) if name == "AS RESULT" => args[0].fmt(f),
             Op::Postgres(name) if name == "CAST" => write!(f, "CAST({} AS {})", args[0], self.ty),
             Op::Postgres(name) if !name.starts_with(char::is_alphabetic) => {
                 write!(f, "({})", joined(args, &format!(" {name} ")))

@@ -171,7 +171,7 @@ fn keywords(ty: &Type) -> String {
 
     match ty {
         Type::Boolean => r#""type":"boolean""#.to_owned(),
-        Type::String | Type::Null => r#""type":"string""#.to_owned(),
+        Type::String | Type::Null | Type::Postgres(_) => r#""type":"string""#.to_owned(),
         Type::Integer => simple("integer", "int32"),
         Type::BigInt => simple("integer", "int64"),
         Type::Double => simple("number", "float64"),

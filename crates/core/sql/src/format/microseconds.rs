@@ -1,5 +1,6 @@
-//! Timestamps in materialized views. Between a view's inputs and its table, a [`Value::Timestamp`]
-//! counts microseconds, and the lowest and highest numbers are PostgreSQL's infinities.
+//! Times in the PostgreSQL dialect. Between a query's inputs and its result, a TIME is a BIGINT of
+//! microseconds. A [`Value::Timestamp`] counts microseconds too, and its lowest and highest numbers
+//! are PostgreSQL's infinities.
 
 use std::sync::Arc;
 
@@ -7,7 +8,7 @@ use super::precision::cut_nanoseconds;
 use crate::types::Type;
 use crate::value::Value;
 
-/// Converts the timestamps of a row and its structs from milliseconds. `stored` is the same row,
+/// Converts the times of a row and its structs from milliseconds. `stored` is the same row,
 /// read with [`stored_columns`](super::precision::stored_columns).
 pub(crate) fn restore(row: &mut [Value], stored: &[Value]) {
     for (index, value) in row.iter_mut().enumerate() {
@@ -17,6 +18,10 @@ pub(crate) fn restore(row: &mut [Value], stored: &[Value]) {
                 *time = time
                     .saturating_mul(1_000)
                     .saturating_add(cut_nanoseconds(*time, stored) / 1_000);
+            }
+            Value::Time(ms) => {
+                let ms = i64::from(*ms);
+                *value = Value::BigInt(ms * 1_000 + cut_nanoseconds(ms, stored) / 1_000);
             }
             Value::Struct(fields) => {
                 restore(&mut Arc::make_mut(fields)[..], stored.as_slice().unwrap_or_default());

@@ -48,8 +48,21 @@ pub(super) fn position(span: Span) -> Position {
     }
 }
 
+/// The cause of an error for a statement that is too large or too deeply nested.
+#[derive(Debug, thiserror::Error)]
+#[error("the statement is above a limit")]
+struct AboveLimit;
+
+pub(super) fn is_above_limit(error: &Error) -> bool {
+    error.cause.as_ref().is_some_and(|cause| cause.is::<AboveLimit>())
+}
+
 /// Converts an error to `sqlparser`'s error type, with the position appended to the message.
 pub(super) fn to_parser_error(error: Error) -> ParserError {
+    if is_above_limit(&error) {
+        return ParserError::RecursionLimitExceeded;
+    }
+
     let Position { line, column, .. } = error.position.unwrap_or_default();
     ParserError::ParserError(format!("{}{AT_LINE}{line}, Column: {column}", error.message))
 }
@@ -119,6 +132,10 @@ impl Cursor<'_, '_> {
 
     pub fn expect_token(&mut self, token: &Token) -> Result<()> {
         if self.take_token(token) { Ok(()) } else { Err(self.expected(&format!("'{token}'"))) }
+    }
+
+    pub fn above_limit(&self, message: String) -> Error {
+        Error::at(self.position(), message).with_cause(AboveLimit)
     }
 
     pub fn expected(&self, what: &str) -> Error {
@@ -308,7 +325,7 @@ impl Cursor<'_, '_> {
     pub fn error(&self, error: ParserError) -> Error {
         let (ParserError::ParserError(text) | ParserError::TokenizerError(text)) = error else {
             let message = format!("Expressions can be nested at most {MAX_NESTING} levels deep.");
-            return Error::at(self.position(), message);
+            return self.above_limit(message);
         };
         let (message, place) = text.rsplit_once(AT_LINE).unwrap_or((&text, ""));
         let place = place

@@ -4,6 +4,7 @@
 //! syntax, and `convert` maps its expressions to this crate's syntax tree. Statements, queries and
 //! types are parsed here, directly from the tokens.
 
+mod choice;
 mod convert;
 mod cursor;
 mod dialect;
@@ -47,7 +48,7 @@ pub const KEYWORDS: &[&str] = &[
 /// Parses one statement, with or without its semicolon. `catalog` resolves the custom types defined
 /// by CREATE TYPE.
 pub fn parse(text: &str, catalog: &Catalog) -> Result<Statement> {
-    parse_with(text, catalog, |cursor| cursor.statement())
+    choice::statement(text, catalog)
 }
 
 pub(crate) fn parse_expression(text: &str) -> Result<Expr> {

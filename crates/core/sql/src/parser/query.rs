@@ -50,10 +50,9 @@ impl Cursor<'_, '_> {
                 None => JoinKind::Inner,
             };
             if joins.len() + 1 >= MAX_SOURCES {
-                return Err(Error::at(
-                    self.position(),
-                    format!("A query can read at most {MAX_SOURCES} sources."),
-                ));
+                return Err(
+                    self.above_limit(format!("A query can read at most {MAX_SOURCES} sources."))
+                );
             }
             let relation = self.relation(enclosing)?;
             let within = self.clause("WITHIN", Self::within)?;

@@ -57,7 +57,9 @@ impl Cursor<'_, '_> {
     pub(super) fn unsupported(&self, what: &str) -> Error {
         Error::at(
             self.position(),
-            format!("{what} is not supported. See \"Analysis with DuckDB\" in the SQL reference."),
+            format!(
+                "{what} needs a materialized view, or a history query in the PostgreSQL dialect."
+            ),
         )
     }
 

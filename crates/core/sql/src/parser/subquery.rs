@@ -73,12 +73,12 @@ impl Cursor<'_, '_> {
             "A statement can have at most {MAX_RELATIONS} sources and subqueries, nested \
              {MAX_SUBQUERY_DEPTH} levels deep."
         );
-        Error::at(self.position(), message)
+        self.above_limit(message)
     }
 
     fn query_in(&mut self, mut enclosing: Enclosing) -> Result<Query> {
         if self.is("WITH RECURSIVE") {
-            return Err(self.unsupported("WITH RECURSIVE"));
+            return Err(Error::at(self.position(), "WITH RECURSIVE is not supported."));
         }
 
         let mut has_next = self.take("WITH");

@@ -7,10 +7,11 @@ use serde::{Deserialize, Serialize};
 use super::{Pipeline, Plan, Step};
 use crate::ast::{Direction, JoinKind};
 use crate::expr::{Expr, joined};
+use crate::source::Source;
 use crate::types::Type;
 
 /// The only step of a view's pipeline, whose source is the view's first input.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct View {
     /// The further streams, tables and views that it reads, each once and without steps.
     pub other_inputs: Vec<Pipeline>,
@@ -19,6 +20,9 @@ pub(crate) struct View {
     pub operators: Vec<Operator>,
     /// Columns in which no two rows of the view are equal, if it has such.
     pub unique_key: Option<Vec<usize>>,
+    /// The types of the query's columns. The view's table has some of them as text.
+    #[serde(default)]
+    pub column_types: Vec<Type>,
     /// Whether the view may be created over a topic that has lost records.
     pub allows_incomplete_input: bool,
 }
@@ -33,6 +37,11 @@ pub(crate) enum Operator {
     Join([usize; 2], Join),
     Aggregate(usize, Aggregate),
     Top(usize, Top),
+    Window(usize, Window),
+    /// Repeats each row for the elements of its first column, an array, which they replace.
+    Unnest(usize),
+    /// No rows. Its aggregation is the one row of a SELECT without FROM.
+    Empty,
 }
 
 /// A join of rows that begin with their key columns. Its result has the other columns of the left
@@ -77,6 +86,15 @@ pub(crate) enum AggregateFunction {
     Max,
     /// The arguments are the text, the separator, and a sort column for each direction.
     StringAgg(Vec<Direction>),
+    /// The arguments are TRUE, the element, and a sort column for each direction.
+    ArrayAgg(Vec<Direction>),
+    /// The arguments are the value and the fraction. The result is a struct of the values before and
+    /// after that place, and of its distance from the first.
+    PercentileCont(Direction),
+    PercentileDisc(Direction),
+    Mode(Direction),
+    /// The sums for statistics. The argument is an array of one or two numbers.
+    Moments,
 }
 
 /// The first rows of each partition. A row begins with its partition and sort columns. The result
@@ -88,6 +106,73 @@ pub(crate) struct Top {
     pub offset: u64,
     pub limit: u64,
     pub is_numbered: bool,
+}
+
+/// Window functions over rows that have their partition and sort columns, the arguments of each
+/// function, and other columns. The result has those other columns, and one for each function.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Window {
+    pub key_count: usize,
+    pub order: Vec<Direction>,
+    pub calls: Vec<WindowCall>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct WindowCall {
+    pub function: WindowFunction,
+    pub argument_count: usize,
+    /// The first and the last row of the frame.
+    pub frame: [FrameBound; 2],
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) enum WindowFunction {
+    RowNumber,
+    Rank,
+    DenseRank,
+    PercentRank,
+    CumeDist,
+    Ntile(usize),
+    /// LEAD, or LAG if the distance is negative. The arguments are the value and the default.
+    Lead(isize),
+    NthValue(usize),
+    LastValue,
+    Aggregate(AggregateCall),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) enum FrameBound {
+    Unbounded,
+    /// The row at this distance.
+    Rows(isize),
+    /// The rows that sort like the current one.
+    Peers,
+    /// The rows whose sort value is the current row's argument at this position.
+    Value(usize),
+}
+
+impl Operator {
+    /// The condition that directly filters the rows of the operator `index`.
+    pub fn filter_of(operators: &[Operator], index: usize) -> Option<&Expr> {
+        match operators.get(index + 1)? {
+            Operator::Filter(input, condition) if *input == index => Some(condition),
+            _ => None,
+        }
+    }
+
+    /// The operators that this one reads.
+    pub fn inputs(&self) -> &[usize] {
+        match self {
+            Operator::Read(_) | Operator::Empty => &[],
+            Operator::Union(inputs) | Operator::Join(inputs, _) => inputs,
+            Operator::Filter(input, _)
+            | Operator::Project(input, _)
+            | Operator::Aggregate(input, _)
+            | Operator::Top(input, _)
+            | Operator::Window(input, _)
+            | Operator::Unnest(input) => std::slice::from_ref(input),
+        }
+    }
 }
 
 impl Matching {
@@ -103,6 +188,12 @@ impl Matching {
 }
 
 impl Pipeline {
+    /// This input without its TIMESTAMP column's role, which would skip a row where that is NULL.
+    pub fn with_record_times(&self) -> Pipeline {
+        let source = Source { timestamp: None, ..self.source.clone() };
+        Pipeline { source, used: self.used.clone(), steps: Vec::new() }
+    }
+
     pub fn view(&self) -> Option<&View> {
         if let [Step::View(view)] = &self.steps[..] { Some(view) } else { None }
     }
@@ -145,6 +236,15 @@ impl View {
                     write!(f, "Group #{input} by the first {key_count}")?;
                     calls.iter().try_for_each(|call| write!(f, ", {call}"))?;
                 }
+                Operator::Window(input, Window { key_count, order, calls }) => write!(
+                    f,
+                    "{} window functions over #{input}, partitioned by the first {key_count} and \
+                     sorted by the next {}",
+                    calls.len(),
+                    order.len()
+                )?,
+                Operator::Unnest(input) => write!(f, "Expand the first column of #{input}")?,
+                Operator::Empty => f.write_str("No rows")?,
                 Operator::Top(input, Top { key_count, order, offset, limit, .. }) => write!(
                     f,
                     "Top {limit} after {offset} of #{input}, partitioned by the first {key_count} \
@@ -166,6 +266,11 @@ impl fmt::Display for AggregateCall {
             AggregateFunction::Min => "MIN",
             AggregateFunction::Max => "MAX",
             AggregateFunction::StringAgg(_) => "STRING_AGG",
+            AggregateFunction::ArrayAgg(_) => "ARRAY_AGG",
+            AggregateFunction::PercentileCont(_) => "PERCENTILE_CONT",
+            AggregateFunction::PercentileDisc(_) => "PERCENTILE_DISC",
+            AggregateFunction::Mode(_) => "MODE",
+            AggregateFunction::Moments => "MOMENTS",
         })?;
         f.write_str(if self.is_distinct { " DISTINCT" } else { "" })
     }

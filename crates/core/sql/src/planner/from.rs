@@ -318,7 +318,7 @@ impl Planner<'_> {
 
     /// Resolves a name in FROM to a stream or table in the catalog, or else to a stream over the
     /// topic with that name.
-    fn relation(&self, relation: &Relation, mode: Mode) -> Result<Source> {
+    pub(super) fn relation(&self, relation: &Relation, mode: Mode) -> Result<Source> {
         let missing = match self.catalog.require(&relation.name.text) {
             Ok(source)
                 if mode == Mode::Persistent

@@ -119,6 +119,9 @@ impl Planner<'_> {
 
         let prepared = match statement {
             Statement::Select(query) => return Ok(Planned::Select(Box::new(self.select(query)?))),
+            Statement::PostgresSelect(select) => {
+                return Ok(Planned::Select(Box::new(self.postgres_select(&select.query)?)));
+            }
             Statement::InsertValues { target, columns, values } => {
                 return Ok(Planned::Insert(Box::new(self.insert_values(target, columns, values)?)));
             }

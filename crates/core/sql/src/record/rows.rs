@@ -165,23 +165,21 @@ impl RowReader {
         Ok(())
     }
 
-    /// Counts the compared times that have lost digits, or restores those of timestamps.
+    /// Counts the compared times that have lost digits, or restores their microseconds.
     fn check_compared_times(&self, field: topology::Field<'_>, bytes: &[u8], row: &mut [Value]) {
         let compared = self.compared_times.as_deref();
         let stored =
             compared.and_then(|it| it.reader.decode(field, bytes).ok()).unwrap_or_default();
 
+        if self.keeps_microseconds {
+            return microseconds::restore(row, &stored);
+        }
+
         for (path, warning) in compared.iter().flat_map(|it| &it.paths) {
-            let is_cut = |time: &Value| match time {
-                Value::Timestamp(_) if self.keeps_microseconds => false,
-                _ => path.any(&stored, &|it| precision::is_truncated(time, it)),
-            };
+            let is_cut = |time: &Value| path.any(&stored, &|it| precision::is_truncated(time, it));
             if path.any(row, &is_cut) {
                 self.host.count_warning(WarningCode::TimeTruncated, warning);
             }
-        }
-        if self.keeps_microseconds {
-            microseconds::restore(row, &stored);
         }
     }
 

@@ -1,8 +1,6 @@
 //! Decodes a Kafka record into a row of its stream or table, for queries that run without a streams
 //! topology.
 
-use std::sync::Arc;
-
 use headwater_topology::{
     Field, Format, FormatError, InputRecord, Part, SessionWindowed, TimeWindowed, Window, Windowed,
     millis,
@@ -11,8 +9,7 @@ use headwater_topology::{
 use super::source::{Envelope, RowBuilder, TopicFormat};
 use crate::error::Result;
 use crate::format::dictionary::Dictionaries;
-use crate::host::Host;
-use crate::plan::{ComparedColumns, Pipeline};
+use crate::plan::Pipeline;
 use crate::source::{KeyWindow, SourceKind};
 use crate::timestamp::TimestampReader;
 use crate::value::Row;
@@ -40,12 +37,10 @@ impl Decoder {
     /// change the inferred columns is invalid.
     pub fn new(
         pipeline: &Pipeline,
-        compared: &ComparedColumns,
+        [key, value]: [TopicFormat; 2],
         is_strict: bool,
-        host: &Arc<dyn Host>,
     ) -> Result<Decoder> {
         let source = &pipeline.source;
-        let [key, value] = TopicFormat::of_source(pipeline, compared, host)?;
         let uses_key =
             pipeline.used[source.fields(Part::Value).len()..source.columns.len()].contains(&true);
         let needs_key = uses_key || source.kind == SourceKind::Table || source.timestamp.is_some();

@@ -6,6 +6,7 @@ mod counts;
 mod decoder;
 mod history;
 mod push;
+mod relational;
 mod sink;
 mod source;
 mod topology;

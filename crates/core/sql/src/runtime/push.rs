@@ -13,6 +13,7 @@ use headwater_topology::{
 };
 
 use super::decoder::Decoder;
+use super::source::TopicFormat;
 use super::source::split_key;
 use super::topology::Builder;
 use super::{ResultRow, out_of_memory, report};
@@ -61,7 +62,9 @@ fn time_decoders(select: &Select, host: &Arc<dyn Host>) -> Result<Vec<Option<Dec
     pipelines
         .map(|it| {
             (depends_on_time && it.source.timestamp.is_some())
-                .then(|| Decoder::new(it, &Default::default(), false, host))
+                .then(|| {
+                    Decoder::new(it, TopicFormat::of_source(it, &Default::default(), host)?, false)
+                })
                 .transpose()
         })
         .collect()

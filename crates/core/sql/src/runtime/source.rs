@@ -13,7 +13,7 @@ use crate::format::{FormatSpec, subject};
 use crate::host::Host;
 use crate::plan::{ComparedColumns, Pipeline, Plan};
 use crate::record::{ColumnRemoval, RowReader, RowWriter};
-use crate::source::{ColumnRole, KeyWindow};
+use crate::source::{ColumnRole, KeyWindow, Source};
 use crate::types;
 use crate::value::{Row, Value};
 
@@ -40,6 +40,19 @@ impl TopicFormat {
                 compared.contains(source, part, path)
             })?;
         }
+        Ok([key, value])
+    }
+
+    /// The formats of an input's keys and values, which keep the microseconds of times.
+    pub fn with_microseconds(input: &Pipeline, host: &Arc<dyn Host>) -> Result<[TopicFormat; 2]> {
+        let Source { topic, key_format, .. } = &input.source;
+        let mut key = TopicFormat::key(key_format, input.source.fields(Part::Key), host)?;
+        let mut value = TopicFormat::value(input, host)?;
+
+        key.reader.count_truncated_times(topic, |_| true)?;
+        value.reader.count_truncated_times(topic, |path| input.used[path[0]])?;
+        key.reader.keeps_microseconds = true;
+        value.reader.keeps_microseconds = true;
         Ok([key, value])
     }
 

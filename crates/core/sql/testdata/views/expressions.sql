@@ -1,13 +1,8 @@
 -- Expressions that a view must refuse, or compute as PostgreSQL does. $1 and $2 stand for a column of
--- each type. After a tilde, the view may report rows that PostgreSQL can compute.
+-- each type. After a tilde, the view may report rows that PostgreSQL can compute. After ≈, the last
+-- digits may differ.
 $1
-$1 = $2
-$1 <> $2
-$1 < $2
-$1 <= $2
-$1 > $2
-$1 >= $2
-$1 IS DISTINCT FROM $2
+ARRAY[$1 = $2, $1 <> $2, $1 < $2, $1 <= $2, $1 > $2, $1 >= $2, $1 IS DISTINCT FROM $2]
 $1 IS NOT DISTINCT FROM NULL
 $1 IS NOT NULL
 $1 IS TRUE
@@ -119,3 +114,86 @@ date_part('hour', $1)
 date_part('epoch', $1)
 to_char($1, 'YYYY-MM-DD"T"HH24:MI:SS.MS US, IYYY IW Q DDD yy hh12 HH am PM')
 to_char($1, 'Month MONTH month Mon MON mon Day DAY day Dy DY dy FMMonth FMDay FMDD FMMM FMYYYY FMHH FMMI FMMS yyyymmdd')
+to_char(t1, 'D ID WW')
+concat_ws(' ', extract(century FROM t1), extract(decade FROM d1), extract(milliseconds FROM t1), extract(microseconds FROM c1))
+
+-- Casts and constants
+$1::smallint
+$1::real
+concat_ws('|', m1 * m2, m1 + i1, m1 % 2, round(m1 / 3, 1) * 1.0, -m1)
++$1
+(f1 / 1e5)::text || ' ' || (f1 * 1e6)::text
+(s1 || '  ')::bpchar = 'a'::bpchar
+upper(md5(s1))::uuid::text
+d1 BETWEEN '20210103' AND '2024/2/29' AND d1 < 'infinity' AND t1 > '-infinity' AND t1 > 'epoch'
+t1 = '2024-02-29 13:30:00+01:30'::timestamp with time zone
+TIMESTAMP WITHOUT TIME ZONE '2024-02-29 9:00+02'::text || TIMESTAMPTZ '2024-02-29 12:00 UTC'
+concat(i1 ISNULL, i1 NOTNULL, b1 IS NOT UNKNOWN)
+concat((i1, b1) IN ((0, true), (1, NULL)), (i1, b1) <> (0, b2))
+
+-- Powers, logarithms and trigonometry
+~≈power($1, $2)
+m1 ^ 2 + 2.0 ^ -2 + pow(-1.5, 21) + power(4.0, 0.5)
+-i1 ^ 2
+~≈exp($1)
+≈ln($1)
+≈log($1)
+≈log(m1, n2)
+floor(log10(1000.0)) + floor(log(2, 8)) + floor(log(1000))
+≈cbrt(f1)
+≈sin($1)
+≈cos(f1) + tan(f1)
+≈asin(f1) + 2 * acos(f1)
+≈atan(f1) + atan2(f1, f2)
+radians(f1) + degrees(f2) + pi()
+div($1, m2)
+width_bucket(m1, -1, m2, 4)
+~to_char($1, '999,999.99')
+~concat_ws('|', to_char(m1, 'FM$999,990.00'), to_char(m1, 'FM99999.99'), to_char(m1, '00,000'), to_char(m1, 'FM99G099D09%'), to_char(m1, '$99999'))
+
+-- Text and regular expressions
+concat_ws('|', reverse($1), repeat($1, 2), translate($1, 'abé', 'X'), ascii($1), octet_length($1))
+chr($1)
+format('%s%% of %s', $1, i2)
+concat(s1 LIKE ANY (ARRAY['a%', '%0']), s1 NOT ILIKE ALL (ARRAY['A%', s2]))
+$1 ~ s2
+concat(s1 ~ '^\s*-?\d+\s*$', s1 !~ '[[:alpha:]]{3}', s1 ~* '^é\w+\y', s1 !~* '[^]A-C_-]', s1 ~ '\m[[:upper:]][[:lower:]]+\M', s1 ~ '\A[[:xdigit:]]+\Z')
+concat(s1 SIMILAR TO '%(b|f)_', s1 NOT SIMILAR TO '[0-9]+.%')
+regexp_replace(s1, '[^[:alnum:]]+', '-', 'g') || regexp_replace(s1, '(\d)(\d)?', '<\2\1\&\\\x>') || regexp_replace(s1, 'B*', '.', 'gi')
+regexp_match($1, '(\d+)-(\d+)(x)?')
+concat_ws('|', substring(s1 FROM '2|20|202'), substring(s1, '-(.*?)\D'), substring(s1, 'a?(?:a_)?'), substring(s1, '(a|a_b)'))
+to_jsonb(regexp_split_to_array(s1, '[\s_]*'))::text || to_jsonb(regexp_split_to_array(s1, '[ -]'))::text
+concat(s1 LIKE 'a!_%' ESCAPE '!', s1 COLLATE "C" < 'b', md5(E'\n\t\\'))
+
+-- Intervals and time zones
+~$1::interval
+concat_ws('|', '1.5 hours'::interval, '1.25 years 1.5 mons 0.5w'::interval, '-1 day +100:00:00.5'::interval, '2d 3min ago'::interval, '3 mons'::interval month, INTERVAL '0')
+concat(t1 - t2 > '1 day', INTERVAL '1 day' = '24 hours', (i1 % 40 || ' days')::interval < '1 mon')
+$1 + '1 day'
+concat_ws('|', make_interval(1, days => i1 % 99, secs => m1), justify_hours(age(t1, d1) * 2.5 - '1 day'), justify_interval(t1 - t2 + '1 mon'))
+age($1, t2)
+concat_ws(' ', extract(year FROM age(t1, d2)), extract(month FROM age(t1, d2)), extract(days FROM t1 - t2))
+(t1::timestamp AT TIME ZONE 'America/New_York')::text || t1::timestamptz AT TIME ZONE 'Asia/Kathmandu'
+($1 AT TIME ZONE 'CET')::text
+$1 AT TIME ZONE 'UTC'
+concat(timezone('europe/berlin', TIMESTAMP '2024-03-31 02:30'), timezone('Europe/Berlin', TIMESTAMP '2024-10-27 02:30'))
+concat(date_trunc('month', d1), d1 + INTERVAL '1 hour', d1 + c1)
+date_bin('15 minutes', $1, '2001-01-01 00:02')
+make_date(2024, i1, 29)
+~to_timestamp($1)
+~to_date(s1, 'YYYY-MM-DD')
+to_timestamp(to_char(t1, 'DD/MM/YYYY"T"HH24MISS'), 'dd/mm/yyyy"T"HH24MISS')
+
+-- Arrays and JSON
+(ARRAY[$1, NULL])[i2]
+array_to_string(ARRAY[$1, NULL, $1], ',')
+string_to_array(s1, s2)
+concat_ws('|', cardinality(string_to_array(s1, ' ')), array_length(string_to_array(s1, ' '), 1))
+concat_ws('|', s1 = ANY ('{a," a b ",NULL}'), i1 <> ALL ('{1, 7}'::int[]), 'a' = ANY (string_to_array(s1, ' ')), i1 = ANY (ARRAY[]::int[]))
+$1::jsonb
+to_jsonb($1)::text
+jsonb_build_object('long', m1, s1, jsonb_build_array(b1, NULL, ARRAY[i1]), 'a', '{"b":1.50, "a":[1e2,"\u00e9\n"]}'::jsonb)::text
+concat_ws('|', '[1,"x",null,{"a":2}]'::jsonb ->> i1, '{"a":{"b":[3,4]}}'::jsonb -> (s1), '{"a":[3,4]}'::jsonb #>> ARRAY['a', s1], to_jsonb(b1) -> 0)
+concat_ws('|', to_jsonb(m1)::int, to_jsonb(b1)::boolean, jsonb_array_length('[1,2]'), jsonb_extract_path_text('{"a":"x"}', s1))
+concat('{"a":[1,{"b":2.0}],"c":1}'::jsonb @> jsonb_build_object('a', jsonb_build_array(i1, '{"b":2}'::jsonb)), '[1,[2]]'::jsonb @> to_jsonb(i1), '{"a":1}'::jsonb ? s1, '["a",1]'::jsonb ? s1)
+concat(ARRAY[s1, 'a'] @> ARRAY[s2], ARRAY[i1] && '{1,NULL}', ARRAY[i1] @> '{}')

@@ -66,3 +66,44 @@ SELECT id, (SELECT max(c) FROM (SELECT count(*) AS c FROM b GROUP BY k) x), (SEL
 SELECT id, 6 / k AS quotient FROM a
 SELECT id, (SELECT s FROM b WHERE b.k = a.id AND b.b) FROM a
 SELECT b, 6 / (count(*) - 2) AS quotient FROM a GROUP BY b
+
+-- Statistics, ordered sets, arrays and JSON
+SELECT b, stddev(k), stddev_pop(m), stddev_samp(DISTINCT n), variance(m), var_pop(n) FILTER (WHERE k > 0), var_samp(k) FROM e GROUP BY b
+SELECT b, stddev(f)::real, corr(m, n)::numeric(20, 9), covar_pop(m, k)::numeric(20, 9), covar_samp(k, n)::numeric(20, 9), regr_slope(m, k)::numeric(20, 9), regr_intercept(m, k)::numeric(20, 9) FROM e GROUP BY b
+SELECT b, percentile_cont(0.3) WITHIN GROUP (ORDER BY m), percentile_disc(0.5) WITHIN GROUP (ORDER BY t DESC), mode() WITHIN GROUP (ORDER BY s), percentile_cont(0.5) WITHIN GROUP (ORDER BY t - d) AS median FROM e GROUP BY b
+SELECT b, sum(t - d), avg(t - d), max(t - d), min(h), sum(k::real) AS narrow FROM e GROUP BY b
+SELECT b, array_agg(s ORDER BY id DESC), array_agg(DISTINCT k) FILTER (WHERE n > 0) AS keys, string_agg(DISTINCT s, ',') FROM a GROUP BY b
+SELECT b, jsonb_agg(jsonb_build_object('m', m, 'd', d) ORDER BY id), jsonb_object_agg(id, s), json_agg(k ORDER BY k)::jsonb, json_object_agg(s, n ORDER BY id) FILTER (WHERE s IS NOT NULL)::jsonb FROM a GROUP BY b
+
+-- Window functions
+SELECT id, rank() OVER w, dense_rank() OVER w, percent_rank() OVER w, cume_dist() OVER w, row_number() OVER (ORDER BY id), ntile(3) OVER (ORDER BY id) FROM a WINDOW w AS (PARTITION BY b ORDER BY k DESC)
+SELECT id, t - lag(t) OVER w AS gap, lead(m, 2, 0) OVER w, first_value(s) OVER w, last_value(s) OVER (w ROWS BETWEEN 1 FOLLOWING AND 2 FOLLOWING), nth_value(h, 2) OVER w, string_agg(s, '') OVER w FROM a WINDOW w AS (ORDER BY t, id)
+SELECT id, avg(m) OVER (ORDER BY id ROWS 2 PRECEDING), min(k) OVER (ORDER BY id ROWS BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING), stddev(n) OVER (), count(*) FILTER (WHERE b) OVER (ORDER BY k) FROM a
+SELECT d, sum(n) OVER (ORDER BY d RANGE BETWEEN INTERVAL '1 day' PRECEDING AND '1 hour' PRECEDING), count(*) OVER (ORDER BY m DESC RANGE 1.25 PRECEDING) FROM e
+SELECT s, round(100.0 * count(*) / sum(count(*)) OVER (), 1), sum(sum(m)) OVER (ORDER BY s) FROM e GROUP BY s HAVING count(*) > 1
+SELECT * FROM (SELECT k, s, rank() OVER (PARTITION BY k ORDER BY sum(n) DESC) FROM e GROUP BY k, s) x WHERE rank <= 2
+SELECT DISTINCT k, max(t) OVER (PARTITION BY k) FROM e
+
+-- Set operations and grouping sets
+SELECT k FROM e EXCEPT ALL SELECT n FROM a INTERSECT SELECT k FROM b
+(SELECT s FROM e INTERSECT ALL SELECT s FROM a) UNION ALL (SELECT 'x' EXCEPT SELECT s FROM b)
+SELECT coalesce(s, 'all'), k % 2 AS parity, grouping(s, k % 2), sum(k) FROM e GROUP BY ROLLUP (s, k % 2)
+SELECT b, k, d, count(*) FROM a GROUP BY b, CUBE (k, d) HAVING k IS NULL
+SELECT b, k, max(k) FROM a GROUP BY GROUPING SETS ((b, k), k, ())
+
+-- LATERAL, VALUES and functions that return rows
+SELECT x.b, y.id FROM (SELECT DISTINCT b FROM a) x, LATERAL (SELECT id FROM a WHERE b = x.b ORDER BY m DESC, id LIMIT 2) y
+SELECT a.id, x.*, y.twice FROM a LEFT JOIN LATERAL (SELECT count(*), max(m) FROM e WHERE e.k = a.k) x ON true CROSS JOIN LATERAL (SELECT 2 * x.count AS twice) y
+SELECT label, count(id) FROM (VALUES ('low', 0, 1.5), ('high', 2, 9)) r (label, low, high) LEFT JOIN a ON k BETWEEN low AND high GROUP BY label
+SELECT day::date, count(id) FROM generate_series(DATE '2024-01-30', (SELECT max(d) FROM a), '1 day') day LEFT JOIN a ON d = day GROUP BY 1
+SELECT id, i FROM a LEFT JOIN generate_series(k, 1, -1) AS g (i) ON true
+SELECT unnest(ARRAY[k, n]) AS item, count(*) FROM e GROUP BY 1
+SELECT id, item ->> 's' AS s, word.value FROM a, jsonb_array_elements(jsonb_build_array(jsonb_build_object('s', s))) item, jsonb_array_elements_text('["x", null]') word
+
+-- More joins and subqueries
+SELECT * FROM (SELECT k, b, s FROM a) x NATURAL LEFT JOIN (SELECT b, k, m FROM b) y
+SELECT a.id, b.id AS latest FROM a LEFT JOIN b ON b.k = a.k AND b.t = (SELECT max(t) FROM b x WHERE x.k = a.k)
+SELECT id FROM a WHERE (k, t) IN (SELECT k, max(t) FROM a GROUP BY k)
+SELECT id, k > ALL (SELECT n FROM b WHERE b) AS above, k <> ANY (SELECT k FROM c WHERE c.s = a.s) AS differs FROM a
+SELECT id, x.* FROM a, LATERAL (VALUES ('k', k), ('m', m)) x (name, value)
+SELECT '$' || total AS total, mean || '%' AS mean FROM (SELECT sum(m * k) AS total, round(avg(m), 1) AS mean FROM a) x

@@ -115,7 +115,13 @@ pub(crate) async fn execute(
     let state = call.state().await?;
     let statement = tokio::task::block_in_place(|| parse(&text, &state.catalog))
         .map_err(|error| located(error.into()))?;
-    match (matches!(statement, Statement::Select(_) | Statement::Print { .. }), accepted) {
+    match (
+        matches!(
+            statement,
+            Statement::Select(_) | Statement::PostgresSelect(_) | Statement::Print { .. }
+        ),
+        accepted,
+    ) {
         (true, Accepted::AllButQueries) => {
             return Err(Failure::new(
                 QUERY_ENDPOINT,
@@ -244,7 +250,9 @@ impl Execution<'_> {
                     .print(topic, *from_beginning, interval.unwrap_or(1), limit.unwrap_or(u64::MAX))
                     .await;
             }
-            Statement::Select(_) | Statement::InsertValues { .. } => {
+            Statement::Select(_)
+            | Statement::PostgresSelect(_)
+            | Statement::InsertValues { .. } => {
                 return self.select_or_insert(state).await;
             }
             Statement::Show {

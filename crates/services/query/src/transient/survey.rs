@@ -123,8 +123,8 @@ impl Survey {
         host: &Arc<QueryHost>,
         text: &str,
     ) -> Result<Box<Select>> {
-        let is_history =
-            matches!(&self.statement, Statement::Select(query) if query.emit.is_none());
+        let is_history = matches!(&self.statement, Statement::Select(query) if query.emit.is_none())
+            || matches!(self.statement, Statement::PostgresSelect(_));
         if !is_history
             || failure.cause.as_ref().is_none_or(|cause| cause.kind != ErrorKind::Statement)
         {

@@ -110,3 +110,41 @@ fn a_view_needs_whole_inputs_and_an_empty_compacted_topic() {
     fixture.run("DROP MATERIALIZED VIEW v;");
     refused(accepting, "The topic V already has records");
 }
+
+#[test]
+fn a_select_of_views_or_with_a_subquery_has_the_rules_of_postgresql() {
+    let fixture = shop([1, 2]);
+    fixture.produce([
+        customer("1", Some("2024-01-31 10:00:00.000001")),
+        order("1", 5),
+        order("2", 2),
+    ]);
+    fixture.run("CREATE MATERIALIZED VIEW v AS SELECT id, name::timestamp AS at FROM customers;");
+
+    fixture.await_rows(
+        "SELECT at, at - '2024-01-30', ROUND(-2.5) FROM v WHERE at < NOW();",
+        r#"["2024-01-31T10:00:00.000001","1 day 10:00:00.000001",-3]"#,
+    );
+    for input in ["orders", "o"] {
+        let query = format!("SELECT total FROM {input} WHERE customer NOT IN (SELECT id FROM v);");
+        fixture.await_rows(&query, "[2]");
+    }
+}
+
+/// A query's record cache has 10 MB, its uncommitted writes 8 MiB, and a memtable 10 MiB. So these
+/// rows are joined from the disk.
+#[test]
+fn a_view_joins_more_state_than_its_caches_hold() {
+    const ORDERS: i32 = 160;
+    let fixture = shop([1, 1]);
+    fixture.run(
+        "CREATE MATERIALIZED VIEW v AS SELECT COUNT(*), SUM(OCTET_LENGTH(o.text || c.name))
+         FROM (SELECT customer, REPEAT(MD5(total::text), 8000) AS text FROM orders) o
+         LEFT JOIN customers c ON c.id = o.customer;",
+    );
+    fixture.produce((0..ORDERS).map(|total| order("1", total)));
+    fixture.await_rows("SELECT * FROM v;", "[160,null]");
+
+    fixture.produce([customer("1", Some("x"))]);
+    fixture.await_rows("SELECT * FROM v;", "[160,40960160]");
+}

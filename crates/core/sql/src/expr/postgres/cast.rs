@@ -2,40 +2,61 @@
 
 use bigdecimal::{BigDecimal, RoundingMode, ToPrimitive};
 
-use super::{integer, out_of_range, time};
-use crate::cast::{cast, fit_decimal, invalid, parse_boolean, parse_decimal};
+use super::interval::Interval;
+use super::{
+    INTERVAL, JSONB, REAL, arrays, integer, is_number, is_timestamp, json, numbers, out_of_range,
+    time,
+};
+use crate::cast::{fit_decimal, invalid, parse_boolean, parse_decimal};
+use crate::error::ValueError;
 use crate::limits::MAX_PRECISION;
 use crate::types::Type;
 use crate::value::{Outcome, Value};
 
-/// Whether [`convert`] supports these types. A TIMESTAMP has no cast to text, because that differs
-/// between PostgreSQL's types with and without a time zone.
+/// Whether [`convert`] supports these types. A declared TIMESTAMP has no cast to text, because that
+/// differs between PostgreSQL's types with and without a time zone.
 pub(crate) fn is_supported(from: &Type, to: &Type) -> bool {
     match (from, to) {
-        (Type::String, _) => !to.is_nested() && *to != Type::Bytes,
-        (Type::Boolean | Type::Date, Type::String)
-        | (Type::Boolean, Type::Integer)
-        | (Type::Integer, Type::Boolean)
-        | (Type::Date, Type::Timestamp)
-        | (Type::Timestamp, Type::Date) => true,
-        (_, Type::String) => from.digits().is_some(),
-        _ => from.is_numeric() && to.is_numeric(),
+        (Type::Array(from), Type::Array(to)) => is_supported(from, to),
+        (Type::String, Type::Array(item)) => !item.is_nested() && is_supported(from, item),
+        (Type::Timestamp, Type::String) => false,
+        (Type::String, other) | (other, Type::String) => {
+            !other.is_nested() && *other != Type::Bytes
+        }
+        (Type::Boolean, Type::Integer)
+        | (Type::Integer | &JSONB, Type::Boolean)
+        | (Type::Time, &INTERVAL) => true,
+        (Type::Date, _) => is_timestamp(to),
+        _ if is_timestamp(from) => is_timestamp(to) || to.is_temporal(),
+        _ => (is_number(from) || *from == JSONB) && is_number(to),
     }
 }
 
-pub(crate) fn convert(value: &Value, to: &Type) -> Outcome {
+pub(crate) fn convert(value: &Value, from: &Type, to: &Type) -> Outcome {
     match (value, to) {
-        (Value::String(_), Type::String) => Ok(value.clone()),
+        (Value::Null, _) | (Value::String(_), Type::String) => Ok(value.clone()),
+        (Value::Array(items), Type::Array(to)) if let Type::Array(from) = from => {
+            let items = items.iter().map(|item| convert(item, from, to));
+            items.collect::<Result<Vec<_>, _>>().map(Value::from)
+        }
+        (Value::String(json), Type::Boolean) if *from == JSONB => {
+            json.parse().map(Value::Boolean).map_err(|_| invalid(json, to))
+        }
+        (Value::String(json), Type::Integer | Type::BigInt) if *from == JSONB => {
+            from_decimal(parse_decimal(json).ok_or_else(|| invalid(json, to))?, to)
+        }
         (Value::String(text), _) => parse(text.trim_ascii(), to).ok_or_else(|| invalid(text, to)),
+        (_, Type::String) => to_text(value, from).map(Value::from),
         (Value::Date(_) | Value::Timestamp(_), _) => time::convert(value, to),
-        (_, Type::String) => cast(value, &Type::Null, to),
+        (_, &INTERVAL) => Interval { micros: integer(value), ..Interval::default() }.to_value(),
         (Value::Boolean(value), _) => Ok(i32::from(*value).into()),
         (_, Type::Boolean) => Ok((integer(value) != 0).into()),
-        (_, Type::Double) => {
-            let number = value.as_f64().filter(|number| number.is_finite());
-            number.map(Value::from).ok_or_else(|| out_of_range(to))
+        (_, Type::Double) => to_double(value),
+        (_, &REAL) => to_real(value),
+        (Value::Double(number), Type::Decimal { .. }) if *from == REAL => {
+            parse(&format!("{number:.5e}"), to).ok_or_else(|| out_of_range(to))
         }
-        // PostgreSQL keeps 15 significant digits of a double.
+        // PostgreSQL keeps 15 significant digits of a double, and 6 of a REAL.
         (Value::Double(number), Type::Decimal { .. }) => {
             parse(&format!("{number:.14e}"), to).ok_or_else(|| out_of_range(to))
         }
@@ -44,6 +65,63 @@ pub(crate) fn convert(value: &Value, to: &Type) -> Outcome {
         (_, Type::Decimal { .. }) => from_decimal(integer(value).into(), to),
         _ => from_integer(value.as_i64(), to),
     }
+}
+
+pub(super) fn to_double(value: &Value) -> Outcome {
+    let number = value.as_f64().filter(|it| it.is_finite() || matches!(value, Value::Double(_)));
+    number.map(Value::from).ok_or_else(|| out_of_range(&Type::Double))
+}
+
+fn to_real(value: &Value) -> Outcome {
+    let wide = super::double(&to_double(value)?);
+    let narrow = f64::from(wide as f32);
+    let fits = narrow.is_finite() == wide.is_finite() && (narrow == 0.0) == (wide == 0.0);
+    if fits { Ok(narrow.into()) } else { Err(out_of_range(&REAL)) }
+}
+
+pub(super) fn to_smallint(args: &[Value], _: &Type) -> Outcome {
+    let number = integer(&args[0]).to_i16().map(|number| i32::from(number).into());
+    number.ok_or_else(|| ValueError::out_of_range("The result is outside the range of SMALLINT."))
+}
+
+pub(super) fn to_text(value: &Value, ty: &Type) -> Result<String, ValueError> {
+    Ok(match (value, ty) {
+        (Value::Date(_) | Value::Timestamp(_), _) | (_, Type::Time) => time::to_text(value, ty)?,
+        (_, &INTERVAL) => Interval::of(value).to_string(),
+        // -0 equals 0, so a retraction can have the one for the other.
+        (Value::Double(number), &REAL) => float_text(*number as f32 + 0.0, f32::DIGITS),
+        (Value::Double(number), _) => float_text(number + 0.0, f64::DIGITS),
+        _ => value.display(ty).to_string(),
+    })
+}
+
+/// The shortest text that identifies a float, with an exponent if it has more than `digits` digits.
+fn float_text(number: impl std::fmt::Display + std::fmt::LowerExp, digits: u32) -> String {
+    if let Some((mantissa, exponent)) = format!("{number:e}").split_once('e')
+        && let Ok(exponent) = exponent.parse::<i64>()
+        && !(-4..digits.into()).contains(&exponent)
+    {
+        return format!("{mantissa}e{exponent:+03}");
+    }
+    number.to_string().replace("inf", "Infinity")
+}
+
+/// A value as a SELECT returns it. A time with microseconds becomes text, because everywhere else
+/// its number counts milliseconds.
+pub(super) fn to_result(args: &[Value], ty: &Type) -> Outcome {
+    Ok(match args[0] {
+        Value::Decimal(ref number) => numbers::without_padding(number).into(),
+        Value::Timestamp(i64::MAX) => "infinity".into(),
+        Value::Timestamp(i64::MIN) => "-infinity".into(),
+        Value::Timestamp(micros) => {
+            let ms = Value::Timestamp(micros.div_euclid(time::MILLISECOND));
+            match micros.rem_euclid(time::MILLISECOND) {
+                0 => ms,
+                rest => format!("{}{rest:03}", ms.display(ty)).into(),
+            }
+        }
+        ref other => other.clone(),
+    })
 }
 
 /// Rounds a number to a decimal or integer type.
@@ -82,6 +160,10 @@ fn parse(text: &str, to: &Type) -> Option<Value> {
             let value = from_decimal(number.clone(), to).ok()?;
             (precision < MAX_PRECISION || value.as_decimal() == Some(&number)).then_some(value)
         }
+        Type::Array(_) => convert(&arrays::parse(text)?, &Type::array(Type::String), to).ok(),
+        REAL => to_real(&parse(text, &Type::Double)?).ok(),
+        INTERVAL => Interval::parse(text)?.to_value().ok(),
+        JSONB => json::parse(text),
         _ => time::parse(text, to),
     }
 }

@@ -4,22 +4,56 @@
 //! a row by its name. A view retracts a row by computing it again, so a result may depend only on
 //! the arguments, and must never change.
 
+mod arrays;
 pub(crate) mod cast;
+mod formatting;
+mod interval;
+mod json;
 mod numbers;
+mod powers;
+pub(crate) mod regexp;
+pub(crate) mod statistics;
 mod text;
-pub(crate) mod time;
+mod time;
 
-use crate::ast::Arithmetic;
+use std::f64::consts::PI;
+
+use super::{Expr, Op};
+use crate::ast::{Arithmetic, Literal};
+use crate::builtins::Bound;
 use crate::error::ValueError;
-use crate::types::Type;
+use crate::types::{PostgresType, Type};
 use crate::value::{Outcome, Value};
+use powers::of_doubles;
+
+pub(crate) const REAL: Type = Type::Postgres(PostgresType::Real);
+pub(crate) const INTERVAL: Type = Type::Postgres(PostgresType::Interval);
+pub(crate) const JSONB: Type = Type::Postgres(PostgresType::Jsonb);
+pub(crate) const TIMESTAMPTZ: Type = Type::Postgres(PostgresType::TimestampTz);
+pub(crate) const LOCAL_TIMESTAMP: Type = Type::Postgres(PostgresType::LocalTimestamp);
+
+/// The decimal places that a quotient or another inexact result has beyond those of its operands.
+/// They hold all of PostgreSQL's digits unless the result is tiny.
+pub(crate) const QUOTIENT_PLACES: u32 = 32;
 
 /// The aggregate functions, which the planner translates.
-pub(crate) const AGGREGATES: [&str; 9] =
-    ["AVG", "BOOL_AND", "BOOL_OR", "COUNT", "EVERY", "MAX", "MIN", "STRING_AGG", "SUM"];
+#[rustfmt::skip]
+pub(crate) const AGGREGATES: &[&str] = &[
+    "ARRAY_AGG", "AVG", "BOOL_AND", "BOOL_OR", "CORR", "COUNT", "COVAR_POP", "COVAR_SAMP", "EVERY",
+    "GROUP_CONCAT", "JSONB_AGG", "JSONB_OBJECT_AGG", "JSON_AGG", "JSON_OBJECT_AGG", "MAX", "MIN",
+    "MODE", "PERCENTILE_CONT", "PERCENTILE_DISC", "REGR_INTERCEPT", "REGR_SLOPE", "STDDEV",
+    "STDDEV_POP", "STDDEV_SAMP", "STRING_AGG", "SUM", "VARIANCE", "VAR_POP", "VAR_SAMP",
+];
 
 /// Computes a result of the given type from the arguments.
-type Body = fn(&[Value], &Type) -> Outcome;
+type Compute = fn(&[Value], &Type) -> Outcome;
+/// Makes the function for one call, from the types of its arguments and from its constants.
+type Prepare = fn(&Expr) -> Result<Bound, ValueError>;
+
+enum Body {
+    Plain(Compute),
+    Prepared(Prepare),
+}
 
 pub(crate) struct Function {
     pub name: &'static str,
@@ -28,18 +62,50 @@ pub(crate) struct Function {
     pub signatures: &'static [&'static str],
     /// Whether the body is called when an argument is NULL. Otherwise the result is NULL.
     pub takes_nulls: bool,
-    pub body: Body,
+    body: Body,
 }
 
-const fn strict(name: &'static str, signatures: &'static [&'static str], body: Body) -> Function {
-    Function { name, signatures, takes_nulls: false, body }
+impl Function {
+    pub fn bind(&self, call: &Expr) -> Result<Bound, ValueError> {
+        let ty = call.ty.clone();
+        match self.body {
+            Body::Plain(compute) => Ok(Box::new(move |args| compute(args, &ty))),
+            Body::Prepared(prepare) => prepare(call),
+        }
+    }
 }
 
-const fn taking_nulls(name: &'static str, body: Body) -> Function {
-    Function { name, signatures: &[], takes_nulls: true, body }
+const fn strict(
+    name: &'static str,
+    signatures: &'static [&'static str],
+    body: Compute,
+) -> Function {
+    Function { name, signatures, takes_nulls: false, body: Body::Plain(body) }
 }
 
-const SIGNED: &[&str] = &["int -> int", "bigint -> bigint", "double -> double", "numeric -> same"];
+const fn prepared(
+    name: &'static str,
+    signatures: &'static [&'static str],
+    body: Prepare,
+) -> Function {
+    Function { name, signatures, takes_nulls: false, body: Body::Prepared(body) }
+}
+
+const fn taking_nulls(name: &'static str, body: Compute) -> Function {
+    Function { takes_nulls: true, ..strict(name, &[], body) }
+}
+
+const SIGNED: &[&str] =
+    &["int -> int", "bigint -> bigint", "real -> real", "double -> double", "numeric -> same"];
+const DOUBLE: &[&str] = &["double -> double"];
+const INEXACT: &[&str] = &["double -> double", "numeric -> inexact"];
+const SERIES: &[&str] = &[
+    "int int -> series",
+    "int int int -> series",
+    "bigint bigint -> series",
+    "bigint bigint bigint -> series",
+    "timestamp timestamp interval -> series",
+];
 const WHOLE: &[&str] = &["double -> double", "numeric -> whole"];
 const ROUNDED: &[&str] = &["double -> double", "numeric -> whole", "numeric int -> rounded"];
 const TRIMMED: &[&str] = &["text -> text", "text text -> text"];
@@ -57,7 +123,15 @@ pub(crate) static FUNCTIONS: &[Function] = &[
     taking_nulls("GREATEST", |args, _| Ok(not_null(args).max().cloned().into())),
     taking_nulls("LEAST", |args, _| Ok(not_null(args).min().cloned().into())),
     taking_nulls("ONLY ROW", only_row),
-    strict("CAST", &[], |args, ty| cast::convert(&args[0], ty)),
+    prepared("CAST", &[], |call| {
+        let (from, to) = (call.args[0].ty.clone(), call.ty.clone());
+        Ok(Box::new(move |args| cast::convert(&args[0], &from, &to)))
+    }),
+    strict("AS SMALLINT", &[], cast::to_smallint),
+    strict("AS UUID", &["text -> text"], text::uuid),
+    strict("AS BPCHAR", &["text -> text"], |args, _| text::trim(args, false, true)),
+    strict("AS ENUM", &["text -> text"], |args, _| Ok(args[0].clone())),
+    strict("AS RESULT", &[], cast::to_result),
     strict("+", &[], |args, ty| numbers::arithmetic(Arithmetic::Add, args, ty)),
     strict("-", &[], |args, ty| numbers::arithmetic(Arithmetic::Subtract, args, ty)),
     strict("*", &[], |args, ty| numbers::arithmetic(Arithmetic::Multiply, args, ty)),
@@ -70,7 +144,29 @@ pub(crate) static FUNCTIONS: &[Function] = &[
     strict("FLOOR", WHOLE, numbers::floor),
     strict("ROUND", ROUNDED, numbers::round),
     strict("TRUNC", ROUNDED, numbers::trunc),
-    strict("SQRT", &["double -> double"], numbers::sqrt),
+    strict("DIV", &["numeric numeric -> whole"], numbers::div),
+    strict("WIDTH_BUCKET", &["numeric numeric numeric int -> int"], numbers::width_bucket),
+    strict("SQRT", INEXACT, powers::sqrt),
+    strict("EXP", INEXACT, powers::exp),
+    strict("LN", INEXACT, powers::ln),
+    strict(
+        "LOG",
+        &["double -> double", "numeric -> inexact", "numeric numeric -> inexact"],
+        powers::log,
+    ),
+    strict("POWER", &["double double -> double", "numeric numeric -> inexact"], powers::power),
+    strict("CBRT", DOUBLE, |args, _| of_doubles(args, |x, _| libm::cbrt(x))),
+    strict("SIN", DOUBLE, |args, _| of_doubles(args, |x, _| libm::sin(x))),
+    strict("COS", DOUBLE, |args, _| of_doubles(args, |x, _| libm::cos(x))),
+    strict("TAN", DOUBLE, |args, _| of_doubles(args, |x, _| libm::tan(x))),
+    strict("ASIN", DOUBLE, |args, _| of_doubles(args, |x, _| libm::asin(x))),
+    strict("ACOS", DOUBLE, |args, _| of_doubles(args, |x, _| libm::acos(x))),
+    strict("ATAN", DOUBLE, |args, _| of_doubles(args, |x, _| libm::atan(x))),
+    strict("ATAN2", &["double double -> double"], |args, _| of_doubles(args, libm::atan2)),
+    strict("RADIANS", DOUBLE, |args, _| of_doubles(args, |x, _| x * (PI / 180.0))),
+    strict("DEGREES", DOUBLE, |args, _| of_doubles(args, |x, _| x / (PI / 180.0))),
+    strict("PI", &[" -> double"], |_, _| Ok(PI.into())),
+    strict("STATISTIC", &[], statistics::statistic),
     strict("||", &[], |args, _| text::join(args, "")),
     taking_nulls("CONCAT", |args, _| text::join(args, "")),
     taking_nulls("CONCAT_WS", text::concat_ws),
@@ -92,12 +188,89 @@ pub(crate) static FUNCTIONS: &[Function] = &[
     strict("STARTS_WITH", &["text text -> boolean"], text::starts_with),
     strict("REPLACE", &["text text text -> text"], text::replace),
     strict("SPLIT_PART", &["text text int -> text"], text::split_part),
+    strict("REVERSE", &["text -> text"], text::reverse),
+    strict("REPEAT", &["text int -> text"], text::repeat),
+    strict("TRANSLATE", &["text text text -> text"], text::translate),
+    strict("ASCII", &["text -> int"], text::ascii),
+    strict("CHR", &["int -> text"], text::chr),
+    strict("OCTET_LENGTH", &["text -> int"], |args, _| Ok((string(&args[0]).len() as i32).into())),
+    prepared("REGEXP_LIKE", &["text text -> boolean", "text text text -> boolean"], |call| {
+        regexp::prepare(call, 2, regexp::is_match)
+    }),
+    prepared("REGEXP_MATCH", &["text text -> text[]", "text text text -> text[]"], |call| {
+        regexp::prepare(call, 2, regexp::groups)
+    }),
+    prepared(
+        "REGEXP_REPLACE",
+        &["text text text -> text", "text text text text -> text"],
+        |call| regexp::prepare(call, 3, regexp::replace),
+    ),
+    prepared("REGEXP_SPLIT_TO_ARRAY", &["text text -> text[]"], |call| {
+        regexp::prepare(call, 2, regexp::split)
+    }),
     strict("ADD DAYS", &["date int -> date"], time::add_days),
     strict("DAYS BETWEEN", &["date date -> int"], time::days_between),
-    strict("ADD INTERVAL", &["timestamp bigint bigint -> timestamp"], time::add_interval),
+    strict(
+        "ADD INTERVAL",
+        &["timestamp interval -> same", "time interval -> time"],
+        time::add_interval,
+    ),
     strict("DATE_TRUNC", &["text timestamp -> timestamp"], time::date_trunc),
-    strict("EXTRACT", &[], time::extract),
-    strict("TO_CHAR", &["timestamp text -> text"], time::to_char),
+    strict("DATE_BIN", &["interval timestamp timestamp -> timestamp"], time::date_bin),
+    strict("EXTRACT", &[], |args, ty| match args[1] {
+        Value::Struct(_) => interval::extract(args, ty),
+        _ => time::extract(args, ty),
+    }),
+    strict("TIMEZONE", &["text timestamp -> timestamp"], time::at_time_zone),
+    strict("MAKE_DATE", &["int int int -> date"], time::make_date),
+    strict("FROM EPOCH", &["double -> timestamptz"], time::from_epoch),
+    strict("TO_CHAR", &["timestamp text -> text"], formatting::to_char),
+    strict(
+        "NUMBER TO_CHAR",
+        &["numeric text -> text", "double text -> text"],
+        formatting::number_to_char,
+    ),
+    strict("TO_DATE", &["text text -> date"], formatting::parse_time),
+    strict("TO_TIMESTAMP", &["text text -> timestamptz"], formatting::parse_time),
+    strict("AGE", &["timestamp timestamp -> interval"], interval::age),
+    strict(
+        "TIME BETWEEN",
+        &["timestamp timestamp -> interval", "time time -> interval"],
+        interval::between,
+    ),
+    strict("ADD INTERVALS", &["interval interval -> interval"], interval::add),
+    strict("NEGATE INTERVAL", &["interval -> interval"], interval::negate),
+    strict("MULTIPLY INTERVAL", &["interval double -> interval"], interval::multiply),
+    strict("DIVIDE INTERVAL", &["interval double -> interval"], interval::divide),
+    strict("MAKE_INTERVAL", &["int int int int int int double -> interval"], interval::make),
+    strict("JUSTIFY_HOURS", &["interval -> interval"], |args, _| interval::justify(args, false)),
+    strict("JUSTIFY_INTERVAL", &["interval -> interval"], |args, _| interval::justify(args, true)),
+    strict("INTERVAL PART", &[], interval::part),
+    strict("INTERVAL OF PARTS", &[], interval::from_parts),
+    strict("ARRAY ELEMENT", &["array int -> element"], arrays::element),
+    strict("CARDINALITY", &["array -> int"], arrays::cardinality),
+    strict("ARRAY_LENGTH", &["array int -> int"], arrays::length),
+    strict("ARRAY_TO_STRING", &["text[] text -> text"], arrays::to_string),
+    Function {
+        takes_nulls: true,
+        ..strict("STRING_TO_ARRAY", &["text text -> text[]"], arrays::from_string)
+    },
+    taking_nulls("IN ARRAY", arrays::contains),
+    strict("ARRAY CONTAINS", &[], |args, _| Ok(arrays::found(args).all(|it| it).into())),
+    strict("&&", &[], |args, _| Ok(arrays::found(args).any(|it| it).into())),
+    strict("GENERATE_SERIES", SERIES, arrays::series),
+    prepared("TO_JSONB", &[], |call| {
+        let ty = call.args[0].ty.clone();
+        Ok(Box::new(move |args| json::encode(&args[0], &ty).map(Value::from)))
+    }),
+    strict("JSONB OF PAIRS", &[], json::from_pairs),
+    strict("->", &["jsonb text -> jsonb", "jsonb int -> jsonb"], json::part),
+    strict("#>", &["jsonb text[] -> jsonb"], json::part),
+    strict("@>", &["jsonb jsonb -> boolean"], json::contains),
+    strict("?", &["jsonb text -> boolean"], json::has_key),
+    strict("JSONB TEXT", &["jsonb -> text"], json::unquoted),
+    strict("JSONB TEXTS", &["jsonb -> text[]"], json::to_texts),
+    strict("JSONB ELEMENTS", &["jsonb -> jsonb[]"], json::to_array),
 ];
 
 pub(crate) fn find(name: &str) -> Option<&'static Function> {
@@ -131,4 +304,36 @@ fn string(value: &Value) -> &str {
 
 fn out_of_range(ty: &Type) -> ValueError {
     ValueError::out_of_range(format!("The result is outside the range of {ty}."))
+}
+
+fn double(value: &Value) -> f64 {
+    value.as_f64().expect("the planner has checked the argument's type")
+}
+
+/// The message for SQL that PostgreSQL may accept.
+pub(crate) fn refusal(what: impl std::fmt::Display) -> String {
+    format!("Headwater's PostgreSQL dialect does not support {what}.")
+}
+
+fn unsupported(what: &str, name: &str) -> ValueError {
+    ValueError::argument(refusal(format_args!("the {what} '{name}'")))
+}
+
+pub(crate) fn is_number(ty: &Type) -> bool {
+    ty.is_numeric() || *ty == REAL
+}
+
+pub(crate) fn is_timestamp(ty: &Type) -> bool {
+    matches!(*ty, Type::Timestamp | TIMESTAMPTZ | LOCAL_TIMESTAMP)
+}
+
+/// The text of a string constant, which may be cast to text.
+pub(crate) fn constant_text(expr: &Expr) -> Option<&str> {
+    match &expr.op {
+        Op::Literal(Literal::String(text)) => Some(text),
+        Op::Postgres(name) if name == "CAST" && expr.ty == Type::String => {
+            constant_text(&expr.args[0])
+        }
+        _ => None,
+    }
 }

@@ -5,6 +5,7 @@ use bigdecimal::{BigDecimal, RoundingMode, Signed, Zero};
 use super::cast::from_decimal;
 use super::{integer, out_of_range};
 use crate::ast::Arithmetic;
+use crate::builtins::aggregate::exact::decimal;
 use crate::error::ValueError;
 use crate::expr::operators;
 use crate::types::Type;
@@ -31,31 +32,46 @@ pub(super) fn arithmetic(operator: Arithmetic, args: &[Value], ty: &Type) -> Out
     }
 }
 
-/// Divides as PostgreSQL does, and fails if the scale of `ty` would cut more than the last digits.
 fn divide(dividend: &BigDecimal, divisor: &BigDecimal, ty: &Type) -> Outcome {
+    let scale = quotient_scale(dividend, divisor);
+    fit_inexact(&operators::divide(dividend, divisor, scale + 1), scale, ty)
+}
+
+/// Rounds a result to PostgreSQL's `scale`, and fails if that of `ty` would cut more than its last
+/// digits.
+pub(super) fn fit_inexact(number: &BigDecimal, scale: i64, ty: &Type) -> Outcome {
     const MIN_DIGITS: u64 = 12;
 
-    let scale = quotient_scale(dividend, divisor);
-    let quotient = operators::divide(dividend, divisor, scale + 1)
-        .with_scale_round(scale, RoundingMode::HalfUp);
-    match from_decimal(quotient.clone(), ty)? {
-        Value::Decimal(kept) if kept.digits() < MIN_DIGITS && *kept != quotient => {
+    let rounded = number.with_scale_round(scale, RoundingMode::HalfUp);
+    match from_decimal(rounded.clone(), ty)? {
+        Value::Decimal(kept) if kept.digits() < MIN_DIGITS && *kept != rounded => {
             Err(out_of_range(ty))
         }
         kept => Ok(kept),
     }
 }
 
-/// The scale at which PostgreSQL rounds a quotient. It aims at 16 significant digits, and estimates
-/// their place from the operands' first digits in base 10,000.
-fn quotient_scale(dividend: &BigDecimal, divisor: &BigDecimal) -> i64 {
-    let first_digit = |number: &BigDecimal| {
-        let (unscaled, scale) = number.abs().into_bigint_and_scale();
-        let exponent = if number.is_zero() { 0 } else { number.digits() as i64 - scale - 1 };
-        let weight = exponent.div_euclid(4);
-        (weight, BigDecimal::new(unscaled, scale + 4 * weight).with_scale(0))
-    };
+/// Removes the zeros that a quotient or a captured NUMERIC has only because its column has one
+/// scale.
+pub(super) fn without_padding(number: &BigDecimal) -> BigDecimal {
+    const MIN_PADDED_PLACES: i64 = 30;
+    if number.fractional_digit_count() < MIN_PADDED_PLACES {
+        return number.clone();
+    }
+    number.with_scale(number.normalized().fractional_digit_count().max(0))
+}
 
+/// The place and the value of a number's first digit in PostgreSQL's base of 10,000.
+pub(super) fn first_digit(number: &BigDecimal) -> (i64, BigDecimal) {
+    let (unscaled, scale) = number.abs().into_bigint_and_scale();
+    let exponent = if number.is_zero() { 0 } else { number.digits() as i64 - scale - 1 };
+    let weight = exponent.div_euclid(4);
+    (weight, BigDecimal::new(unscaled, scale + 4 * weight).with_scale(0))
+}
+
+/// The scale at which PostgreSQL rounds a quotient. It aims at 16 significant digits, and estimates
+/// their place from the operands' first digits.
+pub(super) fn quotient_scale(dividend: &BigDecimal, divisor: &BigDecimal) -> i64 {
     let [(a_weight, a_digit), (b_weight, b_digit)] = [dividend, divisor].map(first_digit);
     let weight = a_weight - b_weight - i64::from(a_digit <= b_digit);
     (16 - 4 * weight).max(dividend.fractional_digit_count()).max(divisor.fractional_digit_count())
@@ -105,9 +121,22 @@ fn rounded(args: &[Value], ty: &Type, mode: RoundingMode, of_double: fn(f64) -> 
     }
 }
 
-pub(super) fn sqrt(args: &[Value], _: &Type) -> Outcome {
-    if args[0] < Value::Double(0.0) {
-        return Err(ValueError::argument("A negative number has no square root."));
+pub(super) fn div(args: &[Value], ty: &Type) -> Outcome {
+    match decimal(&args[1]) {
+        divisor if divisor.is_zero() => Err(ValueError::division_by_zero()),
+        divisor => from_decimal(operators::divide(&decimal(&args[0]), &divisor, 0), ty),
     }
-    Ok(args[0].as_f64().map(f64::sqrt).into())
+}
+
+pub(super) fn width_bucket(args: &[Value], ty: &Type) -> Outcome {
+    let [number, first, last, count] = [0, 1, 2, 3].map(|index| decimal(&args[index]));
+    if first == last || !count.is_positive() {
+        return Err(ValueError::argument("WIDTH_BUCKET needs two bounds and a positive count."));
+    }
+
+    let (distance, width) = (number - &first, last - first);
+    if (&distance * &width).is_negative() {
+        return Ok(Value::Integer(0));
+    }
+    from_decimal(operators::divide(&(distance * &count), &width, 0).min(count) + 1, ty)
 }

@@ -9,7 +9,7 @@ use crate::limits::MAX_VALUE_BYTES;
 use crate::types::Type;
 use crate::value::{Outcome, Value};
 
-fn check_size(bytes: usize) -> Result<(), ValueError> {
+pub(super) fn check_size(bytes: usize) -> Result<(), ValueError> {
     if bytes > MAX_VALUE_BYTES {
         let message = format!("The string would be longer than {MAX_VALUE_BYTES} bytes.");
         return Err(ValueError::limit(message));
@@ -153,4 +153,42 @@ pub(super) fn split_part(args: &[Value], _: &Type) -> Outcome {
         position => parts.iter().nth_back((-position) as usize - 1),
     };
     Ok(part.copied().unwrap_or("").into())
+}
+
+pub(super) fn reverse(args: &[Value], _: &Type) -> Outcome {
+    Ok(String::from_iter(string(&args[0]).chars().rev()).into())
+}
+
+pub(super) fn repeat(args: &[Value], _: &Type) -> Outcome {
+    let (text, count) = (string(&args[0]), integer(&args[1]).max(0) as usize);
+    check_size(text.len().saturating_mul(count))?;
+    Ok(text.repeat(count).into())
+}
+
+pub(super) fn translate(args: &[Value], _: &Type) -> Outcome {
+    let [text, from, to] = [0, 1, 2].map(|index| string(&args[index]));
+    let translated = |letter| match from.chars().position(|it| it == letter) {
+        Some(index) => to.chars().nth(index),
+        None => Some(letter),
+    };
+    Ok(String::from_iter(text.chars().filter_map(translated)).into())
+}
+
+pub(super) fn ascii(args: &[Value], _: &Type) -> Outcome {
+    Ok(string(&args[0]).chars().next().map_or(0, |first| first as i32).into())
+}
+
+pub(super) fn chr(args: &[Value], _: &Type) -> Outcome {
+    let letter = char::from_u32(integer(&args[0]) as u32).filter(|it| *it != '\0');
+    let letter = letter.ok_or_else(|| ValueError::argument("No character has this code."))?;
+    Ok(letter.to_string().into())
+}
+
+/// The text in which PostgreSQL prints a UUID, and in which one is captured.
+pub(super) fn uuid(args: &[Value], _: &Type) -> Outcome {
+    let digits = string(&args[0]).replace('-', "").to_ascii_lowercase();
+    if digits.len() != 32 || !digits.bytes().all(|it| it.is_ascii_hexdigit()) {
+        return Err(ValueError::mismatch("The text is no UUID."));
+    }
+    Ok([0..8, 8..12, 12..16, 16..20, 20..32].map(|group| &digits[group]).join("-").into())
 }

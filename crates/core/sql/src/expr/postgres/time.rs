@@ -2,104 +2,174 @@
 
 use std::ops::Range;
 
-use bigdecimal::BigDecimal;
+use bigdecimal::{BigDecimal, ToPrimitive};
+use jiff::Timestamp;
+use jiff::tz::{self, TimeZone};
 
 use super::cast::from_decimal;
-use super::{integer, string};
+use super::interval::Interval;
+use super::{TIMESTAMPTZ, double, integer, out_of_range, string, unsupported};
 use crate::error::ValueError;
 use crate::temporal::{self, civil};
 use crate::types::Type;
 use crate::value::{Outcome, Value};
 
 // Durations in microseconds.
-const MILLISECOND: i64 = 1_000;
-const SECOND: i64 = 1_000 * MILLISECOND;
-const MINUTE: i64 = 60 * SECOND;
-const HOUR: i64 = 60 * MINUTE;
-const DAY: i64 = 24 * HOUR;
+pub(super) const MILLISECOND: i64 = 1_000;
+pub(super) const SECOND: i64 = 1_000 * MILLISECOND;
+pub(super) const MINUTE: i64 = 60 * SECOND;
+pub(super) const HOUR: i64 = 60 * MINUTE;
+pub(super) const DAY: i64 = 24 * HOUR;
 
 const SUPPORTED: Range<i64> = -62_135_596_800 * SECOND..253_402_300_800 * SECOND;
-
-const MONTHS: &str =
-    "January February March April May June July August September October November December";
-const WEEKDAYS: &str = "Monday Tuesday Wednesday Thursday Friday Saturday Sunday";
 
 fn checked(micros: Option<i64>) -> Result<i64, ValueError> {
     micros
         .filter(|micros| SUPPORTED.contains(micros))
-        .ok_or_else(|| ValueError::out_of_range("A view computes only with the years 1 to 9999."))
+        .ok_or_else(|| ValueError::out_of_range("Functions compute only with the years 1 to 9999."))
 }
 
 /// A date, time or timestamp in microseconds since 1970.
-fn instant(value: &Value) -> Result<i64, ValueError> {
+pub(super) fn instant(value: &Value) -> Result<i64, ValueError> {
     checked(integer(value).checked_mul(match value {
         Value::Date(_) => DAY,
-        Value::Time(_) => MILLISECOND,
+
         _ => 1,
     }))
 }
 
-/// Casts a date or timestamp.
+/// Casts a date or timestamp to another type of time.
 pub(super) fn convert(value: &Value, to: &Type) -> Outcome {
-    let micros = instant(value)?;
-    let date = Value::Date(micros.div_euclid(DAY) as i32);
-    Ok(match to {
-        Type::Timestamp => Value::Timestamp(micros),
-        Type::Date => date,
-        _ => date.display(&Type::Date).to_string().into(),
+    Ok(match (value, to) {
+        (_, Type::Date) => Value::Date(instant(value)?.div_euclid(DAY) as i32),
+        (_, Type::Time) => instant(value)?.rem_euclid(DAY).into(),
+        (Value::Timestamp(_), _) => value.clone(),
+        _ => Value::Timestamp(instant(value)?),
     })
 }
 
-/// Parses `23:59`, `23:59:59` or `23:59:59.999999` into microseconds.
-fn time_of_day(text: &str) -> Option<i64> {
-    let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
-    let is_complete = whole.len() == 8 || text.len() == 5 && fraction.is_empty();
-    if !is_complete || fraction.len() > 6 || text.starts_with("24") {
-        return None;
-    }
-
-    let seconds = i64::from(temporal::parse_time(text)?) / 1_000;
-    Some(seconds * SECOND + format!("{fraction:0<6}").parse::<i64>().ok()?)
+/// Hours, minutes and seconds, without a sign and without trailing zeros.
+pub(super) fn clock_text(micros: i64) -> String {
+    let [hours, minutes, seconds, fraction] =
+        [micros / HOUR, micros % HOUR / MINUTE, micros % MINUTE / SECOND, micros % SECOND]
+            .map(i64::abs);
+    let text = format!("{hours:02}:{minutes:02}:{seconds:02}.{fraction:06}");
+    text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }
 
-/// Parses the ISO 8601 forms that mean the same with and without a time zone.
+pub(super) fn to_text(value: &Value, ty: &Type) -> Result<String, ValueError> {
+    let date = convert(value, &Type::Date)?.display(&Type::Date).to_string();
+    let time = clock_text(instant(value)?.rem_euclid(DAY));
+    Ok(match *ty {
+        Type::Date => date,
+        Type::Time => time,
+        TIMESTAMPTZ => format!("{date} {time}+00"),
+        _ => format!("{date} {time}"),
+    })
+}
+
+fn digits(text: &str) -> Option<i64> {
+    text.parse().ok().filter(|_| text.bytes().all(|byte| byte.is_ascii_digit()))
+}
+
+/// Parses `23:59`, `23:59:59` or `23:59:59.999999`, with any number of hours, into microseconds.
+pub(super) fn parse_clock(text: &str) -> Option<i64> {
+    let (hours, rest) = text.split_once(':')?;
+    let (minutes, rest) = rest.split_once(':').unwrap_or((rest, "0"));
+    let (seconds, fraction) = rest.split_once('.').unwrap_or((rest, ""));
+
+    let [minutes, seconds] = [minutes, seconds].map(|it| digits(it).filter(|it| *it < 60));
+    let fraction = digits(&format!("{fraction:0<6}")).filter(|_| fraction.len() <= 6)?;
+    digits(hours)?.checked_mul(HOUR)?.checked_add(minutes? * MINUTE + seconds? * SECOND + fraction)
+}
+
+/// Parses a date that begins with its year, such as `2024-01-31`, `2024/1/31` or `20240131`. The
+/// meaning of the others depends on a setting of PostgreSQL.
+fn parse_date(text: &str) -> Option<i32> {
+    let [year, month, day] = match Vec::from_iter(text.splitn(3, ['-', '/']))[..] {
+        [year, month, day] if year.len() == 4 => [year, month, day],
+        [_] if text.len() == 8 => [text.get(..4)?, text.get(4..6)?, text.get(6..)?],
+        _ => return None,
+    };
+    temporal::days(digits(year)?, digits(month)?, digits(day)?)
+}
+
 pub(super) fn parse(text: &str, ty: &Type) -> Option<Value> {
-    if *ty == Type::Time {
-        let micros = time_of_day(text).filter(|micros| micros % MILLISECOND == 0)?;
-        return Some(Value::Time((micros / MILLISECOND) as i32));
+    let time_of_day = |text: &str| parse_clock(text.trim_ascii()).filter(|micros| *micros < DAY);
+    match (text, ty) {
+        (_, Type::Time) => return time_of_day(text).map(Value::from),
+        ("epoch", _) => return convert(&Value::Timestamp(0), ty).ok(),
+        ("infinity", Type::Date) => return Some(Value::Date(i32::MAX)),
+        ("-infinity", Type::Date) => return Some(Value::Date(i32::MIN)),
+        ("infinity", _) => return Some(Value::Timestamp(i64::MAX)),
+        ("-infinity", _) => return Some(Value::Timestamp(i64::MIN)),
+        _ => {}
     }
 
-    let (date, time) = text.split_once(['T', ' ']).unwrap_or((text, "00:00"));
-    let time = ["Z", "+00", "+00:00"].iter().find_map(|it| time.strip_suffix(it)).unwrap_or(time);
-    let days = temporal::parse_date(date).filter(|_| date.len() == 10)?;
-    let micros = instant(&Value::Date(days)).ok()? + time_of_day(time)?;
-    Some(if *ty == Type::Date { Value::Date(days) } else { Value::Timestamp(micros) })
+    let (date, rest) = text.split_once(['T', ' ']).unwrap_or((text, "00:00"));
+    let (time, zone) = rest.split_at(rest.find(['Z', 'U', '+', '-']).unwrap_or(rest.len()));
+    let local = i64::from(parse_date(date)?) * DAY + time_of_day(time)?;
+    let shift_ms = temporal::parse_timestamp(&format!("1970T00{}", zone.trim_end_matches("UTC")))?;
+
+    // Only TIMESTAMPTZ applies an offset, and a declared TIMESTAMP may or may not be one.
+    let micros = match *ty {
+        TIMESTAMPTZ => local + shift_ms * MILLISECOND,
+        Type::Timestamp if shift_ms != 0 => return None,
+        _ => local,
+    };
+    convert(&Value::Timestamp(checked(Some(micros)).ok()?), ty).ok()
 }
 
-/// Parses an interval such as `1 year 2 mons` or `3 days 04:00:00` into months and microseconds.
-pub(crate) fn parse_interval(text: &str) -> Option<(i64, i64)> {
-    let text = text.to_ascii_lowercase();
-    let mut words = text.split_ascii_whitespace().peekable();
-    words.peek()?;
+pub(super) fn make_date(args: &[Value], ty: &Type) -> Outcome {
+    let days = temporal::days(integer(&args[0]), integer(&args[1]), integer(&args[2]));
+    convert(&Value::Date(days.ok_or_else(|| out_of_range(ty))?), ty)
+}
 
-    let (mut months, mut micros) = (0_i64, 0_i64);
-    while let Some(word) = words.next() {
-        if word.contains(':') {
-            micros = micros.checked_add(time_of_day(word)?)?;
-            continue;
+pub(super) fn from_epoch(args: &[Value], _: &Type) -> Outcome {
+    // PostgreSQL rounds the time since its own epoch.
+    const YEAR_2000: i64 = 946_684_800;
+    let micros = ((double(&args[0]) - YEAR_2000 as f64) * 1e6).round_ties_even().to_i64();
+    checked(micros.and_then(|it| it.checked_add(YEAR_2000 * SECOND))).map(Value::Timestamp)
+}
+
+/// PostgreSQL takes these abbreviations for fixed offsets, even if a zone has the same name.
+const ABBREVIATIONS: [(&str, i8); 8] = [
+    ("UTC", 0),
+    ("GMT", 0),
+    ("CET", 1),
+    ("JST", 9),
+    ("EST", -5),
+    ("CST", -6),
+    ("MST", -7),
+    ("PST", -8),
+];
+
+/// AT TIME ZONE. The type of the result gives the direction.
+pub(super) fn at_time_zone(args: &[Value], ty: &Type) -> Outcome {
+    let (name, micros) = (string(&args[0]), instant(&args[1])?);
+    let zone = match ABBREVIATIONS.iter().find(|it| it.0.eq_ignore_ascii_case(name)) {
+        Some(&(_, hours)) => Some(TimeZone::fixed(tz::offset(hours))),
+        None => TimeZone::get(name).ok().filter(|_| name.contains('/')),
+    };
+    let zone = zone.ok_or_else(|| unsupported("time zone", name))?;
+
+    let shifted = Timestamp::from_second(micros.div_euclid(SECOND)).ok().and_then(|time| {
+        if *ty != TIMESTAMPTZ {
+            return Some(micros + i64::from(zone.to_offset(time).seconds()) * SECOND);
         }
+        let later = zone.to_ambiguous_timestamp(TimeZone::UTC.to_datetime(time)).later().ok()?;
+        Some(later.as_second() * SECOND + micros.rem_euclid(SECOND))
+    });
+    checked(shifted).map(Value::Timestamp)
+}
 
-        let count = i64::from(word.parse::<i32>().ok()?);
-        let (unit_months, unit_ms) = temporal::calendar_unit(match words.next()? {
-            "mon" | "mons" => "month",
-            "min" | "mins" => "minute",
-            "sec" | "secs" => "second",
-            unit => unit,
-        })?;
-        months += count * unit_months;
-        micros = micros.checked_add(count.checked_mul(unit_ms * MILLISECOND)?)?;
-    }
-    Some((months, micros))
+pub(super) fn date_bin(args: &[Value], _: &Type) -> Outcome {
+    let stride = Interval::of(&args[0]);
+    let length = stride.length().to_i64().filter(|length| *length > 0 && stride.months == 0);
+    let length = length.ok_or_else(|| unsupported("stride", &stride.to_string()))?;
+
+    let (micros, origin) = (instant(&args[1])?, instant(&args[2])?);
+    checked(micros.checked_sub((micros - origin).rem_euclid(length))).map(Value::Timestamp)
 }
 
 pub(super) fn add_days(args: &[Value], _: &Type) -> Outcome {
@@ -111,17 +181,22 @@ pub(super) fn days_between(args: &[Value], _: &Type) -> Outcome {
     Ok(Value::Integer(((instant(&args[0])? - instant(&args[1])?) / DAY) as i32))
 }
 
-/// Adds months, and then microseconds. A day that the new month lacks becomes its last one.
-pub(super) fn add_interval(args: &[Value], _: &Type) -> Outcome {
-    let micros = instant(&args[0])?;
+/// Adds months, and then the rest. A day that the new month lacks becomes its last one.
+pub(super) fn add_interval(args: &[Value], ty: &Type) -> Outcome {
+    let (micros, interval) = (instant(&args[0])?, Interval::of(&args[1]));
+    if *ty == Type::Time {
+        return Ok((micros + interval.micros % DAY).rem_euclid(DAY).into());
+    }
+
     let (year, month, day) = civil(micros.div_euclid(DAY));
-    let months = year * 12 + month - 1 + integer(&args[1]);
+    let months = year * 12 + month - 1 + interval.months;
 
     let (year, month) = (months.div_euclid(12), months.rem_euclid(12) + 1);
     let days = (1..=day).rev().find_map(|day| temporal::days(year, month, day));
-    let moved =
-        days.and_then(|it| i64::from(it).checked_mul(DAY)?.checked_add(micros.rem_euclid(DAY)));
-    checked(moved.and_then(|micros| micros.checked_add(integer(&args[2])))).map(Value::Timestamp)
+    let moved = days.and_then(|it| {
+        (i64::from(it) + interval.days).checked_mul(DAY)?.checked_add(micros.rem_euclid(DAY))
+    });
+    checked(moved.and_then(|micros| micros.checked_add(interval.micros))).map(Value::Timestamp)
 }
 
 fn first_day(year: i64, month: i64) -> i64 {
@@ -130,10 +205,6 @@ fn first_day(year: i64, month: i64) -> i64 {
 
 fn days_since_monday(days: i64) -> i64 {
     (days + 3).rem_euclid(7)
-}
-
-fn unsupported(what: &str, name: &str) -> ValueError {
-    ValueError::argument(format!("A materialized view does not support the {what} '{name}'."))
 }
 
 pub(super) fn date_trunc(args: &[Value], _: &Type) -> Outcome {
@@ -150,7 +221,7 @@ pub(super) fn date_trunc(args: &[Value], _: &Type) -> Outcome {
 }
 
 /// A field of a timestamp that is a whole number.
-fn field(name: &str, micros: i64) -> Result<i64, ValueError> {
+pub(super) fn field(name: &str, micros: i64) -> Result<i64, ValueError> {
     let days = micros.div_euclid(DAY);
     let (year, month, day) = civil(days);
     // A week belongs to the year of its Thursday.
@@ -158,6 +229,8 @@ fn field(name: &str, micros: i64) -> Result<i64, ValueError> {
     let (week_year, ..) = civil(thursday);
 
     Ok(match name {
+        "century" => (year + 99) / 100,
+        "decade" => year / 10,
         "year" => year,
         "quarter" => (month + 2) / 3,
         "month" => month,
@@ -169,6 +242,7 @@ fn field(name: &str, micros: i64) -> Result<i64, ValueError> {
         "week" => (thursday - first_day(week_year, 1)) / 7 + 1,
         "hour" => micros.rem_euclid(DAY) / HOUR,
         "minute" => micros.rem_euclid(HOUR) / MINUTE,
+        "microsecond" => micros.rem_euclid(MINUTE),
         _ => return Err(unsupported("field", name)),
     })
 }
@@ -178,79 +252,8 @@ pub(super) fn extract(args: &[Value], ty: &Type) -> Outcome {
     let number = match string(&args[0]) {
         "epoch" => BigDecimal::new(micros.into(), 6),
         "second" => BigDecimal::new(micros.rem_euclid(MINUTE).into(), 6),
+        "millisecond" => BigDecimal::new(micros.rem_euclid(MINUTE).into(), 3),
         name => field(name, micros)?.into(),
     };
     from_decimal(number, ty)
-}
-
-/// The patterns of TO_CHAR, each before those with which it begins.
-const PATTERNS: &str = "YYYY IYYY YY MONTH Month MON Mon MM DAY Day DY Dy DDD DD IW Q HH24 HH12 HH \
-                        MI SS MS US AM PM";
-
-/// Formats a timestamp. Outside quotes it refuses every other letter, which may be a pattern in
-/// PostgreSQL.
-pub(super) fn to_char(args: &[Value], _: &Type) -> Outcome {
-    let (micros, format) = (instant(&args[0])?, string(&args[1]));
-    let refusal = || unsupported("format", format);
-    // SSSS would be read as SS twice.
-    if format.is_empty() || format.contains('\\') || format.to_uppercase().contains("SSSS") {
-        return Err(refusal());
-    }
-
-    let mut result = String::new();
-    let mut rest = format;
-    while let Some(first) = rest.chars().next() {
-        if first == '"' {
-            let (quoted, after) = rest[1..].split_once('"').ok_or_else(refusal)?;
-            result.push_str(quoted);
-            rest = after;
-        } else if first.is_ascii_alphabetic() {
-            let unpadded = rest.strip_prefix("FM");
-            rest = unpadded.unwrap_or(rest);
-            let is_next = |it: &&str| rest.starts_with(it) || rest.starts_with(&it.to_lowercase());
-            let length = PATTERNS.split(' ').find(is_next).ok_or_else(refusal)?.len();
-            result.push_str(&formatted(&rest[..length], unpadded.is_none(), micros)?);
-            rest = &rest[length..];
-        } else {
-            result.push(first);
-            rest = &rest[first.len_utf8()..];
-        }
-    }
-    Ok(result.into())
-}
-
-fn formatted(pattern: &str, is_padded: bool, micros: i64) -> Result<String, ValueError> {
-    let width = |width: usize| if is_padded { width } else { 0 };
-    let number = |number: i64, digits: usize| format!("{number:0digits$}", digits = width(digits));
-    let name = |names: &'static str, number: i64| {
-        names.split(' ').nth(number as usize - 1).expect("each month and weekday has a name")
-    };
-
-    let text = match pattern.to_uppercase().as_str() {
-        "YYYY" => number(field("year", micros)?, 4),
-        "IYYY" => number(field("isoyear", micros)?, 4),
-        "YY" => number(field("year", micros)? % 100, 2),
-        "Q" => number(field("quarter", micros)?, 1),
-        "MONTH" => format!("{:1$}", name(MONTHS, field("month", micros)?), width(9)),
-        "MON" => name(MONTHS, field("month", micros)?)[..3].to_owned(),
-        "MM" => number(field("month", micros)?, 2),
-        "IW" => number(field("week", micros)?, 2),
-        "DAY" => format!("{:1$}", name(WEEKDAYS, field("isodow", micros)?), width(9)),
-        "DY" => name(WEEKDAYS, field("isodow", micros)?)[..3].to_owned(),
-        "DDD" => number(field("doy", micros)?, 3),
-        "DD" => number(field("day", micros)?, 2),
-        "HH24" => number(field("hour", micros)?, 2),
-        "HH12" | "HH" => number((field("hour", micros)? + 11) % 12 + 1, 2),
-        "MI" => number(field("minute", micros)?, 2),
-        "SS" => number(micros.rem_euclid(MINUTE) / SECOND, 2),
-        "MS" => format!("{:03}", micros.rem_euclid(SECOND) / MILLISECOND),
-        "US" => format!("{:06}", micros.rem_euclid(SECOND)),
-        _ => if field("hour", micros)? < 12 { "AM" } else { "PM" }.to_owned(),
-    };
-
-    Ok(match (pattern.starts_with(char::is_lowercase), pattern.ends_with(char::is_lowercase)) {
-        (true, _) => text.to_lowercase(),
-        (false, true) => text,
-        (false, false) => text.to_uppercase(),
-    })
 }

@@ -4,7 +4,7 @@ use sqlparser::tokenizer::Token;
 
 use super::ViewParser;
 use crate::ast::Literal;
-use crate::ast::view::{Expr, ExprKind, SubqueryKind};
+use crate::ast::view::{CastTarget, Expr, ExprKind, SubqueryKind};
 use crate::error::{Error, Position, Result};
 use crate::limits::MAX_VIEW_NESTING;
 use crate::parser::dialect::IS_NOT_DISTINCT_FROM;
@@ -19,14 +19,21 @@ pub(super) enum Precedence {
     Comparison,
     /// BETWEEN, IN, LIKE and ILIKE.
     Membership,
-    /// `||`, and the operators that pg_dump writes for LIKE.
+    /// `||`, and the symbols for patterns and JSON.
     Other,
     Sum,
     Product,
+    Power,
+    TimeZone,
     Sign,
 }
 
-const WORD_OPERATORS: [(&str, Precedence); 11] = [
+const WORD_OPERATORS: [(&str, Precedence); 16] = [
+    ("AT TIME ZONE", Precedence::TimeZone),
+    ("ISNULL", Precedence::Is),
+    ("NOTNULL", Precedence::Is),
+    ("SIMILAR TO", Precedence::Membership),
+    ("NOT SIMILAR TO", Precedence::Membership),
     ("OR", Precedence::Or),
     ("AND", Precedence::And),
     ("IS", Precedence::Is),
@@ -40,10 +47,33 @@ const WORD_OPERATORS: [(&str, Precedence); 11] = [
     ("NOT ILIKE", Precedence::Membership),
 ];
 
+/// The comparisons, in pairs of opposites.
+const COMPARISONS: [&str; 6] = ["=", "<>", "<", ">=", ">", "<="];
+
+fn negated_if(is_negated: bool, expr: Expr) -> Result<Expr> {
+    let position = expr.position;
+    if is_negated { node(ExprKind::Operator("NOT"), vec![expr], position) } else { Ok(expr) }
+}
+
+/// The elements of `ARRAY[…]` or of `(ARRAY[…])::text[]`, which pg_dump writes for the list of IN.
+fn array_elements(array: &Expr) -> Option<Vec<Expr>> {
+    match &array.kind {
+        ExprKind::Call(name) if name == "ARRAY" && !array.args.is_empty() => {
+            Some(array.args.clone())
+        }
+        ExprKind::Cast(CastTarget::Array(item), name) => {
+            let cast =
+                |it| node(ExprKind::Cast((**item).clone(), name), vec![it], array.position).ok();
+            array_elements(&array.args[0])?.into_iter().map(cast).collect()
+        }
+        _ => None,
+    }
+}
+
 pub(super) fn node(kind: ExprKind, args: Vec<Expr>, position: Position) -> Result<Expr> {
     let depth = 1 + args.iter().map(|arg| arg.depth).max().unwrap_or(0);
     if depth > MAX_VIEW_NESTING {
-        let message = format!("An expression of a view can have {MAX_VIEW_NESTING} levels.");
+        let message = format!("An expression can have at most {MAX_VIEW_NESTING} levels.");
         return Err(Error::at(position, message));
     }
     Ok(Expr { kind, args, position, depth })
@@ -78,6 +108,7 @@ impl ViewParser<'_, '_, '_> {
                 return self.number_literal("-");
             }
             [Token::Minus, ..] => ("-", Precedence::Sign),
+            [Token::Plus, ..] => ("+", Precedence::Sign),
             _ if self.is("NOT") => ("NOT", Precedence::Not),
             _ => return self.operand(),
         };
@@ -109,11 +140,24 @@ impl ViewParser<'_, '_, '_> {
                 ("NOT IS DISTINCT FROM", Precedence::Is)
             }
             Token::CustomBinaryOperator(_) => ("IS DISTINCT FROM", Precedence::Is),
-            token @ (Token::Caret | Token::Tilde | Token::LongArrow | Token::LBracket) => {
+            Token::Caret => ("^", Precedence::Power),
+            Token::Tilde => ("~", Precedence::Other),
+            Token::TildeAsterisk => ("~*", Precedence::Other),
+            Token::ExclamationMarkTilde => ("NOT ~", Precedence::Other),
+            Token::ExclamationMarkTildeAsterisk => ("NOT ~*", Precedence::Other),
+            Token::Arrow => ("->", Precedence::Other),
+            Token::LongArrow => ("->>", Precedence::Other),
+            Token::HashArrow => ("#>", Precedence::Other),
+            Token::HashLongArrow => ("#>>", Precedence::Other),
+            Token::Overlap => ("&&", Precedence::Other),
+            Token::AtArrow => ("@>", Precedence::Other),
+            Token::Question => ("?", Precedence::Other),
+            Token::Placeholder(text) if text == "?" => ("?", Precedence::Other),
+            token @ (Token::ArrowAt | Token::Ampersand | Token::Pipe) => {
                 return Err(self.refusal(&format!("the operator {token}")));
             }
             _ => {
-                self.refuse_any(&["AT TIME ZONE", "COLLATE", "SIMILAR TO", "ESCAPE"])?;
+                self.refuse_any(&["ESCAPE", "OVERLAPS"])?;
                 return Ok(WORD_OPERATORS.into_iter().find(|(words, _)| self.is(words)));
             }
         }))
@@ -127,26 +171,30 @@ impl ViewParser<'_, '_, '_> {
         let mut is_negated = name.starts_with("NOT ");
         let mut name = name.trim_start_matches("NOT ");
 
-        let is_any = name == "=" && (self.take("ANY") || self.take("SOME"));
-        let is_all = name == "<>" && self.take("ALL");
-        is_negated |= is_all;
+        if ["ANY", "SOME", "ALL"].iter().any(|word| self.is(word)) {
+            return self.quantified(left, name, is_negated);
+        }
 
         let mut args = vec![left];
         let mut subquery = None;
         match name {
-            _ if (is_any || is_all || name == "IN") && self.is_subquery() => {
-                subquery = Some(ExprKind::Subquery(SubqueryKind::In, self.subquery()?.into()));
+            "IN" if self.is_subquery() => {
+                subquery =
+                    Some(ExprKind::Subquery(SubqueryKind::Any("="), self.subquery()?.into()));
             }
-            _ if is_any || is_all => {
-                name = "IN";
-                args.extend(self.enclosed(Self::array_elements)?);
-            }
+            "ISNULL" | "NOTNULL" => (name, is_negated) = ("IS NULL", name == "NOTNULL"),
             "IN" => args.extend(self.enclosed(|it| it.separated(Self::expr))?),
             "IS" => {
                 is_negated = self.take("NOT");
-                let tests = [("NULL", "IS NULL"), ("TRUE", "IS TRUE"), ("FALSE", "IS FALSE")];
+                let tests = [
+                    ("NULL", "IS NULL"),
+                    ("UNKNOWN", "IS NULL"),
+                    ("TRUE", "IS TRUE"),
+                    ("FALSE", "IS FALSE"),
+                ];
                 name = self.choose(&tests)?;
             }
+            "LIKE" | "ILIKE" => args.push(self.like_pattern(level)?),
             "BETWEEN" => {
                 args.push(self.expr_above(level)?);
                 self.expect("AND")?;
@@ -160,24 +208,49 @@ impl ViewParser<'_, '_, '_> {
             }
         }
 
-        let expr = node(subquery.unwrap_or(ExprKind::Operator(name)), args, position)?;
-        if is_negated { node(ExprKind::Operator("NOT"), vec![expr], position) } else { Ok(expr) }
+        negated_if(is_negated, node(subquery.unwrap_or(ExprKind::Operator(name)), args, position)?)
     }
 
-    /// Parses `ARRAY[…]` or `(ARRAY[…])::text[]`, which pg_dump writes for the list of IN.
-    fn array_elements(&mut self) -> Result<Vec<Expr>> {
-        if *self.peek(0) == Token::LParen {
-            let elements = self.enclosed(|it| it.nested(Self::array_elements))?;
-            self.expect_token(&Token::DoubleColon)?;
-            let (position, cast) = (self.position(), self.cast_target()?);
-            self.expect_token(&Token::LBracket)?;
-            self.expect_token(&Token::RBracket)?;
-            return elements.into_iter().map(|it| node(cast.clone(), vec![it], position)).collect();
+    /// Parses a pattern of LIKE, and rewrites one with ESCAPE for the default escape character.
+    fn like_pattern(&mut self, level: Precedence) -> Result<Expr> {
+        if !self.word(1).is_some_and(|word| word.eq_ignore_ascii_case("ESCAPE")) {
+            return self.expr_above(level);
         }
 
-        self.expect("ARRAY")?;
-        self.expect_token(&Token::LBracket)?;
-        let elements = self.separated(Self::expr)?;
-        self.expect_token(&Token::RBracket).map(|()| elements)
+        let (position, written) = (self.position(), self.string()?);
+        self.expect("ESCAPE")?;
+        let escape: char = self.string()?.parse().map_err(|_| self.refusal("this ESCAPE"))?;
+        let mut pattern = String::new();
+        let mut letters = written.chars();
+        while let Some(letter) = letters.next() {
+            pattern.extend((letter == escape || letter == '\\').then_some('\\'));
+            pattern.extend(if letter == escape { letters.next() } else { Some(letter) });
+        }
+        Ok(literal(Literal::String(pattern), position))
+    }
+
+    /// Parses ANY or ALL after an operator. ALL is the negation of ANY with the opposite operator.
+    fn quantified(&mut self, left: Expr, name: &'static str, is_negated: bool) -> Result<Expr> {
+        let position = self.position();
+        let is_all = self.choose(&[("ALL", true), ("ANY", false), ("SOME", false)])?;
+        let comparison = COMPARISONS.iter().position(|it| *it == name);
+        let comparison = comparison.map(|index| COMPARISONS[index ^ usize::from(is_all)]);
+
+        let mut args = vec![left];
+        if let Some(comparison) = comparison.filter(|_| self.is_subquery()) {
+            let kind = ExprKind::Subquery(SubqueryKind::Any(comparison), self.subquery()?.into());
+            return negated_if(is_all, node(kind, args, position)?);
+        }
+
+        let array = self.enclosed(Self::expr)?;
+        let (name, operands) = match (comparison.unwrap_or(name), array_elements(&array)) {
+            ("=", Some(elements)) => ("IN", elements),
+            ("=", None) => ("IN ARRAY", vec![array]),
+            ("LIKE", Some(elements)) if is_negated == is_all => ("LIKE", elements),
+            ("ILIKE", Some(elements)) if is_negated == is_all => ("ILIKE", elements),
+            _ => return Err(self.refusal("this operator with ANY or ALL of an array")),
+        };
+        args.extend(operands);
+        negated_if(is_all, node(ExprKind::Operator(name), args, position)?)
     }
 }

@@ -2,7 +2,9 @@
 //! reserved words. Syntax that has no rule here is refused.
 
 mod expr;
+mod grouping;
 mod operand;
+mod window;
 
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
@@ -11,9 +13,13 @@ use sqlparser::tokenizer::Token;
 
 use super::cursor::Cursor;
 use super::query::JOINS;
-use crate::ast::view::{Alias, Body, FromItem, Query, Select, SelectItem, SortKey, ViewDefinition};
+use crate::ast::view::{
+    Alias, Body, FromItem, InputName, Query, Select, SelectItem, SetOperator, SortKey,
+    ViewDefinition,
+};
 use crate::ast::{Create, JoinKind, Name, Statement};
 use crate::error::{Error, Result};
+use crate::expr::postgres::refusal;
 use crate::limits::{MAX_RELATIONS, MAX_VIEW_NESTING};
 use crate::source::SourceKind;
 
@@ -53,19 +59,14 @@ impl Cursor<'_, '_> {
         self.skip_schema()?;
         let name = self.source_name()?;
 
-        let mut parser = ViewParser {
-            cursor: self,
-            named: Vec::new(),
-            inputs: Vec::new(),
-            relation_count: 0,
-            nesting: 0,
-        };
+        let mut parser = ViewParser::new(self);
         let columns = parser.column_names()?;
         let properties = parser.properties()?;
         parser.expect("AS")?;
         let query = parser.query()?;
-        parser.refuse_any(&["WITH NO DATA", "EMIT"])?;
-        parser.take("WITH DATA");
+        parser.refuse_any(&["EMIT"])?;
+        // pg_dump writes WITH NO DATA, and a REFRESH that a view here does not need.
+        let _ = parser.take("WITH DATA") || parser.take("WITH NO DATA");
 
         Ok(Statement::Create(Create {
             kind: SourceKind::Table,
@@ -107,21 +108,42 @@ impl Cursor<'_, '_> {
         })
     }
 
-    /// Skips `public.`, which pg_dump writes before each name.
+    /// Parses a SELECT, which EXPLAIN may precede.
+    pub(super) fn postgres_select(&mut self) -> Result<Statement> {
+        let is_explained = self.take("EXPLAIN");
+        let mut parser = ViewParser::new(self);
+        let query = parser.query()?;
+
+        let definition = ViewDefinition { columns: Vec::new(), query, inputs: parser.inputs };
+        let select = Statement::PostgresSelect(Box::new(definition));
+        Ok(if is_explained { Statement::Explain(Box::new(select)) } else { select })
+    }
+
+    /// Skips the schema that pg_dump writes before each name.
     fn skip_schema(&mut self) -> Result<()> {
         if *self.peek(1) != Token::Period {
             return Ok(());
         }
-        if !self.take("PUBLIC") {
-            return Err(Error::at(self.position(), "There is no schema other than public."));
-        }
+        self.any_name()?;
         self.expect_token(&Token::Period)
     }
 }
 
-impl ViewParser<'_, '_, '_> {
+impl<'c, 'p, 'd> ViewParser<'c, 'p, 'd> {
+    fn new(cursor: &'c mut Cursor<'p, 'd>) -> Self {
+        ViewParser { cursor, named: Vec::new(), inputs: Vec::new(), relation_count: 0, nesting: 0 }
+    }
+
     fn refusal(&self, what: &str) -> Error {
-        Error::at(self.position(), format!("A materialized view does not support {what}."))
+        Error::at(self.position(), refusal(what))
+    }
+
+    fn count_relation(&mut self) -> Result<()> {
+        self.relation_count += 1;
+        if self.relation_count > MAX_RELATIONS {
+            return Err(self.refusal(&format!("more than {MAX_RELATIONS} relations")));
+        }
+        Ok(())
     }
 
     fn refuse_any(&self, phrases: &[&str]) -> Result<()> {
@@ -140,7 +162,7 @@ impl ViewParser<'_, '_, '_> {
         parsed
     }
 
-    fn separated<T>(&mut self, item: fn(&mut Self) -> Result<T>) -> Result<Vec<T>> {
+    fn separated<T>(&mut self, mut item: impl FnMut(&mut Self) -> Result<T>) -> Result<Vec<T>> {
         let mut items = vec![item(self)?];
         while self.take_token(&Token::Comma) {
             items.push(item(self)?);
@@ -201,7 +223,7 @@ impl ViewParser<'_, '_, '_> {
             self.word(ahead).is_some_and(|it| words.contains(&it.to_uppercase().as_str()))
         };
         let opened = (0..MAX_VIEW_NESTING).take_while(|it| *token(*it) == Token::LParen).count();
-        if opened == 0 || !is_among(opened, &["SELECT", "WITH"]) {
+        if opened == 0 || !is_among(opened, &["SELECT", "WITH", "VALUES"]) {
             return false;
         }
 
@@ -210,7 +232,10 @@ impl ViewParser<'_, '_, '_> {
             depth += usize::from(*token(ahead) == Token::LParen);
             depth -= usize::from(*token(ahead) == Token::RParen);
             ahead += 1;
-            if depth < lowest && *token(ahead) != Token::RParen && !is_among(ahead, &["UNION"]) {
+            if depth < lowest
+                && *token(ahead) != Token::RParen
+                && !is_among(ahead, &["UNION", "INTERSECT", "EXCEPT"])
+            {
                 return false;
             }
             lowest = lowest.min(depth);
@@ -227,18 +252,29 @@ impl ViewParser<'_, '_, '_> {
         self.refuse_any(&["WITH RECURSIVE"])?;
         self.listed("WITH", Self::named_query)?;
 
-        let mut query = self.union_branch()?;
-        while self.take("UNION") {
-            let is_all = !self.take("DISTINCT") && self.take("ALL");
-            let branches = Box::new([query, self.union_branch()?]);
-            query = unsorted(Body::Union { branches, is_all });
-        }
-        self.refuse_any(&["INTERSECT", "EXCEPT", "WINDOW"])?;
+        let weaker = [("UNION", SetOperator::Union), ("EXCEPT", SetOperator::Except)];
+        let mut query = self.set_operations(&weaker, |it| {
+            it.set_operations(&[("INTERSECT", SetOperator::Intersect)], Self::simple_query)
+        })?;
         if ["ORDER BY", "LIMIT", "OFFSET", "FETCH"].iter().any(|it| self.is(it)) {
             self.order_and_limit(&mut query)?;
         }
 
         self.named.truncate(outer_names);
+        Ok(query)
+    }
+
+    fn set_operations(
+        &mut self,
+        operators: &[(&str, SetOperator)],
+        operand: fn(&mut Self) -> Result<Query>,
+    ) -> Result<Query> {
+        let mut query = operand(self)?;
+        while let Some(&(_, operator)) = operators.iter().find(|(word, _)| self.take(word)) {
+            let is_all = !self.take("DISTINCT") && self.take("ALL");
+            let branches = Box::new([query, operand(self)?]);
+            query = unsorted(Body::SetOperation { operator, branches, is_all });
+        }
         Ok(query)
     }
 
@@ -258,6 +294,7 @@ impl ViewParser<'_, '_, '_> {
         }
 
         query.order_by = self.listed("ORDER BY", Self::sort_key)?;
+        self.take("LIMIT ALL");
         query.limit = self.clause("LIMIT", Cursor::number)?;
         if self.take("OFFSET") {
             query.offset = self.number()?;
@@ -276,9 +313,13 @@ impl ViewParser<'_, '_, '_> {
         Ok((self.expr()?, self.direction()?))
     }
 
-    fn union_branch(&mut self) -> Result<Query> {
+    fn simple_query(&mut self) -> Result<Query> {
         if *self.peek(0) == Token::LParen {
             return self.subquery();
+        } else if self.take("VALUES") {
+            self.count_relation()?;
+            let rows = self.separated(|it| it.enclosed(|it| it.separated(Self::expr)))?;
+            return Ok(unsorted(Body::Values(rows)));
         }
 
         self.expect("SELECT")?;
@@ -288,16 +329,19 @@ impl ViewParser<'_, '_, '_> {
         };
         let is_distinct = distinct_on.is_empty() && !self.take("ALL") && self.take("DISTINCT");
         let items = self.separated(Self::select_item)?;
-        self.expect("FROM")?;
+        if !self.is("FROM") {
+            self.count_relation()?;
+        }
 
         Ok(unsorted(Body::Select(Box::new(Select {
             is_distinct,
             distinct_on,
             items,
-            from: self.separated(Self::joins)?,
+            from: self.listed("FROM", Self::joins)?,
             filter: self.take("WHERE").then(|| self.expr()).transpose()?,
-            group_by: self.listed("GROUP BY", Self::expr)?,
+            group_by: if self.take("GROUP BY") { self.group_by()? } else { Default::default() },
             having: self.take("HAVING").then(|| self.expr()).transpose()?,
+            windows: self.listed("WINDOW", Self::named_window)?,
         }))))
     }
 
@@ -316,18 +360,21 @@ impl ViewParser<'_, '_, '_> {
     fn joins(&mut self) -> Result<FromItem> {
         let mut left = self.relation()?;
         loop {
-            self.refuse_any(&["NATURAL", "TABLESAMPLE"])?;
-            let (mut on, mut using) = (None, Vec::new());
+            self.refuse_any(&["TABLESAMPLE"])?;
+            let (mut on, mut using) = (None, Some(Vec::new()));
 
             let (kind, right) = if self.take("CROSS JOIN") {
                 (JoinKind::Inner, self.relation()?)
+            } else if self.take("NATURAL") {
+                using = None;
+                (self.choose(&JOINS)?, self.relation()?)
             } else if let Some((_, kind)) = JOINS.iter().find(|(words, _)| self.take(words)) {
                 // In `a JOIN b JOIN c ON x ON y`, the right side is a join.
                 let right = self.nested(Self::joins)?;
                 if self.choose(&[("ON", true), ("USING", false)])? {
                     on = Some(Box::new(self.expr()?));
                 } else {
-                    using = self.enclosed(|it| it.separated(Self::identifier))?;
+                    using = Some(self.enclosed(|it| it.separated(Self::identifier))?);
                 }
                 (*kind, right)
             } else {
@@ -338,33 +385,50 @@ impl ViewParser<'_, '_, '_> {
     }
 
     fn relation(&mut self) -> Result<FromItem> {
-        self.refuse_any(&["LATERAL", "VALUES"])?;
-        if self.is_subquery() {
+        if self.take("LATERAL") && self.is_subquery() {
+            let query = Box::new(self.subquery()?);
+            return Ok(FromItem::Lateral(query, self.relation_alias("", &[])?));
+        } else if self.is_subquery() {
             let query = Arc::new(self.subquery()?);
             return Ok(FromItem::Subquery(query, self.relation_alias("", &[])?));
         } else if *self.peek(0) == Token::LParen {
             return self.enclosed(|it| it.nested(Self::joins));
         }
 
-        self.relation_count += 1;
-        if self.relation_count > MAX_RELATIONS {
-            return Err(self.refusal(&format!("more than {MAX_RELATIONS} relations")));
+        self.count_relation()?;
+        if let Some(name) = self.word(0).filter(|_| *self.peek(1) == Token::LParen) {
+            let name = name.to_uppercase();
+            let call = Box::new(self.operand()?);
+            self.refuse_any(&["WITH ORDINALITY"])?;
+            return Ok(FromItem::Function(call, self.relation_alias(&name, &[])?));
         }
 
-        let has_schema = *self.peek(1) == Token::Period;
-        self.skip_schema()?;
-        let name = self.identifier()?;
-        if *self.peek(0) == Token::LParen {
-            return Err(self.refusal("a function in FROM"));
-        }
-
-        let named = self.named.iter().rfind(|(it, _)| !has_schema && it.name == name.text);
+        let input = self.input_name()?;
+        let Name { text, position } = input.name.clone();
+        let named = self.named.iter().rfind(|(it, _)| input.schema.is_none() && it.name == text);
         if let Some((Alias { name, columns }, query)) = named.cloned() {
             return Ok(FromItem::Subquery(query, self.relation_alias(&name, &columns)?));
         }
-        let alias = self.relation_alias(&name.text, &[])?;
-        self.inputs.push(name.clone());
-        Ok(FromItem::Input(name, alias))
+
+        self.inputs.extend(input.candidates().into_iter().map(|text| Name { text, position }));
+        Ok(FromItem::Input(Box::new(input), self.relation_alias(&text, &[])?))
+    }
+
+    /// Parses a name that a database and a schema may precede.
+    fn input_name(&mut self) -> Result<InputName> {
+        let (mut schema, mut spelling) = (None, String::new());
+        loop {
+            if let Token::Word(word) = self.peek(0) {
+                spelling += &word.value;
+            }
+            let name = if schema.is_some() { self.label()? } else { self.identifier()? };
+            if !self.take_token(&Token::Period) {
+                return Ok(InputName { schema, name, spelling });
+            }
+
+            schema = Some(name.text);
+            spelling.push('.');
+        }
     }
 
     fn relation_alias(&mut self, own_name: &str, own_columns: &[Name]) -> Result<Alias> {

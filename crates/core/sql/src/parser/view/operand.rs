@@ -7,27 +7,33 @@ use super::expr::{Precedence, literal, node};
 use crate::ast::Literal;
 use crate::ast::view::{AggregateCall, CastTarget, Expr, ExprKind, SubqueryKind};
 use crate::error::{Error, Position, Result};
-use crate::expr::postgres::AGGREGATES;
+use crate::expr::postgres::{AGGREGATES, INTERVAL, JSONB, LOCAL_TIMESTAMP, REAL, TIMESTAMPTZ};
 use crate::limits::MAX_PRECISION;
 use crate::types::Type;
 
 const CLOCK_WORDS: [&str; 5] =
     ["CURRENT_DATE", "CURRENT_TIME", "CURRENT_TIMESTAMP", "LOCALTIME", "LOCALTIMESTAMP"];
-const CLOCK_FUNCTIONS: [&str; 4] =
-    ["NOW", "CLOCK_TIMESTAMP", "STATEMENT_TIMESTAMP", "TRANSACTION_TIMESTAMP"];
 
 /// The spellings of each type, the longer ones first and PostgreSQL's internal name last.
-const TYPES: [(&[&str], Type); 10] = [
-    (&["BOOLEAN", "BOOL"], Type::Boolean),
-    (&["INTEGER", "INT", "INT4"], Type::Integer),
-    (&["BIGINT", "INT8"], Type::BigInt),
-    (&["DOUBLE PRECISION", "FLOAT", "FLOAT8"], Type::Double),
-    (&["TEXT"], Type::String),
-    (&["CHARACTER VARYING", "VARCHAR"], Type::String),
-    (&["DATE"], Type::Date),
-    (&["TIME WITHOUT TIME ZONE", "TIME"], Type::Time),
-    (&["TIMESTAMP WITH TIME ZONE", "TIMESTAMPTZ"], Type::Timestamp),
-    (&["TIMESTAMP WITHOUT TIME ZONE", "TIMESTAMP"], Type::Timestamp),
+const TYPES: [(&[&str], CastTarget); 18] = [
+    (&["BOOLEAN", "BOOL"], CastTarget::Type(Type::Boolean)),
+    (&["SMALLINT", "INT2"], CastTarget::SmallInt),
+    (&["INTEGER", "INT", "INT4"], CastTarget::Type(Type::Integer)),
+    (&["BIGINT", "INT8"], CastTarget::Type(Type::BigInt)),
+    (&["REAL", "FLOAT4"], CastTarget::Type(REAL)),
+    (&["DOUBLE PRECISION", "FLOAT", "FLOAT8"], CastTarget::Type(Type::Double)),
+    (&["DECIMAL", "NUMERIC"], CastTarget::Numeric),
+    (&["TEXT"], CastTarget::Type(Type::String)),
+    (&["CHARACTER VARYING", "VARCHAR"], CastTarget::Type(Type::String)),
+    (&["BPCHAR"], CastTarget::Textual("AS BPCHAR")),
+    (&["UUID"], CastTarget::Textual("AS UUID")),
+    (&["DATE"], CastTarget::Type(Type::Date)),
+    (&["TIME WITHOUT TIME ZONE", "TIME"], CastTarget::Type(Type::Time)),
+    (&["TIMESTAMP WITH TIME ZONE", "TIMESTAMPTZ"], CastTarget::Type(TIMESTAMPTZ)),
+    (&["TIMESTAMP WITHOUT TIME ZONE", "TIMESTAMP"], CastTarget::Type(LOCAL_TIMESTAMP)),
+    (&["INTERVAL"], CastTarget::Type(INTERVAL)),
+    (&["JSON"], CastTarget::Type(JSONB)),
+    (&["JSONB"], CastTarget::Type(JSONB)),
 ];
 
 impl ViewParser<'_, '_, '_> {
@@ -37,7 +43,14 @@ impl ViewParser<'_, '_, '_> {
             let position = self.position();
             if self.take_token(&Token::DoubleColon) {
                 expr = self.cast(expr)?;
-            } else if self.take_token(&Token::Arrow) {
+            } else if self.take("COLLATE") {
+                if self.label()?.text != "C" {
+                    return Err(Error::at(position, "The only collation is \"C\"."));
+                }
+            } else if self.take_token(&Token::LBracket) {
+                expr = node(ExprKind::Operator("[]"), vec![expr, self.expr()?], position)?;
+                self.expect_token(&Token::RBracket)?;
+            } else if matches!(self.peek(1), Token::Word(_)) && self.take_token(&Token::Arrow) {
                 expr = node(ExprKind::Field(self.label()?.text), vec![expr], position)?;
             } else {
                 return Ok(expr);
@@ -46,8 +59,18 @@ impl ViewParser<'_, '_, '_> {
     }
 
     fn primary(&mut self) -> Result<Expr> {
-        self.refuse_clock()?;
-        self.refuse_any(&["ARRAY", "ANY", "ALL", "SOME", "GROUPING SETS"])?;
+        if [self.peek(1), self.peek(3)] == [&Token::Period, &Token::LParen] {
+            // A function of another schema is the user's own, whatever its name.
+            let is_known = self.word(2).is_some_and(|it| it.eq_ignore_ascii_case("GROUP_CONCAT"));
+            if !is_known && !self.is("PG_CATALOG") {
+                return Err(self.refusal(&format!(
+                    "the function {}.{}",
+                    self.peek(0),
+                    self.peek(2)
+                )));
+            }
+            self.skip_schema()?;
+        }
 
         let position = self.position();
         let kind = match [self.peek(0), self.peek(1)] {
@@ -56,33 +79,77 @@ impl ViewParser<'_, '_, '_> {
             _ if self.is_subquery() => {
                 ExprKind::Subquery(SubqueryKind::Scalar, self.subquery()?.into())
             }
-            [Token::LParen, _] => return self.enclosed(Self::expr),
+            [Token::LParen, _] => return self.parentheses(),
+            _ if self.is("ARRAY") => return self.array(),
+            _ if CLOCK_WORDS.iter().any(|word| self.is(word)) => ExprKind::Call(self.label()?.text),
+            _ if self.is("TIMESTAMP WITH TIME") || self.is("TIMESTAMP WITHOUT TIME") => {
+                return self.typed_literal();
+            }
             _ if self.is("CASE") => return self.case(),
+            [_, Token::SingleQuotedString(_)] if self.is("E") => {
+                ExprKind::Literal(Literal::String(self.escaped_string()?))
+            }
             [Token::Word(_), Token::SingleQuotedString(_)] => return self.typed_literal(),
             [Token::Word(_), Token::LParen] => return self.call(),
-            [Token::Word(_), Token::Period] if *self.peek(3) == Token::LParen => {
-                return Err(self.refusal(&format!(
-                    "the function {}.{}",
-                    self.peek(0),
-                    self.peek(2)
-                )));
-            }
             _ => self.column_or_keyword()?,
         };
         node(kind, Vec::new(), position)
     }
 
-    fn refuse_clock(&self) -> Result<()> {
-        let functions = CLOCK_FUNCTIONS.iter().filter(|_| *self.peek(1) == Token::LParen);
-        let Some(name) = CLOCK_WORDS.iter().chain(functions).find(|it| self.is(it)) else {
-            return Ok(());
-        };
+    /// Parses a constant such as `E'\n'`.
+    fn escaped_string(&mut self) -> Result<String> {
+        self.expect("E")?;
+        let written = self.string()?;
 
-        let message = format!(
-            "A materialized view changes only with its inputs, so it cannot use {name}. Group by \
-             the day or hour, and compare with the clock in the SELECT that reads the view."
-        );
-        Err(Error::at(self.position(), message))
+        let mut text = String::new();
+        let mut letters = written.chars();
+        while let Some(letter) = letters.next() {
+            text.push(match (letter == '\\').then(|| letters.next()) {
+                None | Some(Some('\\')) => letter,
+                Some(Some('n')) => '\n',
+                Some(Some('r')) => '\r',
+                Some(Some('t')) => '\t',
+                _ => return Err(self.refusal(r"escapes other than \n, \r, \t and \\")),
+            });
+        }
+        Ok(text)
+    }
+
+    /// Parses the arguments of MAKE_INTERVAL, which can have names, and fills in their defaults.
+    fn interval_arguments(&mut self) -> Result<Vec<Expr>> {
+        const NAMES: [&str; 7] = ["YEARS", "MONTHS", "WEEKS", "DAYS", "HOURS", "MINS", "SECS"];
+
+        let mut args = vec![literal(Literal::Integer(0), self.position()); NAMES.len()];
+        let mut positions = 0..NAMES.len();
+        self.separated(|it| {
+            let mut index = positions.next();
+            if matches!(it.peek(1), Token::RArrow | Token::Assignment) {
+                index = NAMES.iter().position(|name| it.take(name));
+                it.advance();
+            }
+            args[index.ok_or_else(|| it.refusal("this argument"))?] = it.expr()?;
+            Ok(())
+        })?;
+        Ok(args)
+    }
+
+    fn parentheses(&mut self) -> Result<Expr> {
+        let position = self.position();
+        let mut values = self.enclosed(|it| it.separated(Self::expr))?;
+        if values.len() == 1 { Ok(values.remove(0)) } else { node(ExprKind::Row, values, position) }
+    }
+
+    fn array(&mut self) -> Result<Expr> {
+        let position = self.position();
+        self.expect("ARRAY")?;
+        if !self.take_token(&Token::LBracket) {
+            return Err(self.refusal("ARRAY of a subquery; use ARRAY_AGG"));
+        }
+
+        let is_empty = *self.peek(0) == Token::RBracket;
+        let elements = if is_empty { Vec::new() } else { self.separated(Self::expr)? };
+        self.expect_token(&Token::RBracket)?;
+        node(ExprKind::Call("ARRAY".to_owned()), elements, position)
     }
 
     fn column_or_keyword(&mut self) -> Result<ExprKind> {
@@ -95,6 +162,9 @@ impl ViewParser<'_, '_, '_> {
             return Err(self.expected("an expression"));
         }
 
+        if [self.peek(1), self.peek(3)] == [&Token::Period; 2] {
+            self.skip_schema()?;
+        }
         let first = self.label()?.text;
         Ok(match self.take_token(&Token::Period) {
             true => ExprKind::Column { relation: Some(first), name: self.label()?.text },
@@ -118,58 +188,80 @@ impl ViewParser<'_, '_, '_> {
     /// Parses a constant such as `DATE '2024-01-31'` or `INTERVAL '3' MONTH`.
     fn typed_literal(&mut self) -> Result<Expr> {
         let position = self.position();
-        if !self.take("INTERVAL") {
-            let cast = self.cast_target()?;
-            return node(cast, vec![literal(Literal::String(self.string()?), position)], position);
-        }
+        let cast = self.cast_target()?;
+        let text = literal(Literal::String(self.string()?), position);
+        self.with_interval_unit(node(cast, vec![text], position)?)
+    }
 
-        let text = self.string()?;
-        let units = ["YEAR", "MONTH", "DAY", "HOUR", "MINUTE", "SECOND"];
-        let unit = units.into_iter().find(|unit| self.take(unit));
-        if unit.is_some() && text.parse::<i64>().is_err() {
-            return Err(Error::at(position, "An INTERVAL before a unit must be a whole number."));
+    /// Applies the unit that can follow an INTERVAL constant.
+    fn with_interval_unit(&mut self, mut cast: Expr) -> Result<Expr> {
+        let units = [
+            ("YEAR", "YEAR"),
+            ("MONTH", "MON"),
+            ("DAY", "DAY"),
+            ("HOUR", "HOUR"),
+            ("MINUTE", "MIN"),
+            ("SECOND", "SEC"),
+        ];
+        let is_interval = matches!(cast.kind, ExprKind::Cast(_, "INTERVAL"));
+        let Some((unit, short)) = units.into_iter().find(|it| is_interval && self.take(it.0))
+        else {
+            return Ok(cast);
+        };
+
+        // pg_dump writes INTERVAL '3' MONTH as '3 mons'::interval month.
+        if let ExprKind::Literal(Literal::String(text)) = &mut cast.args[0].kind
+            && let (count, own_unit) = text.split_once(' ').unwrap_or((text, short))
+            && let Ok(count) = count.parse::<i64>()
+            && own_unit.trim_end_matches('s').eq_ignore_ascii_case(short)
+        {
+            *text = format!("{count} {unit}");
+            return Ok(cast);
         }
-        node(ExprKind::Interval(format!("{text} {}", unit.unwrap_or(""))), Vec::new(), position)
+        Err(Error::at(cast.position, "An INTERVAL before a unit must be a whole number."))
     }
 
     fn cast(&mut self, value: Expr) -> Result<Expr> {
         let position = self.position();
-        if let ExprKind::Literal(Literal::String(text)) = &value.kind
-            && self.take("INTERVAL")
-        {
-            return node(ExprKind::Interval(text.clone()), Vec::new(), position);
-        }
-        node(self.cast_target()?, vec![value], position)
+        let cast = node(self.cast_target()?, vec![value], position)?;
+        self.with_interval_unit(cast)
     }
 
-    pub(super) fn cast_target(&mut self) -> Result<ExprKind> {
-        if self.take("NUMERIC") || self.take("DECIMAL") {
-            let digits = self.type_modifiers()?;
-            let scale = digits.get(1).copied().unwrap_or(0);
-            let target = match digits[..] {
-                [] => CastTarget::Numeric,
-                [precision] | [precision, _]
-                    if (scale.max(1)..=MAX_PRECISION).contains(&precision) =>
-                {
-                    CastTarget::Type(Type::decimal(precision, scale))
-                }
-                _ => return Err(self.refusal("this precision and scale")),
-            };
-            return Ok(ExprKind::Cast(target, "NUMERIC"));
-        }
-
-        let found = TYPES.into_iter().find(|(names, _)| names.iter().any(|it| self.take(it)));
-        let Some(([.., name], ty)) = found else {
-            return Err(self.refusal(&format!("a cast to {}", self.peek(0))));
-        };
-        let target = match (*name, &self.type_modifiers()?[..]) {
-            (_, []) => CastTarget::Type(ty),
+    fn cast_target(&mut self) -> Result<ExprKind> {
+        let (target, name) = self.type_name()?;
+        let mut target = match (name, &self.type_modifiers()?[..]) {
+            (_, []) | ("TIME" | "TIMESTAMP" | "TIMESTAMPTZ", [6]) => target,
+            ("NUMERIC", &[precision @ 1..=MAX_PRECISION]) => {
+                CastTarget::Type(Type::decimal(precision, 0))
+            }
+            ("NUMERIC", &[precision @ 1..=MAX_PRECISION, scale]) if scale <= precision => {
+                CastTarget::Type(Type::decimal(precision, scale))
+            }
             ("VARCHAR", &[length]) if let Ok(length) = length.try_into() => {
                 CastTarget::Varchar(length)
             }
-            _ => return Err(self.refusal(&format!("a precision of {name}"))),
+            _ => return Err(self.refusal(&format!("this precision of {name}"))),
         };
+
+        if self.take_token(&Token::LBracket) {
+            self.expect_token(&Token::RBracket)?;
+            target = CastTarget::Array(Box::new(target));
+        }
         Ok(ExprKind::Cast(target, name))
+    }
+
+    fn type_name(&mut self) -> Result<(CastTarget, &'static str)> {
+        // pg_dump writes the label of an enum with a cast to the qualified name of its type.
+        if *self.peek(1) == Token::Period {
+            self.skip_schema()?;
+            self.refuse_any(&["CITEXT"])?;
+            return self.label().map(|_| (CastTarget::Textual("AS ENUM"), "TEXT"));
+        }
+
+        match TYPES.into_iter().find(|(names, _)| names.iter().any(|it| self.take(it))) {
+            Some(([.., name], target)) => Ok((target, name)),
+            _ => Err(self.refusal(&format!("a cast to {}", self.peek(0)))),
+        }
     }
 
     fn type_modifiers(&mut self) -> Result<Vec<u32>> {
@@ -209,7 +301,7 @@ impl ViewParser<'_, '_, '_> {
                 let value = it.expr()?;
                 it.expect("AS").and_then(|()| it.cast(value))
             }),
-            "ROW_NUMBER" => self.row_number(position),
+
             "TRIM" => self.enclosed(|it| it.trim(position)),
             known if AGGREGATES.contains(&known) => self.aggregate(name, position),
             _ => {
@@ -218,10 +310,13 @@ impl ViewParser<'_, '_, '_> {
             }
         }?;
 
-        if self.is("OVER") {
-            return Err(self.refusal("window functions other than ROW_NUMBER"));
-        }
-        self.refuse_any(&["WITHIN GROUP"]).map(|()| call)
+        self.refuse_any(&["WITHIN GROUP"])?;
+        if self.take("OVER") { self.over(call) } else { Ok(call) }
+    }
+
+    fn over(&mut self, call: Expr) -> Result<Expr> {
+        let position = call.position;
+        node(ExprKind::Window(Box::new(self.nested(Self::window)?)), vec![call], position)
     }
 
     fn arguments(&mut self, function: &str) -> Result<Vec<Expr>> {
@@ -237,6 +332,7 @@ impl ViewParser<'_, '_, '_> {
                 self.expect("FROM")?;
                 Ok(vec![field, self.expr()?])
             }
+            "MAKE_INTERVAL" => self.interval_arguments(),
             "POSITION" => {
                 let part = self.expr_above(Precedence::Membership)?;
                 self.expect("IN")?;
@@ -271,8 +367,14 @@ impl ViewParser<'_, '_, '_> {
         let is_distinct = !self.take("ALL") && self.take("DISTINCT");
         let args = match name == "COUNT" && !is_distinct && self.take_token(&Token::Mul) {
             true => vec![literal(Literal::Boolean(true), position)],
+            false if name == "MODE" => Vec::new(),
             false => self.separated(Self::expr)?,
         };
+        if name == "MODE" || name.starts_with("PERCENTILE_") {
+            self.expect_token(&Token::RParen)?;
+            self.expect("WITHIN GROUP")?;
+            self.expect_token(&Token::LParen)?;
+        }
         let order_by = self.listed("ORDER BY", Self::sort_key)?;
         self.expect_token(&Token::RParen)?;
 
@@ -280,14 +382,5 @@ impl ViewParser<'_, '_, '_> {
         let filter = self.take("FILTER").then(|| self.enclosed(condition)).transpose()?;
         let call = AggregateCall { name, is_distinct, order_by, filter };
         node(ExprKind::Aggregate(Box::new(call)), args, position)
-    }
-
-    fn row_number(&mut self, position: Position) -> Result<Expr> {
-        self.enclosed(|_| Ok(()))?;
-        self.expect("OVER")?;
-        self.enclosed(|it| {
-            let partition = it.listed("PARTITION BY", Self::expr)?;
-            node(ExprKind::RowNumber(it.listed("ORDER BY", Self::sort_key)?), partition, position)
-        })
     }
 }

@@ -1,14 +1,17 @@
 //! The state that the binding of one view shares, and the limits on its size.
 
-use super::relation::{BoundCall, ColumnId, ColumnSet, Relation};
+use std::collections::BTreeMap;
+
+use super::relation::{BoundCall, BoundWindowCall, ColumnId, ColumnSet, Relation};
 use super::scope::Scope;
 use crate::ast::Direction;
-use crate::catalog::Catalog;
+use crate::ast::view::Window;
 use crate::error::{Error, Result};
 use crate::expr::Expr;
 use crate::limits::{MAX_RELATIONS, MAX_VIEW_NESTING};
 use crate::plan::Pipeline;
 use crate::plan::view::Matching;
+use crate::planner::Planner;
 use crate::types::Type;
 
 /// The limit on the sizes of all bound expressions and their parts together. COALESCE, BETWEEN and
@@ -16,7 +19,11 @@ use crate::types::Type;
 const MAX_EXPRESSION_NODES: usize = 200_000;
 
 pub(super) struct Binder<'a> {
-    pub catalog: &'a Catalog,
+    pub planner: &'a Planner<'a>,
+    /// The time at which a history query is planned; `None` in a view, which cannot read the clock.
+    pub now_ms: Option<i64>,
+    /// The schema with which the query has named each input.
+    pub schemas: BTreeMap<String, String>,
     pub inputs: Vec<Pipeline>,
     /// The reference to each column, by its id.
     pub columns: Vec<Expr>,
@@ -30,6 +37,8 @@ pub(super) struct Bound {
     pub relation: Relation,
     pub names: Vec<String>,
     pub exprs: Vec<Expr>,
+    /// The ORDER BY of a query without a limit.
+    pub order: Vec<(Expr, Direction)>,
     /// The conditions that choose the rows for one row of the enclosing query.
     pub correlation: Vec<Expr>,
     /// Whether the query is a correlated aggregation without GROUP BY. The relation then lacks the
@@ -44,6 +53,13 @@ pub(super) struct Context<'a> {
     /// The rows of FROM; `None` in a clause that allows no subquery.
     pub rows: Option<&'a Relation>,
     pub outer: Option<&'a Context<'a>>,
+    pub windows: &'a [(String, Window)],
+}
+
+impl<'a> Context<'a> {
+    pub fn new(scope: &'a Scope, rows: Option<&'a Relation>) -> Context<'a> {
+        Context { scope, rows, outer: None, windows: &[] }
+    }
 }
 
 /// What must be computed before some expressions can be evaluated.
@@ -53,7 +69,11 @@ pub(super) struct Prerequisites {
     pub aggregates: Vec<BoundCall>,
     /// The subqueries in the arguments of `aggregates`.
     pub aggregated_subqueries: Vec<SubqueryJoin>,
-    pub numbering: Option<Numbering>,
+    /// The column for each call of GROUPING, and its arguments.
+    pub groupings: Vec<(ColumnId, Vec<Expr>)>,
+    pub windows: Vec<BoundWindow>,
+    /// The column for a function that returns rows, and the array of those.
+    pub unnested: Option<(ColumnId, Expr)>,
 }
 
 /// The join that gives each row the result of a subquery.
@@ -64,8 +84,8 @@ pub(super) struct SubqueryJoin {
     pub mark: Option<ColumnId>,
 }
 
-pub(super) struct Numbering {
-    pub id: ColumnId,
+pub(super) struct BoundWindow {
+    pub calls: Vec<BoundWindowCall>,
     pub partition: Vec<Expr>,
     pub order: Vec<(Expr, Direction)>,
 }
@@ -73,9 +93,12 @@ pub(super) struct Numbering {
 impl Prerequisites {
     /// The subqueries of a clause that allows nothing else.
     pub fn only_subqueries(self, clause: &str) -> Result<Vec<SubqueryJoin>> {
-        if !self.aggregates.is_empty() || self.numbering.is_some() {
-            let message = format!("{clause} cannot have an aggregate function or ROW_NUMBER.");
-            return Err(Error::new(message));
+        if !self.aggregates.is_empty() || !self.groupings.is_empty() || !self.windows.is_empty() {
+            return Err(Error::new(format!(
+                "{clause} cannot have an aggregate or window function."
+            )));
+        } else if self.unnested.is_some() {
+            return Err(Error::new(format!("{clause} cannot have a function that returns rows.")));
         }
         Ok(self.subqueries)
     }
@@ -101,13 +124,26 @@ fn node_count(expr: &Expr) -> usize {
 }
 
 fn too_large() -> Error {
-    Error::new("The view is too large or too deeply nested. Split it into several views.")
+    Error::new("The query is too large or too deeply nested. Split it into several views.")
 }
 
 impl<'a> Binder<'a> {
-    pub fn new(catalog: &'a Catalog) -> Binder<'a> {
-        let (inputs, columns) = Default::default();
-        Binder { catalog, inputs, columns, relation_count: 0, expression_nodes: 0, depth: 0 }
+    pub fn new(planner: &'a Planner<'a>, now_ms: Option<i64>) -> Binder<'a> {
+        let (schemas, inputs, columns) = Default::default();
+        Binder {
+            planner,
+            now_ms,
+            schemas,
+            inputs,
+            columns,
+            relation_count: 0,
+            expression_nodes: 0,
+            depth: 0,
+        }
+    }
+
+    pub fn is_history(&self) -> bool {
+        self.now_ms.is_some()
     }
 
     pub fn new_column(&mut self, name: &str, ty: &Type) -> ColumnId {
@@ -115,6 +151,12 @@ impl<'a> Binder<'a> {
         let name = &name[..name.floor_char_boundary(MAX_NAME_BYTES)];
         self.columns.push(Expr::column(self.columns.len(), name, ty.clone()));
         self.columns.len() - 1
+    }
+
+    /// A new column for the elements of an array.
+    pub fn element_column(&mut self, name: &str, array: &Expr) -> ColumnId {
+        let Type::Array(item) = &array.ty else { unreachable!("only an array is unnested") };
+        self.new_column(name, item)
     }
 
     pub fn column(&self, id: ColumnId) -> Expr {

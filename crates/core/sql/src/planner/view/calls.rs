@@ -1,22 +1,23 @@
-//! Resolves the operators and scalar functions of a view for the types of their arguments.
+//! Resolves the scalar functions that need more than the choice of an overload.
 
+use super::operators::{each, operator};
+use super::overloads::{no_overload, overload};
 use super::types::{
-    self, bigint, boolean, call, case, cast, comparable, constant, constant_text, is_untyped,
-    numeric, predicate, scale, to_decimal, unsupported,
+    self, call, case, cast, constant_text, is_untyped, text, to_decimal, unsupported,
 };
-use crate::ast::Literal;
-use crate::error::{Error, Result};
-use crate::expr::postgres::{self, time};
+use crate::error::Result;
+use crate::expr::postgres::cast::{convert, is_supported};
+use crate::expr::postgres::{
+    self, INTERVAL, JSONB, LOCAL_TIMESTAMP, TIMESTAMPTZ, is_number, is_timestamp,
+};
 use crate::expr::{Expr, Op};
 use crate::types::Type;
 use crate::value::Value;
 
-/// The decimal places that a quotient has beyond those of its operands. They hold all of
-/// PostgreSQL's digits unless the quotient is tiny.
-const QUOTIENT_PLACES: u32 = 32;
-
 /// Other names of functions.
-const SYNONYMS: [(&str, &str); 5] = [
+const SYNONYMS: [(&str, &str); 7] = [
+    ("LOG10", "LOG"),
+    ("POW", "POWER"),
     ("CEILING", "CEIL"),
     ("CHAR_LENGTH", "LENGTH"),
     ("CHARACTER_LENGTH", "LENGTH"),
@@ -24,90 +25,13 @@ const SYNONYMS: [(&str, &str); 5] = [
     ("SUBSTRING", "SUBSTR"),
 ];
 
-pub(super) fn no_overload(name: &str, args: &[Expr]) -> Error {
-    let types: Vec<_> = args.iter().map(|arg| arg.ty.base_name()).collect();
-    unsupported(format_args!("{name} for ({})", types.join(", ")))
-}
-
-fn each(args: Vec<Expr>, convert: impl Fn(Expr) -> Result<Expr>) -> Result<Vec<Expr>> {
-    args.into_iter().map(convert).collect()
-}
-
-pub(super) fn operator(name: &str, args: Vec<Expr>) -> Result<Expr> {
-    Ok(match (name, &args[..]) {
-        ("AND", _) => predicate(Op::And, each(args, types::condition)?),
-        ("OR", _) => predicate(Op::Or, each(args, types::condition)?),
-        ("NOT", _) => predicate(Op::Not, each(args, types::condition)?),
-        ("IS NULL", _) => predicate(Op::IsNull, args),
-        ("IS TRUE" | "IS FALSE", [value]) => {
-            let args = vec![types::condition(value.clone())?, boolean(name == "IS TRUE")];
-            predicate(Op::Not, vec![operator("IS DISTINCT FROM", args)?])
-        }
-        ("BETWEEN", [value, low, high]) => {
-            let above = operator(">=", vec![value.clone(), low.clone()])?;
-            predicate(Op::And, vec![above, operator("<=", vec![value.clone(), high.clone()])?])
-        }
-        ("LIKE", _) => overload(name, args)?,
-        ("ILIKE", _) => overload("LIKE", each(args, |arg| overload("LOWER", vec![arg]))?)?,
-        ("||", _) if args.iter().any(|arg| matches!(arg.ty, Type::String | Type::Null)) => {
-            call(name, Type::String, each(args, |arg| cast(arg, &Type::String))?)
-        }
-        ("||", _) => return Err(no_overload(name, &args)),
-        ("-", [_]) => overload("UNARY MINUS", args)?,
-        ("+" | "-" | "*" | "/" | "%", _) => arithmetic(name, args)?,
-        _ => call(name, Type::Boolean, comparable(args)?),
-    })
-}
-
-fn arithmetic(name: &str, mut args: Vec<Expr>) -> Result<Expr> {
-    match (name, &args[0].ty, &args[1].ty) {
-        ("+", Type::Date, Type::Integer) => return overload("ADD DAYS", args),
-        ("+", Type::Integer, Type::Date) => {
-            args.reverse();
-            return overload("ADD DAYS", args);
-        }
-        ("-", Type::Date, Type::Integer) => {
-            let days = overload("UNARY MINUS", args.split_off(1))?;
-            return overload("ADD DAYS", vec![args.remove(0), days]);
-        }
-        _ => {}
-    }
-
-    match (name, types::common_type(&args)?) {
-        ("-", Type::Date) => overload("DAYS BETWEEN", args),
-        ("-", Type::Timestamp) => Err(Error::new(
-            "A materialized view has no INTERVAL values. Use EXTRACT(EPOCH FROM a - b).",
-        )),
-        (_, Type::Decimal { .. }) => {
-            let args = each(args, to_decimal)?;
-            let (left, right) = (scale(&args[0].ty), scale(&args[1].ty));
-            let scale = match name {
-                "*" => left + right,
-                "/" => left.max(right) + QUOTIENT_PLACES,
-                _ => left.max(right),
-            };
-            Ok(call(name, numeric(scale), args))
-        }
-        ("%", Type::Double) => Err(no_overload(name, &args)),
-        (_, ty) if ty.is_numeric() => Ok(call(name, ty, types::unify(args)?)),
-        _ => Err(no_overload(name, &args)),
-    }
-}
-
-/// Adds an INTERVAL constant to a date or timestamp, or subtracts it if `sign` is -1.
-pub(super) fn add_interval(time: Expr, interval: &str, sign: i64) -> Result<Expr> {
-    let (months, micros) = time::parse_interval(interval).ok_or_else(|| {
-        Error::new("Write an INTERVAL with whole numbers and units, as in '1 month 2 days'.")
-    })?;
-    overload("ADD INTERVAL", vec![time, bigint(months * sign), bigint(micros.saturating_mul(sign))])
-}
-
 pub(super) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
     match (name, &args[..]) {
         ("COALESCE", [_, ..]) => types::coalesce(args),
         ("NULLIF", [first, second]) => {
             // The result has the type in which PostgreSQL's `=` takes its first operand.
-            let value = match types::common_type(&args)? {
+            let value = match types::operand_type(&args)? {
+                _ if first.ty == postgres::REAL => first.clone(),
                 Type::Decimal { .. } => to_decimal(first.clone())?,
                 ty if ty == Type::Double || is_untyped(first) => cast(first.clone(), &ty)?,
                 _ => first.clone(),
@@ -116,117 +40,183 @@ pub(super) fn function(name: &str, args: Vec<Expr>) -> Result<Expr> {
             Ok(case(vec![is_equal, types::null(&value.ty), value]))
         }
         ("GREATEST" | "LEAST", [_, ..]) => {
-            Ok(call(name, types::common_type(&args)?, comparable(args)?))
+            Ok(call(name, types::common_type(&args)?, each(types::unify(args)?, types::ordered)?))
         }
-        // These functions write a BOOLEAN as `t` or `f`, unlike its cast.
-        ("CONCAT", [_, ..]) | ("CONCAT_WS", [Expr { ty: Type::String, .. }, _, ..])
-            if args.iter().all(|arg| arg.ty != Type::Boolean) =>
-        {
-            Ok(call(name, Type::String, each(args, |arg| cast(arg, &Type::String))?))
+        ("CONCAT", [_, ..]) | ("CONCAT_WS", [Expr { ty: Type::String, .. }, _, ..]) => {
+            Ok(call(name, Type::String, each(args, printed)?))
         }
-        ("MOD", [_, _]) => arithmetic("%", args),
+        ("FORMAT", [template, values @ ..]) => format(template, values),
+        ("MOD", [_, _]) => operator("%", args),
         ("DATE", [value]) => cast(value.clone(), &Type::Date),
         ("EXTRACT", [field, time]) => extract(field, time.clone()),
-        ("DATE_PART", [field, time]) if time.ty.is_temporal() => {
-            cast(extract(field, cast(time.clone(), &Type::Timestamp)?)?, &Type::Double)
+        ("DATE_PART", [field, time]) => {
+            let ty = if time.ty == Type::Date { &LOCAL_TIMESTAMP } else { &time.ty };
+            cast(extract(field, cast(time.clone(), ty)?)?, &Type::Double)
         }
-        ("DATE_TRUNC" | "TO_CHAR", _) => with_valid_pattern(name, overload(name, args)?),
-        // With a text as its second argument, SUBSTRING matches a regular expression.
+        ("TIMEZONE", [zone, time]) => at_time_zone(zone.clone(), time.clone()),
+        ("TO_CHAR", [number, _]) if number.ty.is_numeric() => {
+            with_valid_pattern(overload("NUMBER TO_CHAR", args)?)
+        }
+        ("DATE_TRUNC" | "TO_CHAR", _) => with_valid_pattern(overload(name, args)?),
+        ("TO_TIMESTAMP", [_]) => overload("FROM EPOCH", args),
+        ("TO_DATE" | "TO_TIMESTAMP", [_, format]) => {
+            // The format must be able to read what it writes.
+            let format = constant_pattern(format)?;
+            let written = overload("TO_CHAR", vec![text("epoch"), args[1].clone()])?;
+            let sample = evaluate(&written, &[Value::Timestamp(0), format.clone()])?;
+            let call = overload(name, args)?;
+            evaluate(&call, &[sample, format]).map(|_| call)
+        }
+        ("SUBSTRING", [_, Expr { ty: Type::String, .. }]) => {
+            operator("[]", vec![overload("REGEXP_MATCH", args)?, types::integer(1)])
+        }
         ("SUBSTRING", [_, start, ..]) if is_untyped(start) => Err(no_overload(name, &args)),
+        ("ARRAY", _) if args.iter().all(|arg| !arg.ty.is_nested()) => {
+            Ok(types::array(types::unify(args)?))
+        }
+        ("ARRAY_TO_STRING", [array @ Expr { ty: Type::Array(item), .. }, separator])
+            if **item != Type::Boolean =>
+        {
+            overload(
+                name,
+                vec![cast(array.clone(), &Type::array(Type::String))?, separator.clone()],
+            )
+        }
+        ("TO_JSON" | "TO_JSONB", [value]) => to_jsonb(value.clone()),
+        ("JSON_BUILD_ARRAY" | "JSONB_BUILD_ARRAY", _) => {
+            Ok(call("TO_JSONB", JSONB, vec![types::array(each(args, to_jsonb)?)]))
+        }
+        ("JSON_BUILD_OBJECT" | "JSONB_BUILD_OBJECT", _) if args.len().is_multiple_of(2) => {
+            let members = args.chunks(2).map(json_member).collect::<Result<_>>()?;
+            Ok(call("JSONB OF PAIRS", JSONB, vec![types::array(members)]))
+        }
+        ("JSON_ARRAY_LENGTH" | "JSONB_ARRAY_LENGTH", _) => {
+            overload("CARDINALITY", vec![overload("JSONB ELEMENTS", args)?])
+        }
+        ("JSON_EXTRACT_PATH_TEXT" | "JSONB_EXTRACT_PATH_TEXT", [json, path @ ..]) => {
+            operator("#>>", vec![json.clone(), function("ARRAY", path.to_vec())?])
+        }
         _ => overload(SYNONYMS.iter().find(|it| it.0 == name).map_or(name, |it| it.1), args),
     }
+}
+
+/// The array of a function's rows; `None` if it is a scalar function.
+pub(super) fn returned_rows(name: &str, args: &[Expr]) -> Result<Option<Expr>> {
+    let function = match (name, args) {
+        ("UNNEST", [array @ Expr { ty: Type::Array(_), .. }]) => return Ok(Some(array.clone())),
+        ("UNNEST", _) => return Err(no_overload(name, args)),
+        ("GENERATE_SERIES", _) => name,
+        ("REGEXP_SPLIT_TO_TABLE", _) => "REGEXP_SPLIT_TO_ARRAY",
+        ("STRING_TO_TABLE", _) => "STRING_TO_ARRAY",
+        ("JSON_ARRAY_ELEMENTS" | "JSONB_ARRAY_ELEMENTS", _) => "JSONB ELEMENTS",
+        ("JSON_ARRAY_ELEMENTS_TEXT" | "JSONB_ARRAY_ELEMENTS_TEXT", _) => "JSONB TEXTS",
+        _ => return Ok(None),
+    };
+    overload(function, args.to_vec()).map(Some)
+}
+
+/// A value as CONCAT writes it. A BOOLEAN is `t` or `f`, unlike in its cast.
+fn printed(value: Expr) -> Result<Expr> {
+    let is_boolean = value.ty == Type::Boolean;
+    let text = cast(value, &Type::String)?;
+    if is_boolean { overload("LEFT", vec![text, types::integer(1)]) } else { Ok(text) }
+}
+
+/// FORMAT with `%s` and `%%`.
+fn format(template: &Expr, values: &[Expr]) -> Result<Expr> {
+    let refusal = || unsupported(format_args!("the format {template} for these values"));
+    let mut rest = constant_text(template).ok_or_else(refusal)?;
+    let mut values = values.iter().cloned();
+
+    let mut parts = Vec::new();
+    while let Some((before, after)) = rest.split_once('%') {
+        let value = match after.chars().next() {
+            Some('%') => Some(text("%")),
+            letter => values.next().filter(|_| letter == Some('s')),
+        };
+        parts.extend([text(before), value.ok_or_else(refusal)?]);
+        rest = &after[1..];
+    }
+    parts.push(text(rest));
+    function("CONCAT", parts)
+}
+
+pub(super) fn to_jsonb(value: Expr) -> Result<Expr> {
+    match if let Type::Array(item) = &value.ty { &**item } else { &value.ty } {
+        Type::Timestamp => Err(types::unknown_zone(&value)),
+        ty if is_supported(ty, &Type::String) => Ok(call("TO_JSONB", JSONB, vec![value])),
+        _ => Err(no_overload("TO_JSONB", &[value])),
+    }
+}
+
+/// The pair of a key and a value for a JSON object.
+pub(super) fn json_member(pair: &[Expr]) -> Result<Expr> {
+    let key = match &pair[0].ty {
+        ty if is_number(ty) || [Type::String, Type::Boolean, Type::Date].contains(ty) => {
+            json_text(to_jsonb(pair[0].clone())?)
+        }
+        ty => return Err(unsupported(format_args!("{ty} as the key of a JSON object"))),
+    };
+    Ok(types::structure(vec![key, to_jsonb(pair[1].clone())?]))
+}
+
+pub(super) fn json_text(json: Expr) -> Expr {
+    call("JSONB TEXT", Type::String, vec![json])
+}
+
+pub(super) fn at_time_zone(zone: Expr, time: Expr) -> Result<Expr> {
+    let mut call = overload("TIMEZONE", vec![zone, time])?;
+    let zone = constant_text(&call.args[0]);
+    call.ty = match call.ty {
+        TIMESTAMPTZ => LOCAL_TIMESTAMP,
+        LOCAL_TIMESTAMP => TIMESTAMPTZ,
+        _ if zone.is_some_and(|it| it.eq_ignore_ascii_case("UTC")) => {
+            return Ok(call.args.remove(1));
+        }
+        _ => return Err(types::unknown_zone(&call.args[1])),
+    };
+    if zone.is_some() { with_valid_pattern(call) } else { Ok(call) }
 }
 
 fn extract(field: &Expr, time: Expr) -> Result<Expr> {
     let field = constant_text(field).ok_or_else(|| unsupported("a field that is no constant"))?;
     let field = field.to_lowercase();
+    let field = field.strip_suffix('s').unwrap_or(&field);
 
-    let scale = match (field.as_str(), &time.ty) {
-        ("epoch" | "second", Type::Timestamp | Type::Time) => 6,
-        ("hour" | "minute", Type::Time) | (_, Type::Timestamp) => 0,
-        (field, Type::Date) if !["hour", "minute", "second"].contains(&field) => 0,
-        _ => return Err(no_overload(&format!("the field '{field}'"), &[time])),
+    let is_of_clock = ["hour", "minute"].contains(&field) || field.ends_with("second");
+    let has_field = match &time.ty {
+        Type::Date => !is_of_clock,
+        Type::Time => is_of_clock || field == "epoch",
+        ty => is_timestamp(ty) || *ty == INTERVAL,
     };
-    let args = vec![constant(&Literal::String(field))?, time];
-    with_valid_pattern("EXTRACT", call("EXTRACT", numeric(scale), args))
+    let scale = match field {
+        _ if !has_field => return Err(no_overload(&format!("the field '{field}'"), &[time])),
+        "epoch" | "second" if time.ty != Type::Date => 6,
+        "millisecond" => 3,
+        _ => 0,
+    };
+    with_valid_pattern(call("EXTRACT", types::fixed(scale), vec![text(field), time]))
 }
 
-/// `EXTRACT(EPOCH FROM a - b)`, where `times` are the operands of the subtraction.
-pub(super) fn epoch_of_difference(field: &Expr, times: Vec<Expr>) -> Result<Expr> {
-    if times.iter().all(|time| time.ty != Type::Timestamp) {
-        return extract(field, arithmetic("-", times)?);
-    }
-    arithmetic("-", each(types::unify(times)?, |time| extract(field, time))?)
+fn constant_pattern(pattern: &Expr) -> Result<Value> {
+    constant_text(pattern)
+        .map(Value::from)
+        .ok_or_else(|| unsupported("a unit or format that is no constant"))
 }
 
-/// Checks the unit, field or format of a time function, by calling that once.
-fn with_valid_pattern(name: &str, call: Expr) -> Result<Expr> {
-    let sample = |arg: &Expr| match arg.ty {
-        Type::String => constant_text(arg).map(Value::from),
-        _ => Some(Value::Timestamp(0)),
-    };
-    let args: Option<Vec<Value>> = call.args.iter().map(sample).collect();
-    let args = args.ok_or_else(|| unsupported("a unit or format that is no constant"))?;
-
+fn evaluate(call: &Expr, args: &[Value]) -> Result<Value> {
+    let Op::Postgres(name) = &call.op else { unreachable!("the call has been resolved") };
     let function = postgres::find(name).expect("the call has been resolved");
-    (function.body)(&args, &call.ty)?;
-    Ok(call)
+    Ok(function.bind(call)?(args)?)
 }
 
-fn named_type(name: &str) -> Type {
-    match name {
-        "boolean" => Type::Boolean,
-        "int" => Type::Integer,
-        "bigint" => Type::BigInt,
-        "double" => Type::Double,
-        "numeric" | "whole" => numeric(0),
-        "text" => Type::String,
-        "date" => Type::Date,
-        "timestamp" => Type::Timestamp,
-        _ => unreachable!("{name} is no type of a signature"),
-    }
-}
-
-/// Whether a function takes an argument without an explicit cast. A decimal never becomes a double,
-/// because PostgreSQL would choose an overload for decimals.
-fn accepts(parameter: &Type, arg: &Expr, is_first: bool) -> bool {
-    match (&arg.ty, parameter) {
-        _ if is_untyped(arg) => !(is_first && parameter.is_numeric()),
-        (Type::Integer | Type::BigInt, Type::BigInt | Type::Double | Type::Decimal { .. })
-        | (Type::Decimal { .. }, Type::Decimal { .. })
-        | (Type::Date, Type::Timestamp) => true,
-        (ty, _) => ty == parameter,
-    }
-}
-
-/// Calls the first overload of a function that accepts the arguments.
-fn overload(name: &str, args: Vec<Expr>) -> Result<Expr> {
-    let function =
-        postgres::find(name).ok_or_else(|| unsupported(format_args!("the function {name}")))?;
-    let chosen = function.signatures.iter().find_map(|signature| {
-        let (parameters, result) = signature.split_once(" -> ")?;
-        let parameters: Vec<Type> = parameters.split(' ').map(named_type).collect();
-        let fits = parameters.len() == args.len()
-            && (0..args.len()).all(|index| accepts(&parameters[index], &args[index], index == 0));
-        fits.then_some((parameters, result))
-    });
-    let (parameters, result) = chosen.ok_or_else(|| no_overload(name, &args))?;
-
-    let args = args.into_iter().zip(parameters).map(|(arg, parameter)| match parameter {
-        Type::Decimal { .. } => to_decimal(arg),
-        _ => cast(arg, &parameter),
-    });
-    let args = args.collect::<Result<Vec<_>>>()?;
-
-    let ty = match (result, args.get(1).map(|arg| &arg.op)) {
-        ("same", _) => args[0].ty.clone(),
-        ("rounded", Some(&Op::Literal(Literal::Integer(places @ -100..=100)))) => {
-            numeric(places.max(0).unsigned_abs())
-        }
-        ("rounded", _) => {
-            return Err(Error::new(format!("{name} needs a constant of at most 100 places.")));
-        }
-        _ => named_type(result),
+/// Checks the unit, field, zone or format of a function, by calling that once.
+fn with_valid_pattern(call: Expr) -> Result<Expr> {
+    let sample = |arg: &Expr| match &arg.ty {
+        Type::String => constant_pattern(arg),
+        ty if is_number(ty) || *ty == INTERVAL => Ok(convert(&"0".into(), &Type::String, ty)?),
+        _ => Ok(Value::Timestamp(0)),
     };
-    Ok(call(name, ty, args))
+    let args = call.args.iter().map(sample).collect::<Result<Vec<_>>>()?;
+    evaluate(&call, &args).map(|_| call)
 }

@@ -1,18 +1,17 @@
-//! Binds the expressions of a view: it resolves their names, and collects their aggregate
-//! functions.
+//! Binds expressions: it resolves their names, and collects what must be computed before them.
 
-use super::binder::{Binder, Context, Numbering, Prerequisites};
-use super::calls::{self, no_overload};
-use super::relation::BoundCall;
-use super::types::{self, case, cast, numeric, typed, unsupported};
+use super::binder::{Binder, Context, Prerequisites};
+use super::calls;
+use super::operators::operator;
+use super::types::{self, case, cast, unsupported};
 use crate::ast::Direction;
 use crate::ast::view::{self as ast, ExprKind, SortKey};
 use crate::error::{Error, Result};
-use crate::expr::{Expr, Op, joined};
+use crate::expr::postgres::{JSONB, LOCAL_TIMESTAMP, TIMESTAMPTZ};
+use crate::expr::{Expr, Op};
 use crate::format::find_field;
-use crate::plan::view::{AggregateCall, AggregateFunction};
-use crate::sortable::ASCENDING;
 use crate::types::Type;
+use crate::value::Value;
 
 /// The conditions that all hold if `condition` does. One that is in each branch of an OR is among
 /// them, because it may be the equality that a join needs.
@@ -31,17 +30,30 @@ pub(super) fn implied_conditions(condition: &Expr) -> Vec<Expr> {
 fn resolve(cx: &Context<'_>, relation: Option<&str>, name: &str) -> Result<Expr> {
     for level in std::iter::successors(Some(cx), |level| level.outer) {
         if let Some(entry) = level.scope.find(relation, name)? {
-            return Ok(entry.expr.clone());
+            return checked_column(&entry.expr);
         }
     }
     Err(cx.scope.unknown(relation, name))
+}
+
+/// Refuses a column with an array or map of declared TIME or TIMESTAMP values, because inputs have
+/// those in milliseconds.
+fn checked_column(column: &Expr) -> Result<Expr> {
+    let is_time = |ty: &Type| matches!(ty, Type::Time | Type::Timestamp);
+    if matches!(column.ty, Type::Array(_) | Type::Map(..)) && column.ty.contains(&is_time) {
+        return Err(unsupported(format_args!("the type {} of {column}", column.ty)));
+    }
+    Ok(column.clone())
 }
 
 fn field(value: Expr, name: &str) -> Result<Expr> {
     if let Type::Struct(fields) = &value.ty
         && let Some(index) = find_field(fields, name, 0)
     {
-        return Ok(Expr::new(Op::Field(index), fields[index].ty.clone(), vec![value]));
+        return checked_column(&Expr::new(Op::Field(index), fields[index].ty.clone(), vec![value]));
+    }
+    if matches!(value.ty, Type::String | JSONB) {
+        return Err(Error::new(format!("To take a JSON key from a column, write -> ({name}).")));
     }
     Err(Error::new(format!("{} has no field {name}.", value.ty)))
 }
@@ -64,7 +76,7 @@ impl Binder<'_> {
         needs.only_subqueries(clause).map(|_| bound).map_err(|error| error.or_at(expr.position))
     }
 
-    fn exprs(
+    pub fn exprs(
         &mut self,
         exprs: &[ast::Expr],
         cx: &Context<'_>,
@@ -77,7 +89,7 @@ impl Binder<'_> {
         Ok(bound)
     }
 
-    fn sort_keys(
+    pub fn sort_keys(
         &mut self,
         keys: &[SortKey],
         cx: &Context<'_>,
@@ -92,61 +104,95 @@ impl Binder<'_> {
         cx: &Context<'_>,
         needs: &mut Prerequisites,
     ) -> Result<Expr> {
-        if let ExprKind::Aggregate(call) = &expr.kind {
-            return self.aggregate(call, &expr.args, cx, needs);
-        } else if let Some(bound) = self.interval_arithmetic(expr, cx, needs)? {
-            return Ok(bound);
-        }
-
-        let mut args = self.exprs(&expr.args, cx, needs)?;
         match &expr.kind {
-            ExprKind::Literal(literal) => types::constant(literal),
-            ExprKind::Interval(_) => {
-                Err(unsupported("an INTERVAL that is not added or subtracted"))
+            ExprKind::Aggregate(call) => self.grouped_aggregate(call, &expr.args, cx, needs),
+            ExprKind::Window(window) => self.window_function(&expr.args[0], window, cx, needs),
+            ExprKind::Subquery(kind, query) => {
+                let value = self.exprs(&expr.args, cx, needs)?.pop();
+                self.subquery(*kind, query, value, cx, needs)
             }
-            ExprKind::Column { relation, name } => resolve(cx, relation.as_deref(), name),
-            ExprKind::Field(name) => field(args.remove(0), name),
-            ExprKind::Operator(name) => calls::operator(name, args),
-            ExprKind::Call(name) => calls::function(name, args),
-            ExprKind::Cast(target, _) => types::explicit_cast(args.remove(0), target),
-            ExprKind::Case { has_operand } => self.case(args, *has_operand),
-            ExprKind::Subquery(kind, query) => self.subquery(*kind, query, args.pop(), cx, needs),
-            ExprKind::RowNumber(order) => {
-                let order = self.sort_keys(order, cx, needs)?;
-                let id = self.new_column("ROW_NUMBER()", &Type::BigInt);
-                match needs.numbering.replace(Numbering { id, partition: args, order }) {
-                    Some(_) => Err(unsupported("two ROW_NUMBER in one SELECT")),
-                    None => Ok(self.column(id)),
-                }
+            kind => {
+                let args = self.exprs(&expr.args, cx, needs)?;
+                self.operation(kind, args, cx, needs)
             }
-            ExprKind::Aggregate(_) => unreachable!("it was bound before its arguments"),
         }
     }
 
-    /// Binds the expressions in which an interval is only an intermediate value.
-    fn interval_arithmetic(
+    fn operation(
         &mut self,
-        expr: &ast::Expr,
+        kind: &ExprKind,
+        mut args: Vec<Expr>,
         cx: &Context<'_>,
         needs: &mut Prerequisites,
-    ) -> Result<Option<Expr>> {
-        let [first, second] = &expr.args[..] else { return Ok(None) };
-        let is_interval = |it: &ast::Expr| matches!(it.kind, ExprKind::Interval(_));
-        let (time, interval, sign) = match (&expr.kind, &first.kind, &second.kind) {
-            (ExprKind::Operator("+"), _, ExprKind::Interval(text)) => (first, text, 1),
-            (ExprKind::Operator("-"), _, ExprKind::Interval(text)) => (first, text, -1),
-            (ExprKind::Operator("+"), ExprKind::Interval(text), _) => (second, text, 1),
-            (ExprKind::Call(name), ExprKind::Literal(field), ExprKind::Operator("-"))
-                if name == "EXTRACT"
-                    && field.text().eq_ignore_ascii_case("epoch")
-                    && second.args.get(1).is_some_and(|it| !is_interval(it)) =>
-            {
-                let times = self.exprs(&second.args, cx, needs)?;
-                return calls::epoch_of_difference(&types::constant(field)?, times).map(Some);
+    ) -> Result<Expr> {
+        match kind {
+            ExprKind::Literal(literal) => types::constant(literal),
+            ExprKind::Row => Ok(types::structure(args)),
+            ExprKind::Column { relation, name } => resolve(cx, relation.as_deref(), name),
+            ExprKind::Field(name) => field(args.remove(0), name),
+            ExprKind::Operator("IN") if args[0].op == Op::Struct => self.any("=", args),
+            ExprKind::Operator(name @ ("LIKE" | "ILIKE")) if args.len() > 2 => self.any(name, args),
+            ExprKind::Operator(name) => operator(name, args),
+            ExprKind::Call(name) => self.call(name, args, needs),
+            ExprKind::Cast(target, _) => types::explicit_cast(args.remove(0), target),
+            ExprKind::Case { has_operand } => self.case(args, *has_operand),
+            _ => unreachable!("the other kinds bind their own arguments"),
+        }
+    }
+
+    /// Whether an operator holds between the first argument and any other.
+    fn any(&mut self, name: &str, mut args: Vec<Expr>) -> Result<Expr> {
+        let others = args.split_off(1).into_iter();
+        let tests = others.map(|other| self.counted(operator(name, vec![args[0].clone(), other])?));
+        operator("OR", tests.collect::<Result<_>>()?)
+    }
+
+    fn call(&mut self, name: &str, args: Vec<Expr>, needs: &mut Prerequisites) -> Result<Expr> {
+        if let Some(array) = calls::returned_rows(name, &args)? {
+            let id = match &needs.unnested {
+                None => self.element_column(name, &array),
+                Some((id, known)) if *known == array => *id,
+                Some(_) => return Err(unsupported("two functions that return rows in one SELECT")),
+            };
+            needs.unnested = Some((id, array));
+            return Ok(self.column(id));
+        }
+
+        match (name, &args[..]) {
+            ("CURRENT_DATE", []) => self.clock(name, &Type::Date),
+            ("LOCALTIME", []) => self.clock(name, &Type::Time),
+            ("LOCALTIMESTAMP", []) => self.clock(name, &LOCAL_TIMESTAMP),
+            (
+                "NOW"
+                | "CURRENT_TIMESTAMP"
+                | "STATEMENT_TIMESTAMP"
+                | "TRANSACTION_TIMESTAMP"
+                | "CLOCK_TIMESTAMP",
+                [],
+            ) => self.clock(name, &TIMESTAMPTZ),
+            ("AGE", [time]) => calls::function(
+                name,
+                vec![self.clock("AGE with one argument", &Type::Date)?, time.clone()],
+            ),
+            ("GROUPING", _) if (1..i32::BITS as usize).contains(&args.len()) => {
+                let id = self.new_column(name, &Type::Integer);
+                needs.groupings.push((id, args));
+                Ok(self.column(id))
             }
-            _ => return Ok(None),
-        };
-        calls::add_interval(self.expr(time, cx, needs)?, interval, sign).map(Some)
+            _ => calls::function(name, args),
+        }
+    }
+
+    fn clock(&self, name: &str, ty: &Type) -> Result<Expr> {
+        let now_ms = self.now_ms.ok_or_else(|| {
+            Error::new(format!(
+                "A materialized view changes only with its inputs, so it cannot use {name}. Group \
+                 by the day or hour, and compare with the clock in the SELECT that reads the view."
+            ))
+        })?;
+
+        let now = Value::Timestamp(now_ms).display(&Type::Timestamp).to_string();
+        cast(cast(types::text(&now), &TIMESTAMPTZ)?, ty)
     }
 
     fn case(&mut self, mut args: Vec<Expr>, has_operand: bool) -> Result<Expr> {
@@ -158,7 +204,7 @@ impl Binder<'_> {
             match (branch, &operand) {
                 ([value, _], Some(operand)) => {
                     let operand = self.counted(operand.clone())?;
-                    branches.push(calls::operator("=", vec![operand, value.clone()])?);
+                    branches.push(operator("=", vec![operand, value.clone()])?);
                 }
                 ([condition, _], None) => branches.push(types::condition(condition.clone())?),
                 _ => {}
@@ -167,99 +213,4 @@ impl Binder<'_> {
         }
         Ok(case(branches))
     }
-
-    fn aggregate(
-        &mut self,
-        call: &ast::AggregateCall,
-        args: &[ast::Expr],
-        cx: &Context<'_>,
-        needs: &mut Prerequisites,
-    ) -> Result<Expr> {
-        let mut inner = Prerequisites::default();
-        let mut args: Vec<Expr> =
-            self.exprs(args, cx, &mut inner)?.into_iter().map(typed).collect();
-        let mut order = self.sort_keys(&call.order_by, cx, &mut inner)?;
-        let filter = call.filter.as_ref().map(|it| self.expr(it, cx, &mut inner)).transpose()?;
-        needs.aggregated_subqueries.extend(inner.only_subqueries("An aggregate function")?);
-
-        if call.is_distinct {
-            if order.iter().any(|(key, _)| !args.contains(key)) {
-                return Err(Error::new(
-                    "With DISTINCT, a function can sort only by its arguments.",
-                ));
-            }
-            order.extend(args.iter().map(|arg| (arg.clone(), ASCENDING)));
-        }
-        let (function, ty) = resolve_aggregate(&call.name, &mut args, order)?;
-
-        // Every aggregate function ignores a row whose first argument is NULL.
-        if let Some(filter) = filter.map(types::condition).transpose()? {
-            for arg in &mut args {
-                *arg = self.counted(case(vec![filter.clone(), arg.clone()]))?;
-            }
-        }
-
-        let mut column = |function, ty| {
-            let call = AggregateCall { function, is_distinct: call.is_distinct, ty };
-            self.aggregate_column(call, args.clone(), &mut needs.aggregates)
-        };
-        let result = column(function, ty);
-        match call.name.as_str() {
-            "AVG" => {
-                calls::operator("/", vec![result, column(AggregateFunction::Count, Type::BigInt)])
-            }
-            "SUM" if args[0].ty == Type::Integer => cast(result, &Type::BigInt),
-            _ => Ok(result),
-        }
-    }
-
-    /// The column for the result of an aggregate function, which is added to `calls` if it is new.
-    pub fn aggregate_column(
-        &mut self,
-        call: AggregateCall,
-        args: Vec<Expr>,
-        calls: &mut Vec<BoundCall>,
-    ) -> Expr {
-        if let Some(known) = calls.iter().find(|it| it.call == call && it.args == args) {
-            return self.column(known.id);
-        }
-
-        let id = self.new_column(&format!("{call}({})", joined(&args, ", ")), &call.ty);
-        calls.push(BoundCall { id, call, args });
-        self.column(id)
-    }
-}
-
-/// The function that computes an aggregate, and its type. It appends the sort keys to `args` if the
-/// function needs them.
-fn resolve_aggregate(
-    name: &str,
-    args: &mut Vec<Expr>,
-    order: Vec<(Expr, Direction)>,
-) -> Result<(AggregateFunction, Type)> {
-    let types: Vec<Type> = args.iter().map(|arg| arg.ty.clone()).collect();
-    let is_ordered = |ty: &Type| ty.is_numeric() || ty.is_temporal() || *ty == Type::String;
-
-    Ok(match (name, &types[..]) {
-        ("COUNT", [_]) => (AggregateFunction::Count, Type::BigInt),
-        ("SUM" | "AVG", [Type::Double]) => (AggregateFunction::Sum, Type::Double),
-        ("SUM" | "AVG", [ty]) if ty.is_numeric() => {
-            (AggregateFunction::Sum, numeric(types::scale(ty)))
-        }
-        ("MIN", [ty]) if is_ordered(ty) => (AggregateFunction::Min, ty.clone()),
-        ("MAX", [ty]) if is_ordered(ty) => (AggregateFunction::Max, ty.clone()),
-        ("BOOL_AND" | "EVERY", [Type::Boolean]) => (AggregateFunction::Min, Type::Boolean),
-        ("BOOL_OR", [Type::Boolean]) => (AggregateFunction::Max, Type::Boolean),
-        ("STRING_AGG", _) if order.is_empty() => {
-            return Err(Error::new(
-                "The rows of a view have no order, so write STRING_AGG(text, ',' ORDER BY …).",
-            ));
-        }
-        ("STRING_AGG", [Type::String, Type::String]) => {
-            let (keys, directions): (Vec<_>, Vec<_>) = order.into_iter().unzip();
-            args.extend(keys);
-            (AggregateFunction::StringAgg(directions), Type::String)
-        }
-        _ => return Err(no_overload(name, args)),
-    })
 }

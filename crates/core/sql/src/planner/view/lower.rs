@@ -1,22 +1,43 @@
 //! Turns a view's relational algebra into the operators of its plan. It replaces column ids by
 //! positions, and passes on only the columns that a later operator needs.
 
+use super::binder::Binder;
 use super::relation::{self, ColumnId, ColumnSet, Relation, columns_of};
 use super::types::all_of;
 use crate::error::{Error, Result};
 use crate::expr::Expr;
 use crate::limits::{MAX_ROW_NUMBER, MAX_VIEW_OPERATORS};
 use crate::plan::Pipeline;
-use crate::plan::view::{Aggregate, Join, Operator, Top};
+use crate::plan::view::{Aggregate, Join, Operator, Top, Window};
 
 /// The index of an operator, and the columns of its rows.
 type Lowered = (usize, Vec<ColumnId>);
 
-pub(super) struct Lowering<'a> {
+struct Lowering<'a> {
     /// The reference to each column, by its id.
-    pub columns: &'a [Expr],
-    pub inputs: &'a mut [Pipeline],
-    pub operators: Vec<Operator>,
+    columns: &'a [Expr],
+    inputs: &'a mut [Pipeline],
+    operators: Vec<Operator>,
+    /// Whether the plan runs once, so that the cost of a change does not matter.
+    is_history: bool,
+}
+
+impl Binder<'_> {
+    /// The inputs and operators of a plan whose rows have `exprs`.
+    pub fn lower(
+        self,
+        relation: &Relation,
+        exprs: Vec<Expr>,
+    ) -> Result<(Vec<Pipeline>, Vec<Operator>)> {
+        let is_history = self.is_history();
+        let Binder { mut inputs, columns, .. } = self;
+        let mut lowering =
+            Lowering { columns: &columns, inputs: &mut inputs, operators: Vec::new(), is_history };
+        lowering.project(relation, exprs, &ColumnSet::new())?;
+
+        let operators = lowering.operators;
+        Ok((inputs, operators))
+    }
 }
 
 pub(super) fn misplaced_correlation() -> Error {
@@ -31,7 +52,7 @@ impl Lowering<'_> {
     fn add(&mut self, operator: Operator) -> Result<usize> {
         if self.operators.len() >= MAX_VIEW_OPERATORS {
             return Err(Error::new(format!(
-                "The view needs more than {MAX_VIEW_OPERATORS} operators. Split it into several."
+                "The query needs more than {MAX_VIEW_OPERATORS} operators. Split it into views."
             )));
         }
         self.operators.push(operator);
@@ -39,7 +60,7 @@ impl Lowering<'_> {
     }
 
     /// Adds the operators whose rows have `exprs`, and then the columns `passed`.
-    pub fn project(
+    fn project(
         &mut self,
         relation: &Relation,
         mut exprs: Vec<Expr>,
@@ -86,14 +107,20 @@ impl Lowering<'_> {
             Relation::Join(join) => self.join(join, needed),
             Relation::Aggregate(aggregate) => self.aggregate(aggregate, needed),
             Relation::Top(top) => self.top(top, needed),
+            Relation::Unnest(input, id, array) => {
+                let passed = needed & &input.columns();
+                let input = self.project(input, vec![array.clone()], &passed)?;
+                Ok((self.add(Operator::Unnest(input))?, [*id].into_iter().chain(passed).collect()))
+            }
+            Relation::Empty => Ok((self.add(Operator::Empty)?, Vec::new())),
         }
     }
 
     fn join(&mut self, join: &relation::Join, needed: &ColumnSet) -> Result<Lowered> {
         let ([left_keys, right_keys], others) = join.split_conditions();
         let key_count = left_keys.len();
-        let has_single_row = || join.sides.iter().any(Relation::has_at_most_one_row);
-        if key_count == 0 && join.mark.is_none() && !has_single_row() {
+        let is_cheap = || self.is_history || join.sides.iter().any(Relation::is_generated);
+        if key_count == 0 && join.mark.is_none() && !is_cheap() {
             return Err(Error::new(
                 "A join or correlated subquery of a materialized view needs an equality between \
                  its two sides, unless one side has at most one row.",
@@ -133,19 +160,27 @@ impl Lowering<'_> {
     }
 
     fn top(&mut self, bound: &relation::Top, needed: &ColumnSet) -> Result<Lowered> {
-        let limit = bound.limit.filter(|it| it.saturating_add(bound.offset) <= MAX_ROW_NUMBER);
-        let limit = limit.ok_or_else(|| {
-            Error::new(format!(
-                "A materialized view can keep the first {MAX_ROW_NUMBER} rows of an order. OFFSET \
-                 needs such a LIMIT, and ROW_NUMBER an outer query with a condition like n <= 10."
-            ))
-        })?;
-
         let (sort_keys, order): (Vec<_>, Vec<_>) = bound.order.iter().cloned().unzip();
-        let exprs = [bound.partition.clone(), sort_keys].concat();
+        let mut exprs = [bound.partition.clone(), sort_keys].concat();
+        let limit = bound.limit.unwrap_or(u64::MAX);
+        let is_small = limit.saturating_add(bound.offset) <= MAX_ROW_NUMBER;
+
+        if !is_small && !bound.calls.is_empty() {
+            exprs.extend(bound.calls.iter().flat_map(|it| it.args.clone()));
+            let input = self.project(&bound.input, exprs, &bound.columns)?;
+            let calls = bound.calls.iter().map(|it| it.call.clone()).collect();
+            let window = Window { key_count: bound.partition.len(), order, calls };
+            let layout = bound.columns.iter().copied().chain(bound.calls.iter().map(|it| it.id));
+            return Ok((self.add(Operator::Window(input, window))?, layout.collect()));
+        } else if !is_small && !self.is_history {
+            return Err(Error::new(format!(
+                "In a materialized view, OFFSET and LIMIT must end within {MAX_ROW_NUMBER} rows."
+            )));
+        }
+
         let input = self.project(&bound.input, exprs, &bound.columns)?;
 
-        let number = bound.number.filter(|id| needed.contains(id));
+        let number = bound.number().filter(|id| needed.contains(id));
         let (key_count, offset) = (bound.partition.len(), bound.offset);
         let top = Top { key_count, order, offset, limit, is_numbered: number.is_some() };
         let layout = bound.columns.iter().copied().chain(number).collect();

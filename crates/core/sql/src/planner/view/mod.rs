@@ -1,19 +1,28 @@
 //! Plans CREATE MATERIALIZED VIEW, whose query has PostgreSQL's meaning (decision 120).
 //!
-//! The [`Binder`] resolves names and types, and gives a tree of relational algebra. [`Lowering`]
-//! turns that into the operators of the stored plan.
+//! The [`Binder`] resolves names and types, and gives a tree of relational algebra, which `lower`
+//! turns into the operators of the stored plan. A history query with PostgreSQL's rules has the
+//! same operators.
 
+mod aggregates;
 mod binder;
 mod calls;
 mod expr;
 mod from;
+mod history;
+mod input;
 mod lower;
+mod operators;
 mod output;
+mod overloads;
 mod relation;
 mod scope;
 mod select;
+mod sets;
 mod subquery;
 mod types;
+mod windows;
+mod zones;
 
 use headwater_topology::Part;
 
@@ -33,7 +42,6 @@ use crate::plan::{Options, Pipeline, Plan, Step};
 use crate::source::{Source, SourceKind};
 use crate::types::{Field, Type};
 use binder::{Binder, Bound};
-use lower::Lowering;
 
 /// The key column of every view.
 const KEY_COLUMN: &str = "ROWID";
@@ -97,25 +105,30 @@ impl Planner<'_> {
         definition: &ViewDefinition,
         allows_incomplete_input: bool,
     ) -> Result<(Pipeline, Vec<Field>)> {
-        let mut binder = Binder::new(self.catalog);
+        let mut binder = Binder::new(self, None);
         let Bound { relation, mut names, exprs, .. } = binder.query(&definition.query, None)?;
         from::rename(&mut names, &definition.columns)?;
         let exprs: Vec<_> = exprs.into_iter().map(types::typed).collect();
-        let fields = names.iter().zip(&exprs).map(|(name, it)| Field::new(name, it.ty.clone()));
-        let fields = fields.collect();
+        let column_types = exprs.iter().map(|expr| expr.ty.clone()).collect();
 
         let position = |id: &usize| exprs.iter().position(|expr| expr.as_column() == Some(*id));
         let unique_key =
             relation.unique_keys().iter().find_map(|key| key.iter().map(position).collect());
 
-        let Binder { mut inputs, columns, .. } = binder;
-        let mut lowering =
-            Lowering { columns: &columns, inputs: &mut inputs, operators: Vec::new() };
-        lowering.project(&relation, exprs, &[].into())?;
-        let operators = lowering.operators;
+        let (fields, exprs) = output::stored_columns(&names, exprs)?;
+        let (mut inputs, operators) = binder.lower(&relation, exprs)?;
+        if inputs.is_empty() {
+            return Err(Error::new("A materialized view must read a stream, a table or a view."));
+        }
 
         let first = inputs.remove(0);
-        let view = View { other_inputs: inputs, operators, unique_key, allows_incomplete_input };
+        let view = View {
+            other_inputs: inputs,
+            operators,
+            unique_key,
+            column_types,
+            allows_incomplete_input,
+        };
         Ok((Pipeline { steps: vec![Step::View(Box::new(view))], ..first }, fields))
     }
 
@@ -127,12 +140,6 @@ impl Planner<'_> {
         with: WithClause<'_>,
         text: &str,
     ) -> Result<Source> {
-        let has_inner_timestamp =
-            |ty: &Type| ty.is_nested() && ty.contains(&|it| *it == Type::Timestamp);
-        if let Some(column) = columns.iter().find(|column| has_inner_timestamp(&column.ty)) {
-            return Err(types::unsupported(format_args!("the TIMESTAMP inside {column}")));
-        }
-
         // Avro allows no space in a name.
         let fits_avro = || derive_schema(&FormatSpec::new(Format::Avro), &columns).is_ok();
         // The other formats cannot tell NULL from an empty value.

@@ -1,11 +1,14 @@
 //! The select list of a view's query, and the clauses that can refer to it by name or position.
 
 use super::binder::{Binder, Context, Prerequisites};
+use super::types::{cast, fixed, numeric, unsupported};
 use crate::ast::Literal;
 use crate::ast::view::{self as ast, Body, ExprKind, Query, SelectItem, SubqueryKind};
 use crate::error::{Error, Result};
 use crate::expr::Expr;
+use crate::expr::postgres::{REAL, is_timestamp};
 use crate::limits::MAX_COLUMNS;
+use crate::types::{Field, Type};
 
 /// The name that PostgreSQL gives a column without an alias.
 fn default_name(expr: &ast::Expr) -> &str {
@@ -20,7 +23,8 @@ fn inherited_name(expr: &ast::Expr) -> Option<&str> {
     match &expr.kind {
         ExprKind::Column { name, .. } | ExprKind::Field(name) | ExprKind::Call(name) => Some(name),
         ExprKind::Aggregate(call) => Some(&call.name),
-        ExprKind::RowNumber(_) => Some("ROW_NUMBER"),
+        ExprKind::Window(_) | ExprKind::Operator("[]") => inherited_name(&expr.args[0]),
+        ExprKind::Operator("AT TIME ZONE") => Some("TIMEZONE"),
         ExprKind::Subquery(SubqueryKind::Exists, _) => Some("EXISTS"),
         ExprKind::Subquery(SubqueryKind::Scalar, query) => first_name(query),
         ExprKind::Cast(..) | ExprKind::Case { .. } => inherited_name(expr.args.last()?),
@@ -30,7 +34,8 @@ fn inherited_name(expr: &ast::Expr) -> Option<&str> {
 
 fn first_name(query: &Query) -> Option<&str> {
     match &query.body {
-        Body::Union { branches, .. } => first_name(&branches[0]),
+        Body::Values(_) => Some("COLUMN1"),
+        Body::SetOperation { branches, .. } => first_name(&branches[0]),
         Body::Select(select) => match &select.items[0] {
             SelectItem::Expr(_, Some(alias)) => Some(&alias.text),
             SelectItem::Expr(expr, None) => Some(default_name(expr)),
@@ -62,6 +67,31 @@ pub(super) fn selected(key: &ast::Expr, names: &[String], exprs: &[Expr]) -> Res
     }
 }
 
+/// The columns of a result, and the expressions for them. Types that no table has become text.
+pub(super) fn stored_columns(
+    names: &[String],
+    exprs: Vec<Expr>,
+) -> Result<(Vec<Field>, Vec<Expr>)> {
+    let needs_conversion =
+        |ty: &Type| matches!(ty, Type::Null | Type::Time | Type::Timestamp | Type::Postgres(_));
+    let column = |(name, expr): (&String, Expr)| {
+        let (ty, expr) = match &expr.ty {
+            ty if is_timestamp(ty) => (Type::Timestamp, expr),
+            // The text keeps 0.1 from becoming 0.10000000149.
+            &REAL => (Type::Double, cast(cast(expr, &Type::String)?, &Type::Double)?),
+            Type::Time => (Type::Time, cast(expr, &Type::String)?),
+            Type::Postgres(_) => (Type::String, cast(expr, &Type::String)?),
+            &Type::Decimal { scale, .. } if expr.ty == fixed(scale) => (numeric(scale), expr),
+            ty if ty.contains(&needs_conversion) => {
+                return Err(unsupported(format_args!("the type {ty} of the column {name}")));
+            }
+            ty => (ty.clone(), expr),
+        };
+        Ok((Field::new(name, ty), expr))
+    };
+    names.iter().zip(exprs).map(column).collect()
+}
+
 impl Binder<'_> {
     pub fn select_list(
         &mut self,
@@ -78,7 +108,8 @@ impl Binder<'_> {
                 }
                 SelectItem::All(relation) => {
                     let relation = relation.as_ref().map(|it| it.text.as_str());
-                    let entries = cx.scope.visible(relation);
+                    let mut entries = cx.scope.visible(relation);
+                    entries.retain(|entry| !entry.is_hidden);
                     if entries.is_empty() {
                         return Err(cx.scope.unknown(relation, "*"));
                     }

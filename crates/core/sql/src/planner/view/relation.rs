@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use super::types::args_of;
 use crate::ast::{Direction, JoinKind, Literal};
 use crate::expr::{Expr, Op};
-use crate::plan::view::{AggregateCall, Matching};
+use crate::plan::view::{AggregateCall, Matching, WindowCall, WindowFunction};
 
 pub(super) type ColumnId = usize;
 pub(super) type ColumnSet = BTreeSet<ColumnId>;
@@ -34,6 +34,9 @@ pub(super) enum Relation {
     Join(Box<Join>),
     Aggregate(Box<Aggregate>),
     Top(Box<Top>),
+    /// Repeats each row for the elements of an array, which are a new column.
+    Unnest(Box<Relation>, ColumnId, Expr),
+    Empty,
 }
 
 #[derive(Clone)]
@@ -61,6 +64,14 @@ pub(super) struct BoundCall {
 }
 
 #[derive(Clone)]
+pub(super) struct BoundWindowCall {
+    pub id: ColumnId,
+    pub call: WindowCall,
+    pub args: Vec<Expr>,
+}
+
+/// Sorts each partition, to keep its first rows or to compute window functions.
+#[derive(Clone)]
 pub(super) struct Top {
     pub input: Relation,
     pub partition: Vec<Expr>,
@@ -71,7 +82,15 @@ pub(super) struct Top {
     pub offset: u64,
     /// For ROW_NUMBER, a condition of an enclosing query sets the limit.
     pub limit: Option<u64>,
-    pub number: Option<ColumnId>,
+    pub calls: Vec<BoundWindowCall>,
+}
+
+impl Top {
+    /// The column of ROW_NUMBER, if that is the only function.
+    pub fn number(&self) -> Option<ColumnId> {
+        let [only] = &self.calls[..] else { return None };
+        (only.call.function == WindowFunction::RowNumber).then_some(only.id)
+    }
 }
 
 pub(super) fn columns_of<'a>(exprs: impl IntoIterator<Item = &'a Expr>) -> ColumnSet {
@@ -104,6 +123,11 @@ impl Relation {
         Relation::Join(Box::new(join))
     }
 
+    /// One row without columns.
+    pub fn unit() -> Relation {
+        Relation::Empty.aggregate(Vec::new(), Vec::new())
+    }
+
     pub fn aggregate(self, keys: Vec<(ColumnId, Expr)>, calls: Vec<BoundCall>) -> Relation {
         Relation::Aggregate(Box::new(Aggregate { input: self, keys, calls }))
     }
@@ -124,15 +148,21 @@ impl Relation {
             Relation::Aggregate(it) => {
                 it.keys.iter().map(|key| key.0).chain(it.calls.iter().map(|it| it.id)).collect()
             }
-            Relation::Top(top) => top.columns.iter().copied().chain(top.number).collect(),
+            Relation::Top(top) => {
+                top.columns.iter().copied().chain(top.calls.iter().map(|it| it.id)).collect()
+            }
+            Relation::Unnest(input, id, _) => input.columns().into_iter().chain([*id]).collect(),
+            Relation::Empty => ColumnSet::new(),
         }
     }
 
     /// How often the tree reads an input.
     pub fn read_count(&self) -> usize {
         match self {
-            Relation::Read { .. } => 1,
-            Relation::Filter(input, _) | Relation::Extend(input, _) => input.read_count(),
+            Relation::Read { .. } | Relation::Empty => 1,
+            Relation::Filter(input, _)
+            | Relation::Extend(input, _)
+            | Relation::Unnest(input, ..) => input.read_count(),
             Relation::Union(branches, _) => branches.iter().map(|it| it.0.read_count()).sum(),
             Relation::Join(join) => join.sides.iter().map(Relation::read_count).sum(),
             Relation::Aggregate(aggregate) => aggregate.input.read_count(),
@@ -140,11 +170,22 @@ impl Relation {
         }
     }
 
+    /// Whether the rows are written in the statement, or generated from one row.
+    pub fn is_generated(&self) -> bool {
+        match self {
+            Relation::Filter(input, _)
+            | Relation::Extend(input, _)
+            | Relation::Unnest(input, ..) => input.is_generated(),
+            Relation::Union(branches, _) => branches.iter().all(|it| it.0.is_generated()),
+            Relation::Aggregate(it) if it.input.is_generated() => true,
+            _ => self.has_at_most_one_row(),
+        }
+    }
+
     /// Keeps the rows that satisfy a condition, which it applies as early as possible.
     pub fn filter(&mut self, condition: Expr) {
         if let Some(condition) = self.push_down(condition) {
-            let empty = Relation::Read { input: 0, columns: Vec::new(), primary_key: None };
-            let input = std::mem::replace(self, empty);
+            let input = std::mem::replace(self, Relation::Empty);
             *self = Relation::Filter(Box::new(input), vec![condition]);
         }
     }
@@ -153,7 +194,9 @@ impl Relation {
     fn push_down(&mut self, condition: Expr) -> Option<Expr> {
         match self {
             Relation::Filter(input, conditions) => conditions.extend(input.push_down(condition)),
-            Relation::Extend(input, _) if reads_only(&condition, &input.columns()) => {
+            Relation::Extend(input, _) | Relation::Unnest(input, ..)
+                if reads_only(&condition, &input.columns()) =>
+            {
                 input.filter(condition);
             }
             Relation::Join(join) => {
@@ -166,7 +209,7 @@ impl Relation {
                 join.conditions.extend(kept);
             }
             Relation::Top(top) => {
-                let highest = top.number.and_then(|id| highest_value(id, &condition));
+                let highest = top.number().and_then(|id| highest_value(id, &condition));
                 top.limit = top.limit.into_iter().chain(highest).min();
                 return Some(condition);
             }
@@ -180,7 +223,7 @@ impl Relation {
         let mut keys = match self {
             Relation::Read { primary_key, .. } => Vec::from_iter(primary_key.clone()),
             Relation::Filter(input, _) | Relation::Extend(input, _) => input.unique_keys(),
-            Relation::Union(..) => Vec::new(),
+            Relation::Union(..) | Relation::Unnest(..) | Relation::Empty => Vec::new(),
             Relation::Join(join) => join.unique_keys(),
             Relation::Aggregate(it) => vec![it.keys.iter().map(|key| key.0).collect()],
             Relation::Top(top) => {

@@ -12,6 +12,8 @@ pub(super) struct Entry {
     pub expr: Expr,
     /// Whether USING has merged the column, so that only its qualified name refers to it.
     pub is_merged: bool,
+    /// Whether `*` leaves the column out, as it does ROWID and the pseudo columns.
+    pub is_hidden: bool,
 }
 
 #[derive(Clone, Default)]
@@ -19,6 +21,8 @@ pub(super) struct Scope {
     pub entries: Vec<Entry>,
     /// The primary key of each table, and the columns that it determines.
     pub dependencies: Vec<(ColumnSet, ColumnSet)>,
+    /// Whether a subquery of FROM has ORDER BY.
+    pub is_sorted: bool,
 }
 
 impl Scope {
@@ -31,6 +35,17 @@ impl Scope {
 
         self.entries.extend(other.entries);
         self.dependencies.extend(other.dependencies);
+        self.is_sorted |= other.is_sorted;
+        Ok(())
+    }
+
+    /// Refuses a function without ORDER BY to which PostgreSQL would pass the rows in a subquery's order.
+    pub fn check_unordered(&self, function: &str) -> Result<()> {
+        if self.is_sorted {
+            return Err(Error::new(format!(
+                "{function} does not get the order of a subquery. Give it an ORDER BY of its own."
+            )));
+        }
         Ok(())
     }
 
@@ -38,7 +53,7 @@ impl Scope {
         self.entries.iter().any(|entry| entry.relation == alias)
     }
 
-    /// The columns of `*` or `relation.*`.
+    /// The columns that a name with this qualifier can refer to.
     pub fn visible(&self, relation: Option<&str>) -> Vec<&Entry> {
         let is_visible = |it: &&Entry| relation.map_or(!it.is_merged, |alias| it.relation == alias);
         self.entries.iter().filter(is_visible).collect()

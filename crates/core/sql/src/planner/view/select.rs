@@ -1,16 +1,17 @@
-//! Binds a view's queries, and applies their clauses in SQL's order: GROUP BY, HAVING, ROW_NUMBER,
+//! Binds a view's queries, and applies their clauses in SQL's order: GROUP BY, HAVING, windows,
 //! DISTINCT and LIMIT.
 
 use std::mem::take;
 
 use super::binder::{
-    Binder, Bound, Context, Numbering, Prerequisites, join_subqueries, substitute,
+    Binder, Bound, BoundWindow, Context, Prerequisites, join_subqueries, substitute,
 };
 use super::from::Rows;
 use super::lower::misplaced_correlation;
 use super::output::selected;
-use super::relation::{ColumnId, ColumnSet, Relation, Top, columns_of, reads_only};
+use super::relation::{Aggregate, ColumnId, ColumnSet, Relation, Top, columns_of, reads_only};
 use super::scope::Scope;
+use super::sets::NamedRows;
 use super::types::{self, unsupported};
 use crate::ast::Direction;
 use crate::ast::view::{self as ast, Body, ExprKind, Query, Select};
@@ -24,6 +25,8 @@ struct Clauses {
     names: Vec<String>,
     exprs: Vec<Expr>,
     group_by: Vec<Expr>,
+    /// The positions in `group_by` of the keys of each grouping set.
+    sets: Vec<Vec<usize>>,
     having: Option<Expr>,
     is_distinct: bool,
     distinct_on: Vec<Expr>,
@@ -43,8 +46,11 @@ impl Clauses {
         exprs.extend(&mut self.distinct_on);
         exprs.extend(self.order.iter_mut().map(|(key, _)| key));
         exprs.extend(self.needs.subqueries.iter_mut().flat_map(|it| &mut it.conditions));
-        if let Some(Numbering { partition, order, .. }) = &mut self.needs.numbering {
+        exprs.extend(self.needs.groupings.iter_mut().flat_map(|(_, args)| args));
+        exprs.extend(self.needs.unnested.iter_mut().map(|(_, array)| array));
+        for BoundWindow { partition, order, calls } in &mut self.needs.windows {
             exprs.extend(partition.iter_mut().chain(order.iter_mut().map(|(key, _)| key)));
+            exprs.extend(calls.iter_mut().flat_map(|call| &mut call.args));
         }
         exprs
     }
@@ -62,7 +68,7 @@ impl Clauses {
     fn top(&mut self, input: Relation, partition: Vec<Expr>, order: Vec<(Expr, Direction)>) -> Top {
         let columns = &(&self.result_columns() | &columns_of(&self.partition)) & &input.columns();
         let partition = [self.partition.clone(), partition].concat();
-        Top { input, partition, order, columns, offset: 0, limit: None, number: None }
+        Top { input, partition, order, columns, offset: 0, limit: None, calls: Vec::new() }
     }
 }
 
@@ -71,43 +77,27 @@ impl Binder<'_> {
     pub fn query(&mut self, query: &Query, outer: Option<&Context<'_>>) -> Result<Bound> {
         self.nested(|binder| match &query.body {
             Body::Select(select) => binder.select(select, query, outer),
-            Body::Union { branches, is_all } => binder.union(branches, *is_all, query, outer),
+            Body::SetOperation { operator, branches, is_all } => {
+                let rows = binder.set_operation(*operator, branches, *is_all, outer)?;
+                binder.sorted(rows, query)
+            }
+            Body::Values(rows) => binder
+                .values(rows, Relation::unit(), &Scope::default())
+                .and_then(|rows| binder.sorted(rows, query)),
         })
     }
 
-    fn union(
-        &mut self,
-        [left, right]: &[Query; 2],
-        is_all: bool,
-        query: &Query,
-        outer: Option<&Context<'_>>,
-    ) -> Result<Bound> {
-        let (mut left, mut right) = (self.query(left, outer)?, self.query(right, outer)?);
-        if left.exprs.len() != right.exprs.len() {
-            return Err(Error::new("The queries of a UNION need the same number of columns."));
-        } else if !left.correlation.is_empty() || !right.correlation.is_empty() {
-            return Err(unsupported("UNION in a correlated subquery"));
-        }
-
-        let mut ids = Vec::new();
-        for ((a, b), name) in left.exprs.iter_mut().zip(&mut right.exprs).zip(&left.names) {
-            let ty = types::common_type(&[a.clone(), b.clone()])?;
-            (*a, *b) = (types::cast(a.clone(), &ty)?, types::cast(b.clone(), &ty)?);
-            ids.push(self.new_column(name, &ty));
-        }
-
-        let exprs = ids.iter().map(|id| self.column(*id)).collect();
-        let mut clauses =
-            Clauses { names: left.names, exprs, is_distinct: !is_all, ..Clauses::default() };
+    /// Applies ORDER BY and LIMIT to a set operation or to VALUES.
+    fn sorted(&mut self, (relation, names, exprs): NamedRows, query: &Query) -> Result<Bound> {
+        let mut clauses = Clauses { names, exprs, ..Clauses::default() };
         for (key, direction) in &query.order_by {
             let column = selected(key, &clauses.names, &clauses.exprs)?.ok_or_else(|| {
-                Error::at(key.position, "A UNION can be sorted only by its columns.")
+                Error::at(key.position, "This query can be sorted only by its columns.")
             })?;
             clauses.order.push((column, *direction));
         }
 
-        let branches = Box::new([(left.relation, left.exprs), (right.relation, right.exprs)]);
-        self.distinct_and_limit(Relation::Union(branches, ids), clauses, query)
+        self.distinct_and_limit(relation, clauses, query)
     }
 
     fn select(
@@ -117,15 +107,18 @@ impl Binder<'_> {
         outer: Option<&Context<'_>>,
     ) -> Result<Bound> {
         let Rows { mut relation, scope, correlation } = self.rows(select, outer)?;
-        let cx = Context { scope: &scope, rows: Some(&relation), outer };
+        let cx = Context { scope: &scope, rows: Some(&relation), outer, windows: &select.windows };
         let mut clauses = Clauses { correlation, ..self.clauses(select, query, &cx)? };
 
-        let is_grouped = !clauses.group_by.is_empty()
+        let is_grouped = !clauses.sets.is_empty()
+            || !clauses.needs.groupings.is_empty()
             || !clauses.needs.aggregates.is_empty()
             || clauses.having.is_some();
         let picks_rows = clauses.is_distinct
             || !clauses.distinct_on.is_empty()
-            || clauses.needs.numbering.is_some()
+            || !clauses.needs.windows.is_empty()
+            || clauses.needs.unnested.is_some()
+            || query.offset > 0
             || query.limit.is_some();
         if let Some(outer) = outer.filter(|_| is_grouped || picks_rows) {
             (relation, clauses.partition) =
@@ -151,25 +144,32 @@ impl Binder<'_> {
         if let Some(having) = clauses.having.take() {
             relation.filter(having);
         }
-        if let Some(Numbering { id, partition, order }) = clauses.needs.numbering.take() {
-            let top = Top { number: Some(id), ..clauses.top(relation, partition, order) };
-            relation = Relation::Top(Box::new(top));
+        while let Some(BoundWindow { calls, partition, order }) = clauses.needs.windows.pop() {
+            relation =
+                Relation::Top(Box::new(Top { calls, ..clauses.top(relation, partition, order) }));
+        }
+        if let Some((id, array)) = clauses.needs.unnested.take() {
+            relation = Relation::Unnest(Box::new(relation), id, array);
         }
         Ok(Bound { lacks_empty_group, ..self.distinct_and_limit(relation, clauses, query)? })
     }
 
     fn clauses(&mut self, select: &Select, query: &Query, cx: &Context<'_>) -> Result<Clauses> {
-        let mut clauses = Clauses { is_distinct: select.is_distinct, ..Clauses::default() };
+        let mut clauses = Clauses {
+            is_distinct: select.is_distinct,
+            sets: select.group_by.sets.clone(),
+            ..Clauses::default()
+        };
         if let Some(having) = &select.having {
             clauses.having = Some(types::condition(self.expr(having, cx, &mut clauses.needs)?)?);
-            if clauses.needs.numbering.is_some() {
-                return Err(Error::at(having.position, "HAVING cannot have ROW_NUMBER."));
+            if !clauses.needs.windows.is_empty() {
+                return Err(Error::at(having.position, "HAVING cannot have a window function."));
             }
         }
         let (names, exprs) = self.select_list(&select.items, cx, &mut clauses.needs)?;
 
         // GROUP BY prefers a column of FROM to a selected one, and the other clauses the opposite.
-        for key in &select.group_by {
+        for key in &select.group_by.keys {
             let is_of_from = matches!(
                 &key.kind,
                 ExprKind::Column { name, .. } if !matches!(cx.scope.find(None, name), Ok(None))
@@ -192,19 +192,30 @@ impl Binder<'_> {
         Ok(Clauses { names, exprs, ..clauses })
     }
 
-    fn group(&mut self, rows: Relation, scope: &Scope, clauses: &mut Clauses) -> Result<Relation> {
+    fn group(
+        &mut self,
+        mut rows: Relation,
+        scope: &Scope,
+        clauses: &mut Clauses,
+    ) -> Result<Relation> {
+        let key_columns = columns_of(&clauses.group_by);
+        if let Some((id, array)) = clauses.needs.unnested.take_if(|it| key_columns.contains(&it.0))
+        {
+            rows = Relation::Unnest(Box::new(rows), id, array);
+        }
+
         let ungrouped = rows.columns();
         if !clauses.group_by.iter().all(|key| reads_only(key, &ungrouped)) {
             return Err(Error::new("GROUP BY can compute only with the columns of FROM."));
         }
 
         let grouped: ColumnSet = clauses.group_by.iter().filter_map(Expr::as_column).collect();
-        let mut keys = self.keys([clauses.partition.clone(), take(&mut clauses.group_by)].concat());
+        let mut keys = self.keys([clauses.partition.clone(), clauses.group_by.clone()].concat());
         clauses.substitute(&keys, &self.columns);
 
         // A table's primary key in GROUP BY stands for all its columns.
         for id in &(&clauses.result_columns() & &ungrouped) - &grouped {
-            let mut tables = scope.dependencies.iter();
+            let mut tables = scope.dependencies.iter().filter(|_| clauses.sets.len() == 1);
             if !tables.any(|(key, columns)| key.is_subset(&grouped) && columns.contains(&id)) {
                 return Err(Error::new(format!(
                     "The column {} must be in GROUP BY or inside an aggregate function.",
@@ -219,7 +230,29 @@ impl Binder<'_> {
         if !columns_of(calls.iter().flat_map(|call| &call.args)).is_subset(&rows.columns()) {
             return Err(misplaced_correlation());
         }
-        Ok(rows.aggregate(keys, calls))
+        if clauses.sets.len() <= 1 && clauses.needs.groupings.is_empty() {
+            return Ok(rows.aggregate(keys, calls));
+        }
+
+        let has_correlated = clauses.needs.subqueries.iter().any(|it| !it.conditions.is_empty());
+        if has_correlated || !clauses.correlation.is_empty() {
+            return Err(unsupported("grouping sets together with a correlated subquery"));
+        } else if keys.iter().any(|(_, key)| key.columns().is_empty()) {
+            return Err(unsupported("a constant in a grouping set"));
+        }
+
+        let left_out = clauses.sets.iter().map(|set| {
+            let is_left_out = |key| {
+                clauses.group_by.contains(key) && set.iter().all(|it| clauses.group_by[*it] != *key)
+            };
+            keys.iter().filter(|(_, key)| is_left_out(key)).map(|(id, _)| *id).collect()
+        });
+        let left_out: Vec<ColumnSet> = left_out.collect();
+        self.grouping_sets(
+            &Aggregate { input: rows, keys, calls },
+            &left_out,
+            &take(&mut clauses.needs.groupings),
+        )
     }
 
     fn distinct_and_limit(
@@ -246,7 +279,11 @@ impl Binder<'_> {
             relation = Relation::Top(Box::new(top));
         }
 
-        // Without a limit, ORDER BY has no effect: the rows of a table have no order.
+        for (key, _) in &mut clauses.order {
+            *key = types::sort_key(key.clone())?;
+        }
+
+        // Without a limit, ORDER BY matters only for the result of a history query.
         let Query { limit, offset, .. } = *query;
         if limit.is_some() || offset > 0 {
             let order = take(&mut clauses.order);
@@ -254,8 +291,8 @@ impl Binder<'_> {
             relation = Relation::Top(Box::new(top));
         }
 
-        let Clauses { names, exprs, correlation, .. } = clauses;
-        Ok(Bound { relation, names, exprs, correlation, lacks_empty_group: false })
+        let Clauses { names, exprs, order, correlation, .. } = clauses;
+        Ok(Bound { relation, names, exprs, order, correlation, lacks_empty_group: false })
     }
 }
 

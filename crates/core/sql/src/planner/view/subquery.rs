@@ -2,18 +2,26 @@
 
 use super::binder::{Binder, Bound, Context, Prerequisites, SubqueryJoin, substitute};
 use super::lower::misplaced_correlation;
-use super::relation::{INNER, Relation, columns_of, equated};
+use super::operators::operator;
+use super::relation::{BoundCall, INNER, Relation, columns_of, equated};
 use super::types::{self, boolean, equality, is_null, typed, unsupported};
 use crate::ast::JoinKind;
 use crate::ast::view::{self as ast, ExprKind, Query, SubqueryKind};
 use crate::error::{Error, Result};
 use crate::expr::{Expr, Op};
 use crate::plan::view::{AggregateCall, AggregateFunction, Matching};
-use crate::types::{Field, Type};
+use crate::types::Type;
 
 /// A join key that is never NULL, so that a NULL inside it has a match.
 fn null_safe(value: Expr) -> Expr {
-    Expr::new(Op::Struct, Type::Struct(vec![Field::new("KEY", value.ty.clone())]), vec![value])
+    types::structure(vec![value])
+}
+
+/// The join with a subquery that has at most one row for each outer row.
+pub(super) fn single_row_join(relation: Relation, correlation: Vec<Expr>) -> SubqueryJoin {
+    // An uncorrelated subquery has its one row, so an outer row waits for that.
+    let kind = if correlation.is_empty() { INNER } else { Matching::Pairs(JoinKind::Left) };
+    SubqueryJoin { relation, kind, conditions: correlation, mark: None }
 }
 
 impl Binder<'_> {
@@ -29,9 +37,17 @@ impl Binder<'_> {
         let bound = self.checked_subquery(kind, query, cx)?;
         match (kind, value) {
             (SubqueryKind::Scalar, _) => self.scalar(bound, cx, needs),
-            (_, None) => self.mark(bound.relation, bound.correlation, needs),
-            (_, Some(value)) => {
-                let is_found = self.is_found(value.clone(), &bound, needs)?;
+            (SubqueryKind::Exists, _) | (_, None) => {
+                self.mark(bound.relation, bound.correlation, needs)
+            }
+            (_, Some(Expr { op: Op::Struct, .. })) => {
+                Err(unsupported("IN of a row and a subquery, except as a condition of WHERE"))
+            }
+            (SubqueryKind::Any(comparison), Some(value)) => {
+                let is_found = match comparison {
+                    "=" => self.is_found(value.clone(), &bound, needs)?,
+                    _ => self.holds_for_extreme(comparison, &value, &bound, cx, needs)?,
+                };
                 let is_unknown = self.compares_with_null(value, bound, needs)?;
                 let unknown = types::null(&Type::Boolean);
                 Ok(types::case(vec![is_found, boolean(true), is_unknown, unknown, boolean(false)]))
@@ -46,12 +62,12 @@ impl Binder<'_> {
         cx: &Context<'_>,
         needs: &mut Prerequisites,
     ) -> Result<Expr> {
-        let ExprKind::Subquery(SubqueryKind::In, query) = &condition.kind else {
+        let ExprKind::Subquery(SubqueryKind::Any("="), query) = &condition.kind else {
             return types::condition(self.expr(condition, cx, needs)?);
         };
 
         let value = self.expr(&condition.args[0], cx, needs)?;
-        self.checked_subquery(SubqueryKind::In, query, cx)
+        self.checked_subquery(SubqueryKind::Any("="), query, cx)
             .and_then(|bound| self.is_found(value, &bound, needs))
             .map_err(|error| error.or_at(condition.position))
     }
@@ -63,11 +79,12 @@ impl Binder<'_> {
         cx: &Context<'_>,
     ) -> Result<Bound> {
         if cx.rows.is_none() {
-            return Err(unsupported("a subquery in ON or GROUP BY"));
+            return Err(unsupported("a subquery in this clause"));
         }
 
         let bound = self.query(query, Some(cx))?;
-        if kind != SubqueryKind::Exists && bound.exprs.len() != 1 {
+        if ![SubqueryKind::Exists, SubqueryKind::Any("=")].contains(&kind) && bound.exprs.len() != 1
+        {
             return Err(Error::new("The subquery must have one column."));
         } else if kind != SubqueryKind::Scalar && bound.lacks_empty_group {
             return Err(unsupported("EXISTS or IN over a correlated aggregation without GROUP BY"));
@@ -76,10 +93,54 @@ impl Binder<'_> {
     }
 
     fn is_found(&mut self, value: Expr, bound: &Bound, needs: &mut Prerequisites) -> Result<Expr> {
-        let operands = types::comparable(vec![value, typed(bound.exprs[0].clone())])?;
+        let values = if value.op == Op::Struct { value.args } else { vec![value] };
+        if values.len() != bound.exprs.len() {
+            return Err(Error::new("The subquery must have one column for each value before IN."));
+        }
+
         let mut conditions = bound.correlation.clone();
-        conditions.push(types::call("=", Type::Boolean, operands));
+        for (value, column) in values.into_iter().zip(&bound.exprs) {
+            conditions.push(operator("=", vec![value, typed(column.clone())])?);
+        }
         self.mark(bound.relation.clone(), conditions, needs)
+    }
+
+    /// An inequality holds for any row of a subquery if it does for the least or the greatest.
+    fn holds_for_extreme(
+        &mut self,
+        comparison: &str,
+        value: &Expr,
+        bound: &Bound,
+        cx: &Context<'_>,
+        needs: &mut Prerequisites,
+    ) -> Result<Expr> {
+        let column = typed(bound.exprs[0].clone());
+        let mut calls = Vec::new();
+        let tests = [AggregateFunction::Min, AggregateFunction::Max].map(|function| {
+            let call = AggregateCall { function, is_distinct: false, ty: column.ty.clone() };
+            let extreme = self.aggregate_column(call, vec![column.clone()], &mut calls);
+            operator(comparison, vec![value.clone(), extreme])
+        });
+
+        let mut correlation = bound.correlation.clone();
+        let groups =
+            self.for_each_outer_row(bound.relation.clone(), &mut correlation, calls, cx)?;
+        needs.subqueries.push(single_row_join(groups, correlation));
+        operator("OR", tests.into_iter().collect::<Result<_>>()?)
+    }
+
+    /// Aggregates the rows of a subquery that belong to each outer row.
+    fn for_each_outer_row(
+        &mut self,
+        rows: Relation,
+        correlation: &mut Vec<Expr>,
+        calls: Vec<BoundCall>,
+        cx: &Context<'_>,
+    ) -> Result<Relation> {
+        let (rows, partition) = self.partition(rows, correlation, cx)?;
+        let keys = self.keys(partition);
+        correlation.iter_mut().for_each(|it| *it = substitute(it, &keys, &self.columns));
+        Ok(rows.aggregate(keys, calls))
     }
 
     /// Whether IN has a NULL on either side of one of its comparisons.
@@ -112,7 +173,9 @@ impl Binder<'_> {
             // Otherwise each change of the subquery would visit every outer row.
             conditions.drain(..).for_each(|condition| relation.filter(condition));
             relation = relation.aggregate(self.keys([boolean(true)]), Vec::new());
-        } else if conditions.iter().all(|it| equated(it, [&outer, &inner]).is_none()) {
+        } else if !self.is_history()
+            && conditions.iter().all(|it| equated(it, [&outer, &inner]).is_none())
+        {
             return Err(unsupported(
                 "a correlated subquery without an equality with the outer query",
             ));
@@ -144,10 +207,6 @@ impl Binder<'_> {
         let is_one_group = matches!(&relation, Relation::Aggregate(it) if it.keys.is_empty());
         if !lacks_empty_group && !is_one_group {
             // The rows are counted, because several are an error for an outer row that needs them.
-            let (rows, partition) = self.partition(relation, &mut correlation, cx)?;
-            let keys = self.keys(partition);
-            correlation.iter_mut().for_each(|it| *it = substitute(it, &keys, &self.columns));
-
             let mut calls = Vec::new();
             let ty = value.ty.clone();
             let results = [
@@ -159,12 +218,10 @@ impl Binder<'_> {
                 self.aggregate_column(call, vec![arg], &mut calls)
             });
             value = types::call("ONLY ROW", ty, results.into());
-            relation = rows.aggregate(keys, calls);
+            relation = self.for_each_outer_row(relation, &mut correlation, calls, cx)?;
         }
 
-        // An uncorrelated subquery has its one row, so an outer row waits for that.
-        let kind = if correlation.is_empty() { INNER } else { Matching::Pairs(JoinKind::Left) };
-        needs.subqueries.push(SubqueryJoin { relation, kind, conditions: correlation, mark: None });
+        needs.subqueries.push(single_row_join(relation, correlation));
         Ok(value)
     }
 

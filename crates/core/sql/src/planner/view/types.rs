@@ -8,19 +8,34 @@ use crate::ast::view::CastTarget;
 use crate::cast::{decimal_type, invalid, parse_decimal};
 use crate::error::{Error, Result};
 use crate::expr::postgres::cast::{convert, is_supported};
+pub(super) use crate::expr::postgres::constant_text;
+use crate::expr::postgres::{
+    INTERVAL, JSONB, LOCAL_TIMESTAMP, REAL, TIMESTAMPTZ, is_number, is_timestamp, refusal,
+};
 use crate::expr::{Expr, Op};
 use crate::limits::MAX_PRECISION;
-use crate::types::Type;
+use crate::types::{Field, Type};
 
 /// The scale of a double or text that is cast to NUMERIC without a precision.
 const CONVERTED_SCALE: u32 = 40;
 
 pub(super) fn unsupported(what: impl std::fmt::Display) -> Error {
-    Error::new(format!("A materialized view does not support {what}."))
+    Error::new(refusal(what))
 }
 
 pub(super) fn numeric(scale: u32) -> Type {
     Type::decimal(MAX_PRECISION, scale)
+}
+
+/// A computed decimal whose values have this scale in PostgreSQL too, so that their text is known.
+/// One digit less than [`numeric`] marks it.
+pub(super) fn fixed(scale: u32) -> Type {
+    Type::decimal(MAX_PRECISION - 1, scale)
+}
+
+/// The type of a sum or a product.
+pub(super) fn exact_result(scale: u32, operands: &[Expr]) -> Type {
+    if operands.iter().any(|it| has_varying_scale(&it.ty)) { numeric(scale) } else { fixed(scale) }
 }
 
 pub(super) fn scale(ty: &Type) -> u32 {
@@ -54,6 +69,41 @@ pub(super) fn all_of(mut conditions: Vec<Expr>) -> Option<Expr> {
 
 pub(super) fn boolean(value: bool) -> Expr {
     Expr::literal(Literal::Boolean(value), Type::Boolean)
+}
+
+pub(super) fn text(text: &str) -> Expr {
+    Expr::literal(Literal::String(text.to_owned()), Type::String)
+}
+
+pub(super) fn integer(number: i32) -> Expr {
+    Expr::literal(Literal::Integer(number), Type::Integer)
+}
+
+/// An array of values that have one type.
+pub(super) fn array(items: Vec<Expr>) -> Expr {
+    Expr::new(Op::Array, Type::array(items.first().map_or(Type::Null, |it| it.ty.clone())), items)
+}
+
+pub(super) fn structure(values: Vec<Expr>) -> Expr {
+    let field =
+        |(value, number): (&Expr, usize)| Field::new(format!("F{number}"), value.ty.clone());
+    Expr::new(Op::Struct, Type::Struct(values.iter().zip(1..).map(field).collect()), values)
+}
+
+/// The fields of a struct.
+pub(super) fn fields(value: &Expr) -> Vec<Expr> {
+    let Type::Struct(fields) = &value.ty else { return Vec::new() };
+    let field = |(index, it): (usize, &Field)| {
+        Expr::new(Op::Field(index), it.ty.clone(), vec![value.clone()])
+    };
+    fields.iter().enumerate().map(field).collect()
+}
+
+pub(super) fn unknown_zone(value: &Expr) -> Error {
+    Error::new(format!(
+        "The result depends on whether {value} has a time zone in PostgreSQL. Append ::timestamptz \
+         or ::timestamp to it."
+    ))
 }
 
 pub(super) fn bigint(number: i64) -> Expr {
@@ -97,16 +147,13 @@ fn is_unconstrained(ty: &Type) -> bool {
     matches!(ty, Type::Decimal { precision: MAX_PRECISION, .. })
 }
 
-pub(super) fn is_untyped(expr: &Expr) -> bool {
-    expr.ty == Type::Null || matches!(expr.op, Op::Literal(Literal::String(_)))
+/// Whether PostgreSQL may show another number of trailing zeros for each value.
+fn has_varying_scale(ty: &Type) -> bool {
+    is_unconstrained(ty) && scale(ty) > 0
 }
 
-/// The text of a string constant, which may be cast to text.
-pub(super) fn constant_text(expr: &Expr) -> Option<&str> {
-    match &expr.op {
-        Op::Literal(Literal::String(text)) => Some(text),
-        _ => constant_text(&args_of("CAST", expr).filter(|_| expr.ty == Type::String)?[0]),
-    }
+pub(super) fn is_untyped(expr: &Expr) -> bool {
+    expr.ty == Type::Null || matches!(expr.op, Op::Literal(Literal::String(_)))
 }
 
 /// Makes a NULL whose context gives it no type a text.
@@ -115,26 +162,25 @@ pub(super) fn typed(expr: Expr) -> Expr {
 }
 
 pub(super) fn cast(value: Expr, to: &Type) -> Result<Expr> {
-    let has_own_scale = ["ROUND", "TRUNC", "CEIL", "FLOOR", "EXTRACT"];
     match &value.ty {
         Type::Null => return Ok(null(to)),
         from if from == to => return Ok(value),
+        Type::Timestamp if *to == Type::String => return Err(unknown_zone(&value)),
+        Type::Array(_) if let (Op::Array, Type::Array(item)) = (&value.op, to) => {
+            let items = value.args.into_iter().map(|it| cast(it, item));
+            return Ok(Expr::new(Op::Array, to.clone(), items.collect::<Result<_>>()?));
+        }
         from if !is_supported(from, to) => {
             return Err(unsupported(format_args!("a cast from {from} to {to}")));
         }
-        // PostgreSQL would show another number of trailing zeros for each value.
-        from if *to == Type::String
-            && is_unconstrained(from)
-            && scale(from) > 0
-            && has_own_scale.iter().all(|name| args_of(name, &value).is_none()) =>
-        {
+        from if to.contains(&|it| *it == Type::String) && from.contains(&has_varying_scale) => {
             return Err(Error::new("ROUND a computed decimal before it is converted to text."));
         }
         _ => {}
     }
 
     if let Some(text) = constant_text(&value) {
-        convert(&text.into(), to)?;
+        convert(&text.into(), &Type::String, to)?;
     }
     Ok(call("CAST", to.clone(), vec![value]))
 }
@@ -146,6 +192,23 @@ pub(super) fn explicit_cast(value: Expr, target: &CastTarget) -> Result<Expr> {
         }
         CastTarget::Type(ty) => cast(value, ty),
         CastTarget::Numeric => to_decimal(value),
+        CastTarget::SmallInt if value.ty == Type::Boolean => {
+            Err(unsupported("a cast from BOOLEAN to SMALLINT"))
+        }
+        CastTarget::SmallInt => {
+            Ok(call("AS SMALLINT", Type::Integer, vec![cast(value, &Type::Integer)?]))
+        }
+        CastTarget::Textual(function)
+            if is_untyped(&value) || value.ty == Type::String && *function != "AS ENUM" =>
+        {
+            Ok(call(function, Type::String, vec![value]))
+        }
+        CastTarget::Array(item) if let CastTarget::Type(item) = &**item => {
+            cast(value, &Type::array(item.clone()))
+        }
+        CastTarget::Textual(_) | CastTarget::Array(_) => {
+            Err(unsupported(format_args!("this cast of {}", value.ty)))
+        }
         CastTarget::Varchar(length) => {
             let args = vec![cast(value, &Type::String)?, constant(&Literal::Integer(*length))?];
             Ok(call("LEFT", Type::String, args))
@@ -190,7 +253,16 @@ pub(super) fn common_type(values: &[Expr]) -> Result<Type> {
 fn wider(a: &Type, b: &Type) -> Result<Type> {
     match (a, b, a.common(b)) {
         _ if a == b => Ok(a.clone()),
-        (Type::Date, Type::Timestamp, _) | (Type::Timestamp, Type::Date, _) => Ok(Type::Timestamp),
+        _ if [a, b].iter().all(|it| is_timestamp(it) || **it == Type::Date) => {
+            let stronger = [TIMESTAMPTZ, Type::Timestamp].into_iter().find(|it| it == a || it == b);
+            Ok(stronger.unwrap_or(LOCAL_TIMESTAMP))
+        }
+        (&REAL, other, _) | (other, &REAL, _) if is_number(other) => {
+            Ok(if *other == Type::Double { Type::Double } else { REAL })
+        }
+        // A captured JSONB is text.
+        (&JSONB, Type::String, _) | (Type::String, &JSONB, _) => Ok(JSONB),
+        (Type::Array(a), Type::Array(b), _) => wider(a, b).map(Type::array),
         (.., Some(Type::Decimal { scale: larger, .. })) if scale(a) != scale(b) => {
             Ok(numeric(larger))
         }
@@ -204,10 +276,39 @@ pub(super) fn unify(values: Vec<Expr>) -> Result<Vec<Expr>> {
     values.into_iter().map(|value| cast(value, &ty)).collect()
 }
 
-/// Converts values to a common type in which they can be compared.
-pub(super) fn comparable(values: Vec<Expr>) -> Result<Vec<Expr>> {
-    match values.iter().find(|value| value.ty.is_nested()) {
-        Some(value) => Err(unsupported(format_args!("comparing {}", value.ty))),
-        None => unify(values),
+/// The type in which an operator takes its operands. A REAL meets another number as a DOUBLE.
+pub(super) fn operand_type(values: &[Expr]) -> Result<Type> {
+    match common_type(values)? {
+        REAL if values.iter().any(|value| value.ty.is_numeric()) => Ok(Type::Double),
+        ty => Ok(ty),
     }
+}
+
+/// Refuses a value whose order here would not be PostgreSQL's.
+pub(super) fn ordered(value: Expr) -> Result<Expr> {
+    if value.ty.is_nested() || value.ty == JSONB {
+        return Err(unsupported(format_args!("comparing {}", value.ty)));
+    }
+    Ok(value)
+}
+
+/// Converts values so that they compare as they do in PostgreSQL.
+pub(super) fn comparable(values: Vec<Expr>) -> Result<Vec<Expr>> {
+    let ty = operand_type(&values)?;
+    let ignores_padding = values.iter().any(|value| args_of("AS BPCHAR", value).is_some());
+
+    let convert = |value: Expr| {
+        let value = ordered(cast(value, &ty)?)?;
+        Ok(match ty {
+            INTERVAL => call("INTERVAL PART", numeric(0), vec![value, integer(0)]),
+            _ if ignores_padding => call("AS BPCHAR", Type::String, vec![value]),
+            _ => value,
+        })
+    };
+    values.into_iter().map(convert).collect()
+}
+
+/// The value by which a row is sorted.
+pub(super) fn sort_key(value: Expr) -> Result<Expr> {
+    Ok(comparable(vec![value])?.remove(0))
 }

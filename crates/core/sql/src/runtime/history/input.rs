@@ -12,12 +12,12 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::expr::eval::Program;
 use crate::format::dictionary::Dictionaries;
 use crate::host::Host;
-use crate::plan::{ComparedColumns, Pipeline};
+use crate::plan::Pipeline;
 use crate::planner::Select;
 use crate::record::RecordQueue;
 use crate::runtime::decoder::{Decoder, Key};
 use crate::runtime::report;
-use crate::runtime::source::is_null_key;
+use crate::runtime::source::{TopicFormat, is_null_key};
 use crate::source::SourceKind;
 use crate::value::{Row, Value, row_bytes};
 
@@ -35,14 +35,23 @@ pub(super) struct Shared<'a> {
 }
 
 pub(super) struct TopicInput {
-    pub index: usize,
+    index: usize,
     /// Whether the caller has been told to read this topic.
-    pub is_requested: bool,
-    pub table: Option<Table>,
+    is_requested: bool,
+    table: Option<Table>,
     pub decoder: Arc<InputDecoder>,
     /// The row most recently read from a SQL stream. Columns that the query does not use stay NULL.
     row: Row,
     host: Arc<dyn Host>,
+}
+
+/// What an input does next, at its start and after its records have been fed.
+pub(super) enum Progress {
+    /// The caller must read the input with this index.
+    Read(usize),
+    /// Some rows of a table, with their timestamps.
+    Rows(Vec<(Row, i64)>),
+    Ended,
 }
 
 /// Decodes and filters the records of one input of a history query. It changes no state, so several
@@ -249,7 +258,7 @@ impl InputDecoder {
 impl TopicInput {
     pub fn new(
         pipeline: &Pipeline,
-        compared: &ComparedColumns,
+        formats: [TopicFormat; 2],
         filter: Option<Program>,
         limit: Option<usize>,
         shared: &mut Shared<'_>,
@@ -263,7 +272,7 @@ impl TopicInput {
             is_requested: false,
             table: is_table.then(|| Table::new(limit, shared.memory.clone(), shared.host.clone())),
             decoder: Arc::new(InputDecoder {
-                decoder: Decoder::new(pipeline, compared, is_strict, shared.host)?,
+                decoder: Decoder::new(pipeline, formats, is_strict)?,
                 used_columns: (0..pipeline.used.len())
                     .filter(|index| pipeline.used[*index])
                     .collect(),
@@ -274,6 +283,19 @@ impl TopicInput {
             }),
             row: vec![Value::Null; pipeline.used.len()],
             host: shared.host.clone(),
+        })
+    }
+
+    pub fn advance(&mut self) -> Result<Progress> {
+        if !std::mem::replace(&mut self.is_requested, true) {
+            return Ok(Progress::Read(self.index));
+        }
+
+        let Some(table) = &mut self.table else { return Ok(Progress::Ended) };
+        Ok(match table.take_batch()? {
+            Some(rows) => Progress::Rows(rows),
+            None if table.start_second_pass() => Progress::Read(self.index),
+            None => Progress::Ended,
         })
     }
 

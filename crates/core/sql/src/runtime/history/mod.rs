@@ -8,6 +8,7 @@ mod groups;
 mod input;
 mod join;
 mod numbering;
+mod operators;
 mod output;
 mod spill;
 mod table;
@@ -16,6 +17,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use super::source::TopicFormat;
 use super::{Next, ResultRow, explode, out_of_memory};
 use crate::ast::JoinKind;
 use crate::error::Result;
@@ -23,16 +25,17 @@ use crate::expr::Expr;
 use crate::expr::eval::{Program, eval_all};
 use crate::expr::scope::PSEUDO_COLUMNS;
 use crate::host::Host;
+use crate::plan::view::Operator;
 use crate::plan::{ComparedColumns, Join, Pipeline, Step};
 use crate::planner::{Select, own_conditions};
 use crate::value::{Row, Value};
 use groups::Groups;
 pub use input::{Decoded, InputDecoder};
-use input::{Shared, StreamRow, TopicInput};
+use input::{Progress, Shared, StreamRow, TopicInput};
 use join::Lookup;
 use numbering::Numbering;
+use operators::Operators;
 use output::Output;
-use table::Table;
 
 /// The maximum size of the result rows that wait to be returned. [`History::feed`] pauses at this
 /// size, or at a quarter of the query's free memory if that is less.
@@ -56,6 +59,8 @@ enum Input {
     Subquery(VecDeque<History>),
     /// The one row of a SELECT without FROM.
     Unit,
+    /// The result of a query with PostgreSQL's rules.
+    Operators(Operators),
 }
 
 enum Stage {
@@ -122,11 +127,12 @@ fn sources(pipeline: &Pipeline) -> Vec<(&Pipeline, Option<Expr>)> {
 fn input_limit(select: &Select) -> Option<usize> {
     let is_row_by_row = select.order.is_empty()
         && !select.distinct
-        && select
-            .pipeline
-            .steps
-            .iter()
-            .all(|step| matches!(step, Step::Filter(_) | Step::Project(_)));
+        && select.pipeline.steps.iter().all(|step| match step {
+            Step::View(view) => view.operators.iter().all(|it| {
+                matches!(it, Operator::Read(_) | Operator::Filter(..) | Operator::Project(..))
+            }),
+            _ => matches!(step, Step::Filter(_) | Step::Project(_)),
+        });
     select.limit.filter(|_| is_row_by_row)?.checked_add(select.offset)?.try_into().ok()
 }
 
@@ -144,6 +150,16 @@ impl History {
     }
 
     fn of(select: &Select, shared: &mut Shared<'_>) -> Result<History> {
+        if let Some(view) = select.pipeline.view() {
+            return Ok(History {
+                inputs: [Input::Operators(Operators::new(select, view, shared)?)].into(),
+                ended_inputs: 0,
+                stages: Vec::new(),
+                is_filter_pushed_down: false,
+                output: Output::new(select, shared.memory.clone()),
+            });
+        }
+
         let host = shared.host;
         let width = select.columns.len();
         let compared = ComparedColumns::of(&select.pipeline, width..width + select.order.len());
@@ -161,7 +177,7 @@ impl History {
                     let filter = filter.map(|it| Program::new(&it, host)).transpose()?;
                     Input::Topic(Box::new(TopicInput::new(
                         pipeline,
-                        &compared,
+                        TopicFormat::of_source(pipeline, &compared, host)?,
                         filter,
                         input_limit(select),
                         shared,
@@ -204,6 +220,7 @@ impl History {
         match self.inputs.front()? {
             Input::Topic(input) => Some(Arc::clone(&input.decoder)),
             Input::Subquery(branches) => branches.front()?.decoder(),
+            Input::Operators(operators) => operators.decoder(),
             Input::Unit => None,
         }
     }
@@ -262,6 +279,7 @@ impl History {
                     .into_iter()
                     .try_for_each(|row| self.accept_result(row.values))
             }
+            Some(Input::Operators(operators)) => operators.feed(records, &mut self.output),
             Some(Input::Unit) | None => unreachable!("only a topic has a decoder"),
         }
     }
@@ -309,22 +327,19 @@ impl History {
                         .map(|()| next);
                 }
             }
-            Some(Input::Topic(input)) => {
-                if !std::mem::replace(&mut input.is_requested, true) {
-                    return Ok(Next::Read(input.index));
+            Some(Input::Operators(operators)) => match operators.advance(&mut self.output)? {
+                Next::End => {}
+                next => return Ok(next),
+            },
+            Some(Input::Topic(input)) => match input.advance()? {
+                Progress::Read(index) => return Ok(Next::Read(index)),
+                Progress::Rows(rows) => {
+                    rows.into_iter()
+                        .try_for_each(|(row, timestamp)| self.accept(row, timestamp))?;
+                    return Ok(Next::Continue);
                 }
-                if let Some(table) = &mut input.table
-                    && let Some(batch) = table.take_batch()?
-                {
-                    return batch
-                        .into_iter()
-                        .try_for_each(|(row, timestamp)| self.accept(row, timestamp))
-                        .map(|()| Next::Continue);
-                }
-                if input.table.as_mut().is_some_and(Table::start_second_pass) {
-                    return Ok(Next::Read(input.index));
-                }
-            }
+                Progress::Ended => {}
+            },
         }
 
         self.inputs.pop_front();

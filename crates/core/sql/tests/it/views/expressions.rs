@@ -6,7 +6,7 @@ use headwater_sql::functions;
 use headwater_testkit::{Random, seed_count};
 use serde_json::{Map, Value};
 
-use super::oracle::{FAILED, Oracle, database};
+use super::oracle::{APPROXIMATELY, FAILED, Oracle, database};
 use super::view::{View, world};
 
 /// The name of each type's columns, the type, and its values between bars.
@@ -24,7 +24,7 @@ const TYPES: [(&str, &str, &str); 10] = [
     ),
     ("y", "BYTES", "|AAAA|////"),
     ("d", "DATE", "2024-02-29|2024-03-31|1969-12-31|2021-01-03|2024-12-30|0900-07-04"),
-    ("c", "TIME", "00:00:00|12:30:00|23:59:59.999"),
+    ("c", "TIME", "00:00:00|12:30:00|23:59:59.999999"),
     (
         "t",
         "TIMESTAMP",
@@ -32,6 +32,9 @@ const TYPES: [(&str, &str, &str); 10] = [
          1969-12-31T23:59:59.999999|2021-01-03T04:05:06.5|2023-07-31T13:00:00",
     ),
 ];
+
+/// Values of the types that no column has.
+const COMPUTED: [&str; 3] = ["m@::real", "age(t@, d@)", "t@::timestamptz"];
 
 /// Rows with two columns of each type. The first takes each value in turn, and the second a random
 /// one.
@@ -52,8 +55,17 @@ fn rows(count: usize) -> Vec<Map<String, Value>> {
 
 /// The template for all types of its arguments.
 fn instances(template: &str) -> BTreeSet<String> {
-    let firsts = TYPES.iter().map(|(name, ..)| template.replace("$1", &format!("{name}1")));
-    firsts.flat_map(|it| TYPES.map(|(name, ..)| it.replace("$2", &format!("{name}2")))).collect()
+    let firsts = operands(1).map(|operand| template.replace("$1", &operand));
+    firsts.flat_map(|it| operands(2).map(move |operand| it.replace("$2", &operand))).collect()
+}
+
+fn operands(number: usize) -> impl Iterator<Item = String> {
+    let columns = TYPES.iter().map(|(name, ..)| format!("{name}@"));
+    columns.chain(COMPUTED.map(str::to_owned)).map(move |it| it.replace('@', &number.to_string()))
+}
+
+fn calls(plan: &str, function: &str) -> bool {
+    plan.contains(&format!(r#"{{"Postgres":"{function}"}}"#))
 }
 
 #[test]
@@ -69,14 +81,21 @@ fn every_function_and_operator_equals_postgresql() {
     let decoded = |name| format!("{name} = decode(encode({name}, 'escape'), 'base64')");
     oracle.execute(&format!("UPDATE t SET {}, {}", decoded("y1"), decoded("y2")));
 
-    // The comparison of queries covers the function for scalar subqueries.
-    let mut untested: Vec<_> = functions::of_views().filter(|name| *name != "ONLY ROW").collect();
+    // The comparison of queries covers the functions of subqueries, aggregates and FROM.
+    let mut untested = Vec::from_iter(functions::of_views());
+    for plan in super::queries::listed_plans() {
+        untested.retain(|name| !calls(&plan, name));
+    }
+
+    // PostgreSQL has no counterpart of these. `views.txt` shows them.
+    untested.retain(|name| !["AS RESULT", "AS ENUM"].contains(name));
+    let mut refused = Vec::new();
     for template in super::lines(include_str!("../../../testdata/views/expressions.sql")) {
         let mut computed = 0;
-        for expression in instances(template.trim_start_matches('~')) {
+        for expression in instances(template.trim_start_matches(['~', APPROXIMATELY])) {
             let query = format!("SELECT id, {expression} AS result FROM t");
             let Ok(mut view) = View::create(&world, &query) else { continue };
-            untested.retain(|name| !view.json.contains(&format!(r#"{{"Postgres":"{name}"}}"#)));
+            untested.retain(|name| !calls(&view.json, name));
 
             for row in &rows {
                 let used = row.iter().filter(|(name, _)| query.contains(*name));
@@ -97,9 +116,10 @@ fn every_function_and_operator_equals_postgresql() {
             let conditions = Vec::from_iter(ids.iter().map(|id| format!("id={id}")));
             oracle.expect(template, &query, &conditions, &view.columns, &found);
         }
-        assert!(computed > 0, "{template} is always refused");
+        refused.extend((computed == 0).then_some(template));
     }
 
-    assert!(untested.is_empty(), "expressions.sql lacks {untested:?}");
     oracle.check("expressions.digests");
+    assert!(refused.is_empty(), "{refused:?} are always refused");
+    assert!(untested.is_empty(), "expressions.sql lacks {untested:?}");
 }

@@ -1,10 +1,11 @@
 //! Tests the sizes that a view can reach, and what it stores.
 
 use std::path::Path;
+use std::time::Duration;
 
 use headwater_testkit::script;
 
-use super::view::{View, record, world};
+use super::view::{View, record, select, world};
 
 const INPUTS: [&str; 2] =
     ["a (id INT PRIMARY KEY, k INT, s VARCHAR)", "b (id INT PRIMARY KEY, k INT, s VARCHAR)"];
@@ -56,6 +57,19 @@ fn a_row_that_is_too_large_is_reported_until_it_changes() {
 }
 
 #[test]
+fn a_window_leaves_a_large_backlog_to_later_punctuations() {
+    let mut view = view("SELECT count(s) FROM (SELECT max(s) OVER (PARTITION BY k) AS s FROM a) x");
+    for id in 0..400 {
+        let text = if id < 4 { "x".repeat(500_000) } else { String::new() };
+        view.send("a", id, Some(&format!(r#"{{"k":{},"s":"{text}"}}"#, id % 4)));
+    }
+
+    assert_eq!(view.read().0, [r#"{"COUNT":200}"#]);
+    view.driver.restart().unwrap();
+    assert_eq!(view.read().0, [r#"{"COUNT":400}"#]);
+}
+
+#[test]
 fn only_a_failure_that_lasts_is_logged() {
     let world = world(INPUTS, 1);
     let mut view = View::create(&world, "SELECT id, 1 / k AS q FROM a").unwrap();
@@ -89,11 +103,14 @@ fn eight_joined_tables_with_one_partition_need_twenty_topics() {
 /// A test's thread has a stack of 2 MiB.
 #[test]
 fn the_deepest_accepted_queries_run() {
-    let world = world(INPUTS, 1);
+    let mut world = world(INPUTS, 1);
+    world.produce("a", record(1, Some(r#"{"k":1}"#))).unwrap();
     for (frame, step, innermost) in [
         ("SELECT @ AS k FROM a", "abs(@)", "k"),
         ("SELECT @ AS k FROM a", "coalesce(@, 1)", "k"),
         ("SELECT @ AS k FROM a", "@ + 1", "k"),
+        ("SELECT k FROM @", "(SELECT rank() OVER (ORDER BY k) AS k FROM @) x", "a"),
+        ("SELECT k FROM @", "a y, LATERAL (SELECT count(*) FROM @) x", "a"),
         ("SELECT @ AS k FROM a", "(SELECT max(@) FROM a)", "k"),
         ("SELECT k FROM @", "(SELECT max(k + 1) AS k FROM @) x", "a"),
         ("SELECT k FROM @", "(SELECT k FROM a JOIN @ USING (k)) x", "a x"),
@@ -108,16 +125,34 @@ fn the_deepest_accepted_queries_run() {
         let mut view = View::create(&world, &queries[accepted - 1]).unwrap();
         view.send("a", 1, Some(r#"{"k":1}"#));
         assert_eq!(view.read().0.len(), 1, "{step}");
+        let rows = queries[..accepted]
+            .iter()
+            .rev()
+            .find_map(|it| select(&world, &format!("({it})"), 1 << 20).ok());
+        assert_eq!(rows.unwrap().len(), 1, "{step}");
     }
 }
 
 /// A later release must run the stored command, and write the same bytes to the same topics.
 #[test]
 fn a_stored_view_keeps_its_topics_and_their_formats() {
-    let command = include_str!("../../../testdata/views/stored-command.json");
+    replay_stored(
+        include_str!("../../../testdata/views/stored-command.json"),
+        "stored-records.txt",
+    );
+    replay_stored(
+        include_str!("../../../testdata/views/stored-window-command.json"),
+        "stored-window-records.txt",
+    );
+}
+
+fn replay_stored(command: &str, recording: &str) {
     let mut view = View::load(&world([], 1), command.to_owned());
     for (topic, id, k) in [("a", 1, 1), ("b", 1, 1), ("b", 2, 0)] {
         view.send(topic, id, Some(&format!(r#"{{"k":{k},"s":"x"}}"#)));
+    }
+    for _ in 0..2 {
+        view.driver.advance_clock(Duration::from_secs(1)).unwrap();
     }
     view.driver.commit().unwrap();
 
@@ -128,6 +163,18 @@ fn a_stored_view_keeps_its_topics_and_their_formats() {
             records += &format!("{topic} [{}] [{}]\n", key.escape_ascii(), value.escape_ascii());
         }
     }
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata/views/stored-records.txt");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata/views").join(recording);
     script::compare(&path, &records);
+}
+
+#[test]
+fn a_history_query_spills_a_table_and_bounds_the_rest() {
+    let mut world = world(INPUTS, 1);
+    (0..1_000).for_each(|id| world.produce("a", record(id, Some(&with_text(1_000)))).unwrap());
+    let select = |query| select(&world, query, 200_000);
+
+    let count = select("SELECT count(*) FROM a WHERE s = (SELECT max(s) FROM a)");
+    assert_eq!(count.unwrap(), [r#"{"COUNT":1000}"#]);
+    let error = select("SELECT lag(s) OVER (ORDER BY id) FROM a LIMIT 1").unwrap_err();
+    assert!(error.message.contains("more than its 200000 bytes"), "{error}");
 }

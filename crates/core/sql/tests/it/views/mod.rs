@@ -5,6 +5,7 @@ mod generator;
 mod limits;
 mod oracle;
 mod queries;
+mod tpch;
 mod view;
 
 /// The lines of a file in `testdata/views`, without comments.

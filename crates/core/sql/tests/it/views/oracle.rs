@@ -8,7 +8,7 @@ use std::path::Path;
 use std::process::Command;
 
 use bigdecimal::BigDecimal;
-use headwater_sql::{Field, Type, read_json};
+use headwater_sql::{Field, PostgresType, Type, read_json};
 use headwater_testkit::TempDir;
 use md5::{Digest as _, Md5};
 use serde_json::value::RawValue;
@@ -24,11 +24,12 @@ BEGIN
   EXECUTE 'CREATE TEMP VIEW v AS ' || query;
   SELECT string_agg(replace(typname, 'timestamptz', 'timestamp'), ' ' ORDER BY attnum) INTO result
     FROM pg_attribute JOIN pg_type ON oid = atttypid WHERE attrelid = 'v'::regclass;
-  result := replace(result, 'varchar', 'text');
+  result := replace(replace(result, 'varchar', 'text'), 'int2', 'int4');
   FOREACH condition IN ARRAY conditions LOOP
     BEGIN
       EXECUTE 'SELECT string_agg(to_json(v.*)::text, chr(9)) FROM v WHERE ' || condition INTO found;
-    EXCEPTION WHEN data_exception OR cardinality_violation THEN found := 'FAILED';
+    EXCEPTION WHEN data_exception OR cardinality_violation OR program_limit_exceeded THEN
+      found := 'FAILED';
     END;
     result := concat_ws(chr(9), result, found);
   END LOOP;
@@ -39,6 +40,8 @@ END $$;
 ";
 
 pub const FAILED: &str = "FAILED";
+/// Marks a group of questions whose last digits may differ.
+pub const APPROXIMATELY: char = '≈';
 
 struct Question {
     /// The line of the recording that includes this question.
@@ -67,6 +70,9 @@ fn type_name(ty: &Type) -> String {
         Type::Decimal { .. } => "numeric",
         Type::String => "text",
         Type::Bytes => "bytea",
+        Type::Array(item) => return format!("_{}", type_name(item)),
+        Type::Postgres(PostgresType::Real) => "float4",
+        Type::Postgres(PostgresType::TimestampTz) => "timestamp",
         _ => ty.base_name(),
     }
     .to_lowercase()
@@ -81,8 +87,15 @@ fn normalized(json: &str, ty: &Type) -> String {
             // The last digits of a quotient may differ, and only that has such a scale.
             if *scale >= 20 { number.round(14) } else { number }.normalized().to_plain_string()
         }
-        Type::Double => format!("{:e}", text.parse::<f64>().expect("a double") + 0.0),
-        Type::Timestamp => {
+        Type::Time | Type::Postgres(PostgresType::Interval) => text.to_owned(),
+        // A view's topic has a JSONB inside a string.
+        Type::Postgres(PostgresType::Jsonb) => {
+            serde_json::from_str::<String>(json).map_or(json.to_owned(), |it| normalized(&it, ty))
+        }
+        Type::Double | Type::Postgres(PostgresType::Real) => {
+            format!("{:e}", text.parse::<f64>().expect("a double") + 0.0)
+        }
+        Type::Timestamp | Type::Postgres(_) => {
             let text = text.trim_end_matches('Z').trim_end_matches("+00:00");
             let (seconds, fraction) = text.split_once('.').unwrap_or((text, ""));
             format!("{seconds}.{fraction:0<6}")
@@ -98,7 +111,7 @@ fn normalized(json: &str, ty: &Type) -> String {
     }
 }
 
-fn sorted<'a>(rows: impl Iterator<Item = &'a str>, columns: &[Field]) -> Vec<String> {
+pub fn sorted<'a>(rows: impl Iterator<Item = &'a str>, columns: &[Field]) -> Vec<String> {
     let normalize = |row: &str| {
         let values: BTreeMap<String, &RawValue> = serde_json::from_str(row).ok()?;
         let values = columns.iter().map(|Field { name, ty }| {
@@ -108,6 +121,18 @@ fn sorted<'a>(rows: impl Iterator<Item = &'a str>, columns: &[Field]) -> Vec<Str
     };
 
     let mut rows: Vec<_> = rows.map(|row| normalize(row).unwrap_or(row.to_owned())).collect();
+    rows.sort();
+    rows
+}
+
+/// Rounds the numbers of normalized rows to significant digits.
+pub fn rounded(rows: &[String], digits: usize) -> Vec<String> {
+    let round = |value: &str| {
+        value.parse::<f64>().map_or(value.to_owned(), |it| format!("{it:.*e}", digits - 1))
+    };
+    let mut rows = Vec::from_iter(
+        rows.iter().map(|row| Vec::from_iter(row.split(" | ").map(round)).join(" | ")),
+    );
     rows.sort();
     rows
 }
@@ -192,6 +217,9 @@ impl Oracle {
             self.questions.iter().zip(answers.lines())
         {
             let (mut missing, mut extra) = (sorted(answer.split('\t'), columns), found.clone());
+            if group.contains(APPROXIMATELY) {
+                (missing, extra) = (rounded(&missing, 13), rounded(&extra, 13));
+            }
             extra.retain(|row| missing.binary_search(row).map(|at| missing.remove(at)).is_err());
             if !missing.is_empty() || !extra.is_empty() {
                 differences

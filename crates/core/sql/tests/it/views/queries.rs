@@ -1,12 +1,19 @@
 //! Compares views with PostgreSQL while their inputs change.
 
+use headwater_sql::functions;
 use headwater_testkit::{Random, seeds};
 
-use super::oracle::{FAILED, Oracle, database};
-use super::view::{View, world};
+use super::oracle::{FAILED, Oracle, database, sorted};
+use super::view::{View, record, select, world};
 use super::{generator, lines};
 
 const TABLES: &str = include_str!("../../../testdata/views/tables.sql");
+const LISTED: &str = include_str!("../../../testdata/views/queries.sql");
+
+pub fn listed_plans() -> impl Iterator<Item = String> {
+    let world = world(lines(TABLES), 1);
+    lines(LISTED).filter_map(move |query| Some(View::create(&world, query).ok()?.json))
+}
 
 fn oracle() -> Oracle {
     let mut oracle = Oracle::default();
@@ -20,9 +27,9 @@ fn rounds(recorded: u64) -> std::ops::Range<u64> {
 }
 
 /// Compares a view before any change, and after each of several rounds of changes. A restart
-/// restores its state from the changelogs.
+/// restores its state from the changelogs. A history query must give the same rows.
 fn compare(oracle: &mut Oracle, group: &str, query: &str, random: &mut Random) {
-    let world = world(lines(TABLES), *random.pick(&[1, 3]));
+    let mut world = world(lines(TABLES), *random.pick(&[1, 3]));
     let mut view = View::create(&world, query).unwrap_or_else(|error| panic!("{query}: {error}"));
     oracle.execute("TRUNCATE a, b, c, e");
 
@@ -30,10 +37,11 @@ fn compare(oracle: &mut Oracle, group: &str, query: &str, random: &mut Random) {
         for _ in 0..changes {
             let (input, id, row) = generator::change(random);
             view.send(input, id, row.as_deref());
+            world.produce(input, record(id, row.as_deref())).expect("no query runs");
             if input != "e" {
                 oracle.execute(&format!("DELETE FROM {input} WHERE id = {id}"));
             }
-            row.iter().for_each(|row| oracle.insert(input, row));
+            row.iter().for_each(|row| oracle.insert(input, &row.replace("////", r"\\xffffff")));
         }
         if random.one_in(4) {
             view.driver.restart().expect("the changelogs are valid");
@@ -42,6 +50,12 @@ fn compare(oracle: &mut Oracle, group: &str, query: &str, random: &mut Random) {
         let (rows, failures) = view.read();
         let rows = if failures == 0 { rows } else { vec![FAILED.to_owned()] };
         oracle.expect(group, query, &["true".to_owned()], &view.columns, &rows);
+
+        let selected =
+            select(&world, &format!("({query})"), usize::MAX).unwrap_or(vec![FAILED.to_owned()]);
+        let [selected, rows] =
+            [selected, rows].map(|it| sorted(it.iter().map(String::as_str), &view.columns));
+        assert_eq!(selected, rows, "{group}: {query}");
     }
     assert!(world.registry.warnings.lock().expect("not poisoned").is_empty(), "{query}");
 }
@@ -51,7 +65,7 @@ fn listed_queries_equal_postgresql() {
     let mut oracle = oracle();
     for seed in rounds(1) {
         let mut random = Random::new(seed);
-        for (query, number) in lines(include_str!("../../../testdata/views/queries.sql")).zip(1..) {
+        for (query, number) in lines(LISTED).zip(1..) {
             compare(&mut oracle, &format!("seed {seed}, query {number}"), query, &mut random);
         }
     }
@@ -72,8 +86,7 @@ fn generated_queries_equal_postgresql() {
 #[test]
 fn a_damaged_query_is_refused_or_runs() {
     let world = world(lines(TABLES), 1);
-    let listed =
-        include_str!("../../../testdata/views/queries.sql").replace('(', " ( ").replace(')', " ) ");
+    let listed = LISTED.replace('(', " ( ").replace(')', " ) ");
     let queries: Vec<Vec<&str>> =
         lines(&listed).map(|it| it.split_whitespace().collect()).collect();
     let vocabulary = queries.concat();
@@ -85,11 +98,21 @@ fn a_damaged_query_is_refused_or_runs() {
         let end = words.len().min(at + random.below(3));
         words.splice(at..end, (!random.one_in(3)).then(|| *random.pick(&vocabulary)));
 
+        let _ = select(&world, &format!("({})", words.join(" ")), 1 << 20);
         let Ok(mut view) = View::create(&world, &words.join(" ")) else { continue };
         for _ in 0..20 {
             let (input, id, row) = generator::change(&mut random);
             view.send(input, id, row.as_deref());
         }
         assert!(view.read().1 >= 0, "seed {seed}");
+    }
+}
+
+#[test]
+fn every_aggregate_function_is_compared() {
+    // PostgreSQL has no GROUP_CONCAT.
+    for name in functions::aggregates_of_views().filter(|name| *name != "GROUP_CONCAT") {
+        let is_called = LISTED.split([' ', '(']).any(|word| word.eq_ignore_ascii_case(name));
+        assert!(is_called, "queries.sql lacks {name}");
     }
 }

@@ -3,8 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use headwater_sql::{Command, Error, Field, Planned, ViewFailures, WriteLimits};
-use headwater_topology::{Part, RawRecord, TestDriver};
+use headwater_sql::{
+    Command, Error, Field, JsonStyle, Next, Planned, Run, Type, Value, ViewFailures, WriteLimits,
+    write_json,
+};
+use headwater_topology::{InputRecord, Part, RawRecord, TestDriver};
 
 use crate::world::World;
 
@@ -44,9 +47,17 @@ impl View {
         let command: Command = serde_json::from_str(&json).expect("a stored command");
         let plan = &command.query().expect("a view has a query").plan;
         let built = plan.build("app", &world.host, WriteLimits::NONE).expect("a valid plan");
+
+        let mut columns = plan.sink.as_ref().expect("a view has a table").fields(Part::Value);
+        let stored = serde_json::to_value(plan).expect("a plan is JSON");
+        let types =
+            stored.pointer("/pipeline_v2/steps/0/View/column_types").expect("a view").clone();
+        let types: Vec<Type> = serde_json::from_value(types).expect("types");
+        columns.iter_mut().zip(types).for_each(|(column, ty)| column.ty = ty);
+
         View {
             driver: TestDriver::new(built.topology),
-            columns: plan.sink.as_ref().expect("a view has a table").fields(Part::Value),
+            columns,
             json,
             inputs: plan.sources().iter().map(|source| source.topic.clone()).collect(),
             rows: BTreeMap::new(),
@@ -63,7 +74,10 @@ impl View {
 
     /// The JSON of the current rows, and the number of those that cannot be computed.
     pub fn read(&mut self) -> (Vec<String>, i64) {
-        self.driver.advance_clock(Duration::from_secs(2)).expect("punctuations succeed");
+        // Each window function waits for a punctuation.
+        for _ in 0..=self.json.matches(r#"{"Window":"#).count() {
+            self.driver.advance_clock(Duration::from_secs(2)).expect("punctuations succeed");
+        }
         self.driver.commit().expect("a commit succeeds");
         assert_eq!(self.driver.take_unusable(), []);
 
@@ -84,4 +98,33 @@ impl View {
 pub fn record(key: impl ToString, value: Option<&str>) -> RawRecord {
     let (key, value) = (Some(key.to_string().into()), value.map(Into::into));
     RawRecord { key, value, timestamp: 0, headers: Vec::new() }
+}
+
+/// Runs a history query over the topics of `world`, and returns its rows as JSON objects.
+pub fn select(world: &World, query: &str, max_bytes: usize) -> Result<Vec<String>, Error> {
+    let Planned::Select(select) = world.plan(query)? else { panic!("it is no SELECT") };
+    let mut run = Run::new(&select, &world.host, max_bytes)?;
+    while let next = run.advance()?
+        && next != Next::End
+    {
+        let Next::Read(input) = next else { continue };
+        for RawRecord { key, value, .. } in
+            &world.topics[&select.inputs[input].source.topic].records
+        {
+            let record = InputRecord {
+                key: key.as_deref(),
+                value: value.as_deref(),
+                ..InputRecord::default()
+            };
+            run.feed(input, 0, record)?;
+        }
+    }
+
+    let ty = Type::Struct(select.columns.clone());
+    let rows = run.take_rows().into_iter().map(|row| {
+        let mut json = Vec::new();
+        write_json(&Value::structure(row.values), &ty, JsonStyle::Result, &mut json);
+        String::from_utf8(json).expect("JSON")
+    });
+    Ok(rows.collect())
 }

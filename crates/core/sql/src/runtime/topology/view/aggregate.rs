@@ -1,28 +1,19 @@
 //! The aggregation of a view, which also computes DISTINCT.
 //!
 //! A group has one store entry with its number of rows, and a count and a sum for each function.
-//! MIN, MAX, STRING_AGG and functions with DISTINCT also keep their arguments as a multiset.
+//! Functions that sort or have DISTINCT also keep their arguments as a multiset.
 
 use std::collections::BTreeMap;
-
-use bigdecimal::BigDecimal;
 
 use super::changes::{Context, Failure, Outcome, Output, sum};
 use super::multiset::{self, Scan, Store, sorted_key};
 use super::operator::Operator;
-use crate::ast::Direction;
-use crate::builtins::aggregate::exact;
-use crate::expr::postgres::cast::from_decimal;
-use crate::limits::MAX_VIEW_ROW_BYTES;
-use crate::plan::view::{Aggregate, AggregateCall, AggregateFunction};
-use crate::types::Type;
+use crate::plan::view::Aggregate;
 use crate::value::{Row, Value};
 
 // The first byte of a store key.
 const GROUP: u8 = 0;
 const ARGUMENTS: u8 = 1;
-
-const DESCENDING: Direction = Direction { descending: true, nulls_first: false };
 
 pub(super) struct Grouping {
     pub plan: Aggregate,
@@ -52,37 +43,24 @@ impl Grouping {
         for (index, (call, slots)) in
             self.plan.calls.iter().zip(state[1..].chunks_mut(2)).enumerate()
         {
-            let (width, sorted, order) = match &call.function {
-                AggregateFunction::StringAgg(order) => (2 + order.len(), 2.., &order[..]),
-                AggregateFunction::Min => (1, 0.., &[][..]),
-                AggregateFunction::Max => (1, 0.., &[DESCENDING][..]),
-                AggregateFunction::Count | AggregateFunction::Sum => (1, 1.., &[][..]),
-            };
-            let args = rest.split_off(..width).expect("a row has the arguments of each function");
+            let args = call.take_arguments(&mut rest);
             if args[0].is_null() {
                 continue;
             }
 
-            let sort_values = &args[sorted];
             let mut count = count;
-            if call.is_distinct || !sort_values.is_empty() {
-                count = match sorted_key(&arguments_prefix(key, index), sort_values, order) {
-                    Ok(prefix) => multiset::add(cx, self.store, &prefix, args, count)?,
-                    Err(failure) => out.add(cx, Err(failure), count).map(|()| 0)?,
-                };
+            if let Some((values, order)) = call.sorting(args) {
+                match sorted_key(&arguments_prefix(key, index), values, order) {
+                    Ok(prefix) if call.is_distinct => {
+                        count = multiset::add(cx, self.store, &prefix, args, count)?
+                    }
+                    Ok(prefix) => _ = multiset::add(cx, self.store, &prefix, args, count)?,
+                    Err(failure) => count = out.add(cx, Err(failure), count).map(|()| 0)?,
+                }
             }
 
             slots[0] = sum(count_of(&slots[0]), count)?.into();
-            match (&call.function, &call.ty) {
-                (AggregateFunction::Sum, Type::Double) => {
-                    exact::add_to_sum(&mut slots[1], &args[0], count);
-                }
-                (AggregateFunction::Sum, _) => {
-                    let term = exact::decimal(&args[0]) * BigDecimal::from(count);
-                    slots[1] = (exact::decimal(&slots[1]) + term).into();
-                }
-                _ => {}
-            }
+            call.add_to_sum(&mut slots[1], &args[0], count);
         }
         Ok(())
     }
@@ -95,47 +73,19 @@ impl Grouping {
     ) -> Outcome<Result<Row, Failure>> {
         let mut row: Vec<_> = group.iter().cloned().map(Ok).collect();
         for (index, (call, slots)) in self.plan.calls.iter().zip(state[1..].chunks(2)).enumerate() {
-            let prefix = arguments_prefix(key, index);
-            row.push(match call.function {
-                AggregateFunction::Count => Ok(count_of(&slots[0]).into()),
-                _ if count_of(&slots[0]) == 0 => Ok(Value::Null),
-                AggregateFunction::Sum if call.ty == Type::Double => Ok(exact::sum(&slots[1])),
-                AggregateFunction::Sum => from_decimal(exact::decimal(&slots[1]), &call.ty)
-                    .map_err(|error| Failure::new("SUM", error, group)),
-                AggregateFunction::Min | AggregateFunction::Max => {
-                    Ok(multiset::first_rows(cx, self.store, &prefix, 1)?.concat().pop().into())
-                }
-                AggregateFunction::StringAgg(_) => (self.joined_text(cx, &prefix, call)?)
-                    .ok_or_else(|| Failure::too_large("a STRING_AGG", MAX_VIEW_ROW_BYTES, group)),
-            });
+            let expected = if call.needs_only_first() { 1 } else { usize::MAX };
+            let mut scan = Scan::new(self.store, &arguments_prefix(key, index), expected);
+            let mut scanned = Ok(());
+            let buckets =
+                std::iter::from_fn(|| scan.next(cx).map_err(|it| scanned = Err(it)).ok()?);
+            let mut members = buckets.flat_map(|it| it.members).map(|it| (it.row, it.count));
+
+            let result = call.result(count_of(&slots[0]), &slots[1], &mut members);
+            drop(members);
+            scanned?;
+            row.push(result.map_err(|error| Failure::new(&call.to_string(), error, group)));
         }
         Ok(row.into_iter().collect())
-    }
-
-    /// The result of STRING_AGG; `None` if it is too long.
-    fn joined_text(
-        &self,
-        cx: &mut Context<'_, '_>,
-        prefix: &[u8],
-        call: &AggregateCall,
-    ) -> Outcome<Option<Value>> {
-        let mut joined = String::new();
-        let mut first_separator = None;
-        let mut scan = Scan::new(self.store, prefix, usize::MAX);
-        while let Some(bucket) = scan.next(cx)? {
-            for member in bucket.members {
-                let [text, separator] = [0, 1].map(|it| member.row[it].as_str().unwrap_or(""));
-                first_separator.get_or_insert(separator.len());
-
-                let part = [separator, text].concat();
-                let copies = if call.is_distinct { 1 } else { member.count.max(0) as usize };
-                if part.len().saturating_mul(copies) > MAX_VIEW_ROW_BYTES - joined.len() {
-                    return Ok(None);
-                }
-                joined.push_str(&part.repeat(copies));
-            }
-        }
-        Ok(Some(first_separator.and_then(|length| joined.get(length..)).into()))
     }
 }
 
@@ -167,11 +117,7 @@ impl Operator for Grouping {
             self.store.delete(cx, &group_key)?;
         }
 
-        if old != new {
-            old.map_or(Ok(()), |row| out.add(cx, row, -1))?;
-            new.map_or(Ok(()), |row| out.add(cx, row, 1))?;
-        }
-        Ok(())
+        out.replace(cx, old, new)
     }
 
     fn starts_itself(&self) -> bool {

@@ -129,6 +129,20 @@ impl Output {
         if self.batch_bytes >= BATCH_BYTES { self.flush(cx) } else { Ok(()) }
     }
 
+    /// Retracts `old` and adds `new`, unless they are equal.
+    pub fn replace(
+        &mut self,
+        cx: &mut Context<'_, '_>,
+        old: Option<Result<Row, Failure>>,
+        new: Option<Result<Row, Failure>>,
+    ) -> Outcome {
+        if old != new {
+            old.map_or(Ok(()), |row| self.add(cx, row, -1))?;
+            new.map_or(Ok(()), |row| self.add(cx, row, 1))?;
+        }
+        Ok(())
+    }
+
     pub fn flush(&mut self, cx: &mut Context<'_, '_>) -> Outcome {
         self.batch_bytes = 0;
         std::mem::take(&mut self.batch).forward(cx, Vec::new())

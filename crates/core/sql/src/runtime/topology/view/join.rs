@@ -10,6 +10,7 @@ use super::multiset::{Bucket, Member, Scan, Store};
 use super::operator::{Operator, check_fan_out, holds};
 use crate::expr::eval::Program;
 use crate::plan::view::{Join, Matching};
+use crate::runtime::relational::{pair, unpaired};
 use crate::value::{Row, Value, row_bytes};
 
 /// Applies the changes of the left side (0) or the right side (1).
@@ -24,22 +25,7 @@ fn prefix(side: usize, key: &[u8]) -> Vec<u8> {
     [&[side as u8], key].concat()
 }
 
-fn pair(side: usize, own: &[Value], other: &[Value]) -> Row {
-    if side == 0 { [own, other] } else { [other, own] }.concat()
-}
-
 impl JoinSide {
-    /// The row that the result has for a row of a preserved side, besides its pairs.
-    fn unpaired(&self, side: usize, row: &[Value], matches: i64) -> Option<Row> {
-        match self.plan.kind {
-            Matching::Mark => Some(pair(side, row, &[(matches > 0).into()])),
-            Matching::Pairs(_) if matches > 0 => None,
-            Matching::Pairs(_) => {
-                Some(pair(side, row, &vec![Value::Null; self.plan.widths[1 - side]]))
-            }
-        }
-    }
-
     /// Joins the changes with one stored row of the other side, and updates the matches of all.
     fn visit(
         &self,
@@ -71,7 +57,7 @@ impl JoinSide {
         }
         if (matches > 0) != (other.matches > 0) {
             for (matches, count) in [(other.matches, -other.count), (matches, other.count)] {
-                let row = self.unpaired(other_side, &other.row, matches);
+                let row = unpaired(&self.plan, other_side, &other.row, matches > 0);
                 row.map_or(Ok(()), |row| out.add(cx, Ok(row), count))?;
             }
         }
@@ -134,7 +120,7 @@ impl Operator for JoinSide {
                 bucket.add(&row, count)?.matches = if is_preserved { matches } else { 0 };
                 bucket.write(cx, self.store)?;
             }
-            if is_preserved && let Some(row) = self.unpaired(self.side, &row, matches) {
+            if let Some(row) = unpaired(&self.plan, self.side, &row, matches > 0) {
                 out.add(cx, Ok(row), count)?;
             }
         }

@@ -12,9 +12,10 @@ mod multiset;
 mod operator;
 mod row_ids;
 mod top;
+mod window;
 
 use headwater_topology::graph::{AnyFormat, Flow, Formats};
-use headwater_topology::{Bytes, Data, Materialized, Part, Processor, StoreHandle};
+use headwater_topology::{Bytes, Data, Materialized, Processor, StoreHandle};
 
 use super::{Builder, Rows, with_formats};
 use crate::error::Result;
@@ -23,15 +24,16 @@ use crate::format::internal::Internal;
 use crate::plan::view::{Join, Operator, View};
 use crate::plan::{KeyEncoding, Pipeline};
 use crate::runtime::source::TopicFormat;
-use crate::source::{Source, SourceKind};
+use crate::source::SourceKind;
 use aggregate::Grouping;
 use changes::{Changes, ChangesFormat};
 use failures::FailureLog;
 use join::JoinSide;
 use multiset::Store;
-use operator::{Exchange, Filter, InputReader, Project, Runner};
+use operator::{Exchange, Filter, InputReader, Project, Runner, Unnest};
 use row_ids::RowIds;
 use top::FirstRows;
+use window::WindowFunctions;
 
 pub use failures::ViewFailures;
 
@@ -60,11 +62,8 @@ impl Builder {
     }
 
     fn view_input(&mut self, input: &Pipeline, index: usize) -> Result<Flow> {
-        // A row whose TIMESTAMP column is NULL belongs to the view too.
-        let mut input = input.clone();
-        input.source.timestamp = None;
-
-        let mut rows = self.read(&input, self.precise_formats(&input)?)?;
+        let input = input.with_record_times();
+        let mut rows = self.read(&input, TopicFormat::with_microseconds(&input, &self.host)?)?;
         if input.source.kind == SourceKind::Stream {
             return Ok(self.run(&rows.flow, None, InputReader(None)));
         }
@@ -78,19 +77,6 @@ impl Builder {
         };
         let store = self.view_store(self.options(&format!("input-{index}")));
         Ok(self.run(&updates, Some(store), InputReader(Some(store))))
-    }
-
-    /// The formats of an input's keys and values, which keep the microseconds of timestamps.
-    fn precise_formats(&self, input: &Pipeline) -> Result<[TopicFormat; 2]> {
-        let Source { topic, key_format, .. } = &input.source;
-        let mut key = TopicFormat::key(key_format, input.source.fields(Part::Key), &self.host)?;
-        let mut value = TopicFormat::value(input, &self.host)?;
-
-        key.reader.count_truncated_times(topic, |_| true)?;
-        value.reader.count_truncated_times(topic, |path| input.used[path[0]])?;
-        key.reader.keeps_microseconds = true;
-        value.reader.keeps_microseconds = true;
-        Ok([key, value])
     }
 
     /// Adds the next operator. `flows` has the results of the earlier ones.
@@ -110,6 +96,15 @@ impl Builder {
             Operator::Project(input, columns) => {
                 let project = Project(Program::all(columns, &self.host)?);
                 self.run(&flows[*input], None, Runner::new(project))
+            }
+            Operator::Empty => self.graph.transform(&inputs[0], false, |_, _| Ok(())),
+            Operator::Unnest(input) => self.run(&flows[*input], None, Runner::new(Unnest)),
+            Operator::Window(input, plan) => {
+                let name = name("window");
+                let grouped =
+                    self.exchange(&flows[*input], Exchange::Prefix(plan.key_count), &name);
+                let store = self.view_store(self.options(&name).without_cache());
+                self.run(&grouped, Some(store), WindowFunctions::new(plan.clone(), store))
             }
             Operator::Union(branches) => {
                 // Merging the branches directly would merge their subtopologies, which can have

@@ -10,6 +10,7 @@ use md5::{Digest as _, Md5};
 use super::changes::{Failure, Outcome, sum};
 use crate::ast::Direction;
 use crate::limits::MAX_VIEW_KEY_BYTES;
+use crate::runtime::relational::sort_key;
 use crate::sortable;
 use crate::value::{Row, Value};
 
@@ -43,11 +44,7 @@ pub(super) fn sorted_key(
     values: &[Value],
     order: &[Direction],
 ) -> Result<Vec<u8>, Failure> {
-    let mut key = prefix.to_vec();
-    for (index, value) in values.iter().enumerate() {
-        sortable::write(value, order.get(index).copied().unwrap_or(sortable::ASCENDING), &mut key);
-    }
-
+    let key = sort_key(prefix, values, order);
     if key.len() > MAX_VIEW_KEY_BYTES {
         return Err(Failure::too_large("a join, group or sort key", MAX_VIEW_KEY_BYTES, values));
     }
@@ -143,6 +140,11 @@ impl Scan {
             page_entries: expected.clamp(1, PAGE_ENTRIES),
             page: Vec::new().into_iter(),
         }
+    }
+
+    /// Skips the entries before `key`.
+    pub fn starting_at(self, key: Vec<u8>) -> Scan {
+        Scan { from: self.from.clone().max(Some(key)), ..self }
     }
 
     pub fn next<K, V>(

@@ -9,6 +9,7 @@ use super::changes::{Changes, Context, Failure, Outcome, Output};
 use super::multiset::{Store, digest, sorted_key};
 use crate::expr::eval::Program;
 use crate::limits::MAX_FAN_OUT_BYTES;
+use crate::runtime::relational::unnested;
 use crate::value::{Row, Value};
 
 pub(super) trait Operator: Send + Sync + 'static {
@@ -58,7 +59,8 @@ pub(super) fn check_fan_out(bytes: usize) -> Outcome {
     if bytes > MAX_FAN_OUT_BYTES {
         return Err(Error::Processor(format!(
             "One input record changes more than {MAX_FAN_OUT_BYTES} bytes of the view's rows. \
-             Aggregate the larger side of a join before the join."
+             Aggregate the larger side of a join before the join, or give a window smaller \
+             partitions."
         )));
     }
     Ok(())
@@ -125,6 +127,26 @@ impl Operator for Project {
         rows.into_iter().try_for_each(|(row, count)| {
             out.add(cx, self.0.iter().map(|column| evaluate(column, &row)).collect(), count)
         })
+    }
+}
+
+pub(super) struct Unnest;
+
+impl Operator for Unnest {
+    fn apply(
+        &self,
+        cx: &mut Context<'_, '_>,
+        _: &[u8],
+        rows: BTreeMap<Row, i64>,
+        out: &mut Output,
+    ) -> Outcome {
+        for (row, count) in rows {
+            for row in unnested(&row) {
+                out.add(cx, Ok(row), count)?;
+                check_fan_out(out.total_bytes)?;
+            }
+        }
+        Ok(())
     }
 }
 

@@ -1,0 +1,99 @@
+//! PostgreSQL's arrays of one dimension. A function that returns rows computes an array of them.
+
+use std::collections::BTreeSet;
+
+use super::interval::Interval;
+use super::{integer, string, text, time};
+use crate::error::ValueError;
+use crate::limits::MAX_ELEMENTS;
+use crate::types::Type;
+use crate::value::{Outcome, Value};
+
+fn items(array: &Value) -> &[Value] {
+    array.as_slice().expect("the planner has checked the argument's type")
+}
+
+/// Splits a constant such as `{a,"b c",NULL}` into texts. It refuses backslashes.
+pub(super) fn parse(text: &str) -> Option<Value> {
+    let inner = text.strip_prefix('{')?.strip_suffix('}')?.trim_ascii();
+    let mut is_quoted = false;
+    let parts = inner.split(|letter| {
+        is_quoted ^= letter == '"';
+        letter == ',' && !is_quoted
+    });
+
+    let item = |part: &str| match part.strip_prefix('"').and_then(|it| it.strip_suffix('"')) {
+        Some(text) => (!text.contains(['"', '\\'])).then(|| text.into()),
+        None if part.eq_ignore_ascii_case("null") => Some(Value::Null),
+        None => (!part.is_empty() && !part.contains(['"', '\\', '{', '}'])).then(|| part.into()),
+    };
+    let items = parts.filter(|_| !inner.is_empty()).map(str::trim_ascii).map(item);
+    items.collect::<Option<Vec<Value>>>().map(Value::from)
+}
+
+pub(super) fn element(args: &[Value], _: &Type) -> Outcome {
+    let index = usize::try_from(integer(&args[1]) - 1).ok();
+    Ok(index.and_then(|index| items(&args[0]).get(index)).cloned().into())
+}
+
+pub(super) fn cardinality(args: &[Value], _: &Type) -> Outcome {
+    Ok(Value::Integer(items(&args[0]).len() as i32))
+}
+
+pub(super) fn length(args: &[Value], ty: &Type) -> Outcome {
+    let has_dimension = integer(&args[1]) == 1 && !items(&args[0]).is_empty();
+    if has_dimension { cardinality(args, ty) } else { Ok(Value::Null) }
+}
+
+/// `value = ANY (array)`.
+pub(super) fn contains(args: &[Value], ty: &Type) -> Outcome {
+    match args[1].as_slice() {
+        None => Ok(Value::Null),
+        Some([]) => Ok(false.into()),
+        Some(items) => super::is_in(&[&args[..1], items].concat(), ty),
+    }
+}
+
+pub(super) fn to_string(args: &[Value], _: &Type) -> Outcome {
+    text::join(items(&args[0]), string(&args[1]))
+}
+
+pub(super) fn bounded(items: impl Iterator<Item = Outcome>) -> Outcome {
+    let items = items.take(MAX_ELEMENTS + 1).collect::<Result<Vec<_>, _>>()?;
+    if items.len() > MAX_ELEMENTS {
+        return Err(ValueError::limit(format!("It gives more than {MAX_ELEMENTS} values.")));
+    }
+    Ok(items.into())
+}
+
+pub(super) fn from_string(args: &[Value], _: &Type) -> Outcome {
+    match (args[0].as_str(), args[1].as_str()) {
+        (None, _) => Ok(Value::Null),
+        (Some(""), _) => Ok(Value::array([])),
+        (Some(text), Some("")) => Ok(Value::array([text.into()])),
+        (Some(text), Some(separator)) => bounded(text.split(separator).map(|it| Ok(it.into()))),
+        (Some(text), None) => bounded(text.chars().map(|it| Ok(it.to_string().into()))),
+    }
+}
+
+pub(super) fn series(args: &[Value], ty: &Type) -> Outcome {
+    let step = args.get(2).cloned().unwrap_or(Value::Integer(1));
+    let direction = step.as_i64().map_or_else(|| Interval::of(&step).length(), i128::from).cmp(&0);
+    if direction.is_eq() {
+        return Err(ValueError::argument("The step of a series must not be zero."));
+    }
+
+    let next = |previous: &Outcome| match previous.as_ref().ok()? {
+        Value::Integer(number) => number.checked_add(integer(&step) as i32).map(|it| Ok(it.into())),
+        Value::BigInt(number) => number.checked_add(integer(&step)).map(|it| Ok(it.into())),
+        time => Some(time::add_interval(&[time.clone(), step.clone()], ty)),
+    };
+    let values = std::iter::successors(Some(Ok(args[0].clone())), next);
+    bounded(values.take_while(|it| !it.as_ref().is_ok_and(|it| it.cmp(&args[1]) == direction)))
+}
+
+/// For each element of the second array, whether the first has it.
+pub(super) fn found(args: &[Value]) -> impl Iterator<Item = bool> {
+    let known = BTreeSet::from_iter(super::not_null(items(&args[0])));
+    items(&args[1]).iter().map(move |item| known.contains(item))
+}

@@ -1,0 +1,172 @@
+//! PostgreSQL's JSONB. A value is the text that PostgreSQL would print, with sorted keys.
+
+use std::collections::BTreeMap;
+
+use serde_json::value::RawValue;
+
+use super::text::check_size;
+use super::{JSONB, cast, integer, numbers, string};
+use crate::cast::{invalid, parse_decimal};
+use crate::error::ValueError;
+use crate::limits::MAX_VALUE_BYTES;
+use crate::types::{PostgresType, Type};
+use crate::value::{Outcome, Value};
+
+const MAX_DEPTH: usize = 64;
+
+fn members(json: &str) -> Option<BTreeMap<String, &RawValue>> {
+    serde_json::from_str(json).ok()
+}
+
+fn elements(json: &str) -> Option<Vec<&RawValue>> {
+    serde_json::from_str(json).ok()
+}
+
+fn quoted(text: &str) -> String {
+    serde_json::Value::from(text).to_string()
+}
+
+/// Joins the parts of an array or object; `None` if one is invalid, or if they are too long.
+fn enclosed(
+    [open, close]: [char; 2],
+    parts: impl Iterator<Item = Option<String>>,
+) -> Option<String> {
+    let mut text = String::from(open);
+    for (index, part) in parts.enumerate() {
+        text.extend([if index > 0 { ", " } else { "" }, &part?]);
+        check_size(text.len()).ok()?;
+    }
+    text.push(close);
+    Some(text)
+}
+
+/// Shorter keys come first, and the last value of a key counts.
+fn object<'a>(
+    members: impl Iterator<Item = (&'a str, &'a str)>,
+    write: impl Fn(&str) -> Option<String>,
+) -> Option<String> {
+    let sorted: BTreeMap<_, _> = members.map(|(key, value)| ((key.len(), key), value)).collect();
+    let member = |((_, key), value)| Some(format!("{}: {}", quoted(key), write(value)?));
+    enclosed(['{', '}'], sorted.into_iter().map(member))
+}
+
+fn normalized(json: &str, depth: usize) -> Option<String> {
+    let inner = |json: &str| normalized(json, depth + 1);
+    match json.bytes().next().filter(|_| depth < MAX_DEPTH)? {
+        b'{' => object(members(json)?.iter().map(|(key, it)| (key.as_str(), it.get())), inner),
+        b'[' => enclosed(['[', ']'], elements(json)?.iter().map(|it| inner(it.get()))),
+        b'"' => Some(quoted(&serde_json::from_str::<String>(json).ok()?)),
+        b't' | b'f' | b'n' => Some(json.to_owned()),
+        _ => Some(parse_decimal(json)?.to_plain_string()),
+    }
+}
+
+pub(super) fn parse(text: &str) -> Option<Value> {
+    normalized(serde_json::from_str::<&RawValue>(text).ok()?.get(), 0).map(Value::from)
+}
+
+fn too_long() -> ValueError {
+    ValueError::limit(format!("The JSON would be longer than {MAX_VALUE_BYTES} bytes."))
+}
+
+/// The JSON of an SQL value.
+pub(super) fn encode(value: &Value, ty: &Type) -> Result<String, ValueError> {
+    Ok(match (value, ty) {
+        (Value::Null, _) => "null".to_owned(),
+        (Value::Array(items), Type::Array(item)) => {
+            let items = items.iter().map(|it| encode(it, item)).collect::<Result<Vec<_>, _>>()?;
+            enclosed(['[', ']'], items.into_iter().map(Some)).ok_or_else(too_long)?
+        }
+        (Value::Timestamp(_), _) => {
+            quoted(&cast::to_text(value, ty)?.replace(' ', "T").replace("+00", "+00:00"))
+        }
+        (Value::Decimal(number), _) => numbers::without_padding(number).to_plain_string(),
+        (Value::Double(number), _) if number.is_finite() => {
+            let text = cast::to_text(value, ty)?;
+            normalized(&text, 0).ok_or_else(|| invalid(&text, &JSONB))?
+        }
+        (_, Type::Boolean | Type::Integer | Type::BigInt | Type::Postgres(PostgresType::Jsonb)) => {
+            cast::to_text(value, ty)?
+        }
+        _ => quoted(&cast::to_text(value, ty)?),
+    })
+}
+
+/// Builds an object from an array of pairs, each of a text and a JSONB.
+pub(super) fn from_pairs(args: &[Value], _: &Type) -> Outcome {
+    let pairs = args[0].as_slice().unwrap_or_default().iter().filter_map(Value::as_slice);
+    if pairs.clone().any(|pair| pair[0].is_null()) {
+        return Err(ValueError::argument("The key of a JSON object must not be NULL."));
+    }
+
+    let members = pairs.map(|pair| (string(&pair[0]), pair[1].as_str().unwrap_or("null")));
+    object(members, |json| Some(json.to_owned())).map(Value::from).ok_or_else(too_long)
+}
+
+fn element(json: &str, index: i64) -> Option<&str> {
+    let elements = elements(json)?;
+    let index = if index < 0 { index + elements.len() as i64 } else { index };
+    Some(elements.get(usize::try_from(index).ok()?)?.get())
+}
+
+fn member<'a>(json: &'a str, key: &str) -> Option<&'a str> {
+    Some(members(json)?.get(key)?.get())
+}
+
+/// The part at a key, an index or a path.
+pub(super) fn part(args: &[Value], _: &Type) -> Outcome {
+    let json = string(&args[0]);
+    let found = match &args[1] {
+        Value::String(key) => member(json, key),
+        Value::Array(path) => path.iter().try_fold(json, |json, step| {
+            member(json, step.as_str()?).or_else(|| element(json, string(step).parse().ok()?))
+        }),
+        // PostgreSQL stores a scalar as an array of one element.
+        Value::Integer(0 | -1) if !json.starts_with(['[', '{']) => Some(json),
+        index => element(json, integer(index)),
+    };
+    Ok(found.into())
+}
+
+/// The text that `->>` gives for a part.
+pub(super) fn unquoted(args: &[Value], _: &Type) -> Outcome {
+    let text = serde_json::from_str::<Option<String>>(string(&args[0]));
+    Ok(text.map_or_else(|_| args[0].clone(), Value::from))
+}
+
+pub(super) fn to_array(args: &[Value], _: &Type) -> Outcome {
+    let elements = elements(string(&args[0]));
+    let elements = elements.ok_or_else(|| ValueError::argument("The JSON is no array."))?;
+    Ok(Value::array(elements.iter().map(|it| it.get().into())))
+}
+
+pub(super) fn to_texts(args: &[Value], ty: &Type) -> Outcome {
+    let elements = to_array(args, ty)?;
+    let texts = elements.as_slice().unwrap_or_default().chunks(1).map(|it| unquoted(it, ty));
+    texts.collect::<Result<Vec<_>, _>>().map(Value::from)
+}
+
+fn includes(whole: &str, part: &str, depth: usize) -> bool {
+    let inner =
+        |a: &RawValue, b: &RawValue| depth < MAX_DEPTH && includes(a.get(), b.get(), depth + 1);
+    if let Some((whole, part)) = members(whole).zip(members(part)) {
+        return part.iter().all(|(key, value)| whole.get(key).is_some_and(|own| inner(own, value)));
+    } else if let Some((whole, part)) = elements(whole).zip(elements(part)) {
+        return part.iter().all(|value| whole.iter().any(|own| inner(own, value)));
+    }
+    whole == part || parse_decimal(whole).is_some_and(|it| Some(it) == parse_decimal(part))
+}
+
+/// At the top level, an array also contains each of its scalars.
+pub(super) fn contains(args: &[Value], _: &Type) -> Outcome {
+    let (whole, part) = (string(&args[0]), string(&args[1]));
+    let is_element = || !part.starts_with(['[', '{']) && includes(whole, &format!("[{part}]"), 0);
+    Ok((includes(whole, part, 0) || is_element()).into())
+}
+
+pub(super) fn has_key(args: &[Value], ty: &Type) -> Outcome {
+    match members(string(&args[0])) {
+        Some(members) => Ok(members.contains_key(string(&args[1])).into()),
+        None => contains(&[args[0].clone(), quoted(string(&args[1])).into()], ty),
+    }
+}

@@ -1,0 +1,64 @@
+//! Chooses the dialect of a SELECT.
+//!
+//! A SELECT without EMIT has PostgreSQL's rules if it reads only views, or if only PostgreSQL's
+//! grammar accepts it. So no statement that ran before views existed changes its meaning.
+
+use sqlparser::keywords::Keyword;
+use sqlparser::tokenizer::{Token, Word};
+
+use super::cursor::{Cursor, is_above_limit};
+use super::parse_with;
+use crate::ast::{Name, Statement};
+use crate::catalog::Catalog;
+use crate::error::{Error, Result};
+
+pub(super) fn statement(text: &str, catalog: &Catalog) -> Result<Statement> {
+    let mut has_choice = false;
+    let parsed = parse_with(text, catalog, |cursor| {
+        has_choice = cursor.is_history_query();
+        cursor.statement()
+    });
+    let as_postgres = || parse_with(text, catalog, |cursor| cursor.postgres_select());
+
+    match parsed {
+        Ok(select) if has_choice && reads_only_views(&select, catalog) => as_postgres(),
+        // The size of a statement must not decide its meaning.
+        Err(first) if has_choice && !is_above_limit(&first) => {
+            as_postgres().map_err(|second| further(first, second))
+        }
+        parsed => parsed,
+    }
+}
+
+fn reads_only_views(select: &Statement, catalog: &Catalog) -> bool {
+    let is_view = |name: &&Name| {
+        let name =
+            name.text.rsplit_once('.').filter(|it| it.0 == "PUBLIC").map_or(&*name.text, |it| it.1);
+        catalog.source(name).is_some_and(|source| source.is_view)
+    };
+    let names = select.relations();
+    !names.is_empty() && names.iter().all(is_view)
+}
+
+/// The error of the grammar that has accepted more of the statement.
+fn further(first: Error, second: Error) -> Error {
+    let place = |error: &Error| error.position.map(|it| (it.line, it.column));
+    if first.position.is_some() && place(&second) > place(&first) { second } else { first }
+}
+
+impl Cursor<'_, '_> {
+    fn is_history_query(&self) -> bool {
+        let tokens = (0..).map(|index| &self.parser.token_at(index).token);
+        let mut words =
+            tokens.take_while(|it| **it != Token::EOF).filter_map(|token| match token {
+                Token::Word(word) if word.quote_style.is_none() => Some(word),
+                _ => None,
+            });
+
+        let is = |word: &Word, text| word.value.eq_ignore_ascii_case(text);
+        let is_emit = |(word, next)| is(word, "EMIT") && (is(next, "CHANGES") || is(next, "FINAL"));
+        let first = words.find(|word| word.keyword != Keyword::EXPLAIN);
+        first.is_some_and(|word| matches!(word.keyword, Keyword::SELECT | Keyword::WITH))
+            && !words.clone().zip(words.skip(1)).any(is_emit)
+    }
+}

@@ -1,0 +1,257 @@
+//! Binds aggregate functions. Most are expressions over the few that the operators compute: AVG
+//! divides a SUM by a COUNT, and JSONB_AGG converts an ARRAY_AGG.
+
+use super::binder::{Binder, Context, Prerequisites};
+use super::calls::{json_member, to_jsonb};
+use super::operators::operator;
+use super::overloads::no_overload;
+use super::relation::BoundCall;
+use super::types::{self, boolean, call, case, cast, numeric, typed};
+use crate::ast::Direction;
+use crate::ast::view as ast;
+use crate::error::{Error, Result};
+use crate::expr::postgres::{INTERVAL, JSONB, QUOTIENT_PLACES, REAL, is_number};
+use crate::expr::{Expr, joined};
+use crate::plan::view::{AggregateCall, AggregateFunction};
+use crate::sortable::ASCENDING;
+use crate::types::{Field, Type};
+
+const GROUP_CONCAT_WARNING: &str = "PostgreSQL has no GROUP_CONCAT, so it is computed as \
+    STRING_AGG(text, ', '). If your database defines it otherwise, write STRING_AGG.";
+
+impl Binder<'_> {
+    /// Binds an aggregate function without OVER.
+    pub fn grouped_aggregate(
+        &mut self,
+        call: &ast::AggregateCall,
+        args: &[ast::Expr],
+        cx: &Context<'_>,
+        needs: &mut Prerequisites,
+    ) -> Result<Expr> {
+        let mut inner = Prerequisites::default();
+        let result = self.aggregate(call, args, cx, &mut inner, &mut needs.aggregates)?;
+        needs.aggregated_subqueries.extend(inner.only_subqueries("An aggregate function")?);
+        Ok(result)
+    }
+
+    /// Binds an aggregate function as an expression over `calls`. `needs` gets what its arguments need.
+    pub fn aggregate(
+        &mut self,
+        call: &ast::AggregateCall,
+        args: &[ast::Expr],
+        cx: &Context<'_>,
+        needs: &mut Prerequisites,
+        calls: &mut Vec<BoundCall>,
+    ) -> Result<Expr> {
+        let args: Vec<Expr> = self.exprs(args, cx, needs)?.into_iter().map(typed).collect();
+        let mut order = self.sort_keys(&call.order_by, cx, needs)?;
+        let filter = call.filter.as_ref().map(|it| self.expr(it, cx, needs)).transpose()?;
+        let filter = filter.map(types::condition).transpose()?;
+
+        let is_distinct = call.is_distinct;
+        if is_distinct && order.iter().any(|(key, _)| !args.contains(key)) {
+            return Err(Error::new("With DISTINCT, a function can sort only by its arguments."));
+        }
+        order.iter().try_for_each(|(key, _)| types::ordered(key.clone()).map(drop))?;
+
+        let has_order = ["STRING_AGG", "GROUP_CONCAT", "ARRAY_AGG", "JSON_AGG", "JSONB_AGG"];
+        if order.is_empty() && !is_distinct && has_order.contains(&call.name.as_str()) {
+            cx.scope.check_unordered(&call.name)?;
+        }
+
+        // PostgreSQL leaves the order open without ORDER BY. Here it must not depend on arrival.
+        if is_distinct || order.is_empty() {
+            let sorted = args.iter().filter(|arg| !arg.columns().is_empty());
+            order.extend(sorted.map(|arg| (arg.clone(), ASCENDING)));
+        }
+        Translation { binder: self, calls, is_distinct, filter, order }.function(&call.name, &args)
+    }
+
+    /// The column for the result of an aggregate function, which is added to `calls` if it is new.
+    pub fn aggregate_column(
+        &mut self,
+        call: AggregateCall,
+        args: Vec<Expr>,
+        calls: &mut Vec<BoundCall>,
+    ) -> Expr {
+        if let Some(known) = calls.iter().find(|it| it.call == call && it.args == args) {
+            return self.column(known.id);
+        }
+
+        let id = self.new_column(&format!("{call}({})", joined(&args, ", ")), &call.ty);
+        calls.push(BoundCall { id, call, args });
+        self.column(id)
+    }
+}
+
+/// The clauses of one call, which apply to each aggregate that it is computed from.
+struct Translation<'a, 'b> {
+    binder: &'a mut Binder<'b>,
+    calls: &'a mut Vec<BoundCall>,
+    is_distinct: bool,
+    filter: Option<Expr>,
+    order: Vec<(Expr, Direction)>,
+}
+
+impl Translation<'_, '_> {
+    fn column(&mut self, function: AggregateFunction, ty: Type, args: &[Expr]) -> Result<Expr> {
+        // Every aggregate function ignores a row whose first argument is NULL.
+        let mut args = args.to_vec();
+        if let Some(filter) = &self.filter {
+            for arg in &mut args {
+                *arg = self.binder.counted(case(vec![filter.clone(), arg.clone()]))?;
+            }
+        }
+
+        let call = AggregateCall { function, is_distinct: self.is_distinct, ty };
+        Ok(self.binder.aggregate_column(call, args, self.calls))
+    }
+
+    fn function(&mut self, name: &str, args: &[Expr]) -> Result<Expr> {
+        let types: Vec<Type> = args.iter().map(|arg| arg.ty.clone()).collect();
+        let has_extremes =
+            |ty: &Type| !ty.is_nested() && ![Type::Boolean, Type::Bytes, JSONB].contains(ty);
+        let has_sum = |ty: &Type| is_number(ty) || *ty == INTERVAL && !self.is_distinct;
+        let is_variance = name.starts_with("STDDEV") || name.starts_with("VAR");
+        let is_covariance = ["CORR", "COVAR_", "REGR_"].iter().any(|it| name.starts_with(it));
+
+        match (name, &types[..]) {
+            ("COUNT", [_]) => self.column(AggregateFunction::Count, Type::BigInt, args),
+            ("SUM", [Type::Integer]) => cast(self.sum(args)?, &Type::BigInt),
+            ("SUM", [REAL]) => cast(self.sum(args)?, &REAL),
+            ("SUM", [ty]) if has_sum(ty) => self.sum(args),
+            ("AVG", [ty]) if has_sum(ty) => {
+                operator("/", vec![self.sum(args)?, self.function("COUNT", args)?])
+            }
+            ("MIN", [ty]) if has_extremes(ty) => {
+                self.column(AggregateFunction::Min, ty.clone(), args)
+            }
+            ("MAX", [ty]) if has_extremes(ty) => {
+                self.column(AggregateFunction::Max, ty.clone(), args)
+            }
+            ("BOOL_AND" | "EVERY", [Type::Boolean]) => {
+                self.column(AggregateFunction::Min, Type::Boolean, args)
+            }
+            ("BOOL_OR", [Type::Boolean]) => {
+                self.column(AggregateFunction::Max, Type::Boolean, args)
+            }
+            ("STRING_AGG", [Type::String, Type::String]) => {
+                self.sorted(AggregateFunction::StringAgg, Type::String, args)
+            }
+            ("GROUP_CONCAT", [Type::String]) => {
+                self.binder.planner.host.warn(GROUP_CONCAT_WARNING.to_owned());
+                self.function("STRING_AGG", &[args[0].clone(), types::text(", ")])
+            }
+            ("ARRAY_AGG", [ty]) if !ty.is_nested() => self.array(args[0].clone()),
+            ("JSON_AGG" | "JSONB_AGG", [_]) => to_jsonb(self.array(to_jsonb(args[0].clone())?)?),
+            ("JSON_OBJECT_AGG" | "JSONB_OBJECT_AGG", [_, _]) => {
+                Ok(call("JSONB OF PAIRS", JSONB, vec![self.array(json_member(args)?)?]))
+            }
+            ("MODE", []) | ("PERCENTILE_CONT" | "PERCENTILE_DISC", [_]) => {
+                self.ordered_set(name, args.first())
+            }
+            (_, [ty]) if is_variance && is_number(ty) => self.statistic(name, args.to_vec()),
+            (_, [y, x]) if is_covariance && is_number(y) && is_number(x) => {
+                let args = args.iter().map(|arg| cast(arg.clone(), &Type::Double));
+                self.statistic(name, args.collect::<Result<_>>()?)
+            }
+            _ => Err(no_overload(name, args)),
+        }
+    }
+
+    fn sum(&mut self, args: &[Expr]) -> Result<Expr> {
+        match &args[0].ty {
+            &INTERVAL => {
+                let sums = (1..=3).map(|index| {
+                    let part = call(
+                        "INTERVAL PART",
+                        Type::BigInt,
+                        vec![args[0].clone(), types::integer(index)],
+                    );
+                    cast(self.sum(&[part])?, &Type::BigInt)
+                });
+                Ok(call("INTERVAL OF PARTS", INTERVAL, sums.collect::<Result<_>>()?))
+            }
+            Type::Double | &REAL => self.column(AggregateFunction::Sum, Type::Double, args),
+            ty => self.column(
+                AggregateFunction::Sum,
+                types::exact_result(types::scale(ty), args),
+                args,
+            ),
+        }
+    }
+
+    fn sorted(
+        &mut self,
+        function: fn(Vec<Direction>) -> AggregateFunction,
+        ty: Type,
+        args: &[Expr],
+    ) -> Result<Expr> {
+        let (keys, directions): (Vec<_>, Vec<_>) = self.order.iter().cloned().unzip();
+        self.column(function(directions), ty, &[args, &keys].concat())
+    }
+
+    fn array(&mut self, element: Expr) -> Result<Expr> {
+        self.sorted(
+            AggregateFunction::ArrayAgg,
+            Type::array(element.ty.clone()),
+            &[boolean(true), element],
+        )
+    }
+
+    fn statistic(&mut self, name: &str, args: Vec<Expr>) -> Result<Expr> {
+        let name = match name {
+            "STDDEV" => "STDDEV_SAMP",
+            "VARIANCE" => "VAR_SAMP",
+            _ => name,
+        };
+        let ty = args[0]
+            .ty
+            .digits()
+            .map_or(Type::Double, |(_, scale)| numeric(2 * scale + QUOTIENT_PLACES));
+
+        let has_null = operator("OR", args.iter().cloned().map(types::is_null).collect())?;
+        let numbers = case(vec![operator("NOT", vec![has_null])?, types::array(args)]);
+        let sums = self.column(AggregateFunction::Moments, Type::Struct(Vec::new()), &[numbers])?;
+        Ok(call("STATISTIC", ty, vec![types::text(name), sums]))
+    }
+
+    /// A function with WITHIN GROUP.
+    fn ordered_set(&mut self, name: &str, fraction: Option<&Expr>) -> Result<Expr> {
+        let is_constant = fraction.is_none_or(|it| it.columns().is_empty());
+        let ([(value, direction)], true) = (&self.order[..], is_constant) else {
+            return Err(Error::new(format!("{name} needs a constant, and one value to sort by.")));
+        };
+        let (value, direction) = (typed(value.clone()), *direction);
+
+        let Some(fraction) = fraction else {
+            return self.column(AggregateFunction::Mode(direction), value.ty.clone(), &[value]);
+        };
+        let fraction = cast(fraction.clone(), &Type::Double)?;
+        let ty = match &value.ty {
+            ty if name == "PERCENTILE_DISC" => {
+                return self.column(
+                    AggregateFunction::PercentileDisc(direction),
+                    ty.clone(),
+                    &[value, fraction],
+                );
+            }
+            ty if is_number(ty) => Type::Double,
+            &INTERVAL => INTERVAL,
+            _ => return Err(no_overload(name, &[value])),
+        };
+
+        let fields = [("LOW", &ty), ("HIGH", &ty), ("DISTANCE", &Type::Double)];
+        let place = Type::Struct(fields.map(|(name, ty)| Field::new(name, ty.clone())).into());
+        let place = self.column(
+            AggregateFunction::PercentileCont(direction),
+            place,
+            &[cast(value, &ty)?, fraction],
+        )?;
+        let [low, high, distance] = types::fields(&place).try_into().expect("it has three fields");
+
+        // HIGH is NULL if the place is exactly at LOW.
+        let step = operator("*", vec![operator("-", vec![high, low.clone()])?, distance])?;
+        types::coalesce(vec![operator("+", vec![low.clone(), step])?, low])
+    }
+}

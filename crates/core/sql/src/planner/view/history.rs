@@ -1,0 +1,107 @@
+//! Plans a history query with PostgreSQL's rules. It has the operators of a view, and runs them once.
+
+use std::convert::Infallible;
+
+use super::binder::{Binder, Bound};
+use super::output::stored_columns;
+use super::types::{call, typed};
+use crate::ast::Comparison;
+use crate::ast::view::Query;
+use crate::error::Result;
+use crate::expr::{Expr, Op};
+use crate::plan::view::{Operator, View};
+use crate::plan::{Pipeline, Step};
+use crate::planner::{Bounds, Input, Planner, Select};
+use crate::source::Source;
+use crate::types::{Field, Type};
+
+const COMPARISONS: [(&str, Op); 6] = [
+    ("=", Op::Compare(Comparison::Equal)),
+    ("<", Op::Compare(Comparison::Less)),
+    ("<=", Op::Compare(Comparison::LessOrEqual)),
+    (">", Op::Compare(Comparison::Greater)),
+    (">=", Op::Compare(Comparison::GreaterOrEqual)),
+    ("IN", Op::In),
+];
+
+/// A condition in the form from which [`Bounds`] are derived. Only integers and texts are
+/// converted, because times have another unit there.
+fn for_bounds(condition: &Expr) -> Expr {
+    let Ok(converted) = condition.rewrite(&mut |part| {
+        let Op::Postgres(name) = &part.op else { return Ok::<_, Infallible>(None) };
+        let is_plain = part
+            .args
+            .iter()
+            .all(|arg| matches!(arg.ty, Type::Integer | Type::BigInt | Type::String));
+        let known = COMPARISONS.into_iter().find(|it| is_plain && it.0 == name);
+        Ok(Some(Expr { op: known.map_or(part.op.clone(), |it| it.1), ..part.clone() }))
+    });
+    converted
+}
+
+fn returned((expr, column): (Expr, &Field)) -> Expr {
+    match column.ty {
+        Type::Timestamp | Type::Decimal { .. } => call("AS RESULT", column.ty.clone(), vec![expr]),
+        _ => expr,
+    }
+}
+
+impl Planner<'_> {
+    pub(in crate::planner) fn postgres_select(&self, query: &Query) -> Result<Select> {
+        // The output stage sorts and limits, so that the query can end early.
+        let mut binder = Binder::new(self, Some(self.host.now_ms()));
+        let Bound { relation, names, exprs, order, .. } =
+            binder.query(&Query { limit: None, offset: 0, ..query.clone() }, None)?;
+        let (sort_keys, order): (Vec<_>, Vec<_>) = order.into_iter().unzip();
+
+        let (columns, exprs) = stored_columns(&names, exprs.into_iter().map(typed).collect())?;
+        let exprs = exprs.into_iter().zip(&columns).map(returned).chain(sort_keys).collect();
+        let (pipelines, operators) = binder.lower(&relation, exprs)?;
+        let inputs =
+            pipelines.iter().enumerate().map(|it| self.bounded_input(it, &operators)).collect();
+
+        let mut pipelines = pipelines.into_iter();
+        let (source, used) = pipelines.next().map_or_else(
+            || (Source::undeclared("VALUES", "", Vec::new()), Vec::new()),
+            |first| (first.source, first.used),
+        );
+        let view = View { other_inputs: pipelines.collect(), operators, ..View::default() };
+
+        Ok(Select {
+            columns,
+            key_columns: Vec::new(),
+            is_push: false,
+            is_table: false,
+            limit: query.limit,
+            cache_bytes: 0,
+            inputs,
+            pipeline: Pipeline { source, used, steps: vec![Step::View(Box::new(view))] },
+            order,
+            distinct: false,
+            offset: query.offset,
+            subqueries: Vec::new(),
+            is_provisional: false,
+            key_parts: Vec::new(),
+            is_windowed: false,
+        })
+    }
+
+    /// All uses of an input read the same records, so only one that is used once has bounds.
+    fn bounded_input(
+        &self,
+        (index, Pipeline { source, used, .. }): (usize, &Pipeline),
+        operators: &[Operator],
+    ) -> Input {
+        let reads = (0..operators.len()).filter(|it| operators[*it] == Operator::Read(index));
+        let filter = match Vec::from_iter(reads)[..] {
+            [read] => Operator::filter_of(operators, read).map(for_bounds),
+            _ => None,
+        };
+
+        Input {
+            source: source.clone(),
+            bounds: Bounds::new(source, 0, filter.as_ref(), self.host),
+            reads_positions: used[source.columns.len()..][1..3].contains(&true),
+        }
+    }
+}

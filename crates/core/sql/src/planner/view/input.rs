@@ -1,0 +1,145 @@
+//! Binds the streams, tables, views and topics that a query names.
+
+use super::binder::Binder;
+use super::from::aliased;
+use super::relation::{ColumnSet, Relation};
+use super::scope::{Entry, Scope};
+use super::types::{cast, unsupported};
+use crate::ast::view::{Alias, InputName};
+use crate::ast::{self, Name};
+use crate::error::{Error, Result};
+use crate::expr::postgres::is_timestamp;
+use crate::expr::scope::{PSEUDO_COLUMNS, ROWTIME};
+use crate::plan::Pipeline;
+use crate::planner::Planner;
+use crate::planner::query::Mode;
+use crate::source::{ColumnRole, Source};
+
+impl Binder<'_> {
+    pub fn input(&mut self, name: &InputName, alias: &Alias) -> Result<(Relation, Scope)> {
+        let source = self.source(name)?;
+        let input = self.input_index(&source)?;
+        self.count_relations(1)?;
+
+        let writer = self.planner.catalog.materializer(&source.name).filter(|_| source.is_view);
+        let upstream = writer.and_then(|query| query.plan.pipeline.view());
+        let types = upstream
+            .map_or_else(|| self.planner.zoned_types(&source), |it| it.column_types.clone());
+
+        // Timestamps and numbers keep their values. The other types are converted back.
+        let stored = source.row_columns();
+        let (mut columns, mut values) = (Vec::new(), Vec::new());
+        for (index, column) in stored.iter().enumerate() {
+            let ty = types.get(index).unwrap_or(&column.ty);
+            let label = format!("{}.{}", alias.name, column.name);
+            columns.push(self.new_column(
+                &label,
+                if is_timestamp(ty) || ty.is_numeric() { ty } else { &column.ty },
+            ));
+            values.push(cast(self.column(columns[index]), ty)?);
+        }
+
+        let (mut shown, mut hidden, mut key) = (Vec::new(), Vec::new(), ColumnSet::new());
+        for column in &source.columns {
+            let index = stored
+                .iter()
+                .position(|it| it.name == column.name)
+                .expect("a row has every column");
+            let is_key = column.role == ColumnRole::Key;
+            key.extend(is_key.then_some(columns[index]));
+            let list = if is_key && source.is_view { &mut hidden } else { &mut shown };
+            list.push((column.name.clone(), values[index].clone()));
+        }
+        for (name, ty) in &PSEUDO_COLUMNS[..self.pseudo_column_count(&source)] {
+            let id = self.new_column(name, ty);
+            columns.push(id);
+            // A TIMESTAMP column does not become the record's time here.
+            if *name != ROWTIME || source.timestamp.is_none() {
+                hidden.push(((*name).to_owned(), self.column(id)));
+            }
+        }
+
+        let dependency = (key.clone(), columns.iter().copied().collect());
+        let primary_key = match upstream {
+            Some(view) => {
+                view.unique_key.as_ref().map(|it| it.iter().map(|it| columns[*it]).collect())
+            }
+            None => source.keeps_rows().then_some(key),
+        };
+        let (names, mut exprs): (Vec<_>, Vec<_>) = shown.into_iter().unzip();
+        let relation = self.compute(Relation::Read { input, columns, primary_key }, &mut exprs);
+
+        let mut scope = aliased(alias, names, exprs)?;
+        scope.dependencies.extend(source.keeps_rows().then_some(dependency));
+        for (name, expr) in hidden.into_iter().filter(|_| self.is_history()) {
+            let relation = alias.name.clone();
+            scope.entries.push(Entry { relation, name, expr, is_merged: false, is_hidden: true });
+        }
+        Ok((relation, scope))
+    }
+
+    fn pseudo_column_count(&self, source: &Source) -> usize {
+        const WINDOW_BOUNDS: usize = 2;
+        match source.window {
+            _ if !self.is_history() => 0,
+            Some(_) => PSEUDO_COLUMNS.len(),
+            None => PSEUDO_COLUMNS.len() - WINDOW_BOUNDS,
+        }
+    }
+
+    fn source(&mut self, input: &InputName) -> Result<Source> {
+        let Planner { catalog, topics, .. } = *self.planner;
+        let InputName { schema, name, spelling } = input;
+        let declared = input.candidates().iter().find_map(|name| catalog.source(name));
+
+        // As in any other SELECT, a name with dots is first that of a topic.
+        if self.is_history()
+            && (declared.is_none() || schema.is_some() && topics.names()?.contains(spelling))
+        {
+            let name = Name { text: spelling.to_uppercase(), ..name.clone() };
+            let relation =
+                ast::Relation { name, spelling: spelling.clone(), subquery: None, alias: None };
+            return self.planner.relation(&relation, Mode::History);
+        }
+
+        let source = declared.map_or_else(|| catalog.require(&name.text), Ok)?;
+        schema.iter().try_for_each(|schema| self.check_schema(source, schema))?;
+        Ok(source.clone())
+    }
+
+    /// Refuses a table that is known to be of another schema: by the name of its topic, such as
+    /// `shop.public.orders`, or because the query has already used it for another one.
+    fn check_schema(&mut self, source: &Source, schema: &str) -> Result<()> {
+        let name = &source.name;
+        let captured = match Vec::from_iter(source.topic.split('.'))[..] {
+            [_, .., schema, table] if table.eq_ignore_ascii_case(name) => schema,
+            _ => schema,
+        };
+
+        let known = self.schemas.entry(name.clone()).or_insert_with(|| captured.to_uppercase());
+        if !known.eq_ignore_ascii_case(schema) {
+            return Err(Error::new(format!(
+                "{name} is of the schema {known}. Declare that of {schema} as {schema}_{name}."
+            )));
+        }
+        Ok(())
+    }
+
+    fn input_index(&mut self, source: &Source) -> Result<usize> {
+        if let Some(index) = self.inputs.iter().position(|input| input.source == *source) {
+            return Ok(index);
+        }
+
+        if !self.is_history() {
+            if source.window.is_some() {
+                return Err(unsupported("a windowed input in a view"));
+            } else if self.inputs.iter().any(|input| input.source.topic == source.topic) {
+                return Err(unsupported(format_args!("two inputs on the topic {}", source.topic)));
+            }
+        }
+
+        let used = vec![false; source.columns.len() + self.pseudo_column_count(source)];
+        self.inputs.push(Pipeline { source: source.clone(), used, steps: Vec::new() });
+        Ok(self.inputs.len() - 1)
+    }
+}

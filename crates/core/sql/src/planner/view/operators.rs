@@ -1,0 +1,161 @@
+//! Resolves operators for the types of their operands.
+
+use super::calls::{at_time_zone, json_text};
+use super::overloads::{no_overload, overload};
+use super::types::{
+    self, args_of, boolean, call, cast, comparable, constant_text, is_untyped, numeric, predicate,
+    scale, to_decimal, unsupported,
+};
+use crate::error::Result;
+use crate::expr::postgres::{
+    INTERVAL, JSONB, LOCAL_TIMESTAMP, QUOTIENT_PLACES, REAL, is_number, is_timestamp, regexp,
+};
+use crate::expr::{Expr, Op};
+use crate::types::Type;
+
+pub(super) fn each(args: Vec<Expr>, convert: impl Fn(Expr) -> Result<Expr>) -> Result<Vec<Expr>> {
+    args.into_iter().map(convert).collect()
+}
+
+pub(super) fn operator(name: &str, args: Vec<Expr>) -> Result<Expr> {
+    Ok(match (name, &args[..]) {
+        (_, [left, right])
+            if left.op == Op::Struct
+                && right.op == Op::Struct
+                && left.args.len() == right.args.len() =>
+        {
+            compare_rows(name, left, right)?
+        }
+        (_, [Expr { op: Op::Struct, .. }, ..]) => return Err(no_overload(name, &args)),
+        ("AND", _) => predicate(Op::And, each(args, types::condition)?),
+        ("OR", _) => predicate(Op::Or, each(args, types::condition)?),
+        ("NOT", _) => predicate(Op::Not, each(args, types::condition)?),
+        ("IS NULL", _) => predicate(Op::IsNull, args),
+        ("IS TRUE" | "IS FALSE", [value]) => {
+            let args = vec![types::condition(value.clone())?, boolean(name == "IS TRUE")];
+            predicate(Op::Not, vec![operator("IS DISTINCT FROM", args)?])
+        }
+        ("BETWEEN", [value, low, high]) => {
+            let above = operator(">=", vec![value.clone(), low.clone()])?;
+            predicate(Op::And, vec![above, operator("<=", vec![value.clone(), high.clone()])?])
+        }
+        ("LIKE", _) => overload(name, args)?,
+        ("ILIKE", _) => overload("LIKE", each(args, |arg| overload("LOWER", vec![arg]))?)?,
+        ("~", _) => overload("REGEXP_LIKE", args)?,
+        ("~*", _) => overload("REGEXP_LIKE", [args, vec![types::text("i")]].concat())?,
+        ("SIMILAR TO", [text, pattern]) => {
+            let pattern = constant_text(pattern).ok_or_else(|| no_overload(name, &args))?;
+            operator("~", vec![text.clone(), types::text(&regexp::of_similar(pattern))])?
+        }
+        ("^", _) => overload("POWER", args)?,
+        ("AT TIME ZONE", [time, zone]) => at_time_zone(zone.clone(), time.clone())?,
+        ("@>" | "&&", [Expr { ty: Type::Array(_), .. }, _]) => call(
+            if name == "@>" { "ARRAY CONTAINS" } else { name },
+            Type::Boolean,
+            types::unify(args)?,
+        ),
+        ("->" | "#>" | "@>" | "?" | "&&", _) => overload(name, args)?,
+        ("->>" | "#>>", _) => json_text(overload(&name[..2], args)?),
+        ("[]", _) => overload("ARRAY ELEMENT", args)?,
+        ("IN ARRAY", [value, array]) => is_in_array(value, array)?,
+        // With a JSONB, PostgreSQL would merge two objects.
+        ("||", _) if args.iter().any(|arg| arg.ty == JSONB) => {
+            return Err(no_overload(name, &args));
+        }
+        ("||", _) if args.iter().any(|arg| matches!(arg.ty, Type::String | Type::Null)) => {
+            call(name, Type::String, each(args, |arg| cast(arg, &Type::String))?)
+        }
+        ("||", _) => return Err(no_overload(name, &args)),
+        ("+", [value]) if is_number(&value.ty) => value.clone(),
+        ("+", [_]) => return Err(no_overload(name, &args)),
+        ("-", [Expr { ty: INTERVAL, .. }]) => overload("NEGATE INTERVAL", args)?,
+        ("-", [_]) => overload("UNARY MINUS", args)?,
+        ("+" | "-" | "*" | "/" | "%", _) => arithmetic(name, args)?,
+        ("<" | "<=" | ">" | ">=", _) if args.iter().any(|it| args_of("AS ENUM", it).is_some()) => {
+            return Err(unsupported("the order of an enum"));
+        }
+        _ => call(name, Type::Boolean, comparable(args)?),
+    })
+}
+
+/// Compares rows for equality, field by field.
+fn compare_rows(name: &str, left: &Expr, right: &Expr) -> Result<Expr> {
+    let junction = match name {
+        "=" => Op::And,
+        "<>" | "IS DISTINCT FROM" => Op::Or,
+        _ => return Err(unsupported(format_args!("{name} for rows"))),
+    };
+    let pairs =
+        left.args.iter().zip(&right.args).map(|(a, b)| operator(name, vec![a.clone(), b.clone()]));
+    Ok(predicate(junction, pairs.collect::<Result<_>>()?))
+}
+
+fn is_in_array(value: &Expr, array: &Expr) -> Result<Expr> {
+    let mut operands = vec![types::ordered(value.clone())?];
+    match &array.ty {
+        Type::Array(item) => operands.push(types::null(item)),
+        _ if is_untyped(array) && value.ty.digits().is_none_or(|(_, scale)| scale == 0) => {}
+        _ => return Err(no_overload("ANY", &[value.clone(), array.clone()])),
+    }
+
+    let ty = types::operand_type(&operands)?;
+    let args = vec![cast(value.clone(), &ty)?, cast(array.clone(), &Type::array(ty))?];
+    Ok(call("IN ARRAY", Type::Boolean, args))
+}
+
+fn is_time(ty: &Type) -> bool {
+    ty.is_temporal() || is_timestamp(ty) || *ty == INTERVAL
+}
+
+fn time_arithmetic(name: &str, mut args: Vec<Expr>) -> Result<Expr> {
+    // The operands of + and * are put in one order: a date, a time, an interval, a number.
+    if matches!(name, "+" | "*") {
+        args.sort_by_key(|arg| (!is_time(&arg.ty), arg.ty == INTERVAL, arg.ty == Type::Time));
+    }
+    let (left, right) = (args[0].clone(), args[1].clone());
+
+    match (name, &args[0].ty, &args[1].ty) {
+        ("-", Type::Date, Type::Integer) | ("-", _, &INTERVAL) => {
+            time_arithmetic("+", vec![left, operator("-", vec![right])?])
+        }
+        ("-", &INTERVAL, _) if is_untyped(&right) => {
+            time_arithmetic("-", vec![left, cast(right, &INTERVAL)?])
+        }
+        ("-", ..) if types::common_type(&args)? == Type::Date => overload("DAYS BETWEEN", args),
+        ("-", ..) => overload("TIME BETWEEN", args),
+        ("+", Type::Date, Type::Integer) => overload("ADD DAYS", args),
+        ("+", Type::Date, Type::Time | &INTERVAL) => {
+            overload("ADD INTERVAL", vec![cast(left, &LOCAL_TIMESTAMP)?, cast(right, &INTERVAL)?])
+        }
+        ("+", &INTERVAL, _) => overload("ADD INTERVALS", args),
+        ("+", ty, _) if *ty != Type::Date && (right.ty == INTERVAL || is_untyped(&right)) => {
+            overload("ADD INTERVAL", args)
+        }
+        ("*", &INTERVAL, _) => overload("MULTIPLY INTERVAL", args),
+        ("/", &INTERVAL, _) => overload("DIVIDE INTERVAL", args),
+        _ => Err(no_overload(name, &args)),
+    }
+}
+
+fn arithmetic(name: &str, args: Vec<Expr>) -> Result<Expr> {
+    if args.iter().any(|arg| is_time(&arg.ty)) {
+        return time_arithmetic(name, args);
+    }
+
+    match (name, types::operand_type(&args)?) {
+        (_, Type::Decimal { .. }) => {
+            let args = each(args, to_decimal)?;
+            let (left, right) = (scale(&args[0].ty), scale(&args[1].ty));
+            let ty = match name {
+                "/" => numeric(left.max(right) + QUOTIENT_PLACES),
+                "*" => types::exact_result(left + right, &args),
+                _ => types::exact_result(left.max(right), &args),
+            };
+            Ok(call(name, ty, args))
+        }
+        ("%", Type::Double | REAL) => Err(no_overload(name, &args)),
+        (_, REAL) => cast(call(name, Type::Double, types::unify(args)?), &REAL),
+        (_, ty) if ty.is_numeric() => Ok(call(name, ty.clone(), each(args, |arg| cast(arg, &ty))?)),
+        _ => Err(no_overload(name, &args)),
+    }
+}
