@@ -387,6 +387,7 @@ pub(super) const AREAS: &[Area] = &[
                   views",
         },
     },
+    streams::SQL_VIEWS_SIMULATED,
     streams::SQL_PIPELINES,
     streams::SQL_PIPELINES_ON_NODES,
     streams::LIBRARY,

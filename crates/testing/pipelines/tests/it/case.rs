@@ -18,6 +18,10 @@ pub struct Case {
     pub schedule: Vec<Step>,
     /// The corrected bugs of the Streams library with which the queries run.
     pub planted: Vec<KafkaStreamsBug>,
+    /// The statement of each relation, if they are not derived from the topics and queries.
+    pub statements: Vec<String>,
+    /// Whether tables are compacted, and streams expire after a day.
+    pub cleans_logs: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -214,6 +218,10 @@ impl Case {
 
     /// The statement that creates a relation.
     pub fn statement(&self, relation: usize) -> String {
+        if let Some(statement) = self.statements.get(relation) {
+            return statement.clone();
+        }
+
         let kind = if self.is_table(relation) { "TABLE" } else { "STREAM" };
         if let Some(query) = self.query_of(relation) {
             let kind = if query.is_view() { "MATERIALIZED VIEW" } else { kind };

@@ -40,6 +40,16 @@ const BROKER_SETTINGS: &[(&str, &str)] = &[
     ("group.streams.session.timeout.ms", "2000"),
 ];
 
+const CLEANING_TIME: Duration = Duration::from_millis(400);
+const CLEANING_SETTINGS: &[(&str, &str)] = &[
+    ("log.retention.ms", "86400000"),
+    ("log.roll.ms", "3600000"),
+    ("log.initial.task.delay.ms", "0"),
+    ("log.retention.check.interval.ms", "300"),
+    ("log.cleaner.backoff.ms", "300"),
+    ("log.cleaner.min.cleanable.ratio", "0.01"),
+];
+
 struct QueryNode {
     node: Node,
     group: String,
@@ -65,7 +75,8 @@ pub struct Cluster {
     client_node: Node,
     runtime: Runtime,
     clients: Rc<RefCell<Option<Rc<Clients>>>>,
-    _broker: Server,
+    broker: Server,
+    skipped_days: i64,
 }
 
 fn partitions_of(topic: &str, count: i32) -> impl Iterator<Item = TopicPartition> {
@@ -160,7 +171,8 @@ impl Cluster {
         let sim = Sim::new(case.seed);
         let features = BTreeMap::from([("streams.version".to_owned(), 1)]);
         let roles = Roles { voters: vec![1], brokers: vec![1], static_voters: false, features };
-        let overrides = properties(BROKER_SETTINGS.iter().copied());
+        let cleaning = CLEANING_SETTINGS.iter().filter(|_| case.cleans_logs);
+        let overrides = properties(BROKER_SETTINGS.iter().chain(cleaning).copied());
         let shape = Shape { cores: 1, directories: 1, overrides, transaction_version: 2 };
         let broker = Server::member(&sim, &shape, &roles, 1);
         broker.start(|_, _| async {});
@@ -178,14 +190,21 @@ impl Cluster {
         let clients = Rc::<RefCell<Option<Rc<Clients>>>>::default();
         let created = Rc::clone(&clients);
         let partitions = case.partitions;
+        let topic = |relation| {
+            let policy =
+                if case.cleans_logs && case.is_table(relation) { "compact" } else { "delete" };
+            NewTopic {
+                partitions: Some(partitions),
+                configs: vec![("cleanup.policy".to_owned(), Some(policy.to_owned()))],
+                ..NewTopic::new(&format!("R{relation}"))
+            }
+        };
+        let topics = (0..relations).map(topic).collect();
+
         let runtime = sim.start(client_node, |runtime| async move {
             let settings = properties([("bootstrap.servers", address.as_str())]);
             let admin = Admin::from_properties(&runtime, &settings).unwrap();
-            let topic = |relation| NewTopic {
-                partitions: Some(partitions),
-                ..NewTopic::new(&format!("R{relation}"))
-            };
-            let topics = admin.create_topics((0..relations).map(topic).collect(), false).await;
+            let topics = admin.create_topics(topics, false).await;
             assert!(topics.unwrap().iter().all(|(_, it)| it.is_ok()));
 
             let producer = Producer::from_properties(&runtime, &settings).unwrap();
@@ -195,7 +214,7 @@ impl Cluster {
             sim.run_for(STEP);
         }
 
-        Cluster { sim, partitions, queries, client_node, runtime, clients, _broker: broker }
+        Cluster { sim, partitions, queries, client_node, runtime, clients, broker, skipped_days: 0 }
     }
 
     fn on_clients<T: 'static>(
@@ -255,6 +274,18 @@ impl Cluster {
             self.stop_query(index);
             self.queries[index].application = closing;
         }
+    }
+
+    /// Advances all wall clocks, and gives the broker time to clean its logs before and after that.
+    pub fn skip_days(&mut self, days: i64) {
+        self.sim.run_for(CLEANING_TIME);
+        self.skipped_days += days;
+        for node in
+            self.queries.iter().map(|it| it.node).chain([self.client_node, self.broker.node()])
+        {
+            self.sim.set_wall_clock_offset(node, self.skipped_days * 86_400_000);
+        }
+        self.sim.run_for(CLEANING_TIME);
     }
 
     pub fn lose_state(&mut self, index: usize) {

@@ -34,7 +34,7 @@ fn backlog(tables: &[bool], queries: Vec<Query>) -> Case {
         topics: tables.iter().map(topic).collect(),
         queries: queries.into_iter().map(settings).collect(),
         schedule: (0..24).map(event).map(Step::Send).collect(),
-        planted: Vec::new(),
+        ..Case::default()
     }
 }
 

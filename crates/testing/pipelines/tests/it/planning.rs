@@ -137,6 +137,23 @@ impl Planning {
         self.catalog.materializer(&format!("R{relation}")).unwrap()
     }
 
+    /// Plans a statement while only the topics of the relations before `next` exist.
+    pub fn plan(
+        &self,
+        case: &Case,
+        next: usize,
+        text: &str,
+        properties: &BTreeMap<String, String>,
+    ) -> Result<Planned, Error> {
+        let planner = Planner {
+            catalog: &self.catalog,
+            topics: &Existing { case, next },
+            host: &self.as_host(),
+            properties,
+        };
+        planner.plan(&parse(text, &self.catalog)?, text)
+    }
+
     pub fn create(
         &mut self,
         case: &Case,
@@ -154,13 +171,7 @@ impl Planning {
         }
 
         let text = case.statement(relation);
-        let planner = Planner {
-            catalog: &self.catalog,
-            topics: &Existing { case, next: relation },
-            host: &self.as_host(),
-            properties: &properties,
-        };
-        let Planned::Command(prepared) = planner.plan(&parse(&text, &self.catalog)?, &text)? else {
+        let Planned::Command(prepared) = self.plan(case, relation, &text, &properties)? else {
             unreachable!("CREATE changes the catalog")
         };
         for (subject, schema) in &prepared.schemas {

@@ -14,6 +14,18 @@ pub(super) const SQL_PIPELINES: Area = Area {
     },
 };
 
+pub(super) const SQL_VIEWS_SIMULATED: Area = Area {
+    name: "sql-views-simulation",
+    what: "generated views in the simulation, with compaction, retention, snapshots and kills",
+    build: &[CHECKED],
+    parts: Parts::Counted {
+        total: 5000,
+        count: 1000,
+        run: "HEADWATER_FIRST_SEED=$from HEADWATER_SEEDS=$count xtask/cargo-checked test --test \
+              pipelines generated_views",
+    },
+};
+
 pub(super) const SQL_PIPELINES_ON_NODES: Area = Area {
     name: "sql-pipelines-duckdb",
     what: "generated chains of SQL queries on two servers with pauses and kills, beside DuckDB",
