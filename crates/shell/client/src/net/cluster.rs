@@ -44,6 +44,10 @@ const BY_ID: i16 = 12;
 /// The capacity of the coordinator cache.
 const MAX_COORDINATORS: usize = 10_000;
 
+/// The number of other brokers that a client connects to when it suspects one. One of them may be
+/// down.
+const ALTERNATIVES: usize = 2;
+
 /// The topics of a Metadata request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Topics {
@@ -67,6 +71,8 @@ pub(crate) struct Inner {
     closed: Cell<bool>,
     /// The time since which the client has been requesting metadata without success.
     asking_since: Cell<Option<Tick>>,
+    /// The last broker given to [`Cluster::suspect`].
+    suspected: Cell<Option<NodeKey>>,
     /// Whether coordinators get dedicated connections.
     own_coordinator: Cell<bool>,
     /// The ApiVersions response with the highest finalized features epoch.
@@ -110,6 +116,7 @@ impl Cluster {
             traffic: Cell::new(None),
             closed: Cell::new(false),
             asking_since: Cell::new(None),
+            suspected: Cell::new(None),
             own_coordinator: Cell::new(false),
             features: RefCell::default(),
         };
@@ -224,6 +231,16 @@ impl Cluster {
         }
     }
 
+    /// Prefers other brokers for lookups, because `node` has failed as a leader or coordinator. A
+    /// broker that is cut off from its cluster still responds, and keeps naming itself.
+    pub(crate) fn suspect(&self, node: i32) {
+        self.inner.suspected.set(Some(node));
+
+        // Connect in the background, so that no lookup waits for a broker that is down.
+        let others = self.candidates().into_iter().filter(|other| *other >= 0 && *other != node);
+        others.take(ALTERNATIVES).for_each(|other| drop(self.link(other)));
+    }
+
     /// The nodes for a request that any broker can handle, in order of preference: the least loaded
     /// connected brokers, other brokers, then the bootstrap servers.
     fn candidates(&self) -> Vec<NodeKey> {
@@ -235,7 +252,8 @@ impl Cluster {
             let link = destinations.get(node).and_then(Destination::current);
             let ready = link.filter(|link| link.is_ready());
             let shuffled = (index as u64).wrapping_add(turn) % 64;
-            (ready.is_none(), ready.map_or(0, Link::in_flight), shuffled)
+            let is_suspected = self.inner.suspected.get() == Some(*node);
+            (ready.is_none(), is_suspected, ready.map_or(0, Link::in_flight), shuffled)
         };
         let mut nodes: Vec<_> =
             known.iter().enumerate().map(|(index, node)| (rank(index, node), *node)).collect();
@@ -428,7 +446,10 @@ impl Cluster {
     }
 
     pub(crate) fn forget_coordinator(&self, kind: i8, key: &str) {
-        self.inner.coordinators.borrow_mut().remove(&(kind, key.to_owned()));
+        let forgotten = self.inner.coordinators.borrow_mut().remove(&(kind, key.to_owned()));
+        if let Some(node) = forgotten {
+            self.suspect(node);
+        }
     }
 }
 

@@ -31,6 +31,8 @@ const METADATA_PAUSE_MS: u64 = 50;
 /// The maximum delay before a batch is retried at the new leader named in an error response
 /// (KIP-951). That broker may learn of its election slightly later than the old leader did.
 const NEW_LEADER_PAUSE_MS: u64 = 20;
+/// The number of failed attempts of a batch after which another broker is asked for its leader.
+const ATTEMPTS_BEFORE_SUSPICION: u32 = 3;
 
 /// The sender's connections and background requests in flight.
 #[derive(Default)]
@@ -352,13 +354,14 @@ fn produce(core: &Rc<Core>, busy: &Shared, node: i32, link: &Link, batches: Vec<
             *count -= 1;
         }
         match answer {
-            Ok(Some(response)) => take_response(&core, &batches, response),
+            Ok(Some(response)) => take_response(&core, node, &batches, response),
             Ok(None) => {
                 for sent in &batches {
                     settle(&core, sent, Outcome::Written { base_offset: -1, log_append_time: -1 });
                 }
             }
             Err(error) => {
+                core.cluster.suspect(node);
                 forget_leaders(&core, node);
                 core.wake.notify_one();
                 settle_all(&core, &batches, &error);
@@ -427,7 +430,7 @@ fn send_produce_request(core: &Core, link: &Link, batches: &[Sent]) -> Result<Pe
     Ok(PendingProduce::Answered(link.send(version, &request, &shared, deadline)?))
 }
 
-fn take_response(core: &Core, batches: &[Sent], response: ProduceResponse) {
+fn take_response(core: &Core, leader: i32, batches: &[Sent], response: ProduceResponse) {
     for node in response.node_endpoints {
         if let Ok(port) = u16::try_from(node.port) {
             let broker = Broker { id: node.node_id, host: node.host, port, rack: node.rack };
@@ -449,7 +452,7 @@ fn take_response(core: &Core, batches: &[Sent], response: ProduceResponse) {
 
     for sent in batches {
         let outcome = match answers.remove(&(sent.topic.clone(), sent.partition)) {
-            Some(answer) => outcome_of(core, sent, answer),
+            Some(answer) => outcome_of(core, leader, sent, answer),
             None => {
                 // The partition is missing from the response, so invalidate its cached leader. This
                 // happens if the topic was recreated meanwhile: the response then has a topic id
@@ -465,13 +468,21 @@ fn take_response(core: &Core, batches: &[Sent], response: ProduceResponse) {
     }
 }
 
-fn outcome_of(core: &Core, sent: &Sent, answer: PartitionProduceResponse) -> Outcome {
+fn outcome_of(core: &Core, leader: i32, sent: &Sent, answer: PartitionProduceResponse) -> Outcome {
     let code = ErrorCode::from_code(answer.error_code);
     if code == ErrorCode::None {
         return Outcome::Written {
             base_offset: answer.base_offset,
             log_append_time: answer.log_append_time_ms,
         };
+    }
+
+    // An isolated leader does not know that it was replaced, so ask another broker.
+    let attempts = core.machine.borrow().attempts((&sent.topic, sent.partition), sent.id);
+    let may_be_isolated = code == ErrorCode::RequestTimedOut
+        || (code.is_retriable() && attempts >= ATTEMPTS_BEFORE_SUSPICION);
+    if may_be_isolated {
+        core.cluster.suspect(leader);
     }
 
     let stale = matches!(
@@ -487,7 +498,7 @@ fn outcome_of(core: &Core, sent: &Sent, answer: PartitionProduceResponse) -> Out
     );
     let hint = answer.current_leader;
     let mut metadata = core.cluster.inner.metadata.borrow_mut();
-    if stale
+    if (stale || may_be_isolated)
         && !metadata.leader_hint(&sent.topic, sent.partition, hint.leader_id, hint.leader_epoch)
     {
         metadata.forget_leader(&sent.topic, sent.partition);

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use headwater_base::{NodeId, PlantedBug};
+use headwater_base::{NodeId, PartitionIndex, PlantedBug};
 use headwater_client::config::properties;
 use headwater_client::{Producer, Record};
 use headwater_sim::server::{Roles, Server, Shape};
@@ -75,6 +75,30 @@ fn a_frozen_or_unplugged_node_costs_three_seconds_and_the_active_controller_five
         let worst = times.max().unwrap();
         println!("active controller: {is_active}; unavailable for {worst:?}");
         assert!(worst <= Duration::from_secs(bound), "{worst:?}");
+    }
+}
+
+/// An isolated broker still serves clients, and its metadata still names it as the leader.
+#[test]
+fn a_producer_leaves_an_isolated_leader_after_one_timeout() {
+    for seed in headwater_testkit::seeds(6) {
+        let three = cluster(seed, &[1, 2, 3], [&[TIMEOUT]; 3]);
+        let image = three.image().unwrap();
+        let leader =
+            image.topics.by_name(TOPIC).unwrap().partition(PartitionIndex(0)).unwrap().leader;
+
+        let mut config = three.client();
+        config.extend(properties([("request.timeout.ms", "8000"), ("retries", "1")]));
+        let sim = three.sim.clone();
+        sim.run_until(async move {
+            let producer = Producer::from_properties(&three.clients, &config).unwrap();
+            let record = || Record::new(TOPIC, "value").with_partition(0);
+            producer.send(record()).await.unwrap();
+
+            set_links(&three, three.nodes.iter().find(|it| it.id() == leader).unwrap(), false);
+            producer.send(record()).await.unwrap();
+            three
+        });
     }
 }
 
