@@ -339,7 +339,15 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         folder: "crates/connectors/connector-mirror",
-        ours: &["connect-data", "connector-api", "client", "aws", "base", "streams-formats"],
+        ours: &[
+            "connect-data",
+            "connector-api",
+            "client",
+            "aws",
+            "base",
+            "operations",
+            "streams-formats",
+        ],
         others: &["regex", "tokio", "tracing"],
     },
     Row {

@@ -6,6 +6,7 @@ pub(crate) mod limits;
 mod loops;
 pub(crate) mod position;
 pub(crate) mod processes;
+mod space;
 mod syncs;
 mod task;
 pub(crate) mod topic_settings;

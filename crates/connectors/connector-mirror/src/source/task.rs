@@ -21,6 +21,7 @@ use super::limits::{self, COMPRESSION, Limits, WriteBlocker};
 use super::loops::LoopDetector;
 use super::position::{Position, is_other_topic};
 use super::processes::has_opposite_mirror;
+use super::space::TargetSpace;
 use super::syncs::SyncWriter;
 use super::topic_settings::{self, SettingRules};
 use super::topics::{self, Admins};
@@ -54,6 +55,8 @@ pub(super) struct MirrorTask {
     bytes: Schema,
     syncs: Option<SyncWriter>,
     loops: LoopDetector,
+    /// Set only in a migration.
+    space: Option<TargetSpace>,
     /// Copies topic settings and ACLs until the task is dropped.
     _background: JoinSet<()>,
 }
@@ -114,6 +117,7 @@ impl MirrorTask {
             bytes: Schema::optional(SchemaType::Bytes),
             syncs: syncs.transpose()?,
             loops: LoopDetector::default(),
+            space: flow.is_migration().then(|| TargetSpace::new(&flow)),
             _background: copy_settings_and_acls(&flow, config, admins, &partitions),
             flow,
         };
@@ -295,6 +299,21 @@ impl MirrorTask {
         self.consumer.pause(std::slice::from_ref(partition)).await.map_err(source_error)
     }
 
+    /// Pauses the partitions whose copies lack disk space, and resumes the others.
+    async fn check_disk_space(&mut self) -> Result<()> {
+        let Some(space) = &mut self.space else { return Ok(()) };
+        if !space.needs_measuring() {
+            return Ok(());
+        }
+
+        let running = self.positions.iter().filter(|(_, position)| position.stopped.is_none());
+        let running = running.map(|(partition, _)| partition.clone()).collect();
+        let (copied, waiting) = space.measure(&self.flow, &self.admins.target, running).await?;
+
+        self.consumer.pause(&waiting).await.map_err(source_error)?;
+        self.consumer.resume(&copied).await.map_err(source_error)
+    }
+
     async fn resume_after(&mut self, discontinuity: &Discontinuity) -> Result<()> {
         if self.update(&discontinuity.partition).resume_after(discontinuity) {
             let consequence = match discontinuity.kind {
@@ -378,6 +397,9 @@ impl MirrorTask {
         let admitted = &records[..refusal.as_ref().map_or(records.len(), |(index, _)| *index)];
         let remote = &self.topics[&partition.topic].remote;
         batch.records.extend(admitted.iter().map(|record| self.convert(remote, record)));
+        if let Some(space) = &mut self.space {
+            space.count(&self.flow.remote_partition(&partition), admitted);
+        }
         if let Some(last) = admitted.last() {
             let position = self.update(&partition);
             position.next_offset = last.offset() + 1;
@@ -417,6 +439,7 @@ impl SourceTask for MirrorTask {
             return Ok(batch);
         }
 
+        self.check_disk_space().await?;
         match self.consumer.poll_batch(POLL_TIMEOUT).await {
             Ok(polled) => {
                 let consumed = Vec::from_iter(polled.records());

@@ -1,12 +1,13 @@
-//! Makes the mirror wait before it fills a disk of the target, whose broker would then refuse the
+//! Makes a mirror wait before it fills a disk of the target, whose broker would then refuse the
 //! records of every topic.
 //!
 //! Each measurement gives a log directory an allowance, which is a part of its free space. The
 //! mirror measures again when it has used one up. It does not matter what frees the space: uploads
 //! to tiered storage, compaction or an operator.
 
-use std::cell::Cell;
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -20,20 +21,20 @@ const RESERVE_SETTING: &str = "headwater.log.dir.reserve.bytes";
 /// of a smaller file system divided by [`MARGIN_DIVISOR`].
 const MAX_MARGIN_BYTES: u64 = 1 << 30;
 const MARGIN_DIVISOR: u64 = 10;
-const MEASURE_INTERVAL_MS: u64 = 5_000;
 /// How long a pass waits for a broker's free space, while no partition is copied.
 const MEASURE_TIMEOUT: Duration = Duration::from_secs(5);
 
 struct Directory {
     described: LogDirectory,
     /// The bytes that may be appended before the next measurement.
-    allowance: Cell<u64>,
+    allowance: AtomicU64,
     /// Why the last measurement has given no allowance.
     wait_cause: Option<String>,
 }
 
+/// The bytes that a mirror may still append to each log directory of its target.
 #[derive(Default)]
-pub(super) struct DiskSpace {
+pub struct DiskSpace {
     by_broker: BTreeMap<i32, Vec<Directory>>,
     /// When the last measurement expires, on the runtime's clock.
     expires_at_ms: u64,
@@ -42,18 +43,22 @@ pub(super) struct DiskSpace {
 }
 
 impl DiskSpace {
+    /// How long a measurement is valid.
+    pub const INTERVAL: Duration = Duration::from_secs(5);
+
     pub(super) fn needs_measuring(&self, runtime: &Runtime) -> bool {
-        let is_used_up = |it: &Directory| it.allowance.get() == 0 && it.wait_cause.is_none();
-        runtime.now().as_millis() >= self.expires_at_ms
-            || self.by_broker.values().flatten().any(is_used_up)
+        runtime.now().as_millis() >= self.expires_at_ms || self.is_used_up()
     }
 
-    pub(super) async fn measure(
-        &mut self,
-        runtime: &Runtime,
-        target: &Admin,
-        partitions: &[TopicPartition],
-    ) -> Result<()> {
+    /// Whether an allowance of the last measurement is used up.
+    #[must_use]
+    pub fn is_used_up(&self) -> bool {
+        let mut directories = self.by_broker.values().flatten();
+        directories.any(|it| it.allowance.load(Relaxed) == 0 && it.wait_cause.is_none())
+    }
+
+    pub async fn measure(&mut self, target: &Admin, partitions: &[TopicPartition]) -> Result<()> {
+        let runtime = target.runtime();
         let brokers = target.describe_cluster(false).await?.brokers;
         let requests = brokers.iter().map(async |broker| {
             let reading = read_room(target, broker.broker_id, partitions);
@@ -63,7 +68,7 @@ impl DiskSpace {
         });
 
         self.update(join_all(requests).await);
-        self.expires_at_ms = runtime.now().as_millis() + MEASURE_INTERVAL_MS;
+        self.expires_at_ms = (runtime.now() + Self::INTERVAL).as_millis();
         Ok(())
     }
 
@@ -79,7 +84,7 @@ impl DiskSpace {
                 Ok(rooms) => rooms.into_iter().map(|it| it.allow(broker, shares)).collect(),
                 Err(error) if error.retriable() => {
                     let mut kept = earlier.remove(&broker).unwrap_or_default();
-                    for directory in kept.iter_mut().filter(|it| it.allowance.get() == 0) {
+                    for directory in kept.iter_mut().filter(|it| it.allowance.load(Relaxed) == 0) {
                         directory.wait_cause = Some(format!(
                             "Broker {broker} of the target does not report its free disk space."
                         ));
@@ -106,24 +111,29 @@ impl DiskSpace {
         all.filter(move |it| is_new || it.described.replicas.contains_key(name))
     }
 
-    pub(super) fn has_room(&self, name: &TopicPartition) -> bool {
-        self.directories_of(name).all(|it| it.allowance.get() > 0)
+    #[must_use]
+    pub fn has_room(&self, name: &TopicPartition) -> bool {
+        self.directories_of(name).all(|it| it.allowance.load(Relaxed) > 0)
     }
 
     /// Counts an append to a partition, unless it has to wait. One append may exceed the allowance,
     /// so that a large batch is copied too.
     pub(super) fn try_take(&self, name: &TopicPartition, bytes: u64) -> bool {
-        if !self.has_room(name) {
-            return false;
+        let has_room = self.has_room(name);
+        if has_room {
+            self.take(name, bytes);
         }
-
-        for directory in self.directories_of(name) {
-            directory.allowance.update(|left| left.saturating_sub(bytes));
-        }
-        true
+        has_room
     }
 
-    pub(super) fn wait_causes(&self, name: &TopicPartition) -> impl Iterator<Item = String> {
+    /// Counts an append to a partition.
+    pub fn take(&self, name: &TopicPartition, bytes: u64) {
+        for Directory { allowance, .. } in self.directories_of(name) {
+            allowance.store(allowance.load(Relaxed).saturating_sub(bytes), Relaxed);
+        }
+    }
+
+    pub fn wait_causes(&self, name: &TopicPartition) -> impl Iterator<Item = String> {
         self.directories_of(name).filter_map(|it| it.wait_cause.clone())
     }
 }
@@ -152,7 +162,7 @@ impl Room {
                 described.path
             )
         });
-        Directory { described, allowance: Cell::new(bytes.div_ceil(shares)), wait_cause }
+        Directory { described, allowance: AtomicU64::new(bytes.div_ceil(shares)), wait_cause }
     }
 }
 

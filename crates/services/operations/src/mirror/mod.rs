@@ -36,7 +36,7 @@ use headwater_client::config::Properties;
 use headwater_client::{Admin, Runtime, TopicPartition};
 use serde::Serialize;
 
-use self::disk_space::DiskSpace;
+pub use self::disk_space::DiskSpace;
 use self::records::Mirrored;
 use self::schemas::SchemaMerge;
 pub use self::switch::SwitchPlan;

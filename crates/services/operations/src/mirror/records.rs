@@ -163,7 +163,7 @@ impl Mirror<'_> {
 
         if !behind.is_empty() && self.disk_space.needs_measuring(runtime) {
             let names = Vec::from_iter(partitions.keys().cloned());
-            self.disk_space.measure(runtime, target, &names).await?;
+            self.disk_space.measure(target, &names).await?;
         }
         for (name, _) in behind {
             self.outages.extend(self.disk_space.wait_causes(name));

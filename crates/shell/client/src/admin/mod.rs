@@ -250,4 +250,10 @@ impl Admin {
     pub fn close(&self) {
         self.cluster.close();
     }
+
+    /// The runtime on which the client runs.
+    #[must_use]
+    pub fn runtime(&self) -> &Runtime {
+        self.cluster.runtime()
+    }
 }

@@ -167,3 +167,28 @@ fn a_mirror_waits_for_free_space_instead_of_filling_the_disk() {
     assert!(mirror.wait().unwrap().success());
     assert_eq!(target.values("events").len() as i64, RECORDS);
 }
+
+#[test]
+#[cfg(feature = "services")]
+#[ignore = "needs user namespaces"]
+fn a_mirror_with_translated_offsets_waits_for_free_space() {
+    let user = User::with_own_address();
+    let source = Node::start(&user, 9092, &[]);
+    source.fill("events", 0..3);
+
+    // The ballast leaves room for records, but less than the mirror's margin of 3.2 MiB.
+    let process = OnSmallDisk::start(&user, 9093, "--override headwater.log.dir.reserve.bytes=0");
+    let target = Node { user: &user, port: 9093 };
+    user.until("kafka-cluster cluster-id --bootstrap-server HOST:9093", "Cluster ID");
+    let ballast = format!("/proc/{}/cwd/disk/ballast", process.0.id());
+    std::fs::write(&ballast, vec![1; 29 << 20]).unwrap();
+
+    let mut mirror = user.spawn("mirror --from HOST:9092 --to HOST:9093 --until-ready");
+    let mut lines = BufReader::new(mirror.stderr.take().unwrap()).lines().map(Result::unwrap);
+    assert!(lines.any(|line| line.contains("The mirror waits for free disk space")));
+    assert!(target.values("events").is_empty());
+
+    std::fs::remove_file(ballast).unwrap();
+    assert!(mirror.wait().unwrap().success());
+    assert_eq!(target.values("events").len(), 3);
+}
