@@ -63,6 +63,8 @@ impl Comparison<'_> {
                 continue;
             }
 
+            plan.notes.extend(changed_defaults(saved, live));
+
             let mut changes = topic_changes(saved, live, &defaults);
             if live.is_tiered() && changes.iter().any(|it| it.name == REMOTE_STORAGE) {
                 changes.retain(|it| !is_tiering_setting(&it.name));
@@ -83,7 +85,8 @@ impl Comparison<'_> {
                     value.as_ref(),
                 );
 
-                let restored = value.as_ref().or(defaults.get(name));
+                let restored =
+                    value.as_ref().or(defaults.get(name)).or(saved.inherited_settings.get(name));
                 if let Some((current, restored)) = current.zip(restored)
                     && keeps_fewer_records(name, current, restored)
                 {
@@ -103,8 +106,8 @@ impl Comparison<'_> {
     }
 }
 
-/// The changes that give a topic its saved values. An inherited value becomes the topic's own if the
-/// brokers' default has changed.
+/// The changes that give a topic its saved overrides. `defaults` is empty if the user may not create
+/// topics.
 fn topic_changes(
     saved: &TopicState,
     live: &TopicSettings,
@@ -114,8 +117,12 @@ fn topic_changes(
     let mut current = Topic::default();
     settings::save(live, &mut current);
 
-    let default = |name: &String| current.inherited_settings.get(name).or(defaults.get(name));
-    let inherited = saved.inherited_settings.iter().filter(|(name, it)| default(name) != Some(it));
+    // An override of a value that was inherited is deleted, unless it is needed for that value, as
+    // after a restore into a cluster with other defaults.
+    let inherited = saved.inherited_settings.iter().filter(|(name, value)| {
+        let Some(own) = current.settings.get(*name) else { return false };
+        defaults.get(*name).map_or(own == *value, |default| default != *value)
+    });
     let mut wanted = saved.settings.clone();
     wanted.extend(inherited.map(|(name, value)| (name.clone(), value.clone())));
 
@@ -130,6 +137,16 @@ fn topic_changes(
             }
         })
         .collect()
+}
+
+/// Describes the values that a topic still inherits, but that have changed since the run.
+fn changed_defaults(saved: &TopicState, live: &TopicSettings) -> impl Iterator<Item = String> {
+    saved.inherited_settings.iter().filter_map(|(name, then)| {
+        let now = live.values.get(name).filter(|_| !live.overridden.contains(name))?;
+        (now != then).then(|| {
+            format!("Topics keep inheriting {name}={now} from the brokers. The backup has {then}.")
+        })
+    })
 }
 
 fn keeps_fewer_records(name: &str, current: &str, restored: &str) -> bool {
@@ -159,5 +176,37 @@ async fn alter(
             Err(Error::about(format!("the settings of {}", resource.name), &error))
         }
         _ => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_inherited_value_does_not_become_an_override() {
+        let retention = |value: &str| Settings::from([("retention.ms".into(), value.into())]);
+        let saved = TopicState {
+            settings: Settings::new(),
+            inherited_settings: retention("7"),
+            partitions: Vec::new(),
+        };
+
+        for (value, is_own, default, expected) in [
+            ("9", false, Some("9"), vec![]),
+            ("1", true, Some("7"), vec![None]),
+            ("1", true, None, vec![None]),
+            ("1", true, Some("3"), vec![Some("7")]),
+            ("7", true, None, vec![]),
+        ] {
+            let values = retention(value);
+            let overridden = values.keys().filter(|_| is_own).cloned().collect();
+            let live = TopicSettings { values, overridden };
+
+            let changes = topic_changes(&saved, &live, &default.map(retention).unwrap_or_default());
+            let found = Vec::from_iter(changes.iter().map(|it| it.value.as_deref()));
+            assert_eq!(found, expected, "{value}, {default:?}");
+            assert_eq!(changed_defaults(&saved, &live).count(), usize::from(!is_own));
+        }
     }
 }
