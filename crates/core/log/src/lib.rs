@@ -56,7 +56,8 @@ pub use index::exported::SegmentIndexes;
 pub use log::{
     Append, AppendContext, AppendError, Appended, BatchSearch, DeletableSegment, ExportedSegment,
     Found, Inspection, Log, LogPrefix, LogSlice, OpenContext, ReadPlan, Reason, RecoveryReport,
-    Removal, Repair, RepairError, Repaired, SyncPlan, TimeSearch, Uncopied, recover_replaced_logs,
+    Removal, Repair, RepairError, Repaired, Salvage, SyncPlan, TimeSearch, Uncopied,
+    is_accepted_loss, recover_replaced_logs,
 };
 pub use producer::AbortedTransaction;
 pub use producer::check::{Origin, ProducerError};

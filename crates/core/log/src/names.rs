@@ -95,6 +95,9 @@ pub const LEADER_EPOCH_CHECKPOINT: &str = "leader-epoch-checkpoint";
 /// The file in a partition directory with the offset below which compaction may have left gaps.
 /// Kafka has no such file and ignores it.
 pub const COMPACTED: &str = "headwater-compacted";
+/// The file in a partition directory with the offset after the last tombstone or transaction marker
+/// that has expired. Kafka and releases up to 0.3.0 ignore it.
+pub const EXPIRED: &str = "headwater-expired";
 /// The name of the manifest file, which lists a log's segments. The `.cleaned` suffix makes Apache
 /// Kafka and older releases delete it when they open the log, so it cannot become stale. Recovery
 /// discards `.swap` files from a `.cleaned` file's offset on, so the name uses the maximum offset.

@@ -2,10 +2,11 @@
 //! apply to transaction markers.
 //!
 //! A follower that fetches across a compaction gap cannot see what was removed there. It has missed
-//! no tombstone for one of its records if either of these is true:
+//! no tombstone for one of its records if one of these is true:
 //!
-//! - Its newest record is so young that no later tombstone can have expired
-//!   ([`tombstones_may_have_expired`]).
+//! - The leader reports that no tombstone has expired from the fetch offset on.
+//! - The leader cannot tell, and the follower's newest record is so young that no later tombstone
+//!   can have expired ([`tombstones_may_have_expired`]).
 //! - It has copied its whole log from the current leader without a long pause ([`CatchUp`]). The
 //!   leader keeps the tombstones ahead of such a follower ([`Leader::tombstones_needed_from`]), so
 //!   the copy may take longer than `delete.retention.ms`.

@@ -122,6 +122,7 @@ mod copies;
 mod corrupt_batch;
 mod dead_brokers;
 pub mod faults;
+mod fetch_extension;
 mod inter_broker;
 pub mod live_config;
 pub mod loggers;

@@ -45,6 +45,7 @@ mod platform;
 mod propagation;
 mod queues;
 mod quotas;
+mod rebuilds;
 mod recover;
 mod refused_batches;
 mod released;

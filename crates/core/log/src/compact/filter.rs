@@ -4,12 +4,14 @@
 //! | batch                                             | if no record remains  |
 //! | holds the last record of a producer               | kept, empty           |
 //! | the last one of the cleanable range               | kept, empty           |
+//! | an accepted loss, while a replica is out of sync  | kept, empty           |
 //! | all others                                        | dropped               |
 //!
 //! Records of aborted transactions are dropped. Other records are retained if they are the latest
 //! for their key or are beyond the offset map's range. A tombstone, or the marker of a transaction
 //! with no remaining records, gets a delete horizon when first seen. The horizon is written into
-//! its batch, and only a compaction at or after that time drops it (KIP-534).
+//! its batch, and only a compaction at or after that time drops it (KIP-534). An unlimited
+//! `delete.retention.ms` neither sets nor applies horizons, so that it can be lowered again.
 
 use headwater_base::Offset;
 use headwater_records::{
@@ -18,6 +20,7 @@ use headwater_records::{
 
 use super::LastRecords;
 use super::offset_map::OffsetMap;
+use crate::log::is_accepted_loss;
 
 /// Maximum uncompressed size of one batch's records, in bytes.
 pub(super) const RECORDS_LIMIT: usize = 256 << 20;
@@ -29,6 +32,7 @@ pub(super) struct Rules<'a> {
     pub(super) delete_retention_ms: i64,
     /// Tombstones and markers from this offset on are retained after their delete horizon too.
     pub(super) keeps_tombstones_from: Offset,
+    pub(super) keeps_accepted_losses: bool,
     /// The exclusive end of the cleanable range.
     pub(super) first_uncleanable: Offset,
     pub(super) producers: &'a LastRecords,
@@ -49,6 +53,8 @@ pub(super) struct Counts {
     pub(super) retained: u64,
     /// Records without key, which a compacted topic cannot keep.
     pub(super) invalid: u64,
+    /// Tombstones and markers that were dropped because of their delete horizon.
+    pub(super) expired: u64,
 }
 
 impl Rules<'_> {
@@ -61,10 +67,15 @@ impl Rules<'_> {
         })
     }
 
+    fn expires_tombstones(&self) -> bool {
+        self.delete_retention_ms < i64::MAX
+    }
+
     /// Whether the batch's tombstones or its marker may be dropped.
     fn is_expired(&self, batch: &BatchView<'_>) -> bool {
         batch.delete_horizon_ms().is_some_and(|horizon_ms| horizon_ms <= self.now_ms)
             && batch.last_offset() < self.keeps_tombstones_from
+            && self.expires_tombstones()
     }
 
     fn keeps(&self, batch: &BatchView<'_>, record: &Record<'_>, counts: &mut Counts) -> bool {
@@ -76,7 +87,9 @@ impl Rules<'_> {
             return false;
         };
         let is_last = self.map.get(key).is_none_or(|last| record.offset >= last);
-        is_last && (record.value.is_some() || !self.is_expired(batch))
+        let expires = is_last && record.value.is_none() && self.is_expired(batch);
+        counts.expired += u64::from(expires);
+        is_last && !expires
     }
 
     /// Appends the retained part of the batch to `out`. `decided` means that the batch belongs to
@@ -89,11 +102,13 @@ impl Rules<'_> {
         out: &mut Vec<u8>,
     ) -> Result<Counts, RecordsError> {
         let discard = if batch.is_control() { decided && self.is_expired(batch) } else { decided };
-        let keep_empty =
-            self.is_last_of_producer(batch) || batch.next_offset() == self.first_uncleanable;
+        let keep_empty = self.is_last_of_producer(batch)
+            || batch.next_offset() == self.first_uncleanable
+            || (self.keeps_accepted_losses && is_accepted_loss(batch.header()));
 
         let mut counts = Counts::default();
         if discard {
+            counts.expired = u64::from(batch.is_control());
             if keep_empty {
                 counts.read = batch.record_count.max(0) as u64;
                 out.extend(empty_batch(batch.header()));
@@ -136,7 +151,7 @@ impl Rules<'_> {
 
         let marks = tombstones || (batch.is_control() && decided);
         let mut options = BatchOptions::of(batch.header());
-        if marks && options.delete_horizon_ms.is_none() {
+        if marks && self.expires_tombstones() && options.delete_horizon_ms.is_none() {
             options.delete_horizon_ms = Some(self.now_ms.saturating_add(self.delete_retention_ms));
         } else if counts.retained == counts.read {
             out.extend_from_slice(batch.bytes());

@@ -96,6 +96,8 @@ struct Copying {
     producers: LastRecords,
     out: Vec<u8>,
     unsynced: u64,
+    /// The offset after the last batch that has lost an expired tombstone or marker.
+    expired_to: Offset,
 }
 
 enum Phase {
@@ -115,6 +117,7 @@ pub struct Compaction {
     index_interval_bytes: u32,
     delete_retention_ms: i64,
     keeps_tombstones_from: Offset,
+    keeps_accepted_losses: bool,
     range: Cleanable,
     limits: CompactionLimits,
     now_ms: i64,
@@ -155,6 +158,7 @@ impl Compaction {
             index_interval_bytes: config.index_interval_bytes,
             delete_retention_ms: config.delete_retention_ms,
             keeps_tombstones_from: Offset(i64::MAX),
+            keeps_accepted_losses: false,
             range,
             limits,
             now_ms,
@@ -171,6 +175,11 @@ impl Compaction {
     /// Retains the tombstones and transaction markers from `offset` on, even if they have expired.
     pub fn keep_tombstones_from(&mut self, offset: Offset) {
         self.keeps_tombstones_from = self.keeps_tombstones_from.min(offset);
+    }
+
+    /// Retains the empty batches of [accepted losses](crate::is_accepted_loss).
+    pub fn keep_accepted_losses(&mut self) {
+        self.keeps_accepted_losses = true;
     }
 
     /// The byte and record counts of the compaction so far.
@@ -228,8 +237,16 @@ impl Compaction {
         let target = Segment::create(disk, dir, base, self.index_interval_bytes, Stage::Cleaned)?;
         let producers = view.last_records();
         let target = Arc::new(target);
-        let copying =
-            Copying { group, at: 0, walk: None, target, producers, out: Vec::new(), unsynced: 0 };
+        let copying = Copying {
+            group,
+            at: 0,
+            walk: None,
+            target,
+            producers,
+            out: Vec::new(),
+            unsynced: 0,
+            expired_to: Offset::ZERO,
+        };
         self.phase = Phase::Copy(Box::new(copying));
         Ok(Step::Moved(0))
     }
@@ -258,6 +275,7 @@ impl Compaction {
             now_ms: self.now_ms,
             delete_retention_ms: self.delete_retention_ms,
             keeps_tombstones_from: self.keeps_tombstones_from,
+            keeps_accepted_losses: self.keeps_accepted_losses,
             first_uncleanable: self.range.first_uncleanable,
             producers: &copying.producers,
         };
@@ -265,6 +283,7 @@ impl Compaction {
         let workspace = &mut self.workspace;
         let statistics = &mut self.statistics;
         let out = &mut copying.out;
+        let expired_to = &mut copying.expired_to;
         let mut stay_aborted = Vec::new();
 
         let read = walk.advance(self.limits.io_bytes as u64, &mut |batch| {
@@ -280,6 +299,9 @@ impl Compaction {
             statistics.records_read += counts.read;
             statistics.records_retained += counts.retained;
             statistics.records_invalid += counts.invalid;
+            if counts.expired > 0 {
+                *expired_to = batch.next_offset();
+            }
             Ok(true)
         })?;
 
@@ -344,7 +366,7 @@ impl Compaction {
     }
 
     fn seal(&mut self, copying: Copying) -> Result<Step, LogError> {
-        let Copying { group, target, .. } = copying;
+        let Copying { group, target, expired_to, .. } = copying;
         target.seal()?;
         if let Some(last) = group.last() {
             target.copy_modified_time(last)?;
@@ -355,7 +377,9 @@ impl Compaction {
         self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))?;
         self.unfinished = None;
         self.phase = Phase::Groups;
-        Ok(Step::Ready(Replacement::new(self.disk.clone(), self.dir.clone(), target, group)))
+
+        let (disk, dir) = (self.disk.clone(), self.dir.clone());
+        Ok(Step::Ready(Replacement::new(disk, dir, target, group, expired_to)))
     }
 
     /// Aborts the compaction and deletes its incomplete `.cleaned` files. The next startup deletes

@@ -3,7 +3,7 @@
 //! | step | action                                            | the log's lock | after a crash the log has             |
 //! | 0    | `.cleaned` files written, all synced              |                | the old segments                      |
 //! | 1    | old segments claimed for exclusive use            | held           | the old segments                      |
-//! | 1b   | end offset of the compacted range is written      |                | the old segments                      |
+//! | 1b   | the compacted and expired offsets are written     |                | the old segments                      |
 //! | 1c   | the old segments leave the manifest               |                | the old segments                      |
 //! | 2    | `.cleaned` → `.swap`, the `.log` last, synced     |                | the old segments, or as after 3       |
 //! | 3    | the new segment is in the log                     | held           | the new one (startup ends the swap)   |
@@ -23,7 +23,7 @@ use headwater_base::Offset;
 
 use crate::disk::Disk;
 use crate::error::LogError;
-use crate::log::compacted::note_compacted;
+use crate::log::compacted::{note_compacted, note_expired};
 use crate::log::{Log, WithLog};
 use crate::names::{FileKind, Stage, file_name, stage_suffix};
 use crate::segment::Segment;
@@ -39,6 +39,8 @@ pub struct Replacement {
     dir: Arc<str>,
     new: Arc<Segment>,
     old: Vec<Arc<Segment>>,
+    /// The offset after the last expired tombstone or marker that the new segment lacks.
+    expired_to: Offset,
 }
 
 impl Replacement {
@@ -47,8 +49,9 @@ impl Replacement {
         dir: Arc<str>,
         new: Arc<Segment>,
         old: Vec<Arc<Segment>>,
+        expired_to: Offset,
     ) -> Replacement {
-        Replacement { disk, dir, new, old }
+        Replacement { disk, dir, new, old, expired_to }
     }
 
     /// Base offsets of the segments to be replaced.
@@ -65,18 +68,26 @@ impl Replacement {
     /// then unmodified. After an I/O error during the swap, the log rejects further changes.
     pub fn run(&self, with_log: WithLog<'_>) -> Result<Vec<String>, LogError> {
         let mut claimed = None;
-        with_log(&mut |log| claimed = log.claim(&self.old).zip(Some(log.manifest())));
+        let mut expired_to = Offset::ZERO;
+        with_log(&mut |log| {
+            claimed = log.claim(&self.old).zip(Some(log.manifest()));
+            expired_to = log.expired_to();
+        });
         let Some(((end, compacted_to), manifest)) = claimed else {
             let _ = remove_stage(self.disk.as_ref(), &self.dir, self.new.base(), Stage::Cleaned);
             return Err(LogError::Replaced(self.new.path(FileKind::Log)));
         };
 
-        let noted = if end > compacted_to {
-            note_compacted(self.disk.as_ref(), &self.dir, end)
-        } else {
-            Ok(())
+        let prepare = || {
+            if end > compacted_to {
+                note_compacted(self.disk.as_ref(), &self.dir, end)?;
+            }
+            if self.expired_to > expired_to {
+                note_expired(self.disk.as_ref(), &self.dir, self.expired_to)?;
+            }
+            manifest.remove(self.new.base()..end)
         };
-        if let Err(error) = noted.and_then(|()| manifest.remove(self.new.base()..end)) {
+        if let Err(error) = prepare() {
             // Cancel the swap and delete the `.cleaned` files. No live segment file has changed
             // yet, so the log stays usable.
             with_log(&mut |log| log.release(None));
@@ -89,6 +100,7 @@ impl Replacement {
             with_log(&mut |log| {
                 log.install(&self.old, &self.new);
                 log.set_compacted_to(end.max(compacted_to));
+                log.set_expired_to(self.expired_to.max(expired_to));
             });
             result = self.rename_old().and_then(|()| self.new.rename(Stage::Final));
             result =

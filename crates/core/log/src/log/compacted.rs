@@ -1,5 +1,5 @@
-//! Log support for compaction: segment access, segment replacement, and the file that records the
-//! compacted offset.
+//! Log support for compaction: segment access, segment replacement, and the files that record how
+//! far the log is compacted and how far its tombstones have expired.
 //!
 //! The compacted offset is stored so that recovery does not mistake compaction gaps for lost
 //! writes. If compaction has since been disabled, recovery after a power loss truncates at any
@@ -13,16 +13,25 @@ use headwater_base::Offset;
 use super::Log;
 use crate::disk::{Disk, read_whole, replace_whole};
 use crate::error::LogError;
-use crate::names::COMPACTED;
+use crate::names::{COMPACTED, EXPIRED};
 use crate::segment::Segment;
 
-/// Maximum size of the compacted-offset file, which holds one number.
+/// Maximum size of a file that holds one offset.
 const MAX_NOTE: u64 = 1024;
 
 /// Atomically and durably writes the file that stores the offset up to which the log has been
 /// compacted.
 pub(crate) fn note_compacted(disk: &dyn Disk, dir: &str, offset: Offset) -> Result<(), LogError> {
-    let path = format!("{dir}/{COMPACTED}");
+    write_offset(disk, dir, COMPACTED, offset)
+}
+
+/// Atomically and durably stores the value of [`Log::expired_to`].
+pub(crate) fn note_expired(disk: &dyn Disk, dir: &str, offset: Offset) -> Result<(), LogError> {
+    write_offset(disk, dir, EXPIRED, offset)
+}
+
+fn write_offset(disk: &dyn Disk, dir: &str, name: &str, offset: Offset) -> Result<(), LogError> {
+    let path = format!("{dir}/{name}");
     replace_whole(disk, &path, format!("{offset}\n").as_bytes()).map_err(LogError::io(&path))
 }
 
@@ -67,9 +76,40 @@ impl Log {
         self.compacted_to = offset;
     }
 
-    /// Reads the compacted-offset file. A missing or malformed file means offset 0.
+    /// The offset after the last tombstone or transaction marker that is known to have expired in
+    /// this log, or in one that it was copied from. Apache Kafka and releases up to 0.3.0 remove
+    /// tombstones without advancing it. A truncation does not lower it.
+    #[must_use]
+    pub fn expired_to(&self) -> Offset {
+        self.expired_to
+    }
+
+    /// Records that this log has batches of one whose [`Log::expired_to`] is `offset`.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn copied_from_expired(&mut self, offset: Offset) -> Result<(), LogError> {
+        if offset > self.expired_to {
+            note_expired(self.disk.as_ref(), &self.dir, offset)?;
+            self.expired_to = offset;
+        }
+        Ok(())
+    }
+
+    /// Sets [`Log::expired_to`] in memory, after it has been written to disk.
+    pub(crate) fn set_expired_to(&mut self, offset: Offset) {
+        self.expired_to = offset;
+    }
+
     pub(super) fn load_compacted(&mut self) -> Result<(), LogError> {
-        let path = self.path(COMPACTED);
+        self.compacted_to = self.read_offset(COMPACTED)?;
+        self.expired_to = self.read_offset(EXPIRED)?;
+        Ok(())
+    }
+
+    /// A missing or malformed file means offset 0.
+    fn read_offset(&self, name: &str) -> Result<Offset, LogError> {
+        let path = self.path(name);
         let bytes = read_whole(self.disk.as_ref(), &path, MAX_NOTE);
         let text = match bytes {
             Err(error) if error.kind() == std::io::ErrorKind::InvalidData => None,
@@ -77,8 +117,7 @@ impl Log {
             Ok(bytes) => bytes.and_then(|bytes| String::from_utf8(bytes).ok()),
         };
         let offset = text.and_then(|text| text.trim().parse().ok());
-        self.compacted_to = Offset(offset.unwrap_or(0));
-        Ok(())
+        Ok(Offset(offset.unwrap_or(0)))
     }
 
     /// After the log is truncated to `end`, lowers the stored offset up to which it has been

@@ -12,6 +12,16 @@ use crate::error::LogError;
 use crate::producer::entry::ProducerEntry;
 use crate::segment::expected::{Entry, Size};
 
+/// The timestamp of the empty batches that replace lost records. Without a timestamp, retention
+/// would measure the segment's age from the time of the repair.
+const LOSS_TIMESTAMP: i64 = 0;
+
+/// Whether a batch stands for records whose loss an operator has accepted.
+#[must_use]
+pub fn is_accepted_loss(header: &BatchHeader) -> bool {
+    header.record_count == 0 && header.max_timestamp == LOSS_TIMESTAMP && !header.has_producer_id()
+}
+
 impl Log {
     /// Records the offsets from the log end up to `end` as missing, so that they are not assigned
     /// again. The range is extended until it has an offset for each open transaction's abort
@@ -172,9 +182,7 @@ impl Log {
                 self.epochs.entries().iter().map(|it| it.start_offset).find(|it| *it > offset);
             let next = next_epoch.map_or(end, |start| start.min(end));
             let epoch = self.epoch_for_offset(offset).unwrap_or(LeaderEpoch::NONE);
-            // Give the empty batch timestamp 0; without a timestamp, retention would measure the
-            // segment's age from the time of the repair.
-            batches.extend(empty_batch_for(offset..next, epoch, 0));
+            batches.extend(empty_batch_for(offset..next, epoch, LOSS_TIMESTAMP));
             offset = next;
         }
 

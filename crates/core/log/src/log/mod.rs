@@ -17,6 +17,7 @@ mod removal;
 mod repair;
 mod replace;
 mod retention;
+mod salvage;
 mod sync;
 mod tiered;
 mod timestamps;
@@ -40,12 +41,14 @@ pub use append::{Append, AppendContext, AppendError, Appended};
 pub use duplicates::BatchSearch;
 pub use export::{ExportedSegment, Uncopied};
 pub use inspect::Inspection;
+pub use lost::is_accepted_loss;
 pub use open::{OpenContext, RecoveryReport};
 pub use read::{Found, LogSlice, ReadPlan};
 pub use removal::Removal;
 pub use repair::{Repair, RepairError, Repaired};
 pub use replace::recover_replaced_logs;
 pub use retention::{DeletableSegment, Reason};
+pub use salvage::Salvage;
 pub use sync::SyncPlan;
 pub use tiered::LogPrefix;
 pub use timestamps::TimeSearch;
@@ -89,6 +92,8 @@ pub struct Log {
     claimed: bool,
     /// The offset up to which the log was compacted, as stored in [`crate::names::COMPACTED`].
     compacted_to: Offset,
+    /// The offset that is stored in [`crate::names::EXPIRED`].
+    expired_to: Offset,
     /// Whether the partition's directory has yet to be created, because the attempts so far have
     /// failed.
     folder_is_missing: bool,

@@ -234,6 +234,7 @@ impl Log {
             length_is_new: false,
             claimed: false,
             compacted_to: Offset::ZERO,
+            expired_to: Offset::ZERO,
             folder_is_missing: false,
             set_aside: Vec::new(),
             may_be_damaged: false,

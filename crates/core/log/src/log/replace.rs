@@ -37,6 +37,7 @@ impl Log {
         self.check_poison()?;
         self.check_claim()?;
         new.close()?;
+        new.copied_from_expired(self.expired_to)?;
         self.set_aside.iter().try_for_each(|aside| new.copy_set_aside(aside))?;
 
         // The new segments reuse file names, which readers of the old ones must not open.

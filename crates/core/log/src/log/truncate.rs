@@ -26,6 +26,7 @@ impl Log {
         rest.sync = SyncState::starting_at(self.recovery_point().min(rest.log_end_offset));
         (rest.topic_id, rest.topic_id_written) = (self.topic_id, self.topic_id_written);
         rest.compacted_to = self.compacted_to;
+        rest.expired_to = self.expired_to;
         rest.poison("it is being truncated");
         std::mem::replace(self, rest)
     }

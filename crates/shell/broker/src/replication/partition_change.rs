@@ -21,6 +21,8 @@ pub(super) enum Change {
         records: Range<usize>,
         leader: LeaderOffsets,
     },
+    /// The fetch of a rebuild at offset `from` has met offsets that the leader cannot serve.
+    Salvage { from: Offset, damaged: Range<Offset> },
     /// The leader's log start offset, which the follower adopts.
     LogStart(Offset),
     /// The log diverges from the leader's and must be truncated.
@@ -65,6 +67,7 @@ impl PartitionChange {
                     None => partition.append_as_follower(epoch, from, records, leader, now_ms),
                 }
             }
+            Change::Salvage { from, damaged } => partition.salvage(epoch, from, damaged, now_ms),
             Change::LogStart(offset) => partition.follow_leader_log_start(epoch, offset),
             Change::Truncate(diverging) => {
                 let known = partition.end_of_known_epoch(diverging.epoch);

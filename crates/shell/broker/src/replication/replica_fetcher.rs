@@ -33,6 +33,7 @@ use super::leader_endpoint::{Fetched, LeaderEndpoint, LeaderError, LogBound};
 use super::partition_change::{Change, PartitionChange};
 use super::remote_restart::{PartitionLeader, RemoteRestarts};
 use crate::broker::Broker;
+use crate::fetch_extension;
 use crate::metrics::Counter;
 
 /// How long an in-flight fetch may continue after partitions are added. Then it is assumed to be a
@@ -305,6 +306,13 @@ impl ReplicaFetcher {
             return self.handle_moved(partition, position, Offset(data.log_start_offset)).await;
         }
 
+        if purpose == Some(Purpose::Rebuild)
+            && let Some(damaged) = fetch_extension::damaged_offsets(&data)
+        {
+            let change = Change::Salvage { from: position.offset, damaged };
+            return Some(PartitionChange { partition, epoch, change });
+        }
+
         let is_unreadable = self.report_unreadable(&partition, position.offset, error);
         if purpose == Some(Purpose::Repair) && (is_unreadable || error == ErrorCode::None) {
             partition.count_repair_attempt();
@@ -375,6 +383,7 @@ impl ReplicaFetcher {
         let leader = LeaderOffsets {
             high_watermark: Offset(data.high_watermark),
             log_start_offset: Offset(data.log_start_offset),
+            expired_to: fetch_extension::expired_to(data),
         };
         let purpose = self.purposes.get(&partition.id).copied();
         Change::Records { from, purpose, answer: Arc::clone(answer), records, leader }

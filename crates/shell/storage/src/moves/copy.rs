@@ -83,6 +83,7 @@ pub(super) fn finish(moving: &Move) -> Result<Swapped, Failure> {
     while step(moving)?.is_some() {}
     let (start, _) = partition.extent();
     let compacted_to = partition.compacted_to();
+    let expired_to = partition.stored_expired_to();
 
     // Hold the lock to the end, so that a concurrent cancellation cannot delete the directory that
     // is being renamed.
@@ -90,6 +91,7 @@ pub(super) fn finish(moving: &Move) -> Result<Swapped, Failure> {
     let settle = |log: &mut Log| {
         log.increase_log_start_offset(start)?;
         log.close()?;
+        log.copied_from_expired(expired_to)?;
         // Copy the source log's compacted offset to the future replica. Otherwise recovery after a
         // power loss would treat compaction gaps as lost writes, and truncate at the first gap.
         log.copied_from_compacted(compacted_to)

@@ -105,6 +105,10 @@ impl Partition {
         {
             compaction.keep_tombstones_from(offset);
         }
+        if state.is_under_replicated {
+            // They tell a replica that rebuilds its log to set its copy of the records aside.
+            compaction.keep_accepted_losses();
+        }
         Ok(compaction)
     }
 

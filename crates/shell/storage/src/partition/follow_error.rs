@@ -1,5 +1,7 @@
 //! The errors of a follower's log operations.
 
+use std::ops::Range;
+
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_log::{AppendError, LogError, RepairError};
 use headwater_records::BatchError;
@@ -69,4 +71,11 @@ pub enum Corruption {
     LocalLog(LogError),
     #[error("cannot repair the log: {0}")]
     Repair(RepairError),
+    #[error(
+        "cannot rebuild the log: the leader's offsets from {} to {} are damaged, and this replica \
+         lacks some of them or the outcome of their transactions",
+        .0.start,
+        .0.end + -1
+    )]
+    Unsalvageable(Range<Offset>),
 }

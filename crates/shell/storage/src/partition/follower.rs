@@ -19,13 +19,15 @@ use super::{
 };
 use crate::committer::Urgency;
 
-/// The leader's high watermark and log start offset.
+/// The offsets that a leader reports with its records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LeaderOffsets {
     /// Records below this offset are committed.
     pub high_watermark: Offset,
     /// Records below this offset are deleted.
     pub log_start_offset: Offset,
+    /// The leader's [`Partition::expired_to`] for the fetch offset.
+    pub expired_to: Option<Offset>,
 }
 
 /// A follower's fetch position.
@@ -106,7 +108,7 @@ impl Partition {
     /// Appends the records fetched at offset `from` in `epoch`. Omits a partial last batch, and
     /// everything from the first batch with a newer epoch: the former leader may have received
     /// those after it built the response (KAFKA-18723). Starts a rebuild of the log instead if the
-    /// leader may have removed tombstones before these records.
+    /// leader may have removed tombstones before these records, or has given up some of this log.
     ///
     /// # Errors
     /// See [`FollowError`].
@@ -122,7 +124,9 @@ impl Partition {
         let pieces = split_into_appends(fetched, epoch, most).map_err(FollowError::Corrupt)?;
         let bytes: u64 = pieces.iter().map(|piece| piece.len() as u64).sum();
 
-        if self.may_miss_tombstones(epoch, from, fetched, leader, now_ms)? {
+        if self.may_miss_tombstones(epoch, from, fetched, leader, now_ms)?
+            || self.ends_in_accepted_loss(from, fetched)
+        {
             // Adopt only the leader's offsets, so that the new log begins at its log start offset.
             self.append_as_follower(epoch, from, &[], leader, now_ms)?;
             return self.start_rebuild(epoch, now_ms);
@@ -161,7 +165,8 @@ impl Partition {
             }
             AppendError::Log(error) => self.disk_failed("an append", error),
             error => FollowError::Corrupt(Corruption::Append(error)),
-        })
+        })?;
+        self.inherit_expired_to(epoch, from, leader)
     }
 
     /// Schedules an fsync of the follower's newly appended records, if the topic acknowledges
@@ -442,7 +447,11 @@ mod tests {
             current_leader_epoch: EPOCH,
             last_fetched_epoch: LeaderEpoch::NONE,
         };
-        let said = LeaderOffsets { high_watermark: Offset(2), log_start_offset: Offset(0) };
+        let said = LeaderOffsets {
+            high_watermark: Offset(2),
+            log_start_offset: Offset(0),
+            expired_to: None,
+        };
         partition
             .cut(EPOCH, Offset(1), |log| {
                 assert!(partition.state.try_lock().is_ok(), "everybody waits for the disk");

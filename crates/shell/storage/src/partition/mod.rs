@@ -30,6 +30,7 @@ mod rejoin;
 mod remote_end;
 mod retention;
 mod role;
+mod salvage;
 pub mod sample;
 mod sequence_gaps;
 mod settings;
@@ -144,6 +145,11 @@ struct State {
     unflushed_since_ms: Option<i64>,
     /// Whether the metadata lists this replica in the ISR or as an eligible leader replica.
     is_electable: bool,
+    /// Whether the metadata lists a replica that is not in the ISR.
+    is_under_replicated: bool,
+    /// From this offset on, the log's expired offset covers every tombstone that the log lacks.
+    /// Earlier records may have been compacted by Apache Kafka or by a release up to 0.3.0.
+    expiry_known_from: Offset,
     /// Set if this follower has copied its log from the start since the broker started.
     catch_up: Option<CatchUp>,
     rebuilds: Rebuilds,
@@ -208,10 +214,14 @@ impl Partition {
         let durable = log.durable_offset();
         let high_watermark = committed
             .map_or(durable, |committed| committed.min(durable).max(log.local_start_offset()));
-        let leader = committed
-            .map(|high_watermark| LeaderOffsets { high_watermark, log_start_offset: start });
+        let leader = committed.map(|high_watermark| LeaderOffsets {
+            high_watermark,
+            log_start_offset: start,
+            expired_to: None,
+        });
 
         let state = State {
+            expiry_known_from: log.log_end_offset(),
             log,
             cuts: 0,
             truncated_to: None,
@@ -226,6 +236,7 @@ impl Partition {
             sync: SyncState::Clean,
             unflushed_since_ms: None,
             is_electable: false,
+            is_under_replicated: false,
             catch_up: None,
             rebuilds: Rebuilds::default(),
             waiters: Waiters::default(),

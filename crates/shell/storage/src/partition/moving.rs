@@ -136,6 +136,11 @@ impl Partition {
         self.state().log.compacted_to()
     }
 
+    /// The log's [`Log::expired_to`], which a future replica inherits.
+    pub(crate) fn stored_expired_to(&self) -> Offset {
+        self.state().log.expired_to()
+    }
+
     /// Pauses appends until [`Partition::resume_appends`]. Returns false if they are already paused
     /// or the append queue is busy.
     #[must_use]

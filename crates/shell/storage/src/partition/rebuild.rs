@@ -2,15 +2,18 @@
 //!
 //! The follower fetches the leader's log from its start into a second directory. Its fetch offset
 //! is the end of that new log, so no leader adds it to the ISR. The new log replaces the old one
-//! when it has reached the leader's high watermark and is longer than the old one.
+//! when it has reached the leader's high watermark and is longer than the old one. `salvage.rs`
+//! preserves the old records that the leader has lost.
 //!
 //! A rebuild stores no state. The old log gets no appends, so after a crash, an election or any
 //! error, the new log is deleted and the next fetch finds the same gap again.
 
+use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
 use headwater_base::{LeaderEpoch, Offset};
-use headwater_log::{AppendError, Log, LogError, SyncKind, dir, names};
+use headwater_log::{AppendError, Log, LogError, SyncKind, dir, is_accepted_loss, names};
+use headwater_records::batches;
 use headwater_replica::CatchUp;
 use headwater_runtime::sync::lock;
 
@@ -42,11 +45,14 @@ struct Rebuild {
     end_offset: Offset,
     bytes: u64,
     catch_up: CatchUp,
+    /// The offsets whose loss the leader has accepted.
+    lost: Vec<Range<Offset>>,
 }
 
 struct NewLog {
     directory: Arc<LogDirectory>,
     folder: String,
+    start_offset: Offset,
     /// `None` once the rebuild has ended.
     log: Mutex<Option<Log>>,
 }
@@ -66,18 +72,12 @@ impl Rebuilds {
 }
 
 impl NewLog {
-    /// Appends the batches fetched at `from`, and returns the new end offset.
-    fn append(
-        &self,
-        from: Offset,
-        pieces: &[&[u8]],
-        syncs: bool,
-        now_ms: i64,
-    ) -> Result<Offset, AppendError> {
+    /// Appends batches, and returns the new end offset.
+    fn append(&self, pieces: &[&[u8]], syncs: bool, now_ms: i64) -> Result<Offset, AppendError> {
         let mut log = lock(&self.log);
         let log = log.as_mut().ok_or_else(|| LogError::Replaced(self.folder.clone()))?;
-        if log.log_end_offset() < from {
-            log.truncate_fully_and_start_at(from, now_ms)?;
+        if log.log_end_offset() < self.start_offset {
+            log.truncate_fully_and_start_at(self.start_offset, now_ms)?;
         }
         for piece in pieces {
             log.append_as_follower(piece, now_ms)?;
@@ -133,15 +133,17 @@ impl Partition {
 
         directory.counters.late_replicas.add_shared(1);
         tracing::info!(partition = %self.name, log_end = %end, leader_epoch = %epoch,
-            "rebuilding the log from the leader, because the replica may have missed tombstones \
-             or transaction markers");
+            "rebuilding the log from the leader, because the replica may have missed tombstones, \
+             transaction markers or an accepted loss");
 
-        let new = Arc::new(NewLog { directory, folder, log: Mutex::new(Some(log)) });
+        let new =
+            Arc::new(NewLog { directory, folder, start_offset: start, log: Mutex::new(Some(log)) });
         let catch_up = CatchUp { epoch, progress_ms: now_ms };
         let mut state = self.state();
         state.rebuilds.cancel();
         state.rebuilds.started += 1;
-        state.rebuilds.running = Some(Rebuild { new, end_offset: start, bytes: 0, catch_up });
+        state.rebuilds.running =
+            Some(Rebuild { new, end_offset: start, bytes: 0, catch_up, lost: Vec::new() });
         state.check_follows(self, epoch).inspect_err(|_| state.rebuilds.cancel())
     }
 
@@ -158,11 +160,46 @@ impl Partition {
         leader: LeaderOffsets,
         now_ms: i64,
     ) -> Result<(), FollowError> {
+        self.inherit_expired_to(epoch, from, leader)?;
+        self.advance_rebuild(epoch, from, leader.high_watermark, now_ms, |rebuild| {
+            self.extend_new_log(rebuild, fetched, now_ms)
+        })?;
+
+        // Apply the leader's high watermark and log start offset.
+        self.append_as_follower(epoch, self.extent().1, &[], leader, now_ms)
+    }
+
+    /// Appends `salvaged` batches of the old log in place of the leader's `offsets`.
+    pub(super) fn append_salvaged(
+        self: &Arc<Self>,
+        epoch: LeaderEpoch,
+        offsets: Range<Offset>,
+        salvaged: &[u8],
+        now_ms: i64,
+    ) -> Result<(), FollowError> {
+        self.advance_rebuild(epoch, offsets.start, Offset(i64::MAX), now_ms, |rebuild| {
+            // A failed fetch does not extend the time for which the leader keeps tombstones.
+            let catch_up = rebuild.catch_up;
+            self.extend_new_log(rebuild, salvaged, now_ms)?;
+            (rebuild.end_offset, rebuild.catch_up) = (offsets.end, catch_up);
+            Ok(())
+        })
+    }
+
+    /// Extends the rebuild that is at offset `from`, and ends it if it fails or reaches `goal`.
+    fn advance_rebuild(
+        self: &Arc<Self>,
+        epoch: LeaderEpoch,
+        from: Offset,
+        goal: Offset,
+        now_ms: i64,
+        extend: impl FnOnce(&mut Rebuild) -> Result<(), FollowError>,
+    ) -> Result<(), FollowError> {
         let running = self.state().rebuilds.running.clone();
         let mut rebuild = running
             .filter(|it| it.catch_up.epoch == epoch && it.end_offset == from)
             .ok_or(FollowError::Outdated)?;
-        let extended = self.extend_new_log(&mut rebuild, fetched, now_ms);
+        let extended = extend(&mut rebuild);
 
         let mut state = self.state();
         let old_end = state.log.log_end_offset();
@@ -171,17 +208,14 @@ impl Partition {
             .running
             .take_if(|it| Arc::ptr_eq(&it.new, &rebuild.new))
             .ok_or(FollowError::Outdated)?;
-        if extended.is_ok() && rebuild.end_offset < leader.high_watermark.max(old_end + 1) {
+        if extended.is_ok() && rebuild.end_offset < goal.max(old_end + 1) {
             rebuilds.running = Some(rebuild);
-            drop(state);
-        } else {
-            drop(state);
-            let replaced = extended.and_then(|()| self.replace_log(&rebuild, now_ms));
-            self.end_rebuild(rebuild, replaced)?;
+            return Ok(());
         }
+        drop(state);
 
-        // Apply the leader's high watermark and log start offset.
-        self.append_as_follower(epoch, self.extent().1, &[], leader, now_ms)
+        let replaced = extended.and_then(|()| self.replace_log(&rebuild, now_ms));
+        self.end_rebuild(rebuild, replaced)
     }
 
     fn extend_new_log(
@@ -190,7 +224,7 @@ impl Partition {
         fetched: &[u8],
         now_ms: i64,
     ) -> Result<(), FollowError> {
-        let Rebuild { new, end_offset, bytes, catch_up } = rebuild;
+        let Rebuild { new, end_offset, bytes, catch_up, lost } = rebuild;
         if !catch_up.is_uninterrupted(catch_up.epoch, now_ms) {
             return Err(FollowError::Outdated);
         }
@@ -209,13 +243,16 @@ impl Partition {
             return Err(FollowError::NoSpace);
         }
 
-        *end_offset =
-            new.append(*end_offset, &pieces, syncs, now_ms).map_err(|error| match error {
-                AppendError::Log(LogError::Replaced(_)) => FollowError::Outdated,
-                AppendError::Log(error) => self.disk_failed("a rebuild", error),
-                error => FollowError::Corrupt(Corruption::Append(error)),
-            })?;
+        *end_offset = new.append(&pieces, syncs, now_ms).map_err(|error| match error {
+            AppendError::Log(LogError::Replaced(_)) => FollowError::Outdated,
+            AppendError::Log(error) => self.disk_failed("a rebuild", error),
+            error => FollowError::Corrupt(Corruption::Append(error)),
+        })?;
         catch_up.progress_ms = now_ms;
+
+        let appended = pieces.iter().flat_map(|piece| batches(piece).map_while(Result::ok));
+        let losses = appended.filter(|batch| is_accepted_loss(batch.header()));
+        lost.extend(losses.map(|batch| batch.base_offset..batch.next_offset()));
         Ok(())
     }
 
@@ -232,6 +269,8 @@ impl Partition {
                 return Ok(());
             }
 
+            self.set_aside_lost(log, &new, &rebuild.lost, now_ms)?;
+
             // The leader may have compacted less of the log than this replica had.
             directory.checkpoints.write_cleaner_offset(&*directory.disk, &**self, None)?;
             log.replace_with(new, &self.name, now_ms)?;
@@ -239,6 +278,7 @@ impl Partition {
 
             let mut state = self.state();
             state.rebuilds.completed += 1;
+            state.expiry_known_from = state.expiry_known_from.max(rebuild.end_offset);
             state.catch_up = Some(rebuild.catch_up);
             // A move to another log directory has copied the old records, and must start over.
             state.truncated_to = Some(Offset::ZERO);

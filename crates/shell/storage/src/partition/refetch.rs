@@ -250,6 +250,8 @@ impl Partition {
         let planned = {
             let mut state = self.state();
             state.check_follows(self, epoch)?;
+            // The leader's batches may lack tombstones that the damaged ones had.
+            state.expiry_known_from = state.expiry_known_from.max(state.log.log_end_offset());
             state.plan_repair(from, fetched)
         };
         let planned = planned.map_err(|error| self.disk_failed("a repair", error))?;

@@ -76,6 +76,7 @@ impl Partition {
         state.rejoin.registered(node, registration, min_isr, now_ms.cast_unsigned());
         state.is_electable = registration.isr.contains(&node)
             || registration.eligible_leader_replicas.contains(&node);
+        state.is_under_replicated = registration.isr.len() < registration.replicas.len();
 
         match state.role {
             // This node stays leader in the same epoch: apply the new replicas and ISR, and
@@ -112,6 +113,7 @@ impl Partition {
                 let known = state.leader.unwrap_or(LeaderOffsets {
                     high_watermark: state.high_watermark,
                     log_start_offset: state.log.log_start_offset(),
+                    expired_to: None,
                 });
                 let is_alone = registration.replicas.iter().all(|replica| *replica == node);
                 (state.leader, state.leading) = ((!is_alone).then_some(known), None);

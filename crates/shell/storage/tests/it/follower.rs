@@ -55,6 +55,7 @@ pub fn said(high_watermark: i64, log_start_offset: i64) -> LeaderOffsets {
     LeaderOffsets {
         high_watermark: Offset(high_watermark),
         log_start_offset: Offset(log_start_offset),
+        expired_to: None,
     }
 }
 

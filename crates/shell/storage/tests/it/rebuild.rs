@@ -2,10 +2,14 @@
 
 use std::time::Duration;
 
-use headwater_base::{LeaderEpoch, Offset};
+use headwater_base::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 use headwater_log::Disk;
 use headwater_log::disk::Space;
-use headwater_storage::partition::{FollowError, Following, Purpose, ReadRequest, sample};
+use headwater_records::control::TransactionMarker;
+use headwater_records::{BatchBuilder, BatchHeader, BatchOptions, empty_batch};
+use headwater_storage::partition::{
+    FollowError, Following, LeaderOffsets, Purpose, ReadRequest, sample,
+};
 
 use crate::follower::{fetched, follow, said};
 use crate::support::{TestPartition, fetch, records, with_one};
@@ -21,15 +25,23 @@ async fn answer(
     high_watermark: i64,
     now_ms: i64,
 ) -> Result<i64, FollowError> {
-    let (records, leader) = (fetched(offset, &[EPOCH.0]), said(high_watermark, 0));
+    answer_with(one, &fetched(offset, &[EPOCH.0]), said(high_watermark, 0), now_ms).await
+}
+
+async fn answer_with(
+    one: &TestPartition,
+    records: &[u8],
+    leader: LeaderOffsets,
+    now_ms: i64,
+) -> Result<i64, FollowError> {
     let partition = &one.partition;
     let (from, outcome) = match partition.following(EPOCH) {
         Following::From(position) => {
             let from = position.log_end_offset;
-            (from, partition.append_as_follower(EPOCH, from, &records, leader, now_ms))
+            (from, partition.append_as_follower(EPOCH, from, records, leader, now_ms))
         }
         Following::Below(it) if it.purpose == Purpose::Rebuild => {
-            (it.offset, partition.continue_rebuild(EPOCH, it.offset, &records, leader, now_ms))
+            (it.offset, partition.continue_rebuild(EPOCH, it.offset, records, leader, now_ms))
         }
         other => panic!("the follower does not fetch: {other:?}"),
     };
@@ -77,6 +89,111 @@ fn only_a_committed_gap_after_old_records_starts_a_rebuild() {
             assert_eq!(counted, rebuilds, "{policy}, {offset}, {high_watermark}, {now_ms}");
         });
     }
+}
+
+#[test]
+fn the_leaders_report_decides_whatever_the_timestamps_and_settings_are() {
+    for (policy, expired_to, now_ms, rebuilds) in
+        [("compact", 3, 1, 1), ("delete", 3, 1, 1), ("compact", 2, DAY_MS, 0)]
+    {
+        with_one(&[("cleanup.policy", policy)], |one| async move {
+            replicate_two(&one).await;
+            let leader = LeaderOffsets { expired_to: Some(Offset(expired_to)), ..said(9, 0) };
+            answer_with(&one, &fetched(5, &[EPOCH.0]), leader, now_ms).await.unwrap();
+            assert_eq!(one.directory.counters.late_replicas.get(), rebuilds, "{policy}, {now_ms}");
+        });
+    }
+}
+
+#[test]
+fn a_copy_reports_no_more_than_its_leader_knew() {
+    for is_rebuilt in [false, true] {
+        for expired_to in [None, Some(Offset(4))] {
+            with_one(&COMPACTED, |one| async move {
+                follow(&one.partition, EPOCH.0);
+                if is_rebuilt {
+                    begin_rebuild(&one).await;
+                }
+                let leader = LeaderOffsets { expired_to, ..said(9, 0) };
+                answer_with(&one, &fetched(8, &[EPOCH.0]), leader, DAY_MS).await.unwrap();
+
+                let reported = [3, 4, 9].map(|from| one.partition.expired_to(Offset(from)));
+                assert_eq!(reported, [expired_to, None, expired_to.or(Some(Offset::ZERO))]);
+            });
+        }
+    }
+}
+
+/// Starts the rebuild of a log with a plain record at offset 0, and records of a committed, an
+/// aborted and an open transaction at 1, 2 and 5.
+async fn begin_rebuild_of_transactions(one: &TestPartition) {
+    let record = |offset| {
+        let mut builder = BatchBuilder::new(BatchOptions {
+            base_offset: Offset(offset),
+            leader_epoch: EPOCH,
+            producer_id: ProducerId(offset),
+            producer_epoch: ProducerEpoch(0),
+            base_sequence: 0,
+            transactional: true,
+            ..BatchOptions::default()
+        });
+        builder.append(1, None, Some(b"value"), &[]);
+        builder.build()
+    };
+    let marker = |offset, producer, commit| {
+        let marker = TransactionMarker { commit, coordinator_epoch: 0 };
+        marker.batch(Offset(offset), EPOCH, (ProducerId(producer), ProducerEpoch(0)), 1)
+    };
+    let plain = fetched(0, &[EPOCH.0]);
+    let log = [plain, record(1), record(2), marker(3, 1, true), marker(4, 2, false), record(5)];
+
+    follow(&one.partition, EPOCH.0);
+    answer_with(one, &log.concat(), said(0, 0), 1).await.unwrap();
+    answer(one, 8, 9, DAY_MS).await.unwrap();
+}
+
+#[test]
+fn a_rebuild_keeps_the_committed_records_of_a_range_that_the_leader_has_lost() {
+    with_one(&COMPACTED, |one| async move {
+        begin_rebuild_of_transactions(&one).await;
+
+        // The leader has removed the record at offset 0, and both markers.
+        one.partition.salvage(EPOCH, Offset(0), Offset(1)..Offset(3), DAY_MS).unwrap();
+        assert_eq!(answer(&one, 8, 9, DAY_MS).await.unwrap(), 3);
+
+        assert_eq!(stored(&one), (vec![1, 8], 1));
+        assert_eq!(one.partition.with_producers(|it| it.open_transactions().len()), Ok(0));
+    });
+}
+
+#[test]
+fn a_rebuild_waits_if_the_old_log_does_not_decide_the_lost_range() {
+    with_one(&COMPACTED, |one| async move {
+        begin_rebuild_of_transactions(&one).await;
+
+        for damaged in [Offset(0)..Offset(6), Offset(6)..Offset(7)] {
+            let error = one.partition.salvage(EPOCH, Offset(0), damaged, DAY_MS).unwrap_err();
+            assert!(error.to_string().contains("cannot rebuild the log"), "{error}");
+        }
+        assert_eq!(answer(&one, 0, 9, DAY_MS).await.unwrap(), 0);
+    });
+}
+
+#[test]
+fn a_log_that_ends_inside_an_accepted_loss_is_rebuilt_and_set_aside() {
+    with_one(&[], |one| async move {
+        replicate_two(&one).await;
+        let header = BatchHeader::parse(&fetched(1, &[EPOCH.0])).unwrap();
+        let loss = empty_batch(&BatchHeader { last_offset_delta: 3, max_timestamp: 0, ..header });
+
+        answer_with(&one, &loss, said(6, 0), 1).await.unwrap();
+        let log = [fetched(0, &[EPOCH.0]), loss, fetched(5, &[EPOCH.0])].concat();
+        assert_eq!(answer_with(&one, &log, said(6, 0), 1).await.unwrap(), 0);
+
+        assert_eq!(stored(&one), (vec![0, 5], 1));
+        let saved = Vec::from_iter(one.partition.truncated_committed().iter().map(|it| it.offset));
+        assert_eq!(saved, [Offset(1)]);
+    });
 }
 
 #[test]

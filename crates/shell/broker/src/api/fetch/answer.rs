@@ -7,6 +7,7 @@
 
 use std::io;
 
+use headwater_base::Offset;
 use headwater_base::error_code::ErrorCode;
 use headwater_log::LogSlice;
 use headwater_protocol::messages::fetch_response::{
@@ -19,6 +20,7 @@ use super::Fetch;
 use super::read::Reads;
 use crate::api::answer::Encoded;
 use crate::api::log_ranges::{COPY_ALL_BYTES, RecordPayload, carry, splice, warm};
+use crate::fetch_extension;
 use crate::machine::fetch_session::{PartitionKey, PartitionRequest, ResponseSummary};
 use crate::request::Response;
 
@@ -152,6 +154,9 @@ impl Fetch {
             producer_id: aborted.producer_id.0,
             first_offset: aborted.first_offset.0,
         });
+        let extension =
+            self.replica.and_then(|_| fetch_extension::encode(Offset(wanted.fetch_offset), read));
+
         PartitionData {
             partition_index: wanted.key.partition,
             error_code: code_for(self.answerer.version, read.error),
@@ -161,6 +166,7 @@ impl Fetch {
             diverging_epoch: read.diverging.map_or_else(EpochEndOffset::default, |(epoch, end)| {
                 EpochEndOffset { epoch: epoch.0, end_offset: end.0 }
             }),
+            snapshot_id: extension.unwrap_or_default(),
             preferred_read_replica: read.preferred_replica.map_or(-1, |node| node.0),
             aborted_transactions: (self.bound == FetchBound::LastStable || is_unknown(read.error))
                 .then(|| aborted.collect()),
