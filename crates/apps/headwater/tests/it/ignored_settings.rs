@@ -16,6 +16,7 @@ use crate::metrics::scrape;
 use crate::node::{Node, TestDir};
 
 const DAY_MS: i64 = 86_400_000;
+const OFFSETS: &str = "__consumer_offsets";
 
 /// Forwards a change without validating it, as a broker of release 0.3.0 does.
 fn store_unchecked(controller: SocketAddr, change: &str) {
@@ -84,4 +85,45 @@ fn an_invalid_retention_setting_deletes_nothing_and_is_reported_until_its_repair
     }
     assert_eq!(gauges(), [0.0, 0.0]);
     wait_for_deletion(&mut client, "inherits", 0);
+}
+
+#[test]
+fn invalid_cleaner_settings_keep_tombstones_but_do_not_stop_the_coordinators_compaction() {
+    let overrides = [
+        "log.cleaner.backoff.ms=50",
+        "log.cleaner.delete.retention.ms=0",
+        "log.cleaner.min.cleanable.ratio=0",
+        "log.flush.offset.checkpoint.interval.ms=50",
+        "log.initial.task.delay.ms=0",
+        "offsets.topic.num.partitions=1",
+    ];
+    let folder = TestDir::new();
+    let node = Node::start_with(&folder, &overrides);
+    let invalid = "broker: log.cleaner.delete.retention.ms=7d log.cleaner.min.compaction.lag.ms=7d";
+    store_unchecked(controller(&folder), invalid);
+
+    let mut client = node.client();
+    client.create_topic("t", 1, &[]);
+    client.create_topic(OFFSETS, 1, &[("cleanup.policy", "compact"), ("segment.ms", "1")]);
+
+    let user = User::new();
+    let groups = format!("kafka-consumer-groups --bootstrap-server {}", node.address);
+    let commit = |group: &str| {
+        user.ok(&format!(
+            "{groups} --group {group} --topic t --reset-offsets --to-offset 0 --execute"
+        ))
+    };
+    commit("deleted");
+    user.ok(&format!("{groups} --group deleted --delete"));
+
+    // One compaction would give the tombstones their horizon, and the next would remove them.
+    for _ in 0..2 {
+        commit("active");
+        let (last, _) = client.read_all(OFFSETS, 0).pop().unwrap();
+        wait_until("a compaction removes the commit", || {
+            commit("active");
+            client.read_all(OFFSETS, 0).iter().all(|(offset, _)| *offset != last)
+        });
+    }
+    assert!(client.read_all(OFFSETS, 0).iter().any(|(_, value)| value.is_empty()));
 }

@@ -63,6 +63,7 @@ impl Replicas {
             .map(|(name, value)| (name.to_string(), value.to_string()))
             .collect();
 
+        let node = self.storage.config();
         if topic == METADATA_TOPIC {
             // Sync remote log metadata before acknowledging it: local segments are deleted based on
             // it, so it must survive a power loss.
@@ -75,6 +76,11 @@ impl Replicas {
             // Ignore `remote.storage.enable` on internal topics, as Apache Kafka's brokers do even
             // though its controller accepts it.
             overrides.remove("remote.storage.enable");
+
+            // An ignored setting does not suspend their compaction, because a coordinator needs only
+            // the last record of each key.
+            let lag = || node.value("log.cleaner.min.compaction.lag.ms").to_string();
+            overrides.entry("min.compaction.lag.ms".to_owned()).or_insert_with(lag);
         }
 
         let is_disabled = overrides
@@ -87,7 +93,6 @@ impl Replicas {
             overrides.insert("remote.log.delete.on.disable".to_owned(), "true".to_owned());
         }
 
-        let node = self.storage.config();
         PartitionSettings {
             topic: node.topic_values(&overrides),
             tier: node.topic_tier(&overrides),

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::dynamic_error::BrokerChangeError;
-use super::ignored::IgnoredSetting;
+use super::ignored::{IgnoredSetting, deletes_more};
 use super::{
     NodeConfig, Values, definition, encryption, links, listener_limits, listeners, logins, network,
     rules, start, support,
@@ -121,19 +121,29 @@ impl NodeConfig {
     /// Applies dynamic configuration: `all` is the cluster default, and `own`, which takes
     /// precedence, is this broker's. Read-only settings are unchanged, except the defaults that
     /// [`cluster_level_defaults`](super::cluster_level_defaults) writes. An invalid entry does not
-    /// affect the others, and is listed in [`Self::ignored_settings`].
+    /// affect the others, except that a conflict holds back those that would delete more records.
+    /// Both are listed in [`Self::ignored_settings`].
     #[must_use]
     pub fn with_dynamic(
         &self,
         all: &BTreeMap<String, String>,
         own: &BTreeMap<String, String>,
     ) -> Self {
+        let conflict = self.numeric_conflict(all, own);
+        let check_dormant = |setting| match &conflict {
+            Some(conflict) if deletes_more(setting, &self.values) => Err(ConfigError(format!(
+                "This setting starts to delete records once another stored setting is corrected: \
+                 {conflict}"
+            ))),
+            _ => Ok(()),
+        };
+
         let mut valid = Vec::new();
         let mut invalid = Vec::new();
         for (entries, is_per_broker) in [(all, false), (own, true)] {
             for (name, text) in entries {
                 let setting = StoredSetting { is_per_broker, name, text };
-                match setting.check() {
+                match setting.check().and_then(|()| check_dormant(setting)) {
                     Ok(()) => valid.push(setting),
                     Err(error) => invalid.push((setting, error)),
                 }
@@ -152,6 +162,23 @@ impl NodeConfig {
             .map(|(setting, error)| IgnoredSetting::new(setting, error, &valid, &config.values))
             .collect();
         config
+    }
+
+    /// The conflict because of which releases up to 0.3.0 applied none of the stored settings. An
+    /// upgrade must not delete the records that were kept as a result.
+    fn numeric_conflict(
+        &self,
+        all: &BTreeMap<String, String>,
+        own: &BTreeMap<String, String>,
+    ) -> Option<ConfigError> {
+        let mut values = self.values.clone();
+        for (name, text) in dynamic_entries(all, false).iter().chain(&dynamic_entries(own, true)) {
+            if let Some(row) = definition(name) {
+                same_keys(name).iter().for_each(|same| values.forget(same));
+                values.insert(row, row.parse(text).ok()?);
+            }
+        }
+        rules::check_numbers(&values).and_then(|()| network(&values)).err()
     }
 
     /// Applies settings in their order, and checks the rules that span several of them.

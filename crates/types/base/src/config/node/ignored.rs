@@ -7,10 +7,12 @@
 use std::collections::BTreeMap;
 
 use super::dynamic::StoredSetting;
-use super::{NodeConfig, Values};
+use super::{NodeConfig, Values, definition};
 use crate::config::topic;
 use crate::config::topic_values::TopicConfigValues;
 use crate::config::value::ConfigError;
+
+const CLEANUP_POLICY: &str = "cleanup.policy";
 
 /// Changes a topic's configuration so that one kind of deletion does not happen.
 type Suspend = fn(&mut TopicConfigValues);
@@ -21,9 +23,8 @@ const DELETIONS: &[(&str, Suspend)] = &[
     ("retention.ms", |topic| topic.retention_ms = -1),
     ("retention.bytes", |topic| topic.retention_bytes = -1),
     ("min.compaction.lag.ms", suspend_compaction),
-    // An unlimited `delete.retention.ms` would be written into batches, and outlast the repair.
-    ("delete.retention.ms", suspend_compaction),
-    ("cleanup.policy", |topic| {
+    ("delete.retention.ms", |topic| topic.delete_retention_ms = i64::MAX),
+    (CLEANUP_POLICY, |topic| {
         topic.cleanup_delete = false;
         suspend_compaction(topic);
     }),
@@ -84,12 +85,39 @@ fn may_keep_more(
         .any(|it| it.name == synonyms[0].name && (it.is_per_broker || !ignored.is_per_broker));
 
     // `log.retention.hours` and `log.retention.minutes` are read-only, but their meaning is clear.
-    let is_satisfied = synonym.factor > 1
-        && ignored.text.trim().parse::<i64>().is_ok_and(|number| {
-            (1..=values.topic_long(topic_setting)).contains(&number.saturating_mul(synonym.factor))
-        });
+    let is_satisfied = topic_setting != CLEANUP_POLICY
+        && intended_limit(ignored, topic_setting, synonym.factor)
+            <= as_limit(values.topic_long(topic_setting));
 
     !is_overridden && !is_satisfied
+}
+
+/// Whether a valid setting would delete records that `values` keep.
+pub(super) fn deletes_more(setting: StoredSetting<'_>, values: &Values) -> bool {
+    let mut deletions = DELETIONS.iter().map(|(name, _)| *name);
+    match deletions.find(|name| topic::synonyms(name)[0].name == setting.name) {
+        None => false,
+        Some(CLEANUP_POLICY) => {
+            let policy = definition(setting.name).and_then(|row| row.parse(setting.text).ok());
+            policy != Some(values.value(setting.name))
+        }
+        Some(name) => intended_limit(setting, name, 1) < as_limit(values.topic_long(name)),
+    }
+}
+
+/// The largest limit that a stored default of `topic_setting` can have been meant to set.
+fn intended_limit(setting: StoredSetting<'_>, topic_setting: &str, factor: i64) -> i64 {
+    match setting.text.trim().parse::<i64>() {
+        // This value is invalid, and other systems take it as unlimited.
+        Ok(0) if topic_setting == "retention.ms" => i64::MAX,
+        Ok(number) => as_limit(number.saturating_mul(factor)),
+        Err(_) => i64::MAX,
+    }
+}
+
+/// A negative limit is unlimited.
+fn as_limit(number: i64) -> i64 {
+    if number < 0 { i64::MAX } else { number }
 }
 
 impl NodeConfig {
@@ -119,7 +147,8 @@ mod tests {
     use super::*;
     use crate::config::node::{definitions, start_properties};
 
-    const WEEK_MS: i64 = 604_800_000;
+    const DAY_MS: i64 = 86_400_000;
+    const WEEK_MS: i64 = 7 * DAY_MS;
 
     fn entries(words: &str) -> BTreeMap<String, String> {
         let pairs = words.split(' ').filter_map(|word| word.split_once('='));
@@ -161,16 +190,56 @@ mod tests {
     #[test]
     fn each_kind_of_deletion_is_suspended_by_its_own_setting() {
         for (all, expected) in [
-            ("log.retention.ms=90d", (1000, true, 0)),
-            ("log.retention.bytes=1G", (-1, true, 0)),
-            ("log.cleanup.policy=compacted", (1000, false, i64::MAX)),
-            ("log.cleaner.delete.retention.ms=7d", (1000, true, i64::MAX)),
-            ("log.cleaner.min.compaction.lag.ms=7d", (1000, true, i64::MAX)),
+            ("log.retention.ms=90d", (1000, true, 0, DAY_MS)),
+            ("log.retention.bytes=1G", (-1, true, 0, DAY_MS)),
+            ("log.cleanup.policy=compacted", (1000, false, i64::MAX, DAY_MS)),
+            ("log.cleaner.delete.retention.ms=7d", (1000, true, 0, i64::MAX)),
+            ("log.cleaner.min.compaction.lag.ms=7d", (1000, true, i64::MAX, DAY_MS)),
         ] {
             let it = file().with_dynamic(&entries(all), &entries("")).topic_values(&entries(""));
-            let found = (it.retention_bytes, it.cleanup_delete, it.min_compaction_lag_ms);
+            let found = (
+                it.retention_bytes,
+                it.cleanup_delete,
+                it.min_compaction_lag_ms,
+                it.delete_retention_ms,
+            );
             assert_eq!(found, expected, "{all}");
         }
+    }
+
+    #[test]
+    fn an_unlimited_retention_is_not_reported_as_suspended() {
+        for (all, own) in [
+            ("log.retention.bytes=-1", "log.retention.bytes=1G"),
+            ("log.retention.ms=-1", "log.retention.hours=720"),
+        ] {
+            let node = file().with_dynamic(&entries(all), &entries(own));
+            let suspended = Vec::from_iter(node.ignored_settings().iter().map(|it| it.suspends));
+            assert_eq!(suspended, [None], "{own}");
+        }
+    }
+
+    #[test]
+    fn a_setting_that_a_conflict_has_disabled_does_not_start_to_delete() {
+        let (none, conflict) = (entries(""), entries("max.connections.per.ip=0"));
+        let unchanged = file().topic_values(&none);
+
+        for stored in [
+            "log.retention.ms=3600000",
+            "log.retention.bytes=0",
+            "log.cleaner.delete.retention.ms=5",
+        ] {
+            let node = file().with_dynamic(&entries(stored), &conflict);
+            assert_eq!(node.topic_values(&none), unchanged, "{stored}");
+            assert!(node.ignored_settings()[0].error.0.contains("starts to delete"), "{stored}");
+
+            let node = file().with_dynamic(&entries(stored), &entries("max.connections=x"));
+            assert_ne!(node.topic_values(&none), unchanged, "0.3.0 has applied {stored}");
+        }
+
+        let node = file().with_dynamic(&entries("log.cleanup.policy=compact"), &conflict);
+        let topic = node.topic_values(&none);
+        assert!(!topic.cleanup_compact && !topic.cleanup_delete);
     }
 
     #[test]
