@@ -5,7 +5,8 @@
 //!
 //! 1. Clients write keys and open transactions.
 //! 2. A broker leaves. The clients delete keys, and commit, abort or abandon their transactions.
-//! 3. Time passes, while another client keeps the logs rolling.
+//! 3. Time passes, while another client keeps the logs rolling. Before the last return, an operator
+//!    may raise `delete.retention.ms`, so that it no longer shows what has expired.
 //! 4. The broker returns amid the seed's other faults.
 //! 5. All replicas must have the same committed view (`in_sync_serve_same`), which must be what the
 //!    clients were told (`committed_view_as_told`).
@@ -86,10 +87,13 @@ async fn play(world: &mut World) -> Result<(), Abort> {
     let mut brokers = world.plan.roles.brokers.clone();
     brokers.retain(|id| world.plan.roles.voters != [*id]);
     let mut age_ms = 0;
-    for _ in 0..ROUNDS {
+    for round in 1..=ROUNDS {
         let id = NodeId(world.random.pick(&brokers));
         let absent = world.server(id).clone();
         let outage = leave_for_long(world, &workload, &absent, &mut age_ms).await?;
+        if round == ROUNDS && world.random.chance(2) {
+            join(world, workload.spawn(Workload::keep_tombstones_longer)).await?;
+        }
         come_back(world, &absent, outage).await?;
         workload.note_absence(None);
         write_amid_faults(world, &workload).await?;
@@ -116,10 +120,6 @@ async fn leave_for_long(
 
     let fault = world.random.pick(&ABSENCES);
     let outage = Outage::begin(world, fault, absent.clone())?;
-    if fault == Fault::Isolation {
-        // Otherwise clients could keep asking this broker for its stale metadata.
-        world.sim.set_link(absent.node(), world.clients, false);
-    }
     world.pass(SETTLE).await?;
 
     workload.note_absence(Some(absent.id()));

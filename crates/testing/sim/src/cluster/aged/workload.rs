@@ -7,10 +7,11 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use headwater_base::{NodeId, PartitionIndex, TopicPartition};
+use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, ResourceType};
 use headwater_client::config::{Properties, properties};
 use headwater_client::consumer::{GroupMetadata, Offsets};
 use headwater_client::producer::{Transaction, TransactionalProducer};
-use headwater_client::{Producer, Record, Result};
+use headwater_client::{Admin, Producer, Record, Result};
 use headwater_runtime::TaskHandle;
 
 use crate::client::Client;
@@ -28,6 +29,7 @@ const INTERNAL: [(&str, &str); 2] =
 const ENDINGS: [Ending; 3] = [Ending::Commit, Ending::Abort, Ending::Abandon];
 /// The number of keys that the idempotent producer writes in a round. It deletes half of them.
 const KEYS: usize = 6;
+const YEAR_MS: i64 = 365 * 86_400_000;
 const PAUSE: Duration = Duration::from_millis(50);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -176,9 +178,30 @@ impl Workload {
         }
     }
 
-    async fn transact(&self, id: &str, ending: Ending, straddles: bool) -> Result<()> {
+    pub(super) async fn keep_tombstones_longer(&self) {
+        let admin = Admin::from_properties(&self.client.runtime, &self.new_client_settings());
+        let change = AlterConfig {
+            name: "delete.retention.ms".to_owned(),
+            operation: AlterOperation::Set,
+            value: Some(YEAR_MS.to_string()),
+        };
+        let changes = WRITTEN.into_iter().chain(INTERNAL).map(|(name, _)| {
+            (ConfigResource::new(ResourceType::Topic, name), vec![change.clone()])
+        });
+
+        let admin = admin.expect("the settings are valid");
+        for (_, outcome) in admin.incremental_alter_configs(changes.collect(), false).await {
+            outcome.expect("a majority of the voters is running");
+        }
+    }
+
+    fn new_client_settings(&self) -> Properties {
         let present = self.brokers.iter().filter(|(id, _)| Some(**id) != self.absent.get());
-        let mut settings = client_settings(present.map(|(_, address)| address));
+        client_settings(present.map(|(_, address)| address))
+    }
+
+    async fn transact(&self, id: &str, ending: Ending, straddles: bool) -> Result<()> {
+        let mut settings = self.new_client_settings();
         settings.extend(properties([("transactional.id", id), ("max.block.ms", "5000")]));
         if ending == Ending::Abandon {
             settings.extend(properties([("transaction.timeout.ms", "3000")]));

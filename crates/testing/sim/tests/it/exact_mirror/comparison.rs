@@ -25,7 +25,7 @@ pub struct Stored {
 /// What the clients of one cluster see of a partition.
 pub struct View {
     pub offsets: Range<i64>,
-    group_offset: Option<i64>,
+    pub group_offset: Option<i64>,
     pub records: BTreeMap<i64, Stored>,
 }
 

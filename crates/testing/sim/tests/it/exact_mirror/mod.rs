@@ -128,13 +128,22 @@ impl World {
 
     /// Injects one fault, and ends it. The next one can begin before the cluster has recovered.
     fn inject_fault(&self, random: &mut Random) {
+        self.inject_one_of(6, random);
+    }
+
+    /// Injects a fault that does not involve the mirror, and ends it.
+    fn inject_node_fault(&self, random: &mut Random) {
+        self.inject_one_of(3, random);
+    }
+
+    fn inject_one_of(&self, kinds: usize, random: &mut Random) {
         let cluster = *random.pick(&[&self.source, &self.target]);
         let server = random.pick(&cluster.0);
         // Only a long fault ends a broker's session, and so moves its leaderships.
         let longest_ms = if random.one_in(4) { 12_000 } else { 1_000 };
         let duration = Duration::from_millis(random.below(longest_ms) as u64);
 
-        match random.below(6) {
+        match random.below(kinds) {
             0 => {
                 server.kill();
                 self.sim.run_for(duration);
