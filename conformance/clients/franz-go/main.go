@@ -5,6 +5,7 @@
 //	franz-go-checks transact TOPIC NAME | print TOPIC COUNT ISOLATION  (for conformance/clients/transactions)
 //	franz-go-checks topic TOPIC PARTITIONS                             (creates it)
 //	franz-go-checks hash TOPIC COUNT                                   (for conformance/scenarios/flights)
+//	franz-go-checks lines TOPIC                                        (for conformance/scenarios/sequences)
 package main
 
 import (
@@ -137,6 +138,8 @@ func main() {
 		ctx := context.Background()
 		must(kerr.ErrorForCode(createRequest(ctx, arguments[1], int32(count), 1, nil, false).ErrorCode))
 		awaitListed(ctx, arguments[1], true)
+	case "lines":
+		produceLines(arguments[1])
 	case "hash":
 		hashTopic(arguments[1], count)
 	default:

@@ -1,9 +1,10 @@
-// Checks of sarama against the broker at $BOOTSTRAP; the arguments are those of frame.Run.
+// Checks of sarama against the broker at $BOOTSTRAP; the arguments are those of frame.Run, or `lines TOPIC`.
 package main
 
 import (
 	"context"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -177,6 +178,11 @@ func consumeCrossing(topic string, count int) {
 func check(name string, run func()) { Add(name, func(context.Context) { run() }) }
 
 func main() {
+	if len(os.Args) == 3 && os.Args[1] == "lines" {
+		produceLines(os.Args[2])
+		return
+	}
+
 	registerData()
 	registerAdmin()
 	registerGroups()

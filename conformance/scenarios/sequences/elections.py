@@ -17,7 +17,8 @@ from records import SECONDS, TRANSACTION_LOG, committed_numbers
 TOPIC = "ordered"
 BROKERS = [1, 2, 3]
 PARTITIONS = 12
-PRODUCERS_PER_ELECTION = 8
+# librdkafka polls without a pause while it waits for the refused batches, so many producers share each wait.
+PRODUCERS_PER_ELECTION = 20
 RECORDS_PER_PARTITION = 20
 
 

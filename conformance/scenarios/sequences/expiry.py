@@ -1,9 +1,11 @@
 """Producers continue after the partition has forgotten them, although their next batch is first refused."""
 import asyncio
+import os
 import subprocess
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
+from pathlib import Path
 
 from aiokafka import AIOKafkaProducer
 from confluent_kafka import Producer
@@ -55,8 +57,14 @@ def with_aiokafka(bootstrap: str, topic: str, rounds: Rounds) -> None:
 
 
 def with_console_producer(program: Sequence[str], bootstrap: str, topic: str, rounds: Rounds) -> None:
-    command = [*program, "--bootstrap-server", bootstrap, "--topic", topic, "--batch-size", "100", "--timeout", "0", "--request-timeout-ms", "30000"]
-    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, bufsize=0) as process:
+    command = [*program, "--bootstrap-server", bootstrap, "--batch-size", "100", "--timeout", "0", "--request-timeout-ms", "30000", "--topic"]
+    with_program(command, bootstrap, topic, rounds)
+
+
+def with_program(command: Sequence[str], bootstrap: str, topic: str, rounds: Rounds) -> None:
+    """The program takes the topic as its last argument, and writes each line of its input."""
+    environment = {**os.environ, "BOOTSTRAP": bootstrap}
+    with subprocess.Popen([*command, topic], env=environment, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, bufsize=0) as process:
         assert process.stdin
         for values in rounds:
             process.stdin.write(b"".join(value + b"\n" for value in values))
@@ -86,14 +94,20 @@ def run(checks: Checks, cluster: Cluster) -> None:
     settings = ["producer.id.expiration.ms=1000", "producer.id.expiration.check.interval.ms=100", "log.initial.task.delay.ms=0"]
     checks.check("the broker starts", cluster.start, cluster.add(1, "headwater", BOTH, [*TRANSACTION_LOG, *settings]))
 
+    node_program = ["node", str(Path(__file__).with_name("lines.mjs"))]
+    go_programs = os.environ["GO_CHECKS"]
     clients: dict[str, Client] = {
         "librdkafka": with_librdkafka,
         "librdkafka-transactions": with_librdkafka_transactions,
         "kafka-python": with_kafka_python,
         "aiokafka": with_aiokafka,
+        "kafkajs": partial(with_program, [*node_program, "kafkajs"]),
+        "platformatic": partial(with_program, [*node_program, "platformatic"]),
+        "franz-go": partial(with_program, [f"{go_programs}/franz-go", "lines"]),
+        "sarama": partial(with_program, [f"{go_programs}/sarama", "lines"]),
         "headwater": partial(with_console_producer, [HEADWATER, "kafka-console-producer"]),
         "java": partial(with_console_producer, cluster.java("org.apache.kafka.tools.ConsoleProducer")),
     }
-    for name, client in clients.items():
+    for name in os.environ.get("CLIENTS", "").split() or clients:
         with suppress(Failed):
-            checks.check(f"{name} continues after its state has expired", continues, cluster, name, client)
+            checks.check(f"{name} continues after its state has expired", continues, cluster, name, clients[name])

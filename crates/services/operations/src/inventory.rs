@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_base::config::copy_state::stored_source;
 use headwater_client::admin::{
     ConfigResource, IsolationLevel, ListedOffset, OffsetSpec, ResourceType,
 };
@@ -260,10 +259,9 @@ impl TopicSettings {
                     }
                 };
 
-                let overridden = entries.iter().filter(|it| {
-                    stored_source(&it.name, it.read_only, it.config_source) == TOPIC_SOURCE
-                        && it.value.is_some()
-                });
+                let overridden = entries
+                    .iter()
+                    .filter(|it| it.config_source == TOPIC_SOURCE && it.value.is_some());
                 let overridden = overridden.map(|it| it.name.clone()).collect();
                 let values =
                     entries.into_iter().filter_map(|it| Some((it.name, it.value?))).collect();

@@ -2,7 +2,6 @@
 
 use std::process::ExitCode;
 
-use headwater_base::config::copy_state::stored_source;
 use headwater_client::Admin;
 use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, ResourceType};
 use headwater_tools::table::{Screen, Table};
@@ -103,9 +102,6 @@ impl ConfigArguments {
         let (_, described) =
             admin.describe_configs(vec![(resource, None)], false, false).await.swap_remove(0);
         let mut settings = described.map_err(failure)?;
-        for it in &mut settings {
-            it.config_source = stored_source(&it.name, it.read_only, it.config_source);
-        }
         settings.sort_by_key(|it| (!OWN_SOURCES.contains(&it.config_source), it.name.clone()));
 
         let mut table = Table::new(&["SETTING", "VALUE", "SOURCE"]);

@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use headwater_base::{ProducerEpoch, ProducerId};
 use headwater_protocol::header::{read_response_header, write_request_header};
+use headwater_protocol::messages::api_versions_request::ApiVersionsRequest;
+use headwater_protocol::messages::api_versions_response::ApiVersionsResponse;
 use headwater_protocol::messages::create_topics_request::{
     CreatableTopic, CreatableTopicConfig, CreateTopicsRequest,
 };
@@ -109,6 +111,15 @@ impl Client {
     pub fn is_served(&mut self) -> bool {
         let answer: MetadataResponse = self.call(ApiKey::Metadata, 12, &MetadataRequest::default());
         !answer.brokers.is_empty()
+    }
+
+    /// Sends the ApiVersions request with which a client names its library.
+    pub fn identify(&mut self, software_name: &str) {
+        let request = ApiVersionsRequest {
+            client_software_name: software_name.to_owned(),
+            client_software_version: "1".to_owned(),
+        };
+        let _: ApiVersionsResponse = self.call(ApiKey::ApiVersions, 3, &request);
     }
 
     pub fn create_topic(&mut self, name: &str, partitions: i32, configs: &[(&str, &str)]) {

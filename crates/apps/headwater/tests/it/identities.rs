@@ -1,9 +1,13 @@
 //! Tests how the broker handles idempotent producers, also across restarts: sequence checks,
 //! deduplication of the last five batches, and producer epochs.
 
+use headwater_base::LeaderEpoch;
 use headwater_base::error_code::ErrorCode;
+use headwater_protocol::ApiKey;
+use headwater_protocol::messages::produce_response::ProduceResponse;
+use headwater_records::patch;
 
-use crate::client::{Client, sequenced};
+use crate::client::{Client, produce_request, sequenced};
 use crate::metrics::scrape;
 use crate::node::{IMMEDIATE_SEQUENCE_CHECK, Node, TestDir};
 
@@ -61,6 +65,36 @@ fn r6_a_later_batch_on_another_connection_waits_for_the_earlier_one() {
         assert_eq!(answers[0].0, ErrorCode::NotEnoughReplicas);
         assert_eq!(answers[1..], [(ErrorCode::None, offset), (ErrorCode::None, offset + 1)]);
     }
+}
+
+#[test]
+fn r6_kafkajs_continues_without_a_retry_unless_a_batch_follows_a_refused_one() {
+    let folder = TestDir::new();
+    let node = Node::start(&folder);
+    let mut client = node.client();
+    let producer = client.new_producer();
+    let send = |client: &mut Client, sequence| {
+        let mut batch = sequenced(producer, 0, sequence, &["value"]);
+        patch::set_leader_epoch(&mut batch, LeaderEpoch(0));
+        let request = produce_request("t", -1, &[(0, batch)]);
+        let response: ProduceResponse = client.call(ApiKey::Produce, 7, &request);
+        ErrorCode::from_code(response.responses[0].partition_responses[0].error_code)
+    };
+
+    assert_eq!(send(&mut client, 5), ErrorCode::UnknownTopicOrPartition);
+    client.create_topic("t", 1, &[]);
+    assert_eq!(send(&mut client, 6), ErrorCode::NotEnoughReplicas);
+
+    for sequence in [5, 6] {
+        client.delete_topic("t");
+        client.create_topic("t", 1, &[]);
+        assert_eq!(send(&mut client, sequence), ErrorCode::None);
+    }
+
+    // Releases of librdkafka send the same requests.
+    let mut named = node.client();
+    named.identify("librdkafka");
+    assert_eq!(send(&mut named, 9), ErrorCode::NotEnoughReplicas);
 }
 
 #[test]

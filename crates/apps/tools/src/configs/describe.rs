@@ -1,6 +1,5 @@
 //! `kafka-configs --describe`: prints the settings of the selected entities.
 
-use headwater_base::config::copy_state::stored_source;
 use headwater_client::Admin;
 use headwater_client::ErrorKind;
 use headwater_client::admin::{ConfigResource, ResourceType};
@@ -264,9 +263,6 @@ pub(super) async fn entries(
         found.extend(entries.map_err(execution)?);
     }
 
-    for entry in &mut found {
-        entry.config_source = stored_source(&entry.name, entry.read_only, entry.config_source);
-    }
     found.retain(|entry| all || wanted.is_none_or(|wanted| entry.config_source == wanted));
     found.sort_by(|one, other| one.name.cmp(&other.name));
     Ok(found)

@@ -1,7 +1,6 @@
 //! `kafka-topics --describe`: prints topics with their partitions, settings and ongoing
 //! reassignments.
 
-use headwater_base::config::copy_state::stored_source;
 use headwater_client::Admin;
 use headwater_client::admin::{
     ConfigResource, PartitionDescription, ResourceType, TopicDescription,
@@ -127,7 +126,7 @@ async fn with_configs(
             .unwrap_or(1);
         let configs = entries
             .into_iter()
-            .filter(|it| stored_source(&it.name, it.read_only, it.config_source) != DEFAULT_CONFIG)
+            .filter(|it| it.config_source != DEFAULT_CONFIG)
             .map(|entry| (entry.name, value(entry.value)))
             .collect();
 

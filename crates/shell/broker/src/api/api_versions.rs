@@ -25,6 +25,7 @@ pub const ROW: Row = Row { key: ApiKey::ApiVersions, decides: ApiHandler::Both(h
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: ApiVersionsRequest = request.decode(body)?;
+    request.peer.library.identify(request.version, &message.client_software_name);
     if let Err(error) = check(request, &message) {
         let error_code = error.code();
         return Ok(request

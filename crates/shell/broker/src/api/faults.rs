@@ -86,7 +86,13 @@ fn note_refused_batches(
     if answerer.key == ApiKey::Produce {
         for topic in &ProduceRequestView::parse(body, answerer.version)?.topics {
             for partition in &topic.partitions {
-                peer.pipelined_batches.receive(body, topic, partition);
+                peer.pipelined_batches.receive(
+                    &peer.library,
+                    answerer.version,
+                    body,
+                    topic,
+                    partition,
+                );
             }
         }
     }

@@ -9,7 +9,8 @@ use std::sync::Arc;
 
 use headwater_runtime::sync::{Reservation, oneshot};
 use headwater_storage::partition::{
-    Acks, DeferredAppends, Partition, PendingAppend, ProduceOptions, Refused, TransactionalBatch,
+    Acks, Arrival, DeferredAppends, Partition, PendingAppend, ProduceOptions, Refused,
+    TransactionalBatch,
 };
 
 use super::transactional_appends::VerifiedAppend;
@@ -23,8 +24,7 @@ pub(super) struct Append<'a> {
     /// The Produce request version.
     pub(super) version: i16,
     pub(super) reservation: Option<&'a Arc<Reservation>>,
-    /// See [`ProduceOptions::is_pipelined`].
-    pub(super) is_pipelined: bool,
+    pub(super) arrival: Arrival,
 }
 
 impl OrderedAppends {
@@ -33,7 +33,7 @@ impl OrderedAppends {
     pub(super) fn append(
         &self,
         broker: &Arc<Broker>,
-        Append { partition, acks, version, reservation, is_pipelined }: Append<'_>,
+        Append { partition, acks, version, reservation, arrival }: Append<'_>,
         transactional_id: Option<&str>,
         batch: &mut [u8],
         deferred: Option<&mut DeferredAppends>,
@@ -53,7 +53,7 @@ impl OrderedAppends {
             let terms = ProduceOptions {
                 deferred: deferred.filter(|_| transaction.is_none()),
                 reservation,
-                is_pipelined,
+                arrival,
                 ..ProduceOptions::default()
             };
             return partition.append(&broker.runtime, batch, acks, version, terms);
@@ -86,7 +86,7 @@ impl OrderedAppends {
                 let terms = ProduceOptions {
                     verification,
                     reservation: reservation.as_ref(),
-                    is_pipelined,
+                    arrival,
                     ..ProduceOptions::default()
                 };
                 Ok(partition.append(&broker.runtime, &mut batch, acks, version, terms))

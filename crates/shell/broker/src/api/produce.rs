@@ -36,14 +36,14 @@ use headwater_records::BatchHeader;
 use headwater_records::copy::COPY_ACKS;
 use headwater_runtime::Tick;
 use headwater_storage::partition::{
-    Acks, AppendResult, DeferredAppends, Partition, PendingAppend, Refused, Role,
+    Acks, AppendResult, Arrival, DeferredAppends, Partition, PendingAppend, Refused, Role,
 };
 
 use super::ordered_appends::Append;
 use super::topic_names::is_internal;
 use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
-use crate::request::Peer;
+use crate::request::{Peer, SoleBatch};
 
 pub const ROW: Row = Row { key: ApiKey::Produce, decides: ApiHandler::Broker(handle) };
 
@@ -82,6 +82,7 @@ struct Topic {
 struct PartitionAppend {
     index: i32,
     append: PendingAppend,
+    sole: Option<SoleBatch>,
 }
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
@@ -118,7 +119,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }
 
     if topics.iter().flat_map(|topic| &topic.appends).all(|it| it.append.is_over()) {
-        let responses = topics.into_iter().map(Topic::into_answer).collect();
+        let responses = topics.into_iter().map(|topic| topic.into_answer(request.peer)).collect();
         return Ok(request.answerer.now(&response(
             request.broker,
             request.peer,
@@ -135,7 +136,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     Ok(request.answerer.later(async move {
         let mut responses = Vec::with_capacity(topics.len());
         for topic in topics {
-            responses.push(topic.committed(&broker, deadline).await);
+            responses.push(topic.committed(&broker, &peer, deadline).await);
         }
         response(&broker, &peer, version, responses)
     }))
@@ -213,12 +214,15 @@ fn start_topic(
         ..TopicProduceResponse::default()
     };
 
+    let Peer { pipelined_batches, library, .. } = &**request.peer;
     let appends = topic
         .partitions
         .iter()
         .map(|wanted| {
-            let append = start_partition(request, body, topic, wanted, terms, deferred);
-            PartitionAppend { index: wanted.index, append }
+            let (arrival, sole) =
+                pipelined_batches.receive(library, request.version, body, topic, wanted);
+            let append = start_partition(request, body, topic, wanted, arrival, terms, deferred);
+            PartitionAppend { index: wanted.index, append, sole }
         })
         .collect();
     Topic { answer, appends }
@@ -229,10 +233,10 @@ fn start_partition(
     body: &mut [u8],
     topic: &TopicProduceView,
     wanted: &PartitionProduceView,
+    arrival: Arrival,
     terms: ProduceParameters<'_>,
     deferred: &mut Option<DeferredAppends>,
 ) -> PendingAppend {
-    let is_pipelined = request.peer.pipelined_batches.receive(body, topic, wanted);
     let (partition, batch, acks) = match admit(request, body, topic, wanted, terms) {
         Ok(admitted) => admitted,
         Err(refused) => return PendingAppend::Made(Err(refused)),
@@ -243,7 +247,7 @@ fn start_partition(
         return partition.append_copied(&request.broker.runtime, batch, version, reservation);
     }
 
-    let append = Append { partition, acks, version, reservation, is_pipelined };
+    let append = Append { partition, acks, version, reservation, arrival };
     request.peer.ordered_appends.append(
         request.broker,
         append,
@@ -299,7 +303,7 @@ fn admit<'b>(
 /// connection: that is the only way to report the error, and makes the client refresh its metadata.
 fn finish_without_acks(topics: &[Topic]) -> Result<Reply, Close> {
     for topic in topics {
-        for PartitionAppend { index, append } in &topic.appends {
+        for PartitionAppend { index, append, .. } in &topic.appends {
             if let PendingAppend::Made(Err(refused)) = append {
                 let (name, id) = (&topic.answer.name, topic.answer.topic_id);
                 let code = refused.code.name();
@@ -314,21 +318,34 @@ fn finish_without_acks(topics: &[Topic]) -> Result<Reply, Close> {
 
 impl Topic {
     /// The response for a topic whose appends have all completed.
-    fn into_answer(mut self) -> TopicProduceResponse {
-        for PartitionAppend { index, append } in self.appends {
+    fn into_answer(mut self, peer: &Peer) -> TopicProduceResponse {
+        for PartitionAppend { index, append, sole } in self.appends {
             if let PendingAppend::Made(result) = append {
+                note_result(peer, sole, &result);
                 self.answer.partition_responses.push(partition_answer(index, result));
             }
         }
         self.answer
     }
 
-    async fn committed(mut self, broker: &Broker, deadline: Tick) -> TopicProduceResponse {
-        for PartitionAppend { index, append } in self.appends {
+    async fn committed(
+        mut self,
+        broker: &Broker,
+        peer: &Peer,
+        deadline: Tick,
+    ) -> TopicProduceResponse {
+        for PartitionAppend { index, append, sole } in self.appends {
             let result = append.committed(&broker.runtime, deadline).await;
+            note_result(peer, sole, &result);
             self.answer.partition_responses.push(partition_answer(index, result));
         }
         self.answer
+    }
+}
+
+fn note_result(peer: &Peer, sole: Option<SoleBatch>, result: &AppendResult) {
+    if let (Some(batch), Ok(_)) = (sole, result) {
+        peer.pipelined_batches.acknowledge(&batch);
     }
 }
 

@@ -2,6 +2,7 @@
 //! depends on neither.
 
 mod broker_connections;
+mod client_library;
 mod close_hook;
 mod heartbeat_ages;
 mod last_heard;
@@ -12,12 +13,15 @@ mod response;
 mod session;
 
 pub use broker_connections::{BrokerConnections, HeartbeatingBrokers, Incarnation};
+pub use client_library::ClientLibrary;
+pub(crate) use client_library::Library;
 pub use close_hook::CloseHook;
 pub(crate) use heartbeat_ages::HeartbeatAges;
 pub use last_heard::LastResponseTime;
 pub use ordered_appends::OrderedAppends;
 pub use peer::{ClientSoftware, Peer};
 pub use pipelined_batches::PipelinedBatches;
+pub(crate) use pipelined_batches::SoleBatch;
 pub use response::{Piece, Response};
 pub use session::Session;
 

@@ -9,8 +9,8 @@ use headwater_base::{AclOperation, Principal, Resource};
 use headwater_security::acl::Client;
 
 use super::{
-    CloseHook, HeartbeatingBrokers, LastResponseTime, OrderedAppends, PipelinedBatches, Scope,
-    Session,
+    ClientLibrary, CloseHook, HeartbeatingBrokers, LastResponseTime, OrderedAppends,
+    PipelinedBatches, Scope, Session,
 };
 use crate::authorizer::{Authorizer, java_host};
 use crate::client_quotas::LimitsCache;
@@ -51,6 +51,7 @@ pub struct Peer {
     /// for schema validation.
     pub ordered_appends: OrderedAppends,
     pub pipelined_batches: PipelinedBatches,
+    pub library: ClientLibrary,
     /// The earliest time at which the client can have sent its next request. It is used to detect
     /// transactional requests that were delayed in the network.
     pub last_heard: LastResponseTime,
@@ -90,6 +91,7 @@ impl Peer {
             limits,
             ordered_appends,
             pipelined_batches: PipelinedBatches::default(),
+            library: ClientLibrary::default(),
             last_heard: LastResponseTime::default(),
             heard_brokers: HeartbeatingBrokers::default(),
             share_sessions: CloseHook::default(),

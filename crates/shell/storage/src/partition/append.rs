@@ -23,7 +23,7 @@ use headwater_runtime::sync::{Reservation, lock, oneshot};
 use headwater_runtime::{Runtime, Tick};
 
 use super::leader::LeaderState;
-use super::sequence_gaps::GapCheck;
+use super::sequence_gaps::{Arrival, GapCheck};
 use super::transactions::{TransactionalBatch, Verification};
 use super::waiters::Waiter;
 use super::{Committed, Partition, State, Wakes};
@@ -73,8 +73,7 @@ pub struct ProduceOptions<'a> {
     pub waiter: Waiter,
     /// The request's reserved memory, which a queued append holds until it is written.
     pub reservation: Option<&'a Arc<Reservation>>,
-    /// Whether the batch follows a lower one of its producer on the same connection.
-    pub is_pipelined: bool,
+    pub arrival: Arrival,
 }
 
 /// The partitions of a large Produce request that have queued appends and no I/O thread yet.
@@ -254,11 +253,10 @@ impl Partition {
                 let stamped = validated.header.timestamp_type() == TimestampType::LogAppendTime;
                 let log_append_time_ms = if stamped { now_ms } else { -1 };
 
-                let ProduceOptions { verification, deferred, waiter, reservation, is_pipelined } =
-                    terms;
+                let ProduceOptions { verification, deferred, waiter, reservation, arrival } = terms;
                 let can_retry = validated.header.has_producer_id() && acks != Acks::None;
                 let gap_check = (can_retry && settings.confirms_sequence_gaps)
-                    .then_some(GapCheck { produce_version: version, is_pipelined });
+                    .then_some(GapCheck { produce_version: version, arrival });
                 let options = AppendOptions {
                     acks,
                     bulk: deferred.is_some(),

@@ -71,6 +71,7 @@ pub use read::{FetchBound, NotCached, Offsets, PartitionRead, ReadRequest, Times
 pub use refetch::{Purpose, Refetch};
 pub use retention::Retired;
 pub use role::Role;
+pub use sequence_gaps::Arrival;
 pub use settings::{CompactionSettings, PartitionSettings};
 pub use tiered::{LogView, RollIntervals};
 pub use transactions::{TransactionalBatch, Verification};

@@ -3,9 +3,15 @@
 
 use headwater_client::Record;
 use headwater_client::admin::{ConfigResource, ResourceType};
+use headwater_protocol::ApiKey;
+use headwater_protocol::messages::describe_configs_request::{
+    DescribeConfigsRequest, DescribeConfigsResource,
+};
+use headwater_protocol::messages::describe_configs_response::DescribeConfigsResponse;
 use headwater_testkit::wait_until;
 
 use super::{AUTHORIZER, Node, exits, numbers};
+use crate::client::Client;
 use crate::membership::{User, says};
 
 #[track_caller]
@@ -59,20 +65,36 @@ fn a_switch_over_keeps_offsets_groups_settings_and_acls() {
     says(&mirror(&user, 1, "--switch --acls skip"), &["already promoted", "now ends at 17"]);
 }
 
+/// The overrides of `orders` that DescribeConfigs reports to a client library.
+fn overrides(node: Node<'_>, library: &str, include_synonyms: bool) -> Vec<String> {
+    const TOPIC_RESOURCE: i8 = 2;
+    const DYNAMIC_TOPIC_CONFIG: i8 = 1;
+
+    let resources = vec![DescribeConfigsResource {
+        resource_type: TOPIC_RESOURCE,
+        resource_name: "orders".to_owned(),
+        configuration_keys: None,
+    }];
+    let request = DescribeConfigsRequest { resources, include_synonyms, ..Default::default() };
+
+    let mut client = Client::connect(format!("{}:{}", node.user.host, node.port).parse().unwrap());
+    client.identify(library);
+    let mut response: DescribeConfigsResponse = client.call(ApiKey::DescribeConfigs, 4, &request);
+
+    let entries = response.results.remove(0).configs.into_iter();
+    entries.filter(|it| it.config_source == DYNAMIC_TOPIC_CONFIG).map(|it| it.name).collect()
+}
+
 /// Removes the overrides of `orders` as tools that manage topics do: Strimzi's Topic Operator
 /// deletes those that DescribeConfigs reports, and others replace all with AlterConfigs.
 fn remove_overrides(node: Node<'_>) {
-    const DYNAMIC_TOPIC_CONFIG: i8 = 1;
-    let topic = || ConfigResource::new(ResourceType::Topic, "orders");
-
-    let entries = node.client(async |_, admin| {
-        admin.describe_configs(vec![(topic(), None)], false, false).await.remove(0).1
-    });
-    for entry in entries.iter().filter(|it| it.config_source == DYNAMIC_TOPIC_CONFIG) {
-        node.ok(&format!("topics config orders --unset {}", entry.name));
+    for name in overrides(node, "apache-kafka-java", false) {
+        node.ok(&format!("topics config orders --unset {name}"));
     }
+
+    let topic = ConfigResource::new(ResourceType::Topic, "orders");
     node.client(async |_, admin| {
-        admin.alter_configs(vec![(topic(), Vec::new())], false).await.remove(0).1
+        admin.alter_configs(vec![(topic, Vec::new())], false).await.remove(0).1
     });
     node.user.wait_for_metadata(node.port..=node.port);
 }
@@ -98,6 +120,11 @@ fn a_tool_that_manages_topics_leaves_the_state_of_a_copy() {
         let described = target.ok(&format!("{tool} --describe --topic orders"));
         assert!(described.contains(&origin) && !described.contains("retention.ms"), "{described}");
     }
+
+    // These are the requests of every release's `backup`, and of Kafka's `kafka-configs`.
+    assert_eq!(overrides(target, "headwater", false), ["headwater.copy.origin"]);
+    assert_eq!(overrides(target, "apache-kafka-java", true), ["headwater.copy.origin"]);
+    assert!(overrides(target, "librdkafka", true).is_empty());
 
     target.ok("topics config orders headwater.copy.origin=");
     target.ok(unset);

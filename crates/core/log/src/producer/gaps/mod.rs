@@ -122,7 +122,8 @@ impl SequenceGaps {
 /// pair of a producer and a partition.
 #[derive(Debug, Default)]
 pub struct ConnectionSequences {
-    by_pair: BTreeMap<u64, (ProducerEpoch, i32)>,
+    /// The value is `None` after [`Self::acknowledge`].
+    by_pair: BTreeMap<u64, Option<(ProducerEpoch, i32)>>,
     /// The keys of `by_pair`, from which one to evict is picked by its index.
     pairs: Vec<u64>,
     evictions: u64,
@@ -132,9 +133,11 @@ impl ConnectionSequences {
     /// Notes a batch, and returns whether it may follow a lower one on this connection. If so, it
     /// is not the start of a retry. `pair` is a hash of the producer id and the partition.
     pub fn receive(&mut self, pair: u64, batch: &BatchHeader) -> bool {
-        let last = self.by_pair.insert(pair, (batch.producer_epoch, batch.base_sequence));
-        if let Some((epoch, sequence)) = last {
-            return epoch == batch.producer_epoch && is_after(batch.base_sequence, sequence);
+        let last = self.by_pair.insert(pair, Some((batch.producer_epoch, batch.base_sequence)));
+        if let Some(last) = last {
+            return last.is_some_and(|(epoch, sequence)| {
+                epoch == batch.producer_epoch && is_after(batch.base_sequence, sequence)
+            });
         }
         if self.pairs.len() < MAX_PAIRS {
             self.pairs.push(pair);
@@ -149,5 +152,12 @@ impl ConnectionSequences {
 
         // This pair's previous batch may have been evicted too.
         true
+    }
+
+    /// Notes that a batch has succeeded. If it is the pair's last, the next one cannot overtake it.
+    pub fn acknowledge(&mut self, pair: u64, epoch: ProducerEpoch, sequence: i32) {
+        if let Some(last) = self.by_pair.get_mut(&pair) {
+            last.take_if(|last| *last == (epoch, sequence));
+        }
     }
 }

@@ -100,6 +100,9 @@ async fn answer(
                         configs = clients::report(server, &keys[1..]);
                     }
                 }
+                if kind == ResourceType::TOPIC {
+                    resources::protect_copy_state(&mut configs, peer, message.include_synonyms);
+                }
                 configs.iter_mut().for_each(|entry| trim(entry, message, version));
                 result.configs = configs;
             }

@@ -6,6 +6,7 @@ use headwater_metadata::{ConfigResource, Configs, ResourceType};
 
 use super::Entries;
 use super::entry::{NodeSources, Source, entry, synonym, text};
+use crate::request::{Library, Peer};
 use crate::shared_server::SharedServer;
 
 fn overrides(server: &SharedServer, kind: ResourceType, name: &str) -> Configs {
@@ -34,14 +35,25 @@ pub(super) fn topic(server: &SharedServer, name: &str) -> Option<Entries> {
         let value = set.unwrap_or_else(|| topics::default(row.name, &|key| node.value(key)));
 
         let mut entry = entry(row, &value, synonyms);
-        if is_copy_setting(row.name) && overrides.contains_key(row.name) {
-            // Tools that manage topics would delete it as an override that they do not know.
-            entry.config_source = Source::Default as i8;
-            entry.read_only = true;
-        }
+        entry.read_only |= is_copy_setting(row.name) && overrides.contains_key(row.name);
         entry
     });
     Some(entries.collect())
+}
+
+/// Reports a copy's state as defaults to a client that may be a tool that manages topics, which
+/// would delete it as overrides that it does not know. Headwater's commands of every release see the
+/// overrides. So does `kafka-configs --describe`, which asks for synonyms, unlike Strimzi.
+pub(super) fn protect_copy_state(entries: &mut Entries, peer: &Peer, include_synonyms: bool) {
+    match peer.library.get() {
+        Some(Library::Headwater) => {}
+        Some(Library::Java) if include_synonyms => {}
+        _ => {
+            for entry in entries.iter_mut().filter(|it| is_copy_setting(&it.name)) {
+                entry.config_source = Source::Default as i8;
+            }
+        }
+    }
 }
 
 /// All settings of a group, whether or not the group exists.
